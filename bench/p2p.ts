@@ -141,7 +141,7 @@ async function raftBlocks(): Promise<number> {
   let received = 0
   const done = new Promise<void>((resolve) => two.raft.onMessage(() => { if (++received === BLOCKS) resolve() }))
   for (let sent = 0; sent < BLOCKS;) {
-    if (one.raft.queuedBytes(2, 'append') < 8 * BLOCK_BYTES && one.raft.send(2, 'append', block)) sent++
+    if (one.raft.queuedAppends(2) < 8 && one.raft.send(2, 'append', block)) sent++
     else await new Promise((resolve) => setImmediate(resolve))
   }
   await done

@@ -1,6 +1,7 @@
 import { invariant } from '../primitives/assert.ts'
 import { SteleError, errorCode } from '../primitives/error.ts'
 import type { Clock, Logger, Random, Timers } from '../primitives/ports.ts'
+import { AppendSender } from './append-sender.ts'
 import type { HardState } from './core/config.ts'
 import type { Effects, Persist, RaftStatus, SoftState, StepRefusal } from './core/effects.ts'
 import type { AppendAck, Entry, Message } from './core/message.ts'
@@ -11,7 +12,6 @@ import { decodeMessage, encodeMessage } from './message-wire.ts'
 import type { Execution, LogStore, Transport, VoteBook } from './ports.ts'
 import { Proposer } from './proposer.ts'
 import type { ProposerOptions } from './proposer.ts'
-import { RestingNotices } from './resting-notices.ts'
 import { processTimers } from './timers.ts'
 
 export interface DriverOptions extends ProposerOptions {
@@ -79,7 +79,9 @@ export class Driver {
   #hardState: HardState
   /** What this node acknowledged last since the last tick. */
   #said: AppendAck | undefined
-  readonly #notices: RestingNotices
+  /** Whether an append on its way has stood in for a heartbeat since the last tick. */
+  #stoodIn = false
+  readonly #appends: AppendSender
 
   /** `firstRead`: read numbers ascend over restarts, so it grows with the boot counter. `applied`: entry the state database has. */
   constructor(options: DriverOptions, ports: DriverPorts, raft: Raft, start: { readonly firstRead: number; readonly applied: number; readonly hardState: HardState }) {
@@ -98,7 +100,7 @@ export class Driver {
       },
       fatal: ports.fatal,
     })
-    this.#notices = new RestingNotices({ timers: this.#timers, clock: ports.clock, send: (notice) => this.#transmit(notice) })
+    this.#appends = new AppendSender({ transport: ports.transport, timers: this.#timers, clock: ports.clock })
     this.#proposer = new Proposer(options, { execution: ports.execution, waiting: ports.waiting, clock: ports.clock })
   }
 
@@ -111,6 +113,7 @@ export class Driver {
     if (!this.#stopped) return
     this.#stopped = false
     this.#ports.transport.onMessage((from, _channel, frame) => this.#receive(from, frame))
+    this.#ports.transport.onArriving?.((from) => this.#arriving(from))
     this.#ports.transport.onPeerChange((node, connected) => this.#peerChanged(node, connected))
     this.#queue.push(tail)
     this.#cancelTicks = this.#timers.every(() => this.tick(), this.#options.tickMs)
@@ -123,7 +126,7 @@ export class Driver {
     this.#stopped = true
     this.#cancelTicks?.()
     this.#cancelLinger?.()
-    this.#notices.stop()
+    this.#appends.stop()
     this.#queue.stop()
     for (const { reject } of [...this.#reads.values(), ...this.#unasked]) reject(stopping())
     this.#reads.clear()
@@ -133,6 +136,7 @@ export class Driver {
   /** One tick of the clock. A process that slept gets one tick, not all it missed, so that waking up starts no election by itself. */
   tick(): void {
     this.#said = undefined
+    this.#stoodIn = false
     this.#expireReads()
     const unasked = this.#unasked
     this.#unasked = []
@@ -253,7 +257,19 @@ export class Driver {
       this.#ports.transport.blame(from)
       return
     }
+    if (message.type === 'appendAck' || message.type === 'appendReject' || message.type === 'appendRefusal') this.#appends.heardFrom(from)
     this.#input({ type: 'message', message })
+  }
+
+  /**
+   * On a narrow line an append takes longer than an election timeout, and heartbeats wait behind it. That it goes on arriving says what a heartbeat
+   * says that commits nothing and carries no read: this node keeps its leader, and the leader, by the answer, its quorum.
+   */
+  #arriving(from: number): void {
+    if (this.#stoodIn || from !== this.#raft.leader) return
+    this.#stoodIn = true
+    const { id, term } = this.#raft.status()
+    this.#input({ type: 'message', message: { type: 'heartbeat', from, to: id, term, commit: 0, read: 0 } })
   }
 
   /** What no sound node says changes nothing here; it is told once for each node and reason. */
@@ -271,6 +287,7 @@ export class Driver {
 
   #peerChanged(node: number, connected: boolean): void {
     this.#said = undefined
+    this.#appends.heardFrom(node)
     if (connected) return
     if (this.#successor === node) this.#successor = undefined
     // A lost connection to the leader frees this node to elect another at once, instead of waiting for the lease (DESIGN §5.6).
@@ -343,16 +360,8 @@ export class Driver {
 
   #send(message: Message): void {
     if (message.type === 'appendAck' && this.#saidAlready(message)) return
-    if (message.type !== 'append') return void this.#transmit(message)
-    // A notice that finds no room later says nothing that the next heartbeat does not.
-    if (message.entries.length === 0) return this.#notices.keep(message)
-    this.#notices.carriedTo(message.to)
-    if (!this.#transmit(message)) this.#raft.step({ type: 'unreachable', peer: message.to })
-  }
-
-  /** Every append goes the same way: one without entries that overtook the blocks before it would be rejected, and all of them sent again. */
-  #transmit(message: Message): boolean {
-    return this.#ports.transport.send(message.to, message.type === 'append' ? 'append' : 'control', encodeMessage(this.#signed(message)))
+    if (message.type !== 'append') this.#ports.transport.send(message.to, 'control', encodeMessage(this.#signed(message)))
+    else if (!this.#appends.send(message)) this.#raft.step({ type: 'unreachable', peer: message.to })
   }
 
   /** A leader tells of every commit in an append without entries, and the answer says nothing new. Should the first have been lost, the next heartbeat makes the leader ask again. */

@@ -26,7 +26,11 @@ export interface LogStore extends LogView {
 export interface Transport {
   /** Never blocks; false when the message was dropped. */
   send(to: number, channel: 'control' | 'append', frame: Uint8Array): boolean
+  /** Frames of the append channel that were taken for a node and have not left yet. */
+  queuedAppends(to: number): number
   onMessage(handler: (from: number, channel: 'control' | 'append', frame: Uint8Array) => void): void
+  /** Tells that a part of a frame of the append channel has come. For transports whose channels share a line, where heartbeats may wait behind that frame. */
+  onArriving?(handler: (from: number) => void): void
   onPeerChange(handler: (node: number, connected: boolean) => void): void
   /** What a node sent cannot be read, or names another sender: its score carries the fault, its connection is closed. */
   blame(node: number): void

@@ -40,6 +40,10 @@ export class RaftLines implements Transport {
     return this.#raft.send(to, channel, frame)
   }
 
+  queuedAppends(to: number): number {
+    return this.#raft.queuedAppends(to)
+  }
+
   onMessage(handler: (from: number, channel: 'control' | 'append', frame: Uint8Array) => void): void {
     this.#raft.onMessage((from, channel, frame) => {
       if (frame[0] === PRESENCE_FRAME) this.#handlers.onPresence(from, frame.subarray(1))
@@ -52,6 +56,10 @@ export class RaftLines implements Transport {
         if (fitting !== undefined) handler(from, channel, fitting)
       }
     })
+  }
+
+  onArriving(handler: (from: number) => void): void {
+    this.#raft.onArriving((from) => { if (!this.#handlers.isRefused(from) && this.#handlers.mayFollow()) handler(from) })
   }
 
   onPeerChange(handler: (node: number, connected: boolean) => void): void {

@@ -5,6 +5,8 @@ import { FrameDecoder } from './wire.ts'
 export interface FrameReaderHandlers {
   /** Each payload in order. Throwing a `PeerFault` ends the stream; anything else thrown is a bug of this node and ends it too. */
   onFrame(payload: Uint8Array): void
+  /** Bytes have come, and a frame is not complete yet. */
+  onPart?(): void
   /** Called once when reading ended: with the fault, with another error, or with nothing after a clean end. No frame comes after it. */
   onEnd(error?: unknown): void
 }
@@ -13,7 +15,7 @@ export interface FrameReaderHandlers {
  * Reads frames of at most `bytesMax` from a stream as they arrive. It listens to the stream's events instead of iterating over it,
  * because an iterator queues without bound what its consumer has not fetched yet.
  */
-export function readFrames(stream: Stream, bytesMax: number, { onFrame, onEnd }: FrameReaderHandlers): void {
+export function readFrames(stream: Stream, bytesMax: number, { onFrame, onPart, onEnd }: FrameReaderHandlers): void {
   const decoder = new FrameDecoder(bytesMax)
   let ended = false
   const end = (error?: unknown): void => {
@@ -35,6 +37,7 @@ export function readFrames(stream: Stream, bytesMax: number, { onFrame, onEnd }:
         take(chunk)
         if (ended) return
       }
+      if (!decoder.atBoundary) onPart?.()
     } catch (error) {
       end(error)
     }

@@ -2,8 +2,8 @@ import type { Stream } from '@libp2p/interface'
 import { closeReason } from './errors.ts'
 import { FRAME_HEADER_BYTES, frameHeader, frameOf } from './wire.ts'
 
-/** Larger payloads go out uncopied, in pieces of this size, so that frames of other streams slip in between. */
-const PIECE_BYTES = 128 * 1024
+/** Larger payloads go out uncopied, in pieces of this size, so that frames of other streams slip in between and the receiver sees progress. Each fits one frame of Noise. */
+const PIECE_BYTES = 63 * 1024
 const COPY_BYTES_MAX = 16 * 1024
 
 export interface WriterBounds {

@@ -35,7 +35,7 @@ export class RaftChannel {
 
   get connected(): boolean { return this.#connection !== undefined }
   get isOpen(): boolean { return this.#stream !== undefined }
-  get queuedBytes(): number { return this.#writer.queuedBytes }
+  get queuedMessages(): number { return this.#writer.queuedMessages }
 
   /** Queues a frame; false without a connection or when the queue refuses it. */
   send(payload: Uint8Array): boolean {

@@ -11,7 +11,7 @@ import type { RaftChannelOptions } from './options.ts'
 import type { Peers } from './peers.ts'
 import { RaftChannel } from './raft-channel.ts'
 
-/** `control`: heartbeats, votes and every answer; `append`: blocks. Apart, so that a block in transit does not hold up a heartbeat. */
+/** `control`: heartbeats, votes and every answer; `append`: blocks. Apart, so that blocks that wait do not hold up a heartbeat; those in the connection's buffers still do. */
 export type RaftChannelName = 'control' | 'append'
 const CHANNELS: readonly RaftChannelName[] = ['control', 'append']
 const PROTOCOLS: Readonly<Record<RaftChannelName, string>> = { control: '/stele/raft-control/1', append: '/stele/raft-append/1' }
@@ -43,6 +43,7 @@ export class RaftProtocol implements Omit<Transport, 'blame'> {
   /** Nodes whose append stream broke: Raft learns it from the next append's being refused. */
   readonly #lostAppends = new Set<number>()
   #messageHandler: RaftMessageHandler | undefined
+  #arrivingHandler: ((from: number) => void) | undefined
   #changeHandlers: readonly PeerChangeHandler[] = []
   #unreachableHandler: UnreachableHandler | undefined
   #stopListening: (() => void) | undefined
@@ -98,6 +99,9 @@ export class RaftProtocol implements Omit<Transport, 'blame'> {
   /** Sets who receives messages. The frame is the receiver's to keep. */
   onMessage(handler: RaftMessageHandler): void { this.#messageHandler = handler }
 
+  /** Sets who is told that a part of a frame of the append channel has come. */
+  onArriving(handler: (from: number) => void): void { this.#arrivingHandler = handler }
+
   /** Tells when a node can be talked to (its control stream is open) and when it cannot any more (its connection is gone). */
   onPeerChange(handler: PeerChangeHandler): void { this.#changeHandlers = [...this.#changeHandlers, handler] }
 
@@ -107,8 +111,8 @@ export class RaftProtocol implements Omit<Transport, 'blame'> {
   /** Nodes that can be talked to now, ascending. */
   reachable(): number[] { return [...this.#reachable].sort((a, b) => a - b) }
 
-  /** Bytes that wait for a node on a channel. */
-  queuedBytes(node: number, channel: RaftChannelName): number { return this.#channels.get(node)?.[channel].queuedBytes ?? 0 }
+  /** Frames of the append channel that wait for a node. */
+  queuedAppends(node: number): number { return this.#channels.get(node)?.append.queuedMessages ?? 0 }
 
   /** Counts a fault that the receiver of messages found, such as a message that cannot be decoded. */
   report(node: number, fault: PeerFault): void { this.#with.peers.report(node, fault) }
@@ -191,6 +195,7 @@ export class RaftProtocol implements Omit<Transport, 'blame'> {
         else checkHello(payload, this.#chain, from, this.#self)
         greeted = true
       },
+      onPart: () => { if (greeted && channel === 'append') this.#arrivingHandler?.(from) },
       onEnd: (error) => {
         if (this.#inbound.get(key) === stream) this.#inbound.delete(key)
         if (error instanceof PeerFault) this.#with.peers.report(from, error)

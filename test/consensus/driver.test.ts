@@ -65,6 +65,7 @@ function bench(voters: readonly number[] = [1], more: Partial<ConstructorParamet
   const ways = new Set<string>()
   const blamed: number[] = []
   let onMessage: Parameters<Transport['onMessage']>[0] = () => {}
+  let onArriving: (from: number) => void = () => {}
   const transport: Transport = {
     send: (_to, channel, frame) => {
       const message = decodeMessage(frame)
@@ -72,6 +73,7 @@ function bench(voters: readonly number[] = [1], more: Partial<ConstructorParamet
       ways.add(`${message.type}${message.type === 'append' && message.entries.length === 0 ? ' without entries' : ''}: ${channel}`)
       return true
     },
+    queuedAppends: () => 0, onArriving: (handler) => { onArriving = handler },
     onMessage: (handler) => { onMessage = handler }, onPeerChange: () => {}, blame: (node) => { blamed.push(node) },
   }
   const hardState = { term: 0, vote: 0, commit: 0 }
@@ -81,7 +83,7 @@ function bench(voters: readonly number[] = [1], more: Partial<ConstructorParamet
     log, transport, execution, waiting: () => execution.waiting, clock: { nowMs: () => nowMs, monotonicMs: () => nowMs }, random: { bytes: (length) => new Uint8Array(length), jitter: () => 0 }, logger: silentLogger,
     onRoleChange: () => {}, onRefusal: () => {}, onFenced: () => {}, fatal: (error) => { fatal.push(error) }, ...more,
   }, raft, { firstRead: 1, applied: 0, hardState })
-  return { trace, log, execution, fatal, sent, ways, blamed, driver, receive: (from: number, frame: Uint8Array) => onMessage(from, 'control', frame), pass: (ms: number) => { nowMs += ms } }
+  return { trace, log, execution, fatal, sent, ways, blamed, driver, arriving: (from: number) => onArriving(from), receive: (from: number, frame: Uint8Array) => onMessage(from, 'control', frame), pass: (ms: number) => { nowMs += ms } }
 }
 
 const settle = async (): Promise<void> => { for (let i = 0; i < 5; i++) await new Promise((resolve) => { setImmediate(resolve) }) }
@@ -260,4 +262,25 @@ t.test('among voters that hold the same the successor is drawn by lot: two that 
     void driver.handOver()
     t.same(sent.filter(({ type }) => type === 'timeoutNow').map(({ to }) => to), [2 + drawn])
   }
+})
+
+t.test('an append of the leader that goes on arriving stands in for the heartbeats behind it, and another node\'s does not', async (t) => {
+  const { driver, receive, arriving, sent } = bench([1, 2, 3])
+  t.teardown(() => driver.stop())
+  driver.start([])
+  receive(2, encodeMessage({ type: 'heartbeat', from: 2, to: 1, term: 1, commit: 0, read: 7 }))
+  await settle()
+  sent.length = 0
+  const trickle = (from: number): void => {
+    for (let tick = 0; tick < 30; tick++) {
+      arriving(from)
+      arriving(from)
+      driver.tick()
+    }
+  }
+  trickle(2)
+  t.equal(driver.leader, 2)
+  t.same(sent, Array.from({ length: 30 }, () => ({ type: 'heartbeatAnswer', from: 1, to: 2, term: 1, read: 0 })), 'one answer a tick, which confirms no read')
+  trickle(3)
+  t.equal(driver.leader, 0)
 })

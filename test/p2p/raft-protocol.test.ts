@@ -154,3 +154,12 @@ t.test('transport', async (t) => {
     }
   })
 })
+
+t.test('a part of an append is told before the rest has come', async (t) => {
+  const { node, rogue, stop } = await nodeWithRogue()
+  t.teardown(stop)
+  const arriving = new Promise<number>((resolve) => { node.network.raft.onArriving(resolve) })
+  const stream = await (await dial(rogue, node.network.host)).newStream('/stele/raft-append/1')
+  for (const piece of [frameOf(encodeHello(CHAIN, 9, 1)), frameHeader(1000), new Uint8Array(10)]) stream.send(piece)
+  t.equal(await arriving, 9)
+})

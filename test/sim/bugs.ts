@@ -26,7 +26,7 @@ const core = (file: string): string => `consensus/core/${file}.ts`
 
 export const BUGS: readonly PlantedBug[] = [
   {
-    name: 'commit-old-term', item: '1', profile: 'swarm', seed: 5, story: 'a leader commits an entry of an earlier term by counting replicas (logcabin#44, CCF#3828)',
+    name: 'commit-old-term', item: '1', profile: 'swarm', seed: 8, story: 'a leader commits an entry of an earlier term by counting replicas (logcabin#44, CCF#3828)',
     edits: [{ file: core('leader'), find: 'index <= log.commitSeen || !log.matches(index, state.term)', put: 'index <= log.commitSeen' }],
   },
   {
@@ -38,7 +38,7 @@ export const BUGS: readonly PlantedBug[] = [
     ],
   },
   {
-    name: 'vote-not-recorded', item: '3', profile: 'swarm', seed: 10, story: 'a vote is given and not persisted (nebula#3415)',
+    name: 'vote-not-recorded', item: '3', profile: 'swarm', seed: 15, story: 'a vote is given and not persisted (nebula#3415)',
     edits: [{ file: core('state'), find: '    this.vote = candidate\n    this.hardStateDirty = true\n', put: '    this.vote = candidate\n' }],
   },
   {
@@ -58,7 +58,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: core('progress'), find: '      if (rejected <= this.match) return false\n', put: '      this.match = Math.min(this.match, hint)\n' }],
   },
   {
-    name: 'truncate-without-conflict', item: '7', profile: 'leaders', seed: 2, story: 'a late append removes acknowledged entries although nothing conflicts (CCF#5927, rollback_safety)',
+    name: 'truncate-without-conflict', item: '7', profile: 'leaders', seed: 24, story: 'a late append removes acknowledged entries although nothing conflicts (CCF#5927, rollback_safety)',
     edits: [
       { file: core('follower'), find: 'log.findConflict(message.entries)', put: 'message.entries.find(({ index }) => index > log.commitSeen)' },
       { file: core('follower'), find: '!state.claims.mayReplace(message.from, first.index)', put: 'false' },
@@ -73,7 +73,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: core('quorum'), find: 'voters.map((id) => acked(id) ?? 0).sort(descending)', put: 'voters.map((id) => acked(id) ?? 0)' }],
   },
   {
-    name: 'term-and-vote-apart', item: '11', profile: 'leaders', seed: 7, story: 'term and vote are persisted by two writes, and answered after the first (hashicorp/raft#661)',
+    name: 'term-and-vote-apart', item: '11', profile: 'leaders', seed: 41, story: 'term and vote are persisted by two writes, and answered after the first (hashicorp/raft#661)',
     edits: [
       {
         file: 'node/log-store.ts',
@@ -96,11 +96,11 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: 'state/ledger-writer.ts', find: 'this.#file.sync()', put: 'this.#file["sync"]().catch(() => undefined)' }],
   },
   {
-    name: 'leader-counts-itself-early', item: '14', profile: 'crash', seed: 11, story: 'a leader counts its own entry before its disk has it (etcd#14370)',
+    name: 'leader-counts-itself-early', item: '14', profile: 'crash', seed: 27, story: 'a leader counts its own entry before its disk has it (etcd#14370)',
     edits: [{ file: core('release'), find: 'head.batch > this.#stored', put: '(this.#stored < head.batch && head.message.to !== this.#self)' }],
   },
   {
-    name: 'vote-for-stale-log', item: '16', profile: 'swarm', seed: 13, story: 'a voter overlooks that the candidate lacks entries (NuRaft#185)',
+    name: 'vote-for-stale-log', item: '16', profile: 'swarm', seed: 14, story: 'a voter overlooks that the candidate lacks entries (NuRaft#185)',
     edits: [{ file: core('log'), find: '(term === this.lastTerm && index >= this.lastIndex)', put: 'term === this.lastTerm' }],
   },
   {
@@ -136,8 +136,13 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: core('release'), find: 'head.index > executed', put: 'false' }],
   },
   {
-    name: 'notice-overtakes-blocks', item: '§5.6', profile: 'behind', seed: 3, halts: true, story: 'an append without entries overtakes the blocks before it, is rejected, and all of them are sent again, for ever (found here)',
-    edits: [{ file: 'consensus/driver.ts', find: "message.type === 'append' ? 'append' : 'control'", put: "message.type === 'append' && message.entries.length > 0 ? 'append' : 'control'" }],
+    name: 'notice-overtakes-blocks', item: '§5.6', profile: 'behind', seed: 8, halts: true, story: 'an append without entries overtakes the blocks before it, is rejected, and all of them are sent again, for ever (found here)',
+    edits: [
+      { file: 'consensus/append-sender.ts', find: "'append'", put: "append.entries.length > 0 ? 'append' : 'control'" },
+      // What spares a slow line the repetitions would hide it, so that goes too.
+      { file: 'consensus/append-sender.ts', find: 'unanswered?.term === term', put: 'false' },
+      { file: 'consensus/append-sender.ts', find: 'this.#transport.queuedAppends(notice.to) < CONGESTED_APPENDS', put: 'true' },
+    ],
   },
   {
     name: 'append-completion-aba', item: '§5.6', profile: 'swarm', seed: 5, story: 'an old completion of a write vouches for entries that replaced it (etcd async_storage_writes_append_aba_race)',
@@ -156,7 +161,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: 'node/repair-ledger.ts', find: '      await mendAll(repair, source, ports)\n', put: "      throw new SteleError({ code: 'LEDGER_UNREPAIRABLE', message: 'planted' })\n" }],
   },
   {
-    name: 'joint-tallied-as-union', item: '8', profile: 'members', seed: 11, story: 'a joint configuration decides by a majority of the union of both halves (CCF#3837, async-raft#62)',
+    name: 'joint-tallied-as-union', item: '8', profile: 'members', seed: 25, story: 'a joint configuration decides by a majority of the union of both halves (CCF#3837, async-raft#62)',
     edits: [{ file: core('quorum'), find: 'Math.min(majorityCommitted(voters.incoming, acked), majorityCommitted(voters.outgoing, acked))', put: 'majorityCommitted([...new Set([...voters.incoming, ...voters.outgoing])], acked)' }],
   },
   {
@@ -164,7 +169,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: core('quorum'), find: 'Math.min(majorityCommitted(voters.incoming, acked), majorityCommitted(voters.outgoing, acked))', put: 'majorityCommitted(voters.incoming, acked)' }],
   },
   {
-    name: 'configuration-of-genesis', item: '10', profile: 'members', seed: 10, halts: true, story: 'a node starts with another configuration than its state holds (openraft#1808, canonical/raft#250); planted into the simulated composition',
+    name: 'configuration-of-genesis', item: '10', profile: 'members', seed: 12, halts: true, story: 'a node starts with another configuration than its state holds (openraft#1808, canonical/raft#250); planted into the simulated composition',
     edits: [{ file: 'test/sim/sim-node.ts', find: 'this.database.members.startConfiguration', put: 'world.genesis.startConfiguration' }],
   },
   {
@@ -188,7 +193,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: 'primitives/member-set.ts', find: 'Math.ceil((voters + faultyMax(voters) + 1) / 2)', put: 'Math.floor(voters / 2) + 1' }],
   },
   {
-    name: 'leader-in-vain', item: '§5.11', profile: 'members', seed: 13, halts: true, story: 'the leader whose node is being replaced leads on in the joint configuration and can cut nothing (found here)',
+    name: 'leader-in-vain', item: '§5.11', profile: 'members', seed: 25, halts: true, story: 'the leader whose node is being replaced leads on in the joint configuration and can cut nothing (found here)',
     edits: [{ file: 'consensus/driver.ts', find: 'this.#ports.leadsInVain?.() === true', put: 'false' }],
   },
   {

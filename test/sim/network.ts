@@ -75,6 +75,7 @@ export class SimNetwork {
     }
     return {
       send: (to, channel, frame) => this.send(life, to, channel, frame),
+      queuedAppends: (to) => this.#waiting(this.#way(life.node, to, 'append')),
       onMessage: (given) => { handler = given },
       onPeerChange: (given) => { peerHandler = given },
       blame: (node) => this.#disconnect(life.node, node),
@@ -149,11 +150,14 @@ export class SimNetwork {
     return way
   }
 
+  #waiting(way: Way): number {
+    if (way.waiting.length > 0) way.waiting = way.waiting.filter(({ leavesUs }) => leavesUs > this.#scheduler.nowUs)
+    return way.waiting.length
+  }
+
   /** As in production: appends are refused when too many wait, and of the others the oldest gives way. */
   #hasRoom(way: Way, channel: Channel): boolean {
-    if (way.waiting.length === 0) return true
-    way.waiting = way.waiting.filter(({ leavesUs }) => leavesUs > this.#scheduler.nowUs)
-    if (way.waiting.length < WAITING_MAX[channel]) return true
+    if (this.#waiting(way) < WAITING_MAX[channel]) return true
     if (channel === 'control') for (const { arrival } of way.waiting.splice(1, 1)) arrival.cancelled = true
     return channel === 'control'
   }

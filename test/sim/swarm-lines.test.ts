@@ -6,3 +6,7 @@ import { runSeeds } from './fixed-seeds.ts'
 t.setTimeout(290_000)
 
 t.test('bad lines, changing leaders, reads and a lying node break no invariant', async (t) => runSeeds(t, { profiles: ['network', 'leaders', 'reads', 'liar'], from: 1000, eventsMin: 2_500_000 }))
+
+t.test('a node that the quorum needs catches up over a narrow line, which the leader once filled with probes', async (t) => {
+  await runSeeds(t, ...[2001227, 2001347].map((from) => ({ profiles: ['swarm' as const], from, seeds: 1, ticks: 200 })))
+})
