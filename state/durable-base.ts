@@ -27,9 +27,9 @@ export function nodeKey(path: string): Uint8Array {
 const ABSENT = new Uint8Array(0)
 /** What a cached entry costs besides the bytes of its value. */
 const ENTRY_OVERHEAD_BYTES = 250
-/** A node in memory: its heap, and three times its row for strings and inner hashes (measured). */
-const NODE_OVERHEAD_BYTES = 400
-/** Nodes down to this depth stay in memory: at most 4,369 of them, about 9 MiB, and every block of a large tree goes through most of them. */
+/** What a cached node costs besides its bytes: its object, its path and its place in the map. */
+const NODE_OVERHEAD_BYTES = 150
+/** Nodes down to this depth stay in memory: at most 4,369 of them, about 5 MiB, and every block of a large tree goes through most of them. */
 const UPPER_DEPTH = 3
 
 /** A database view that closes when its last user lets go. */
@@ -64,7 +64,7 @@ export class DurableBase implements LayerBase {
     this.#shared = new SharedView(view)
     this.root = root
     this.#values = new RecentCache(options.valueCacheBytes, (value) => value.length + ENTRY_OVERHEAD_BYTES)
-    this.#lowerNodes = new RecentCache(options.nodeCacheBytes, (node) => NODE_OVERHEAD_BYTES + 3 * node.rowBytes)
+    this.#lowerNodes = new RecentCache(options.nodeCacheBytes, (node) => NODE_OVERHEAD_BYTES + node.keptBytes)
   }
 
   get view(): DatabaseView { return this.#shared.view }

@@ -8,7 +8,8 @@ import { KEYSPACE } from './keyspace.ts'
 import { SNAPSHOT_INDEXES } from './snapshot-format.ts'
 import { leafChange, updateTree } from './state-tree.ts'
 import type { LeafChange } from './state-tree.ts'
-import { subtreeDigest, TreeNode } from './tree-node.ts'
+import { subtreeDigest } from './subtree.ts'
+import { TreeNode } from './tree-node.ts'
 
 /** Rows read at a time; each time is one short view of the database. */
 const PAGE_ROWS = 4_000

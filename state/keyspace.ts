@@ -10,7 +10,7 @@ export const KEYSPACE = {
   meta: 0x01,
   /** state key → state value. */
   value: 0x02,
-  /** path of a tree node, one hex digit per byte → row form of tree-node.ts. */
+  /** path of a tree node, one hex digit per byte → row form of tree-layout.ts. */
   node: 0x03,
   /** transaction id (32) → location: height (8) ‖ position (4). */
   transaction: 0x10,

@@ -24,8 +24,9 @@ export class RecentCache<V> {
   }
 
   set(key: string, value: V): void {
-    // An overwritten entry counts twice; that only makes the generation change a little early.
-    this.#cost += this.#costOf(value)
+    // What is replaced counts no more: else the few entries that change all the time would push out the others.
+    const replaced = this.#young.get(key)
+    this.#cost += this.#costOf(value) - (replaced === undefined ? 0 : this.#costOf(replaced))
     this.#young.set(key, value)
     if (this.#cost < this.#costMax) return
     this.#old = this.#young

@@ -9,7 +9,7 @@ import { SNAPSHOT_LIMITS, invalidSnapshot, stateChunkSchema, unpackIndexRows, un
 import type { ChunkEntry, ReadManifest } from './snapshot-format.ts'
 import { buildChunk, joinTops, leavesAt, rootFrom } from './snapshot-tree.ts'
 import type { BuiltChunk, TopSlot } from './snapshot-tree.ts'
-import { Leaf } from './tree-node.ts'
+import { Leaf } from './subtree.ts'
 import type { TreeNode } from './tree-node.ts'
 import { positionOperations } from './world-state.ts'
 

@@ -4,8 +4,11 @@ import { invalidSnapshot } from './snapshot-format.ts'
 import type { ChunkEntry, PackedRow } from './snapshot-format.ts'
 import { loadNode } from './state-tree.ts'
 import type { NodeSource } from './state-tree.ts'
-import { join, Leaf, SLOTS, subtreeDigest, TreeNode } from './tree-node.ts'
-import type { Subtree } from './tree-node.ts'
+import { join, Leaf, subtreeDigest } from './subtree.ts'
+import type { Subtree } from './subtree.ts'
+import { SLOTS } from './tree-layout.ts'
+import { TreeNode } from './tree-node.ts'
+import type { SlotChange } from './tree-node.ts'
 import { worldError } from './world-errors.ts'
 
 const HEX_DIGITS = '0123456789abcdef'
@@ -14,7 +17,7 @@ const HEX_DIGITS = '0123456789abcdef'
 export type TreePlace = Pick<ChunkEntry, 'bits' | 'path'>
 
 /** What a part of the state gives to a node that it shares with other parts: one slot of it. */
-export interface TopSlot { readonly path: string; readonly slot: number; readonly subtree: Subtree }
+export interface TopSlot extends SlotChange { readonly path: string }
 
 /** A part of the state as built from its leaves. `nodes`: tree nodes that lie in it entirely, by path. */
 export interface BuiltChunk { readonly digest: Digest; readonly nodes: ReadonlyMap<string, TreeNode>; readonly tops: readonly TopSlot[] }
@@ -52,19 +55,20 @@ export function buildChunk(place: TreePlace, leaves: readonly Leaf[]): BuiltChun
   const nodes = new Map<string, TreeNode>()
   const build = (path: string, from: number, to: number): Subtree => {
     if (to - from < 2) return leaves[from] !== undefined && to > from ? leaves[from] : null
-    const node = new TreeNode()
-    fillSlots(node, path, from, to)
+    const node = nodeOf(path, from, to)
     nodes.set(path, node)
     return node.whole
   }
-  const fillSlots = (node: TreeNode, path: string, from: number, to: number): void => {
+  const nodeOf = (path: string, from: number, to: number): TreeNode => {
+    const slots: SlotChange[] = []
     for (let at = from; at < to;) {
       const nibble = nibbleAt(leaves[at]!.keyHash, path.length)
       let end = at + 1
       while (end < to && nibbleAt(leaves[end]!.keyHash, path.length) === nibble) end++
-      node.setSlot(nibble, build(path + HEX_DIGITS[nibble], at, end))
+      slots.push({ slot: nibble, subtree: build(path + HEX_DIGITS[nibble], at, end) })
       at = end
     }
+    return TreeNode.EMPTY.with(slots)
   }
   const { bits } = place
   const own = nibblesOf(place)
@@ -73,8 +77,7 @@ export function buildChunk(place: TreePlace, leaves: readonly Leaf[]): BuiltChun
     return { digest: subtreeDigest(subtree), nodes, tops: [{ path: own.slice(0, -1), slot: HEX_DIGITS.indexOf(own.at(-1)!), subtree }] }
   }
   // The part is some slots of a node whose other slots belong to its neighbours.
-  const top = new TreeNode()
-  fillSlots(top, own, 0, leaves.length)
+  const top = nodeOf(own, 0, leaves.length)
   const shared = bits % 4
   let position = 1
   for (let bit = 0; bit < shared; bit++) position = 2 * position + bitAt(place.path, bits - shared + bit)
@@ -117,19 +120,15 @@ export function rootFrom({ bits, path }: TreePlace, digest: Digest, siblings: re
 
 /** Puts together the nodes that parts share, lowest first; the root node is always among them. Returns them with the state root. */
 export function joinTops(tops: Iterable<TopSlot>): { readonly root: Digest; readonly nodes: ReadonlyMap<string, TreeNode> } {
-  const open = new Map<string, TreeNode>([['', new TreeNode()]])
-  const at = (path: string): TreeNode => {
-    let node = open.get(path)
-    if (node === undefined) open.set(path, (node = new TreeNode()))
-    return node
-  }
-  for (const { path, slot, subtree } of tops) at(path).setSlot(slot, subtree)
+  const open = new Map([['', TreeNode.EMPTY]])
+  const hang = (top: TopSlot): void => { open.set(top.path, (open.get(top.path) ?? TreeNode.EMPTY).with([top])) }
+  for (const top of tops) hang(top)
   const nodes = new Map<string, TreeNode>()
   for (let depth = Math.max(...[...open.keys()].map(({ length }) => length)); depth > 0; depth--) {
     for (const [path, node] of [...open].filter(([{ length }]) => length === depth)) {
       const { whole } = node
       if (typeof whole === 'string') nodes.set(path, node)
-      at(path.slice(0, -1)).setSlot(HEX_DIGITS.indexOf(path.at(-1)!), whole)
+      hang({ path: path.slice(0, -1), slot: HEX_DIGITS.indexOf(path.at(-1)!), subtree: whole })
     }
   }
   const root = open.get('')!

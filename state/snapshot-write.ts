@@ -16,7 +16,8 @@ import type { Part } from './snapshot-sort.ts'
 import { renewedParts } from './snapshot-renew.ts'
 import type { Renewal } from './snapshot-renew.ts'
 import { leavesAt, placeSiblings, rootFrom, subtreeOf } from './snapshot-tree.ts'
-import { subtreeDigest, TreeNode } from './tree-node.ts'
+import { subtreeDigest } from './subtree.ts'
+import { TreeNode } from './tree-node.ts'
 import { worldError } from './world-errors.ts'
 
 /** The replay window as it stood after the snapshot's block, packed by the caller, each piece at most a part long. */

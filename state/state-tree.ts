@@ -1,7 +1,8 @@
 import { toHex } from '../primitives/bytes.ts'
 import type { StateProof } from '../primitives/state-proof.ts'
 import { type Digest, digestOf, nibbleAt, textToBytes } from './digest.ts'
-import { Leaf, subtreeDigest, type Subtree, TreeNode } from './tree-node.ts'
+import { Leaf, subtreeDigest, type Subtree } from './subtree.ts'
+import { type SlotChange, TreeNode } from './tree-node.ts'
 import { worldError } from './world-errors.ts'
 
 /**
@@ -9,7 +10,7 @@ import { worldError } from './world-errors.ts'
  * Only the newest version of a node is kept, under its path: hex digits of the key-hash prefix its leaves share, '' for the root node.
  */
 export interface NodeSource {
-  /** The node at `path`, not to be changed; undefined when there is none. */
+  /** The node at `path`; undefined when there is none. */
   nodeAt(path: string): TreeNode | undefined
 }
 
@@ -43,17 +44,19 @@ class TreeUpdate {
     this.#changes = changes
   }
 
-  /** Applies changes [from, to), which share `path`, to `node` and returns what its parent must hold. `stored`: a row exists under `path`. */
-  node(path: string, node: TreeNode, from: number, to: number, stored: boolean): Subtree {
+  /** Applies changes [from, to), which share `path`, to the node there and returns what its parent must hold. `stored`: a row exists under `path`. */
+  node(path: string, before: TreeNode, from: number, to: number, stored: boolean): Subtree {
     const depth = path.length
+    const slots: SlotChange[] = []
     while (from < to) {
       const nibble = nibbleAt(this.#changes[from]!.keyHash, depth)
       let next = from + 1
       while (next < to && nibbleAt(this.#changes[next]!.keyHash, depth) === nibble) next++
-      node.setSlot(nibble, this.#slot(path + HEX_DIGITS[nibble], node.slot(nibble), from, next))
+      slots.push({ slot: nibble, subtree: this.#slot(path + HEX_DIGITS[nibble], before.slot(nibble), from, next) })
       from = next
     }
-    const whole = node.whole
+    const node = before.with(slots)
+    const { whole } = node
     // A node of one leaf or none lives on in its parent's slot; only the root node has no parent.
     if (typeof whole === 'string' || depth === 0) this.nodes.set(path, node)
     else if (stored) this.nodes.set(path, null)
@@ -61,28 +64,27 @@ class TreeUpdate {
   }
 
   #slot(path: string, current: Subtree, from: number, to: number): Subtree {
-    if (typeof current === 'string') return this.node(path, loadNode(this.#source, path, current).clone(), from, to, true)
+    if (typeof current === 'string') return this.node(path, loadNode(this.#source, path, current), from, to, true)
     const first = this.#changes[from]!
     if (to - from === 1 && (current === null || current.keyHash === first.keyHash)) return first.leaf
-    const child = new TreeNode()
-    if (current !== null) child.setSlot(nibbleAt(current.keyHash, path.length), current)
+    const child = current === null ? TreeNode.EMPTY : TreeNode.EMPTY.with([{ slot: nibbleAt(current.keyHash, path.length), subtree: current }])
     return this.node(path, child, from, to, false)
   }
 }
 
 /**
  * Applies `changes` (each key at most once, any order; sorted in place) to the tree under `root` and returns the new root and the changed nodes.
- * Paths that keys share are hashed once: with 300 changes at a time about 9 µs a key in a tree of 10,000, 20 µs in one of 100,000 (bench/state.ts).
+ * Paths that keys share are hashed once.
  */
 export function updateTree(source: NodeSource, root: Digest, changes: LeafChange[]): { readonly root: Digest; readonly nodes: NodeChanges } {
   if (changes.length === 0) return { root, nodes: new Map() }
   changes.sort((a, b) => (a.keyHash < b.keyHash ? -1 : 1))
   const update = new TreeUpdate(source, changes)
-  return { root: subtreeDigest(update.node('', rootNode(source, root).clone(), 0, changes.length, true)), nodes: update.nodes }
+  return { root: subtreeDigest(update.node('', rootNode(source, root), 0, changes.length, true)), nodes: update.nodes }
 }
 
 function rootNode(source: NodeSource, root: Digest): TreeNode {
-  const node = source.nodeAt('') ?? new TreeNode()
+  const node = source.nodeAt('') ?? TreeNode.EMPTY
   if (subtreeDigest(node.whole) !== root) throw worldError('STATE_DAMAGED', { treePath: '(root)', root: toHex(textToBytes(root)) })
   return node
 }

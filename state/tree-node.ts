@@ -1,73 +1,52 @@
-import { type Digest, leafDigest, pairDigest, PLACEHOLDER } from './digest.ts'
+import { DIGEST_BYTES } from './digest.ts'
+import { Leaf, type Subtree } from './subtree.ts'
+import { TreeDraft } from './tree-draft.ts'
+import { kindAt, type Layout, offsetAt, ROW_HEAD_BYTES, SLOTS, slotOffset } from './tree-layout.ts'
 import { worldError } from './world-errors.ts'
 
-/** One key of the tree; immutable, so versions of a node share it. */
-export class Leaf {
-  readonly keyHash: Digest
-  readonly valueHash: Digest
-  #digest: Digest | undefined
+/** What is to hang in one slot (0–15) of a node. */
+export interface SlotChange { readonly slot: number; readonly subtree: Subtree }
 
-  constructor(keyHash: Digest, valueHash: Digest) {
-    this.keyHash = keyHash
-    this.valueHash = valueHash
-  }
-
-  get digest(): Digest {
-    return (this.#digest ??= leafDigest(this.keyHash, this.valueHash))
-  }
-}
-
-/** What hangs at a position: nothing, exactly one leaf (which stands in for its whole subtree), or the hash of a subtree with two leaves or more. */
-export type Subtree = null | Leaf | Digest
-
-export function subtreeDigest(subtree: Subtree): Digest {
-  return subtree === null ? PLACEHOLDER : typeof subtree === 'string' ? subtree : subtree.digest
-}
-
-/** JMT's rule: an empty subtree is the placeholder, a subtree with one leaf is that leaf, any other is the hash of its halves. */
-export function join(left: Subtree, right: Subtree): Subtree {
-  if (left === null && typeof right !== 'string') return right
-  if (right === null && typeof left !== 'string') return left
-  return pairDigest(subtreeDigest(left), subtreeDigest(right))
-}
-
-export const SLOTS = 16
+/** Shared, since no node is made while another is. */
+const draft = new TreeDraft()
 
 /**
- * Four levels of the binary tree stored as one row: a heap of 31 positions, 1 the node itself, 16–31 its slots. Slots hold leaves in place, so a leaf
- * costs no row of its own. The inner positions are computed when asked for and kept, so a changed slot costs four hashes.
+ * Four levels of the binary tree, stored as one row (tree-layout.ts); immutable. Slots hold leaves in place, so a leaf costs no row of its own; the hashes above the
+ * slots are kept, so a changed slot costs four. All of it is one string of a character per byte: the collector has nothing to follow in it (ADR 0029).
  */
-export class TreeNode {
-  readonly #heap: (Subtree | undefined)[]
-  #rowBytes = 0
+export class TreeNode implements Layout {
+  static readonly EMPTY = new TreeNode('\0'.repeat(ROW_HEAD_BYTES), { used: 0, leaves: 0, hashed: 0 })
 
-  constructor(heap?: (Subtree | undefined)[]) {
-    this.#heap = heap ?? new Array<Subtree | undefined>(2 * SLOTS).fill(null)
+  readonly used: number
+  readonly leaves: number
+  readonly hashed: number
+  readonly #text: string
+
+  private constructor(text: string, { used, leaves, hashed }: Layout) {
+    this.#text = text
+    this.used = used
+    this.leaves = leaves
+    this.hashed = hashed
   }
 
-  /** A copy that may be changed; the original stays as it is. */
-  clone(): TreeNode {
-    return new TreeNode(this.#heap.slice())
+  /** This node with other contents in some slots; of two changes of one slot the later counts. */
+  with(changes: readonly SlotChange[]): TreeNode {
+    draft.begin(this.#text, this)
+    for (const { slot, subtree } of changes) draft.setSlot(slot, subtree)
+    return new TreeNode(draft.finish(), draft)
   }
 
   slot(index: number): Subtree {
-    return this.#heap[SLOTS + index] ?? null
-  }
-
-  setSlot(index: number, subtree: Subtree): void {
-    let position = SLOTS + index
-    this.#rowBytes = 0
-    this.#heap[position] = subtree
-    for (position >>= 1; position > 0; position >>= 1) this.#heap[position] = undefined
+    return this.subtree(SLOTS + index)
   }
 
   /** What hangs at heap `position` (1–31). */
   subtree(position: number): Subtree {
-    const known = this.#heap[position]
-    if (known !== undefined) return known
-    const joined = join(this.subtree(2 * position), this.subtree(2 * position + 1))
-    this.#heap[position] = joined
-    return joined
+    const kind = kindAt(this, position)
+    if (kind === 'nothing') return null
+    const at = offsetAt(this, position)
+    const first = this.#text.slice(at, at + DIGEST_BYTES)
+    return kind === 'hash' ? first : new Leaf(first, this.#text.slice(at + DIGEST_BYTES, at + 2 * DIGEST_BYTES))
   }
 
   /** The node as its parent sees it. */
@@ -77,35 +56,17 @@ export class TreeNode {
 
   /** Bytes of the row form. */
   get rowBytes(): number {
-    if (this.#rowBytes > 0) return this.#rowBytes
-    let bytes = 4
-    for (let position = SLOTS; position < 2 * SLOTS; position++) {
-      const subtree = this.#heap[position]
-      if (subtree) bytes += typeof subtree === 'string' ? 32 : 64
-    }
-    this.#rowBytes = bytes
-    return bytes
+    return slotOffset(this, SLOTS)
   }
 
-  /** Row form: u16 bits of the used slots, u16 bits of those that are leaves, then per used slot 64 bytes (key hash, value hash) or 32 (subtree hash). Written at `at`; returns its end. */
+  /** Bytes of the row and the hashes above it. */
+  get keptBytes(): number {
+    return this.#text.length
+  }
+
+  /** Writes the row form at `at`; returns its end. */
   writeRow(target: Buffer, at: number): number {
-    let used = 0
-    let leaves = 0
-    // Handed over at once: crossing into native code costs as much as a hundred bytes.
-    let text = ''
-    for (let index = 0; index < SLOTS; index++) {
-      const subtree = this.#heap[SLOTS + index]
-      if (!subtree) continue
-      used |= 1 << index
-      if (typeof subtree === 'string') text += subtree
-      else {
-        leaves |= 1 << index
-        text += subtree.keyHash + subtree.valueHash
-      }
-    }
-    target.writeUInt16BE(used, at)
-    target.writeUInt16BE(leaves, at + 2)
-    return at + 4 + target.write(text, at + 4, 'latin1')
+    return at + target.write(this.#text, at, this.rowBytes, 'latin1')
   }
 
   /** The row form by itself. */
@@ -117,19 +78,11 @@ export class TreeNode {
   }
 
   /** Inverse of `encode`; `STATE_DAMAGED` naming `path` for any other bytes. */
-  static decode(bytes: Uint8Array, path: string): TreeNode {
-    const row = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-    if (row.length < 4) throw worldError('STATE_DAMAGED', { treePath: path })
-    const used = row.readUInt16BE(0)
-    const leaves = row.readUInt16BE(2)
-    const heap = new Array<Subtree | undefined>(2 * SLOTS).fill(undefined)
-    let at = 4
-    for (let index = 0; index < SLOTS; index++) {
-      if (((used >> index) & 1) === 0) heap[SLOTS + index] = null
-      else if (((leaves >> index) & 1) === 0) heap[SLOTS + index] = row.toString('latin1', at, (at += 32))
-      else heap[SLOTS + index] = new Leaf(row.toString('latin1', at, at + 32), row.toString('latin1', at + 32, (at += 64)))
-    }
-    if (at !== row.length || (leaves & ~used) !== 0) throw worldError('STATE_DAMAGED', { treePath: path })
-    return new TreeNode(heap)
+  static decode(row: Uint8Array, path: string): TreeNode {
+    if (row.length < ROW_HEAD_BYTES) throw worldError('STATE_DAMAGED', { treePath: path })
+    const layout = { used: (row[0]! << 8) | row[1]!, leaves: (row[2]! << 8) | row[3]!, hashed: 0 }
+    if ((layout.leaves & ~layout.used) !== 0 || slotOffset(layout, SLOTS) !== row.length) throw worldError('STATE_DAMAGED', { treePath: path })
+    draft.begin(row, layout)
+    return new TreeNode(draft.finish(), draft)
   }
 }

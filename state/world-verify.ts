@@ -2,7 +2,9 @@ import { bytesToText, toHex } from '../primitives/bytes.ts'
 import type { DatabaseView } from './database.ts'
 import { type Digest, digestOf, PLACEHOLDER, textToBytes } from './digest.ts'
 import { rowKey, spaceEnd } from './keyspace.ts'
-import { Leaf, SLOTS, subtreeDigest, TreeNode } from './tree-node.ts'
+import { Leaf, subtreeDigest } from './subtree.ts'
+import { SLOTS } from './tree-layout.ts'
+import { TreeNode } from './tree-node.ts'
 import { worldError } from './world-errors.ts'
 
 export interface VerifyReport { readonly height: number; readonly values: number; readonly nodes: number }

@@ -25,3 +25,10 @@ t.test('a refreshed value replaces the one held, young or old, and nothing else 
   t.same([cache.get('old'), cache.get('young'), cache.get('stranger'), asked], ['2', '2', undefined, false])
   t.end()
 })
+
+t.test('an entry that changes all the time pushes out no other', async (t) => {
+  const cache = new RecentCache<number>(20, () => 1)
+  cache.set('still', 0)
+  for (let i = 0; i < 100; i++) cache.set('changing', i)
+  t.equal(cache.get('still'), 0)
+})
