@@ -5,10 +5,10 @@ import type { SignatureItem } from '../primitives/signature.ts'
 import { Slab } from '../primitives/slab.ts'
 import { RecentCache } from '../state/recent-cache.ts'
 
-/** Transactions remembered: twice as many as wait and stand in blocks on their way. */
-const REMEMBERED_MAX = 10_000
+/** Half of these are remembered for certain: twice a full mempool, which is how many may be read between a transaction's arrival here and its block. */
+const REMEMBERED_MAX = 40_000
 /** Bytes that one of those may have; a larger one counts as several. Also what is refused is remembered, and anybody may send it. */
-const REMEMBERED_BYTES = 4 * 1024
+const REMEMBERED_BYTES = 1024
 /** The end of a transaction's bytes is the end of its signature: as good as random, and a tenth of the price of a hash. */
 const TAIL_BYTES = 24
 
