@@ -45,6 +45,8 @@ export function readBigInteger(cursor: Cursor): bigint | Miss {
   if ((tag !== 0xd3 && tag !== 0xcf) || cursor.at + 8 > bytes.length) return MISS
   const high = readInteger(cursor, 4)
   const low = readInteger(cursor, 4)
+  // Heights and times are exact as numbers, which spares four intermediate bigints.
+  if (tag === 0xd3 && high < 2 ** 21) return BigInt(high * 2 ** 32 + low)
   const value = (BigInt(high) << 32n) | BigInt(low)
   if (tag === 0xcf) return high < 0x80000000 ? MISS : value
   return BigInt.asIntN(64, value)
@@ -65,7 +67,7 @@ export function readBytes(cursor: Cursor): Uint8Array | Miss {
   if (end > bytes.length) return MISS
   const from = cursor.at
   cursor.at = end
-  if (cursor.share) return new Uint8Array(bytes.buffer, bytes.byteOffset + from, length)
+  if (cursor.shared !== undefined) return new Uint8Array(cursor.shared, bytes.byteOffset + from, length)
   if (length > SMALL_BYTES) return new Uint8Array(bytes.subarray(from, end))
   const value = new Uint8Array(length)
   for (let to = 0; to < length; to++) value[to] = bytes[from + to]!

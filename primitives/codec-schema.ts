@@ -1,6 +1,7 @@
 import { maybeFromHex, toHex } from './bytes.ts'
 import { MISS, asciiBytes, readAscii, readBigInteger, readBoolean, readBytes, readCount, readNil, readU32, readWord, take, wireName } from './codec-read.ts'
 import type { Miss } from './codec-read.ts'
+import { RecentWords } from './codec-words.ts'
 import { writeAscii, writeBigInteger, writeBoolean, writeBytes, writeCount, writeNil, writeRaw, writeU32 } from './codec-write.ts'
 import type { Cursor, Fault, JsonValue, Parsed, Schema, SchemaShape, Sink, Value } from './codec-types.ts'
 
@@ -91,16 +92,11 @@ export const bytes = ({ max }: { readonly max: number }): Schema<Uint8Array> => 
 
 /** Well-formed text of at most `max` UTF-16 units, without a byte order mark in front: decoders of browsers drop one. Never in a call's arguments (DESIGN §5.12). */
 export function text({ max, pattern }: { readonly max: number; readonly pattern?: RegExp }): Schema<string> {
-  // The same few words come again and again.
-  let last = ''
-  const fits = (v: unknown): boolean => typeof v === 'string' && v.length <= max && v.isWellFormed() && !v.startsWith('\ufeff') && (pattern === undefined || pattern.test(v))
-  return leaf({ kind: 'text', max }, readAscii, writeAscii, (v) => {
-    if (pattern === undefined) return fits(v)
-    if (v === last && last !== '') return true
-    if (!fits(v)) return false
-    last = v as string
-    return true
-  }, `must be well-formed text of at most ${max} characters${pattern === undefined ? '' : ` matching ${pattern.source}`}`)
+  const isText = (v: unknown): v is string => typeof v === 'string' && v.length <= max && v.isWellFormed() && !v.startsWith('\ufeff')
+  const rule = `must be well-formed text of at most ${max} characters`
+  if (pattern === undefined) return leaf({ kind: 'text', max }, readAscii, writeAscii, isText, rule)
+  const words = new RecentWords((v) => isText(v) && pattern.test(v))
+  return leaf({ kind: 'text', max }, (cursor) => words.read(cursor), writeAscii, (v) => words.fits(v), `${rule} matching ${pattern.source}`)
 }
 
 /** One of a closed list of words. */

@@ -20,8 +20,8 @@ export type SchemaShape =
   | { readonly kind: 'text'; readonly max: number }
   | { readonly kind: 'u32' | 'u64' | 'i64' | 'boolean' }
 
-/** Where a reader stands; `at` is anywhere after a miss. `share`: byte strings are views into `bytes` instead of copies. */
-export interface Cursor { readonly bytes: Uint8Array; at: number; readonly share: boolean }
+/** Where a reader stands; `at` is anywhere after a miss. `shared`: the buffer of `bytes`, when byte strings are views into it instead of copies. */
+export interface Cursor { readonly bytes: Uint8Array; at: number; readonly shared: ArrayBufferLike | undefined }
 
 /** Where a writer stands; what lies before `at` is written. */
 export interface Sink { bytes: Uint8Array; view: DataView; at: number }

@@ -122,7 +122,7 @@ export function writeCount(sink: Sink, count: number, base: number, wide: number
 export function writeRaw(sink: Sink, value: Uint8Array): boolean {
   room(sink, value.length)
   const { bytes } = sink
-  if (value.length > 48) bytes.set(value, sink.at)
+  if (value.length > 16) bytes.set(value, sink.at)
   else for (let i = 0; i < value.length; i++) bytes[sink.at + i] = value[i]!
   sink.at += value.length
   return true

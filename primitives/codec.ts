@@ -70,7 +70,7 @@ export function decode<T>(schema: Schema<T>, bytes: Uint8Array, limits: { readon
   if (bytes.length > bytesMax) {
     throw new SteleError({ code: 'CODEC_TOO_LARGE', message: 'more bytes than allowed here', details: { bytes: bytes.length, bytesMax } })
   }
-  const cursor = { bytes, at: 0, share: limits.share === true }
+  const cursor = { bytes, at: 0, shared: limits.share === true ? bytes.buffer : undefined }
   const read = schema.read(cursor)
   if (read !== MISS && cursor.at === bytes.length) return read
   return decodeSlowly(schema, bytes)

@@ -33,9 +33,10 @@ pair[0] = NODE[0]!
 
 /** Root over `count` ≥ 1 hashes that stand behind each other in `level`, which is used up: each level is written over the one below, so that nothing is made for a hash. */
 function foldUp(level: Uint8Array, count: number): Uint8Array {
+  if (count === 1) return level
   for (let size = count; size > 1; size = (size + 1) >> 1) {
     for (let i = 0; i + 1 < size; i += 2) {
-      for (let from = i * HASH_BYTES, at = 1; at < pair.length; at++) pair[at] = level[from++]!
+      pair.set(level.subarray(i * HASH_BYTES, (i + 2) * HASH_BYTES), 1)
       sha256Into(pair, level, (i >> 1) * HASH_BYTES)
     }
     // An odd last node moves up unchanged.

@@ -7,7 +7,7 @@ const SHARE_MAX = SLAB_BYTES / 4
  * freed one by one, and a shorter one has parts that a piece shares. A piece keeps its whole slab alive, so pieces of one slab should die at about the same time.
  */
 export class Slab {
-  #bytes = new Uint8Array(0)
+  #buffer = new ArrayBuffer(0)
   #at = 0
 
   /** The parts behind each other, as bytes of their own. */
@@ -26,11 +26,11 @@ export class Slab {
   /** `length` bytes, all zero. */
   take(length: number): Uint8Array {
     if (length > SHARE_MAX) return new Uint8Array(length)
-    if (this.#at + length > this.#bytes.length) {
-      this.#bytes = new Uint8Array(SLAB_BYTES)
+    if (this.#at + length > this.#buffer.byteLength) {
+      this.#buffer = new ArrayBuffer(SLAB_BYTES)
       this.#at = 0
     }
-    const piece = new Uint8Array(this.#bytes.buffer, this.#at, length)
+    const piece = new Uint8Array(this.#buffer, this.#at, length)
     this.#at += length
     return piece
   }

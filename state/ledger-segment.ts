@@ -2,7 +2,8 @@ import { join } from 'node:path'
 import { DATA_OFFSET, FORMAT_VERSION, HEADER_OFFSETS, encodeSegmentHeader } from './ledger-format.ts'
 import type { FileSystem, OpenFile } from './file-system.ts'
 
-const ZEROS = new Uint8Array(1024 * 1024)
+/** Linux caches a file in pieces as large as the writes that made it, and goes through the whole piece for every later write into it and every sync. */
+const ZEROS = new Uint8Array(128 * 1024)
 const SEGMENT_NAME = /^(\d{8})\.segment$/
 const SPARE_NAME = /^(\d{8})\.spare$/
 
