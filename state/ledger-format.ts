@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { Slab } from '../primitives/slab.ts'
 import { concatBytes, u64Bytes, utf8Bytes } from '../primitives/bytes.ts'
 
 /**
@@ -115,9 +116,12 @@ export function maybeDecodeSegmentHeader(bytes: Uint8Array): SegmentHeader | und
   }
 }
 
+/** Small parts of records, which live until their batch is written. */
+export const outgoing = new Slab()
+
 /** Writes header without its durable ordinal and its own checksum; `sealRecordHeader` adds both when the batch goes out. */
 export function encodeRecordHeader(header: RecordHeader): Uint8Array {
-  const bytes = new Uint8Array(RECORD_HEADER_BYTES)
+  const bytes = outgoing.take(RECORD_HEADER_BYTES)
   writeU32(bytes, 0, RECORD_MAGIC)
   writeU32(bytes, 4, header.payloadBytes)
   bytes[8] = header.type
@@ -179,7 +183,7 @@ export function setRecordChecksum(header: Uint8Array, checksum: number): void {
 }
 
 export function encodeSlot(slot: Slot, seed: number, slotOffset: number): Uint8Array {
-  const bytes = new Uint8Array(SLOT_BYTES)
+  const bytes = outgoing.take(SLOT_BYTES)
   bytes.set(SLOT_MAGIC, 0)
   const { sequence, segment, offset, ordinal, checksum, lastType, index, indexTerm, height, term, vote, commit, attestedEpoch, attestedHeight, bootCounter } = slot
   writeIntegers(bytes, 8, [sequence, segment, offset, ordinal, checksum, lastType, index, indexTerm, height, term, vote, commit, attestedEpoch, attestedHeight, bootCounter])

@@ -1,6 +1,6 @@
 import { SteleError } from '../primitives/error.ts'
 import { utf8Bytes } from '../primitives/bytes.ts'
-import { HASH_BYTES, RECORD_TYPES, readInteger, writeInteger, writeIntegers } from './ledger-format.ts'
+import { HASH_BYTES, RECORD_TYPES, outgoing, readInteger, writeInteger, writeIntegers } from './ledger-format.ts'
 import type { RecordType } from './ledger-format.ts'
 
 /** One Raft log entry; what `data` means is the caller's business. */
@@ -118,7 +118,7 @@ export function decodePayload(header: { type: RecordType; flags: number; term: n
 }
 
 function entryPrefix(entry: Entry, previous: PreviousEntry): Uint8Array {
-  const bytes = new Uint8Array(ENTRY_PREFIX_BYTES)
+  const bytes = outgoing.take(ENTRY_PREFIX_BYTES)
   writeInteger(bytes, 0, previous.term)
   writeInteger(bytes, 8, previous.height)
   bytes.set(previous.hash, 16)
@@ -127,7 +127,7 @@ function entryPrefix(entry: Entry, previous: PreviousEntry): Uint8Array {
 }
 
 function integers(...values: number[]): Uint8Array {
-  const bytes = new Uint8Array(8 * values.length)
+  const bytes = outgoing.take(8 * values.length)
   writeIntegers(bytes, 0, values)
   return bytes
 }

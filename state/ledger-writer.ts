@@ -156,6 +156,9 @@ export class LedgerWriter {
   }
 
   async #writeGroup(): Promise<void> {
+    // This sync takes along what waited for the idle one, which would only stand in the way of the next batch.
+    this.#cancelIdle?.()
+    this.#cancelIdle = undefined
     const group = this.#nextGroup()
     this.#inFlight = group
     const first = group[0]
@@ -202,9 +205,11 @@ export class LedgerWriter {
     if (item.slotState !== undefined) {
       const { index, indexTerm, height, term, vote, commit, attestedEpoch, attestedHeight, bootCounter, lastHash } = item.slotState
       const { ordinal, checksum, lastType } = item.link
+      // One number for each slot that is written, not for each batch: the number chooses the place.
+      const sequence = this.#pendingSlot?.sequence ?? ++this.#slotSequence
       // Field by field: spreading three objects costs more than all the rest of this function.
       this.#pendingSlot = {
-        sequence: ++this.#slotSequence, segment: item.segment, offset: item.offset + item.bytes, ordinal, checksum, lastType,
+        sequence, segment: item.segment, offset: item.offset + item.bytes, ordinal, checksum, lastType,
         index, indexTerm, height, term, vote, commit, attestedEpoch, attestedHeight, bootCounter, lastHash,
       }
     }

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { encodeSegmentHeader, HEADER_OFFSETS, maybeDecodeSegmentHeader, SLOT_OFFSETS } from '../../state/ledger-format.ts'
 import { nodeFileSystem, nodeTimers } from '../../state/node-file-system.ts'
 import { openLedger } from '../../state/ledger-open.ts'
 import { scanLedger } from '../../state/ledger-verify.ts'
@@ -14,7 +15,6 @@ t.test('what cannot be opened is refused with its code', async (t) => {
   await (await openNormal(disk)).close()
   await t.rejects(openLedger(testOptions({ chainId: new Uint8Array(32).fill(2) }), testCollaborators(disk)), { code: 'LEDGER_WRONG_CHAIN' })
   await t.rejects(scanLedger(disk, DIRECTORY, undefined, new Uint8Array(32)), { code: 'LEDGER_WRONG_CHAIN' })
-  const { encodeSegmentHeader, HEADER_OFFSETS, maybeDecodeSegmentHeader } = await import('../../state/ledger-format.ts')
   const header = maybeDecodeSegmentHeader(disk.bytesOf(FIRST))
   if (header === undefined) throw new Error('no header')
   for (const offset of HEADER_OFFSETS) disk.bytesOf(FIRST).set(encodeSegmentHeader({ ...header, version: 2 }), offset)
@@ -211,4 +211,37 @@ t.test('the same on a real disk', async (t) => {
   const small = await openNormal(nodeFileSystem, more, { directory, segmentBytes: 16384 + 8192 })
   t.equal(small.lastIndex(), 60, 'a ledger keeps the segment size it was made with')
   await small.close()
+})
+
+t.test('a batch takes the place of the idle sync, which is due again after it', async (t) => {
+  const timers = new ManualTimers()
+  const ledger = await openNormal(new CrashFileSystem(), { timers })
+  await ledger.append({ entries: [testEntry(1)] })
+  await new Promise(setImmediate)
+  t.equal(timers.count, 1)
+  const second = ledger.append({ entries: [testEntry(2)] })
+  t.equal(timers.count, 0)
+  await second
+  await new Promise(setImmediate)
+  t.equal(timers.count, 1)
+})
+
+t.test('slots alternate however many batches share a sync, so that a torn one leaves the one before', async (t) => {
+  const disk = new CrashFileSystem()
+  const slots: number[] = []
+  const open = disk.open.bind(disk)
+  disk.open = async (path, mode) => {
+    const file = await open(path, mode)
+    const write = file.write.bind(file)
+    file.write = (parts, offset) => {
+      if (SLOT_OFFSETS.some((each) => each === offset)) slots.push(offset)
+      return write(parts, offset)
+    }
+    return file
+  }
+  const ledger = await openNormal(disk, { timers: new ManualTimers() })
+  let index = 0
+  for (const together of [1, 2, 3, 4, 3, 1]) await Promise.all(Array.from({ length: together }, () => ledger.append({ entries: [testEntry(++index)] })))
+  t.ok(slots.length >= 6)
+  t.same(slots.filter((offset, i) => offset === slots[i - 1]), [])
 })
