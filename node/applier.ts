@@ -9,6 +9,9 @@ const INTERVAL_MS = 50
 /** So many changes are load; then flushes start this seldom while nobody waits for one: nodes of the tree that many blocks change are written once for several. */
 const LOAD_ENTRIES = 500
 const LOAD_INTERVAL_MS = 500
+/** Likewise after a flush of so many blocks, however small: its sync holds up those of the ledger, for which clients wait. */
+const STREAM_BLOCKS = 10
+const STREAM_INTERVAL_MS = 200
 /** The same while a node catches up: larger batches write shared tree nodes less often, and nobody waits for receipts. */
 const PAST_INTERVAL_MS = 300
 
@@ -35,12 +38,14 @@ export class Applier {
   #waiting: Applied[] = []
   #waitingEntries = 0
   #lastStartMs = -INTERVAL_MS
+  #lastBlocks = 0
   #flushing: Promise<void> | undefined
   /** The batch on its way to the disk. */
   #batch: Promise<void> = Promise.resolve()
   /** Ends the pause before a flush. */
   #hurry: () => void = () => {}
   readonly #waiters = new Set<{ readonly index: number; readonly resolve: () => void }>()
+  readonly #listeners = new Set<() => void>()
   #committed: { height: number; hash: Uint8Array }
 
   constructor(world: WorldState, head: { readonly height: number; readonly hash: Uint8Array }, onFailure: (error: unknown) => void, boundaries?: Boundaries) {
@@ -79,7 +84,13 @@ export class Applier {
     })
   }
 
-  /** Resolves when everything taken so far is durable. */
+  /** Calls `listener` after each flush, until the returned function is called. It hurries none. */
+  onFlushed(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => { this.#listeners.delete(listener) }
+  }
+
+  /** Resolves when nothing waits any more: for whoever has stopped committing, since under a steady load that is never so. */
   async settled(): Promise<void> {
     while (this.#flushing !== undefined) {
       this.#hurry()
@@ -107,6 +118,7 @@ export class Applier {
     this.#waitingEntries = this.#waiting.reduce((sum, { block }) => sum + (block?.layer.entryCount ?? 0), 0)
     const blocks = batch.flatMap(({ block }) => (block === undefined ? [] : [block]))
     const last = blocks.at(-1)
+    this.#lastBlocks = blocks.length
     for (const block of blocks) this.#boundaries?.written(block)
     if (last !== undefined) this.#committed = { height: last.height, hash: last.hash }
     await this.#world.flush(blocks.map(({ layer }) => layer), { height: this.#committed.height, appliedIndex: batch.at(-1)!.index, blockHash: this.#committed.hash }, blocks.flatMap(indexRows))
@@ -130,10 +142,12 @@ export class Applier {
   #intervalMs(): number {
     if (this.#waiters.size > 0) return INTERVAL_MS
     if (this.#waiting.every(({ isPast }) => isPast)) return PAST_INTERVAL_MS
-    return this.#waitingEntries >= LOAD_ENTRIES ? LOAD_INTERVAL_MS : INTERVAL_MS
+    if (this.#waitingEntries >= LOAD_ENTRIES) return LOAD_INTERVAL_MS
+    return this.#lastBlocks >= STREAM_BLOCKS ? STREAM_INTERVAL_MS : INTERVAL_MS
   }
 
   #wake(): void {
+    for (const listener of this.#listeners) listener()
     for (const waiter of this.#waiters) {
       if (waiter.index > this.#world.appliedIndex) continue
       this.#waiters.delete(waiter)

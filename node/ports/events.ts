@@ -112,21 +112,19 @@ export class NodeEvents implements EventFeed {
   }
 
   /** Resolves once the indexes show a block above `height`, or when the reader goes. */
-  async #wake(height: number, signal: AbortSignal): Promise<void> {
+  #wake(height: number, signal: AbortSignal): Promise<void> {
     const { applier, store } = this.#node.parts
-    await new Promise<void>((resolve) => {
-      const finish = (): void => {
+    return new Promise((resolve) => {
+      const look = (): void => {
+        if (store.height <= height && !signal.aborted) return
         stop()
-        signal.removeEventListener('abort', finish)
+        signal.removeEventListener('abort', look)
         resolve()
       }
-      const stop = this.#node.onCommitted(finish)
-      signal.addEventListener('abort', finish)
-      if (signal.aborted) finish()
-      // Of a block that was committed before and is still on its way to the disk no event comes any more.
-      void applier.settled().then(() => { if (store.height > height) finish() })
+      const stop = applier.onFlushed(look)
+      signal.addEventListener('abort', look)
+      look()
     })
-    await applier.settled()
   }
 }
 

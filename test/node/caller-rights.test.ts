@@ -40,9 +40,10 @@ function scene() {
   const rows: { readonly key: Uint8Array; readonly value: Uint8Array }[] = []
   const node = { parts: {
     config: { node: 1 },
-    world: { view: () => world.state, rows: () => ({ range: async function* () { yield* rows.splice(0) } }) }, rules: { members: { voters: [] } }, applier: { settled: () => Promise.resolve() },
+    world: { view: () => world.state, rows: () => ({ range: async function* () { yield* rows.splice(0) } }) }, rules: { members: { voters: [] } },
+    applier: { onFlushed: (listener: () => void) => { listeners.add(listener); return () => listeners.delete(listener) } },
     store: { height: 1, finalHeight: 0, floor: 1, keeps: () => false, locate: () => ({ height: 1, position: 0 }), receipt: () => encode(receiptSchema, receipt) },
-  }, onCommitted: (listener: () => void) => { listeners.add(listener); return () => listeners.delete(listener) }, onFinal: () => () => undefined } as unknown as SteleNode
+  }, onFinal: () => () => undefined } as unknown as SteleNode
   const head = { asOf: { height: 1 } } as never
   const vault = { office: { get: () => Promise.resolve(undefined) }, mailbox: { list: () => Promise.resolve([]) }, mayPost: () => true } as never
   const audit = new NodeAudit(node, vault, head, silentLogger)
@@ -53,6 +54,7 @@ function scene() {
       const key = new Uint8Array(1 + 32 + 14)
       new DataView(key.buffer).setBigUint64(33, BigInt(height))
       rows.push({ key, value: encode(decisionEvent, decisionOf(receipt)) })
+      Object.assign(node.parts.store, { height })
       for (const listener of listeners) listener()
     },
     listeners,

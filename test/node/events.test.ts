@@ -5,6 +5,7 @@ import { decode, encode } from '../../primitives/codec.ts'
 import { leafHash, merkleRoot, verifyInclusion } from '../../primitives/merkle.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 import { receiptBundle } from '../../primitives/receipt.ts'
+import { Applier } from '../../node/applier.ts'
 import { ChainStore } from '../../node/chain-store.ts'
 import { NodeAudit } from '../../node/ports/audit.ts'
 import { NodeEvents } from '../../node/ports/events.ts'
@@ -20,7 +21,7 @@ import { certifiedBundle, seed, testGenesis } from '../client/fake-node.ts'
 import { Assembly } from '../helpers/assembly.ts'
 
 t.test('readers of a long history who keep pace leave the node its turns', async (t) => {
-  const node = { parts: { store: { height: 400 } }, onCommitted: () => () => undefined } as unknown as SteleNode
+  const node = { parts: { store: { height: 400 } } } as unknown as SteleNode
   const events = new NodeEvents(node, { chain: { block: async ({ height }: { height: number }) => ({ summary: { height } }) } as never, transactions: {} as never, audit: {} as never })
   let turns = 0
   const turn = (): void => { turns++; next = setImmediate(turn) }
@@ -121,8 +122,13 @@ t.test('a block whose event came before it was flushed is told of once it is, th
   const store = { height: 1, finalHeight: 1, floor: 1, block: () => ({ header: { timeMs: 1n } }), receiptBundle: async () => certifiedBundle(testGenesis(4), [{ tx: seed(1), position: 0, code: 'OK', cost: 1, events: [] }], 0) }
   const decision = encode(decisionEvent, { request: seed(1), requester: seed(2), subject: seed(3), record: seed(4), version: 1, sections: [1], action: 'read', purpose: 'TREAT', decision: 'permit', basis: seed(5), until: 1n, readerKey: seed(6), detailsHash: seed(7) })
   const rows = { range: async function* () { if (store.finalHeight === 2) yield { key: new Uint8Array(19), value: decision } } }
-  const applier = { settled: async () => { store.height = 2 } }
-  const node = { parts: { store, applier, finality: { finalHeight: 2 }, world: { view: () => new Assembly(4).state, rows: () => rows } }, onCommitted: () => () => undefined, onFinal: () => () => undefined } as unknown as SteleNode
+  const applier = {
+    onFlushed: (listener: () => void) => {
+      const flush = setImmediate(() => { store.height = 2; listener() })
+      return () => clearImmediate(flush)
+    },
+  }
+  const node = { parts: { store, applier, finality: { finalHeight: 2 }, world: { view: () => new Assembly(4).state, rows: () => rows } }, onFinal: () => () => undefined } as unknown as SteleNode
   const audit = new NodeAudit(node, {} as never, { asOf: {} } as never, silentLogger)
   const { signal } = new AbortController()
   const events = new NodeEvents(node, { chain: { block: async () => ({}) } as never, transactions: {} as never, audit })
@@ -152,4 +158,15 @@ t.test('a custodian that has read blocks which a recovery gave up goes on with t
   nowMs = 200
   const { items, next } = await feed()
   t.same([items.map(({ height }) => height), next.height], [[920, 930, 940], 950])
+})
+
+t.test('a feed goes on while something new is committed during every flush', async (t) => {
+  const FLUSHES = 10
+  const world = { height: 0, flush: async () => { if (++world.height < FLUSHES) applier.apply(world.height + 1, undefined) } }
+  const applier = new Applier(world as never, { height: 0, hash: seed(0) }, (error) => t.error(error))
+  const events = new NodeEvents({ parts: { store: world, applier } } as unknown as SteleNode, { chain: { block: async () => ({}) } as never, transactions: {} as never, audit: {} as never })
+  applier.apply(1, undefined)
+  t.match(await events.headers('0', new AbortController().signal).next(), { value: { cursor: '1' } })
+  t.ok(world.height < FLUSHES, 'before the load has ended')
+  await applier.settled()
 })
