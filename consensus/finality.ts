@@ -21,11 +21,12 @@ const LATE_MAX = 64
 /** Misdeeds remembered, so that a node's further attestations at that height cost no check. */
 const TOLD_MAX = 4096
 /**
- * Before an attestation this node rests, in ms, and goes on resting while more blocks are on their way, though not for longer than `RESTS_MAX` rests. An attestation costs a sync, a round
+ * Before an attestation this node rests, in ms, and goes on resting while more blocks are on their way, though not for more than `RESTS`. An attestation costs a sync, a round
  * of messages and signatures to check, which would compete with the commits that follow; and one covers all blocks before it.
  */
 const REST_MS = 3
-const RESTS_MAX = 16
+/** Lengths of the rests in a row, in units of the first: after each the node wakes up, and the longer it was busy the likelier that is in vain. */
+const RESTS = [1, 1, 2, 4, 8]
 
 export interface FinalityPorts {
   /** Durable before the signature leaves: resolves after the sync that covers the record. */
@@ -382,10 +383,10 @@ export class Finality {
 
   async #rest(): Promise<void> {
     const { isBusy = () => false, timers = processTimers } = this.#ports
-    for (let rests = 0, seen = -1; rests < RESTS_MAX && (seen !== this.#newestCommitted || isBusy(seen)); rests++) {
-      seen = this.#newestCommitted
-      await new Promise<void>((resolve) => { timers.after(resolve, this.#restMs) })
-      if (this.#stopped) return
+    for (const length of RESTS) {
+      const seen = this.#newestCommitted
+      await new Promise<void>((resolve) => { timers.after(resolve, length * this.#restMs) })
+      if (this.#stopped || (seen === this.#newestCommitted && !isBusy(seen))) return
     }
   }
 

@@ -55,6 +55,16 @@ export interface Refused { readonly code: string; readonly root: Uint8Array; rea
 /** What executing a block came to. `set` and `changes` for activations and recoveries only. */
 interface Outcome { readonly receipts: readonly Receipt[]; readonly set?: MemberSet; readonly changes?: readonly VoterChange[] }
 
+/** What has been found out about an entry, each part once. */
+interface Examined {
+  /** When the log takes it; a node that is behind takes thousands of transactions ahead of those it executes. */
+  readonly opened: OpenedBlock
+  /** Before execution, for the signatures of its transactions. */
+  read: ReadBlock | undefined
+  /** A key under which the header's signature is valid. */
+  signedBy: Uint8Array | undefined
+}
+
 const NO_ROOT = new Uint8Array(32)
 
 /**
@@ -66,10 +76,8 @@ export class Executor {
   readonly #ports: ExecutorPorts
   /** Executed and not yet taken by `take`, ascending by index. */
   readonly #blocks: ExecutedBlock[] = []
-  /** Entries are opened once, when the log takes them; a node that is behind takes thousands of transactions ahead of those it executes. */
-  readonly #opened = new WeakMap<Uint8Array, OpenedBlock>()
-  /** Their transactions are decoded once: before execution, for their signatures. */
-  readonly #read = new WeakMap<Uint8Array, ReadBlock>()
+  /** By the bytes of an entry. */
+  readonly #examined = new WeakMap<Uint8Array, Examined>()
   #base: Tip
   #executedIndex: number
   readonly #recovery: SignedRecovery | undefined
@@ -91,14 +99,16 @@ export class Executor {
     return last === undefined ? this.#base : { height: last.height, hash: last.hash, timeMs: last.header.timeMs, history: last.history, layer: last.layer, window: last.window, rules: last.rules }
   }
 
-  /** Signatures of an entry's transactions and of its header, checked in batches ahead of execution; positive verdicts are remembered by the verifier. `isPast`: the block is old, so that nobody sends its transactions any more. */
+  /** Signatures of an entry's transactions and of its header, checked in batches ahead of execution; positive verdicts are remembered. `isPast`: the block is old, so that nobody sends its transactions any more. */
   async prepare(entry: LogEntry, isPast: (header: BlockHeader) => boolean = () => false): Promise<BlockHeader | undefined> {
     if (entry.data.length === 0) return undefined
     const read = this.#readOnce(entry.data, isPast)
     const { header, transactions } = read
     // Blocks before this one may change the voters; then execution verifies the proposer under the right key.
     const key = this.tip.rules.members.voters.find(({ node }) => node === header.proposer)?.attestationKey
-    await Promise.all([...(key === undefined ? [] : [this.#ports.verifyBatch([proposalItem(read, key)])]), this.#ports.reader.verify(transactions)])
+    const examined = this.#examine(entry.data)
+    const [[isSigned]] = await Promise.all([this.#ports.verifyBatch(key === undefined ? [] : [proposalItem(read, key)]), this.#ports.reader.verify(transactions)])
+    if (isSigned === true) examined.signedBy = key
     return header
   }
 
@@ -106,28 +116,27 @@ export class Executor {
   describe(data: Uint8Array): Described | undefined {
     if (data.length === 0) return undefined
     try {
-      const opened = this.#openOnce(data)
+      const { opened } = this.#examine(data)
       return { height: Number(opened.header.height), hash: blockHashOf(this.#options.chain, opened.envelope.header), isChange: isChange(opened) }
     } catch {
       return undefined // Execution finds the fault again and refuses the entry with its code.
     }
   }
 
-  #openOnce(data: Uint8Array): OpenedBlock {
-    let opened = this.#opened.get(data)
-    if (opened === undefined) this.#opened.set(data, (opened = openBlock(data, this.#options.chain)))
-    return opened
+  #examine(data: Uint8Array): Examined {
+    let examined = this.#examined.get(data)
+    if (examined === undefined) this.#examined.set(data, (examined = { opened: openBlock(data, this.#options.chain), read: undefined, signedBy: undefined }))
+    return examined
   }
 
   #readOnce(data: Uint8Array, isPast: (header: BlockHeader) => boolean = () => false): ReadBlock {
-    let read = this.#read.get(data)
-    if (read === undefined) {
-      const opened = this.#openOnce(data)
+    const examined = this.#examine(data)
+    if (examined.read === undefined) {
       const { reader } = this.#ports
-      const past = isPast(opened.header)
-      this.#read.set(data, (read = readOpened(opened, (bytes) => (past ? reader.readOnce(bytes) : reader.read(bytes)))))
+      const past = isPast(examined.opened.header)
+      examined.read = readOpened(examined.opened, (bytes) => (past ? reader.readOnce(bytes) : reader.read(bytes)))
     }
-    return read
+    return examined.read
   }
 
   /**
@@ -180,7 +189,8 @@ export class Executor {
     const read = this.#readOnce(entry.data)
     const rules = this.#rulesFor(read)
     checkHeader(read.header, this.tip, entry.term, rules)
-    return this.#verified(proposalItem(read, proposerKey(read.header, rules.members)))
+    const key = proposerKey(read.header, rules.members)
+    return key === this.#examine(entry.data).signedBy || this.#verified(proposalItem(read, key))
   }
 
   /**
@@ -188,7 +198,7 @@ export class Executor {
    * as long as that is not committed.
    */
   condemnsBlock({ term, data }: LogEntry): boolean {
-    const block = this.#openOnce(data)
+    const block = this.#examine(data).opened
     const { envelope, header } = block
     const { hash, rules } = this.tip
     const { voters } = recoveryIn(envelope, header)?.statement.set ?? rules.members
@@ -321,8 +331,7 @@ export class Executor {
     if (first?.index !== index) return undefined
     this.#blocks.shift()
     // The log keeps recent entries for others; their transactions would stay with them.
-    this.#opened.delete(data)
-    this.#read.delete(data)
+    this.#examined.delete(data)
     this.#ports.reader.forget(first.transactions)
     this.#base = { height: first.height, hash: first.hash, timeMs: first.header.timeMs, history: first.history, layer: first.layer, window: first.window, rules: first.rules }
     return first

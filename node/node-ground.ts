@@ -160,7 +160,7 @@ export class NodeGround {
     rules.load(readerOf(world.view()))
     const window = await recoverWindow(store, rules.chain, registry, tip, rules.limits.lifetimeMsMax, (height) => snapshotWindow(snapshots, height))
     const recovery = recoveryAbove(config.dataDir, rules.members.epoch)
-    const executor = new executorClass({ chain: rules.chain, node: config.node, signer, recovery }, { world, window, registry, reader, knows: (item) => verifier.knows(item), verifyBatch: verifier.verifyBatch.bind(verifier) }, tip, world.appliedIndex)
+    const executor = new executorClass({ chain: rules.chain, node: config.node, signer, recovery }, { world, window, registry, reader, knows: (item) => verifier.knows(item), verifyBatch: (items) => verifier.verifyUnseen(items) }, tip, world.appliedIndex)
     return { executor, window, store }
   }
 

@@ -1,6 +1,6 @@
 import { MessageChannel, Worker } from 'node:worker_threads'
 import type { MessagePort } from 'node:worker_threads'
-import { concatBytes } from '../primitives/bytes.ts'
+import { borrowJoined } from '../primitives/bytes.ts'
 import { SteleError } from '../primitives/error.ts'
 import { sha256Hex } from '../primitives/hash.ts'
 import type { SignatureItem } from '../primitives/signature.ts'
@@ -140,5 +140,5 @@ export class VerifierPool {
 }
 
 function verdictKey({ publicKey, message, signature }: SignatureItem): string {
-  return sha256Hex(concatBytes(publicKey, signature, message))
+  return sha256Hex(borrowJoined(publicKey, signature, message))
 }

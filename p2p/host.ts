@@ -17,6 +17,7 @@ import { noiseCrypto } from './noise-crypto.ts'
 import { withoutFrameErrors } from './noise-frames.ts'
 import { oneWritePerMessage } from './one-write.ts'
 import type { P2pOptions } from './options.ts'
+import { skipUnheardEvents } from './unheard-events.ts'
 import { withBoundedFrames } from './yamux-frames.ts'
 import { updateWindowsRarely } from './yamux-windows.ts'
 
@@ -49,6 +50,7 @@ export interface Host {
 
 export async function createHost(options: HostOptions, collaborators: HostCollaborators): Promise<Host> {
   updateWindowsRarely(STREAM_WINDOW_BYTES)
+  skipUnheardEvents()
   const listen = options.p2p.listen.map(parseAddress)
   const libp2p = await createLibp2p(libp2pInit(await transportKeyPair(options.secret), options, collaborators))
   let state: 'stopped' | 'started' = 'stopped'

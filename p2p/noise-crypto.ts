@@ -49,10 +49,9 @@ function keyPairOf(privateKey: Uint8Array): { publicKey: Uint8Array; privateKey:
   return { publicKey, privateKey }
 }
 
-/** A view; a list of pieces is joined. */
+/** A list of pieces is joined. The library takes any typed array, whatever its published types say. */
 function bufferOf(data: Bytes): Buffer {
-  const bytes = data.subarray()
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  return (data instanceof Uint8Array ? data : data.subarray()) as Buffer
 }
 
 function adOf(ad: Uint8Array): Buffer | null {

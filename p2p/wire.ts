@@ -13,7 +13,7 @@ export function frameHeader(length: number): Uint8Array {
 
 /** Header and payload in one piece; copies the payload. For small payloads, where one write is cheaper than two. */
 export function frameOf(payload: Uint8Array): Uint8Array {
-  const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.length)
+  const frame = Buffer.allocUnsafe(FRAME_HEADER_BYTES + payload.length)
   frame.set(frameHeader(payload.length))
   frame.set(payload, FRAME_HEADER_BYTES)
   return frame

@@ -27,8 +27,9 @@ function verifyPortable(publicKey: Uint8Array, message: Uint8Array, signature: U
   }
 }
 
+/** The library takes any typed array, whatever its published types say. */
 function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  return bytes as Buffer
 }
 
 export interface Signer { readonly publicKey: Uint8Array; sign(message: Uint8Array): Uint8Array }

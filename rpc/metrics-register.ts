@@ -4,12 +4,16 @@ import type { Counter as CounterPort, Gauge as GaugePort, Histogram as Histogram
 /** Defaults of prom-client that Prometheus' own linter refuses: gauges named like counters. */
 const MISNAMED_DEFAULTS = ['nodejs_active_handles_total', 'nodejs_active_requests_total', 'nodejs_active_resources_total']
 
+/** What one series of a counter has gained since metrics were read. */
+interface Sum { readonly metric: Counter; readonly values: Record<string, string>; untold: number }
+
 /**
  * Metrics of one node, kept in a registry of its own. Asking again for a name gives the metric that exists, so that two parts may share
  * one; its labels must be the same (prom-client refuses unknown labels at use).
  */
 export class PrometheusRegister implements MetricsRegister {
   readonly #registry = new Registry()
+  readonly #sums: Sum[] = []
 
   /** `processMetrics`: memory, CPU, event loop delay and garbage collection of the process. */
   constructor(options: { readonly processMetrics: boolean }) {
@@ -21,7 +25,24 @@ export class PrometheusRegister implements MetricsRegister {
   counter(name: string, help: string, labels: readonly string[] = []): CounterPort {
     const existing = this.#registry.getSingleMetric(name)
     const metric = existing instanceof Counter ? existing : new Counter({ name, help, labelNames: [...labels], registers: [this.#registry] })
-    return { inc: (values = {}, value = 1) => metric.inc(values, value) }
+    return labels.length === 1 ? this.#summing(metric, labels[0]!) : { inc: (values = {}, value = 1) => metric.inc(values, value) }
+  }
+
+  /** Counts by itself and tells prom-client when metrics are read: that checks and sorts labels at each use, and every frame between nodes is counted four times. */
+  #summing(metric: Counter, label: string): CounterPort {
+    const sums = new Map<string | undefined, Sum>()
+    return {
+      inc: (values = {}, value = 1) => {
+        const sum = sums.get(values[label])
+        if (sum !== undefined && value >= 0 && value < Infinity) sum.untold += value
+        else {
+          metric.inc(values, value) // Refuses what is wrong, and makes the series.
+          const first = { metric, values: { ...values }, untold: 0 }
+          sums.set(values[label], first)
+          this.#sums.push(first)
+        }
+      },
+    }
   }
 
   gauge(name: string, help: string, labels: readonly string[] = []): GaugePort {
@@ -43,6 +64,10 @@ export class PrometheusRegister implements MetricsRegister {
 
   /** All metrics in the Prometheus text format. */
   text(): Promise<string> {
+    for (const sum of this.#sums) {
+      sum.metric.inc(sum.values, sum.untold)
+      sum.untold = 0
+    }
     return this.#registry.metrics()
   }
 }

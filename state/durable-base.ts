@@ -78,8 +78,12 @@ export class DurableBase implements LayerBase {
     return value
   }
 
+  cachedNode(path: string): TreeNode | undefined {
+    return path.length <= UPPER_DEPTH ? this.#upperNodes.get(path) : this.#lowerNodes.get(path)
+  }
+
   nodeAt(path: string): TreeNode | undefined {
-    const cached = path.length <= UPPER_DEPTH ? this.#upperNodes.get(path) : this.#lowerNodes.get(path)
+    const cached = this.cachedNode(path)
     if (cached !== undefined) return cached
     const row = this.view.get(nodeKey(path))
     if (row === undefined) return undefined

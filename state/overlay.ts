@@ -40,9 +40,16 @@ export interface LayerBase extends NodeSource {
   /** Grows by one with every flush of layers. */
   readonly generation: number
   valueAt(text: string, key: Uint8Array): Uint8Array | undefined
+  /** As `nodeAt`, of what is in memory. */
+  cachedNode(path: string): TreeNode | undefined
   /** The topmost layer of the last flush: layers upon it now stand on the base itself. */
   readonly newestFlushed: Layer | undefined
 }
+
+/** Keys that a layer remembers as absent, at most: anybody can ask for ever new ones. */
+const ABSENT_KEYS_MAX = 64
+/** From this depth on a node is likelier to be the durable one than one of the up to hundred layers above it. */
+const SELDOM_CHANGED_DEPTH = 2
 
 type Status = 'open' | 'sealed' | 'dropped' | 'flushed'
 
@@ -56,8 +63,8 @@ export class Layer implements NodeSource, StateView {
   #generation: number
   #status: Status = 'open'
   #writes = new Map<string, StateWrite>()
-  /** What was found below, for the keys that every transaction reads; nothing below a layer ever changes. */
-  #found = new Map<string, Uint8Array>()
+  /** What was found below, for the keys that every transaction reads, null when nothing was; nothing below a layer ever changes. The search of the next layer ends here. */
+  #found = new Map<string, Uint8Array | null>()
   #nodes: NodeChanges = new Map()
   #root: Digest | undefined
   /** Undo log of the open savepoints: what a key's entry was before a write. */
@@ -119,9 +126,9 @@ export class Layer implements NodeSource, StateView {
     const below = this.parent()
     if (below === undefined) return this.#base.valueAt(text, key)
     const known = this.#found.get(text)
-    if (known !== undefined) return known
+    if (known !== undefined) return known ?? undefined
     const value = below.#search(text, key)
-    if (value !== undefined) this.#found.set(text, value)
+    if (value !== undefined || this.#found.size < ABSENT_KEYS_MAX) this.#found.set(text, value ?? null)
     return value
   }
 
@@ -129,11 +136,17 @@ export class Layer implements NodeSource, StateView {
     for (let layer: Layer | undefined = this; layer !== undefined; layer = layer.parent()) {
       const write = layer.#writes.get(text)
       if (write !== undefined) return write.value
+      const known = layer.#found.get(text)
+      if (known !== undefined) return known ?? undefined
     }
     return this.#base.valueAt(text, key)
   }
 
-  nodeAt(path: string): TreeNode | undefined {
+  nodeAt(path: string, expected?: Digest): TreeNode | undefined {
+    if (expected !== undefined && path.length >= SELDOM_CHANGED_DEPTH) {
+      const durable = this.#base.cachedNode(path)
+      if (durable?.hashesTo(expected) === true) return durable
+    }
     for (let layer: Layer | undefined = this; layer !== undefined; layer = layer.parent()) {
       const node = layer.#nodes.get(path)
       if (node !== undefined) return node ?? undefined

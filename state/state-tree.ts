@@ -10,8 +10,8 @@ import { worldError } from './world-errors.ts'
  * Only the newest version of a node is kept, under its path: hex digits of the key-hash prefix its leaves share, '' for the root node.
  */
 export interface NodeSource {
-  /** The node at `path`; undefined when there is none. */
-  nodeAt(path: string): TreeNode | undefined
+  /** The node at `path`; undefined when there is none. Given the hash that is `expected` of it, any node with that hash will do. */
+  nodeAt(path: string, expected?: Digest): TreeNode | undefined
 }
 
 /** One changed key; `leaf` null removes it. */
@@ -29,8 +29,8 @@ export function leafChange(key: Uint8Array, value: Uint8Array | undefined): Leaf
 
 /** The node at `path`, checked against the hash its parent holds for it: a row that was lost or altered shows here and not as a wrong root. */
 export function loadNode(source: NodeSource, path: string, expected: Digest): TreeNode {
-  const node = source.nodeAt(path)
-  if (node === undefined || node.whole !== expected) throw worldError('STATE_DAMAGED', { treePath: path === '' ? '(root)' : path })
+  const node = source.nodeAt(path, expected)
+  if (node?.hashesTo(expected) !== true) throw worldError('STATE_DAMAGED', { treePath: path === '' ? '(root)' : path })
   return node
 }
 

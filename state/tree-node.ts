@@ -1,4 +1,4 @@
-import { DIGEST_BYTES } from './digest.ts'
+import { type Digest, DIGEST_BYTES } from './digest.ts'
 import { Leaf, type Subtree } from './subtree.ts'
 import { TreeDraft } from './tree-draft.ts'
 import { kindAt, type Layout, offsetAt, ROW_HEAD_BYTES, SLOTS, slotOffset } from './tree-layout.ts'
@@ -52,6 +52,11 @@ export class TreeNode implements Layout {
   /** The node as its parent sees it. */
   get whole(): Subtree {
     return this.subtree(1)
+  }
+
+  /** Whether `whole` is this hash. */
+  hashesTo(digest: Digest): boolean {
+    return this.hashed !== 0 && this.#text.startsWith(digest, offsetAt(this, 1))
   }
 
   /** Bytes of the row form. */

@@ -42,7 +42,7 @@ export const DIGEST_BYTES = 16
  * every sound node would pass for that of the others for ever.
  */
 export function entryDigest({ data }: Entry): Uint8Array {
-  return sha256(data).subarray(0, DIGEST_BYTES)
+  return sha256(data).slice(0, DIGEST_BYTES)
 }
 
 interface Header {

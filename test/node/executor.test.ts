@@ -191,3 +191,12 @@ t.test('a proposer passes over what cannot stand in a block, and cuts nothing wh
   t.notOk('block' in leader.propose(1, 1, genesis.timeMs, [expired]))
   t.equal(leader.executedIndex, 0)
 })
+
+t.test('a header that was checked ahead of execution counts as signed only if it was', async (t) => {
+  const [leader, follower] = await Promise.all([createExecutor(1), createExecutor(2)])
+  const sound = { index: 1, term: 1, data: cut(leader, 1, [enrolment()]) }
+  const forged = { ...sound, data: altered(sound.data, {}, undefined, nodeSigner(2)) }
+  await Promise.all([follower.prepare(sound), follower.prepare(forged)])
+  t.equal(follower.execute(forged)?.code, 'BLOCK_INVALID')
+  t.equal(follower.execute(sound), undefined)
+})

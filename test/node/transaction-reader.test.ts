@@ -1,4 +1,5 @@
 import t from 'tap'
+import { DEFAULT_MEMPOOL } from '../../consensus/mempool.ts'
 import { TransactionReader } from '../../node/transaction-reader.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
@@ -76,4 +77,15 @@ t.test('large transactions are forgotten sooner: what is remembered has a limit 
   }
   t.not(one.read(first.bytes), first)
   t.end()
+})
+
+t.test('a transaction is still known after a full mempool of others', async (t) => {
+  const { reader: one } = reader()
+  const first = one.read(made(1).bytes)
+  const other = Buffer.from(made(2).bytes)
+  for (let i = 0; i < DEFAULT_MEMPOOL.transactionsMax; i++) {
+    other.writeUInt32BE(i, other.length - 4)
+    one.read(other)
+  }
+  t.ok(one.read(first.bytes) === first)
 })

@@ -1,0 +1,15 @@
+import { TypedEventEmitter } from '@libp2p/interface'
+
+/**
+ * Makes no event that nobody listens for. After every message each of the three layers of a connection announces that it is idle, which is heard only while it closes,
+ * and an event costs about as much as the encryption.
+ *
+ * libp2p has no setting for it, so a public method of the exported class is changed for the whole process (ADR 0013). Calling this twice is harmless.
+ */
+export function skipUnheardEvents(): void {
+  TypedEventEmitter.prototype.safeDispatchEvent = function (type, detail) {
+    return (type === 'idle' && this.listenerCount(type) === 0) || safeDispatchEvent.call(this, type, detail)
+  }
+}
+
+const { safeDispatchEvent } = TypedEventEmitter.prototype
