@@ -81,6 +81,8 @@ export class Driver {
   #said: AppendAck | undefined
   /** Whether an append on its way has stood in for a heartbeat since the last tick. */
   #stoodIn = false
+  /** A term whose leader has asked for the next one: what still arrives of its appends is no sign that it leads. */
+  #givenUpTerm = 0
   readonly #appends: AppendSender
 
   /** `firstRead`: read numbers ascend over restarts, so it grows with the boot counter. `applied`: entry the state database has. */
@@ -258,6 +260,7 @@ export class Driver {
       return
     }
     if (message.type === 'appendAck' || message.type === 'appendReject' || message.type === 'appendRefusal') this.#appends.heardFrom(from)
+    if (message.type === 'preVoteRequest' && from === this.#raft.leader && message.term > this.#raft.term) this.#givenUpTerm = this.#raft.term
     this.#input({ type: 'message', message })
   }
 
@@ -266,7 +269,7 @@ export class Driver {
    * says that commits nothing and carries no read: this node keeps its leader, and the leader, by the answer, its quorum.
    */
   #arriving(from: number): void {
-    if (this.#stoodIn || from !== this.#raft.leader) return
+    if (this.#stoodIn || from !== this.#raft.leader || this.#givenUpTerm === this.#raft.term) return
     this.#stoodIn = true
     const { id, term } = this.#raft.status()
     this.#input({ type: 'message', message: { type: 'heartbeat', from, to: id, term, commit: 0, read: 0 } })
