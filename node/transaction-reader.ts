@@ -49,9 +49,17 @@ export class TransactionReader {
     const known = this.#known.get(tail)
     if (known !== undefined && Buffer.compare(known.bytes, bytes) === 0) return known
     // Whoever copies another's tail only makes his own transaction a stranger here.
-    const transaction = new ReadTransaction(this.#slab.join(bytes), this.#chain, known === undefined ? tail : undefined)
-    if (known === undefined) this.#known.set(tail, transaction)
-    return transaction
+    if (known !== undefined) return this.readOnce(new Uint8Array(bytes))
+    const copy = this.#slab.join(bytes)
+    try {
+      const transaction = new ReadTransaction(copy, this.#chain, tail)
+      this.#known.set(tail, transaction)
+      return transaction
+    } catch (error) {
+      // Only what is counted stays in a slab: between garbage each small transaction would keep a whole one.
+      this.#slab.giveBack(copy)
+      throw error
+    }
   }
 
   /** Lets go of transactions that have been committed: the sooner their memory is free, the less of it the collector copies. One that comes again is read again. */

@@ -23,6 +23,13 @@ export class Slab {
     return joined
   }
 
+  /** Takes back the newest piece, which nobody may keep; does nothing for any other. */
+  giveBack(piece: Uint8Array): void {
+    if (piece.buffer !== this.#buffer || piece.byteOffset + piece.length !== this.#at) return
+    piece.fill(0)
+    this.#at = piece.byteOffset
+  }
+
   /** `length` bytes, all zero. */
   take(length: number): Uint8Array {
     if (length > SHARE_MAX) return new Uint8Array(length)

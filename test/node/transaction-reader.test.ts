@@ -89,3 +89,13 @@ t.test('a transaction is still known after a full mempool of others', async (t) 
   }
   t.ok(one.read(first.bytes) === first)
 })
+
+t.test('garbage between small transactions does not make each keep a slab of its own', async (t) => {
+  const { reader: one } = reader()
+  const kept = Array.from({ length: 10 }, (_, salt) => {
+    for (let i = 0; i < 4; i++) t.throws(() => one.read(new Uint8Array(2000).fill(0xc1)))
+    return one.read(made(salt).bytes)
+  })
+  t.equal(new Set(kept.map(({ bytes }) => bytes.buffer)).size, 1)
+  t.same(kept.map(({ bytes }) => bytes), kept.map((_, salt) => made(salt).bytes))
+})
