@@ -50,9 +50,9 @@ export function memberOfNode(reader: Reader, node: number): { readonly member: n
 
 /**
  * Whether the leader takes a step of a change of members that is left to it: a learner votes once it has nearly all of the log; who lost its vote is let go once
- * the block that took it is final and the node has heard of it, or is down.
+ * the block that took it is final and the node has heard of it, or is down, or has had its time. `timeOf`: a block's time in ms.
  */
-export function maySettle({ stage, node }: PendingStep, { driver, finality, ledger, executor, clock, rules }: Pick<NodeParts, 'driver' | 'finality' | 'ledger' | 'executor' | 'clock' | 'rules'>): boolean {
+export function maySettle({ stage, node }: PendingStep, { driver, finality, ledger, clock, rules }: Pick<NodeParts, 'driver' | 'finality' | 'ledger' | 'clock' | 'rules'>, timeOf: (block: Uint8Array) => bigint): boolean {
   const { peers, committedIndex } = driver.status
   const peer = peers.find(({ id }) => id === node)
   if (stage === 'promote' || stage === 'swap') return peer !== undefined && peer.recentlyActive && peer.state === 'replicate' && peer.match > 0 && peer.match + LEARNER_LAG_MAX >= committedIndex
@@ -61,7 +61,10 @@ export function maySettle({ stage, node }: PendingStep, { driver, finality, ledg
   const index = ledger.indexOfHeight(taken) ?? 0
   // The commit of that entry reaches a follower with the next one.
   const heard = peer === undefined || (peer.match > index && committedIndex > index)
-  return heard || !peer.recentlyActive || executor.tip.timeMs + LEAVING_MS_MAX < BigInt(clock.nowMs())
+  if (heard || !peer.recentlyActive) return true
+  // From that block, not the newest: who answers and acknowledges nothing could else stay for as long as anybody writes.
+  const entry = ledger.entry(index)
+  return entry === undefined || timeOf(entry.data) + LEAVING_MS_MAX < BigInt(clock.nowMs())
 }
 
 /** Who takes part at `height`, where they are, and under which keys. */

@@ -2,6 +2,7 @@ import type { SoftState } from '../consensus/core/effects.ts'
 import { Mempool } from '../consensus/mempool.ts'
 import { PeerFault } from '../p2p/errors.ts'
 import type { Network } from '../p2p/network.ts'
+import { decodeBlock, decodeHeader } from '../primitives/block.ts'
 import type { SteleError } from '../primitives/error.ts'
 import type { Clock } from '../primitives/ports.ts'
 import type { Signer } from '../primitives/signature.ts'
@@ -104,7 +105,7 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
       events.onCommitted(block)
     },
     speaksIn: (members) => ownKeys.speaksIn(members), mayCutNow: () => clocks.isSound && clocks.isCompared,
-    maySettle: (step) => maySettle(step, { driver, finality, ledger, executor, clock, rules }),
+    maySettle: (step) => maySettle(step, { driver, finality, ledger, clock, rules }, (block) => decodeHeader(decodeBlock(block).header).timeMs),
     onLeaderAhead: (aheadMs, node) => {
       logger.warn({ node, aheadMs }, 'the leader\'s clock runs ahead of this node\'s')
       driver.forgetLeader()

@@ -45,22 +45,24 @@ function decide(members: SimMembers, transaction: number): SimMembers {
 function leader(more: { readonly final?: number; readonly committed?: number; readonly peer?: { readonly match: number; readonly recentlyActive: boolean } }): Parameters<typeof maySettle>[1] {
   const { final = 5, committed = 8, peer } = more
   return {
-    driver: { status: { committedIndex: committed, peers: peer === undefined ? [] : [{ id: 3, state: 'replicate', ...peer }] } }, finality: { finalHeight: final }, ledger: { indexOfHeight: () => 7 },
-    executor: { tip: { timeMs: 1_000n } }, clock: { nowMs: () => 1_000 }, rules: { changeHeights: [5] },
+    driver: { status: { committedIndex: committed, peers: peer === undefined ? [] : [{ id: 3, state: 'replicate', ...peer }] } }, finality: { finalHeight: final }, ledger: { indexOfHeight: () => 7, entry: (index: number) => ({ data: Uint8Array.of(index) }) },
+    clock: { nowMs: () => 6_000 }, rules: { changeHeights: [5] },
   } as unknown as Parameters<typeof maySettle>[1]
 }
 
 t.test('a node that leaves is let go only once the end of its vote is final and it has heard of it, or is down (CCF#5919)', async (t) => {
   const step = { stage: 'drop', node: 3, due: false } as const
-  t.equal(maySettle(step, leader({ final: 4, peer: { match: 8, recentlyActive: true } })), false, 'not final')
-  t.equal(maySettle(step, leader({ peer: { match: 7, recentlyActive: true } })), false, 'it has the block, but not its commit')
-  t.equal(maySettle(step, leader({ peer: { match: 8, recentlyActive: true } })), true)
-  t.equal(maySettle(step, leader({ peer: { match: 2, recentlyActive: false } })), true, 'nobody waits for who is down')
+  t.equal(maySettle(step, leader({ final: 4, peer: { match: 8, recentlyActive: true } }), () => 1_000n), false, 'not final')
+  t.equal(maySettle(step, leader({ peer: { match: 7, recentlyActive: true } }), () => 1_000n), false, 'it has the block, but not its commit')
+  t.equal(maySettle(step, leader({ peer: { match: 8, recentlyActive: true } }), () => 1_000n), true)
+  t.equal(maySettle(step, leader({ peer: { match: 2, recentlyActive: false } }), () => 1_000n), true, 'nobody waits for who is down')
+  const stubborn = leader({ committed: 200, peer: { match: 2, recentlyActive: true } })
+  t.equal(maySettle(step, stubborn, ([index]) => (index === 7 ? 999n : 6_000n)), true, 'nor longer than five seconds for who acknowledges nothing, however new the newest block')
 })
 
 t.test('a newcomer votes once it has stored nearly all of the log, and never before it has stored anything', async (t) => {
   const step = { stage: 'promote', node: 3, due: false } as const
-  const may = (match: number, committed: number): boolean => maySettle(step, leader({ committed, peer: { match, recentlyActive: true } }))
+  const may = (match: number, committed: number): boolean => maySettle(step, leader({ committed, peer: { match, recentlyActive: true } }), () => 1_000n)
   t.same([may(0, 20), may(1, 20), may(100, 165), may(101, 165)], [false, true, false, true], 'a young chain is shorter than what may be lacking')
 })
 

@@ -104,7 +104,6 @@ export class SimExecutor implements Execution {
   /** The members as the newest committed block leaves them. */
   get members(): SimMembers { return this.#base.members }
   get committedHeight(): number { return this.#base.height }
-  get tipTimeMs(): number { return this.#tip.timeMs }
 
   async prepare(entry: Entry, signal: AbortSignal): Promise<void> {
     const timeMs = this.#ports.reader.read(entry.data)?.block.timeMs ?? 0

@@ -267,7 +267,7 @@ export class SimNode {
       onExecuted: (entry) => invariants.executed(this.id, entry),
       onCommitted: (_index, entry, block) => this.#committed(entry, block, finality, rules),
       onLeaderAhead: () => driver.forgetLeader(),
-      maySettle: (step) => maySettle(step, { driver, finality, ledger, executor: { tip: { timeMs: BigInt(executor.tipTimeMs) } }, clock, rules } as unknown as Parameters<typeof maySettle>[1]),
+      maySettle: (step) => maySettle(step, { driver, finality, ledger, clock, rules } as unknown as Parameters<typeof maySettle>[1], (block) => BigInt(world.reader.read(block)!.block.timeMs)),
       nodesMax: world.nodes.length, snapshotBlocks: world.snapshotBlocks, onSnapshotHeight: (state) => { this.#waitingSnapshots.push(state) },
     })
     const finality = this.#createFinality(ledger, transport, timers, failed, rules)
