@@ -94,6 +94,9 @@ export class Executor {
   /** Index of the newest executed entry, no-ops included. */
   get executedIndex(): number { return this.#executedIndex }
 
+  /** Height of the newest committed block; the state database may be behind it. */
+  get committedHeight(): number { return this.#base.height }
+
   get tip(): Tip {
     const last = this.#blocks.at(-1)
     return last === undefined ? this.#base : { height: last.height, hash: last.hash, timeMs: last.header.timeMs, history: last.history, layer: last.layer, window: last.window, rules: last.rules }
@@ -293,7 +296,7 @@ export class Executor {
     return { data, block: this.#executed(index, term, header, headerBytes, transactions, outcome.receipts, receiptBytes, layer, window, outcome.changes) }
   }
 
-  /** Hash of an executed block that is not durable in the database yet. */
+  /** Hash of the newest committed block, or of one that is executed above it. */
   hashAt(height: number): Uint8Array | undefined {
     if (this.#base.height === height) return this.#base.hash
     return this.#blocks.find((block) => block.height === height)?.hash

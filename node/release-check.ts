@@ -112,8 +112,8 @@ export class ReleaseCheck {
 
   /** Whether the newest state here has every committed block that a log with this head can hold: up to the height committed here there are no others, above it this node must have executed that very block. */
   #holds({ height, block }: SignedHead['content']): boolean {
-    const { executor, store } = this.#node.parts
-    if (height <= BigInt(store.height)) return true
+    const { executor } = this.#node.parts
+    if (height <= BigInt(executor.committedHeight)) return true
     const own = executor.hashAt(Number(height))
     return own !== undefined && equalBytes(own, block)
   }
@@ -128,5 +128,5 @@ function latestOf(heads: readonly SignedHead[], nowMs: number, toleranceMs: numb
 /** Throws unless the permit may be served now; for whoever hands out sealed keys. */
 export async function mustBeReleasable(check: ReleaseCheck, request: Uint8Array, nonce: Uint8Array, signal: AbortSignal): Promise<void> {
   const { code } = await check.check(request, nonce, signal)
-  if (code !== 'OK') throw new SteleError({ code: 'RELEASE_REFUSED', message: 'the permit does not hold any more, or too few members answered', details: { request: toHex(request), reason: code }, retryable: code === 'RELEASE_TOO_FEW_HEADS' })
+  if (code !== 'OK') throw new SteleError({ code: 'RELEASE_REFUSED', message: 'the permit does not hold any more, or too few members answered', details: { request: toHex(request), reason: code }, retryable: code === 'RELEASE_TOO_FEW_HEADS' || code === 'RELEASE_HEAD_NOT_REACHED' })
 }

@@ -48,7 +48,7 @@ export class RosterServer {
     })
   }
 
-  /** Call when more has become final. */
+  /** Call when more has become final, and when more is flushed: a proof needs both, in either order. */
   final(): void {
     const { keeper, store } = this.#parts
     if (this.#height > 0 && (this.#height >= keeper.height || keeper.height > store.height)) return

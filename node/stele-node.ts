@@ -122,6 +122,7 @@ export class SteleNode {
     // Before the first line opens: others that start at the same time follow nobody until it has answered.
     const members = new RosterServer(parts, logger)
     this.#chain.onFinal(() => members.final())
+    parts.applier.onFlushed(() => members.final())
     await network.start()
     servePeers(parts, logger)
     pursuit.start()

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { equalBytes } from '../primitives/bytes.ts'
+import { equalBytes, toHex } from '../primitives/bytes.ts'
 import { SteleError } from '../primitives/error.ts'
 import { JOINT_MESSAGES_MAX } from '../primitives/calls/anonymization.ts'
 import { createSigner } from '../primitives/signature.ts'
@@ -59,7 +59,12 @@ export class VaultService {
     })
     this.replicator = new Replicator({ ...REPLICATION_DEFAULTS, get copies() { return rules.limits.replication }, node: config.node, get member() { return memberOfNode(readerOf(world.view()), config.node).member } }, { store: this.store, client, receipts: this.receipts, logger, metrics })
     // Rejects where the block is pruned, as its callers expect: a throw would pass them by.
-    const mayPost: MayPost = async (member, address, untilMs) => this.mayPost(member, address, untilMs)
+    const mayPost: MayPost = async (member, address, untilMs) => {
+      // Its sender may have flushed the decision a moment before this node; refused, the copy would come only with the next retry.
+      const seen = node.parts.book.get(toHex(address.request))
+      if (seen?.status === 'committed') await node.parts.applier.reached(seen.height)
+      return this.mayPost(member, address, untilMs)
+    }
     this.office = new PostOffice({ node: config.node, retryIntervalMs: RETRY_MS }, { mailbox: this.mailbox, client, mayPost, clock, logger, metrics })
     const reader = new BlobReader({ store: this.store, client })
     const copies = new RecordCopies({

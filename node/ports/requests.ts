@@ -21,7 +21,7 @@ export class NodeRequests implements RequestVerifier {
   }
 
   async verify({ method, params, auth }: { readonly method: string; readonly params: object; readonly auth: string }): Promise<Caller> {
-    const { rules, world, store, clock, verifier, executor } = this.#node.parts
+    const { rules, world, clock, verifier, executor } = this.#node.parts
     const request = decodeRequestAuth(auth)
     const refuse = (code: string, message: string): never => { throw new SteleError({ code, message }) }
     if (Math.abs(Number(request.timeMs) - clock.nowMs()) > REQUEST_TOLERANCE_MS) refuse('REQUEST_TIME_OFF', 'the request was signed too long ago, or the clocks differ too much')
@@ -29,7 +29,7 @@ export class NodeRequests implements RequestVerifier {
     // The newest executed state, so that an account can read as soon as its enrolment stands in a block here.
     const account = readAccount(readerOf(executor.tip.layer ?? world.view()), request.account)
     const isShut = account?.suspended === true && !(account.kind === 'patient' && OPEN_WHILE_SUSPENDED.has(method))
-    if (publicKey === undefined || account === undefined || isShut || !isActiveSignKey(account, request.signer, BigInt(store.height + 1))) {
+    if (publicKey === undefined || account === undefined || isShut || !isActiveSignKey(account, request.signer, BigInt(executor.tip.height + 1))) {
       return refuse('RPC_UNAUTHENTICATED', 'the signer is no active key of an account in good standing')
     }
     const message = requestSigningBytes(rules.chain, method, params, request)

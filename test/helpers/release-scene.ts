@@ -19,6 +19,8 @@ export class ReleaseScene extends ContractWorld {
   readonly words = new Map<number, Partial<SignedHeadContent> | null | 'silent'>()
   /** So many of the newest blocks are executed here and not committed. */
   uncommitted = 0
+  /** So many of the committed ones are not in the state database yet. */
+  unflushed = 0
   /** This node's clock, ms. */
   nowMs: number
   readonly #receipts = new Map<string, { readonly height: number; readonly bytes: Uint8Array }>()
@@ -44,12 +46,14 @@ export class ReleaseScene extends ContractWorld {
     const voters = Array.from({ length: members }, (_, i) => ({ node: i + 1, member: i + 1, attestationKey: signerOf(`node ${i + 1}`).publicKey }))
     const height = (): number => Number(this.height)
     const committed = (): number => height() - this.uncommitted
+    const flushed = (): number => committed() - this.unflushed
     return {
       config: { node: 1 }, rules: { chain: this.chain, members: { epoch: 0, voters }, limits: DEFAULT_PARAMETERS }, clock: { nowMs: () => this.nowMs },
-      world: { view: () => this.state }, executor: { get tip() { return { height: height(), layer: undefined } }, hashAt: (at: number) => (at <= height() ? hashOf(at) : undefined) },
+      world: { view: () => this.state },
+      executor: { get committedHeight() { return committed() }, get tip() { return { height: height(), layer: undefined } }, hashAt: (at: number) => (at >= committed() && at <= height() ? hashOf(at) : undefined) },
       ledger: { lastHeight: height, indexOfHeight: (at: number) => at, entry: (at: number) => ({ hash: hashOf(at), term: 1 }) },
       store: {
-        get height() { return committed() }, get finalHeight() { return committed() },
+        get height() { return flushed() }, get finalHeight() { return flushed() },
         locate: (id: Uint8Array) => { const found = this.#receipts.get(toHex(id)); return found && { height: found.height, position: 0, id } },
         receipt: ({ id }: { readonly id: Uint8Array }) => this.#receipts.get(toHex(id))?.bytes,
       },

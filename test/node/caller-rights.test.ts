@@ -90,8 +90,9 @@ t.test('a suspended patient reads what revoking needs, and nothing else', async 
   const keys = [consents.keyOf(consent), accounts.keyOf(patient.account), accounts.keyOf(auditor.account), records.keyOf(record), recordLists.keyOf(patient.account, 0)]
   const proven = () => Promise.all(keys.map((key) => mayProveAll(node, [key], callers.patient)))
   t.same(await proven(), [true, true, true, true, true])
-  Object.assign(node.parts, { rules: { chain: world.chain }, clock: { nowMs: () => 0 }, executor: { tip: {} }, verifier: { verifyBatch: () => Promise.resolve([true]) } })
+  Object.assign(node.parts, { rules: { chain: world.chain }, clock: { nowMs: () => 0 }, executor: { tip: { height: Number(world.height) } }, store: { ...node.parts.store, height: 0 }, verifier: { verifyBatch: () => Promise.resolve([true]) } })
   for (const { account } of [patient, auditor]) t.equal(world.call(world.institution(4), 'identity', 'suspend', { account }).code, 'OK')
+  // Nothing is flushed yet: keys count from the block that brought them.
   const requests = new NodeRequests(node)
   const ask = ({ account, signer }: Actor, method: string) => requests.verify({ method, params: {}, auth: signRequest(world.chain, method, {}, account, signer, systemRandom.bytes(16), 0) })
   for (const method of ['consent_list', 'chain_proof']) {

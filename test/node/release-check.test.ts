@@ -80,3 +80,11 @@ t.test('no key leaves while this node lacks a block that may hold the revocation
   scene.uncommitted = 0
   t.equal(await scene.code(permit), 'OK', 'what is committed here is what is committed there')
 })
+
+t.test('a head counts that is committed here and not flushed yet, as most are while blocks keep coming', async (t) => {
+  const { scene, permit } = sceneWithPermit(4)
+  for (let block = 0; block < 3; block++) scene.block([])
+  scene.unflushed = 3
+  for (const node of [2, 3, 4]) scene.words.set(node, { height: scene.height - 1n, block: bytes32(`block ${scene.height - 1n}`) })
+  t.equal(await scene.code(permit), 'OK')
+})

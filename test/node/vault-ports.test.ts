@@ -81,6 +81,7 @@ async function scene(t: Test): Promise<Scene> {
     clock: { nowMs: () => Number(world.timeMs), monotonicMs: () => performance.now() },
     world: { view: () => world.state, rows: () => audit.view() },
     store: { locate: (id: Uint8Array) => (receipts.has(toHex(id)) ? { height: 1, position: 0, id } : undefined), receipt: ({ id }: { readonly id: Uint8Array }) => receipts.get(toHex(id)) },
+    book: { get: () => undefined },
     network: { sync: {
       handle: (_method: string, handler: typeof answerPeer) => { answerPeer = handler },
       request: (to: number, _method: string, body: Uint8Array) => {
@@ -254,4 +255,14 @@ t.test('a vault takes ciphertext from its own institution, and from nobody else'
   t.match(await door.begin(begun, institution), { complete: false })
   await door.putChunk(blob, 0, chunks[0]!, institution)
   t.same((await door.status(blob, institution)).missing, [])
+})
+
+t.test('a copy is taken whose decision is committed here and not flushed yet', async (t) => {
+  const { node, world, ask, tell } = await scene(t)
+  const { request } = ask(world.enroll(2, 'clinician', 'c'))
+  const { store } = node.parts
+  Object.assign(node.parts, {
+    store: { locate: () => undefined }, book: { get: () => ({ status: 'committed', height: 1 }) }, applier: { reached: async () => { Object.assign(node.parts, { store }) } },
+  })
+  t.match(await tell(2, { kind: 'post', value: { request, section: 0, kind: 'details', sealed: new Uint8Array(9), until: null } }), { kind: 'done' })
 })
