@@ -13,7 +13,7 @@ export function frameHeader(length: number): Uint8Array {
 
 /** Header and payload in one piece; copies the payload. For small payloads, where one write is cheaper than two. */
 export function frameOf(payload: Uint8Array): Uint8Array {
-  const frame = Buffer.allocUnsafe(FRAME_HEADER_BYTES + payload.length)
+  const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.length)
   frame.set(frameHeader(payload.length))
   frame.set(payload, FRAME_HEADER_BYTES)
   return frame
@@ -46,7 +46,9 @@ export class FrameDecoder {
         const length = this.#lengthInHeader()
         this.#headerFilled = 0
         if (chunk.length - at >= length) {
-          yield length <= COPY_BYTES_MAX ? chunk.slice(at, at + length) : chunk.subarray(at, at + length)
+          // Not by `slice`: what the network gives is a Buffer, whose slices share its memory.
+          const payload = chunk.subarray(at, at + length)
+          yield length <= COPY_BYTES_MAX ? new Uint8Array(payload) : payload
           at += length
         } else {
           this.#payload = new Uint8Array(length)

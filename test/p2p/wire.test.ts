@@ -42,7 +42,7 @@ t.test('a decoder knows that it stands inside a frame', async (t) => {
 })
 
 t.test('a small payload is copied out of its chunk, a large one is a view of it', async (t) => {
-  const small = frameOf(bytes(100))
+  const small = Buffer.from(frameOf(bytes(100)))
   const large = frameOf(bytes(10_000))
   const [copy] = [...new FrameDecoder(10_000).push(small)]
   const [view] = [...new FrameDecoder(10_000).push(large)]
