@@ -66,8 +66,8 @@ export class LedgerLogStore implements LogStore {
       ...(hardState === undefined ? {} : { hardState }), ...(truncateFrom === undefined ? {} : { truncateFrom }), entries: stored, refusals,
     })
     this.#writingBytes += bytes
-    const done = (): void => { this.#writingBytes -= bytes }
-    written.then(done, done)
+    const ended = (): void => { this.#writingBytes -= bytes }
+    written.then(ended, ended)
     return written
   }
 

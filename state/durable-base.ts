@@ -11,7 +11,7 @@ export interface Merged { readonly writes: readonly ReadonlyMap<string, StateWri
 export interface CacheOptions {
   /** Bytes of values kept in memory. Too small: contracts read LevelDB (about 6 µs a key). */
   readonly valueCacheBytes: number
-  /** Bytes of tree nodes kept in memory besides the four upper levels, which always stay. 128 MiB hold the tree of 400,000 keys; with less, updates read and hash more nodes again. */
+  /** Bytes of tree nodes kept in memory besides the four upper levels, which always stay. Too small: updates read and hash more nodes again. */
   readonly nodeCacheBytes: number
 }
 

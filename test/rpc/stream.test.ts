@@ -87,7 +87,7 @@ t.test('no message ends the process: a deep one is answered', async (t) => {
   const { reader } = await serve(t)
   const socket = await reader()
   socket.socket.send(`{"jsonrpc":"2.0","id":12345678901234567890,"method":"x","params":${'['.repeat(20_000)}${']'.repeat(20_000)}}`)
-  t.equal(errorOf(await socket.until(() => socket.frames.find(({ id }) => id === 12345678901234567890))).code, -32700)
+  t.equal(errorOf(await socket.until(() => socket.frames.find(({ id }) => id === Number('12345678901234567890')))).code, -32700)
   t.match(await socket.call(1, 'chain_head', {}), { result: {} })
 })
 

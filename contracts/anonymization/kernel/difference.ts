@@ -36,7 +36,7 @@ function mostVaried(seen: readonly number[], among: readonly number[], count: nu
 
 function sideOf({ release, definition }: DefinedRelease, columns: readonly string[]): Side {
   const { classSizes: sizes, payload } = release
-  const { presence, kMap, ...policy } = definition.policy
+  const { presence: _presence, kMap: _kMap, ...policy } = definition.policy
   const published = payload.map((column) => modelColumn(column, definition))
   const judge = new ClassJudge(policy, published)
   const judged = judge.models.flatMap(({ attribute, isRelative }, i) => (columns.includes(attribute) ? [{ i, isRelative, column: sensitiveColumn(published.find(({ name }) => name === attribute)!) }] : []))
