@@ -62,7 +62,8 @@ export class ChainStore {
   /** As `#read`, remembering the newest looked at: heads and proofs ask for the same few again and again. */
   block(height: number): StoredBlock | undefined {
     const known = this.#recent.get(height)
-    if (known !== undefined) return known
+    // What was pruned since is gone, whoever looked at it before.
+    if (known !== undefined && height >= this.floor) return known
     const block = this.#read(height)
     if (block === undefined) return undefined
     remember(this.#recent, height, block)
