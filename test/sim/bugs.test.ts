@@ -1,15 +1,13 @@
 // Goal: a simulator that finds nothing proves nothing. Method: all bugs of `bugs.ts` are planted into the modules of a thread as they are loaded; each is switched on in turn, and must be found.
 import { readFile } from 'node:fs/promises'
 import t from 'tap'
-import { BUGS, applyEdit } from './bugs.ts'
+import { BUGS, applyEdit, hasFound } from './bugs.ts'
 import { runRanges } from './swarm-run.ts'
 
 /** Seeds tried from the known one on, in case a change of the code has moved the schedule: the rarest bugs show in one of 70. */
 const SEEDS_MAX = 300
 /** Short runs find them all. */
 const TICKS = 80
-/** Broken by whoever comes to a stand, for whatever reason: of a bug that harms data it proves nothing. */
-const LIVENESS = /^(?:a sound quorum that is healed|all nodes come to the same)/
 const ROOT = new URL('../../', import.meta.url)
 
 // Many whole runs; the bound only ends a hang.
@@ -26,13 +24,22 @@ t.test('at least fifteen bugs that others really had can be planted, and all of 
   }
 })
 
+t.test('a bug that harms data is found by the harm it does, not by a cluster that stands', async (t) => {
+  const broke = (claim: string) => ({ violation: { claim } }) as never
+  const stands = broke('a sound quorum that is healed commits')
+  t.notOk(hasFound('applied-index-apart', stands))
+  t.ok(hasFound('applied-index-apart', broke('one block and one root at a height')))
+  t.ok(hasFound('transfer-flag-survives', stands))
+  t.ok(hasFound(undefined, stands), 'where nothing is planted every violation counts')
+})
+
 t.test('every planted bug is found, and nothing is found when none is switched on', { timeout: 300_000 }, async (t) => {
   const range = { seeds: SEEDS_MAX, untilMs: Number.MAX_SAFE_INTEGER, ticks: TICKS, stopAtFirst: true }
   const sums = await runRanges([...BUGS.map(({ name, seed, profile }) => ({ ...range, from: seed, profiles: [profile], bug: name })), { ...range, from: 1, seeds: 2, profiles: ['swarm'], bug: undefined }])
-  BUGS.forEach(({ name, item, profile, seed, halts }, i) => {
-    const { seeds, events, violations: [found] } = sums[i]!
+  BUGS.forEach(({ name, item, profile, seed }, i) => {
+    const { seeds, events, violations } = sums[i]!
+    const found = violations.find((result) => hasFound(name, result))
     t.ok(found, `${name} (${item}): found in ${seeds} seeds of ${profile}, ${events} events, from seed ${seed} on: ${found?.violation?.claim}`)
-    if (halts !== true) t.notMatch(found?.violation?.claim ?? '', LIVENESS, `${name} is found by the harm it does`)
   })
   t.strictSame(sums.at(-1)!.violations, [])
 })

@@ -1,5 +1,6 @@
 import { registerHooks } from 'node:module'
 import type { Profile } from './faults.ts'
+import type { SimResult } from './simulation.ts'
 
 /**
  * A change of one source text. `find` stands in it exactly once and is a whole expression, or whole statements that end in a line break and declare nothing; so is `put`. Both come to
@@ -20,6 +21,15 @@ export interface PlantedBug {
   readonly halts?: true
   /** First seed of the profile that finds it in a run of 80 ticks, unless that one takes long to: where the test looks first. */
   readonly seed: number
+}
+
+/** Broken by whoever comes to a stand, for whatever reason. */
+const LIVENESS = /^(?:a sound quorum that is healed|all nodes come to the same)/
+
+/** Whether a run has found the bug of that name, or any where none is named. Of a bug that harms data a cluster that stands proves nothing: the search goes on until the harm is seen. */
+export function hasFound(bug: string | undefined, { violation }: Pick<SimResult, 'violation'>): boolean {
+  if (violation === undefined) return false
+  return !LIVENESS.test(violation.claim) || !BUGS.some(({ name, halts }) => name === bug && halts !== true)
 }
 
 const core = (file: string): string => `consensus/core/${file}.ts`
@@ -116,7 +126,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: 'consensus/driver.ts', find: 'this.#reads.get(request)?.resolve(index)', put: 'undefined' }],
   },
   {
-    name: 'applied-index-apart', item: '21', profile: 'swarm', seed: 1, story: 'the applied index reaches the database before the data (etcd#13766, GoQuorum#814); planted into the simulated database',
+    name: 'applied-index-apart', item: '21', profile: 'swarm', seed: 6, story: 'the applied index reaches the database before the data (etcd#13766, GoQuorum#814); planted into the simulated database',
     edits: [{ file: 'test/sim/sim-executor.ts', find: '    this.#unflushed.push({ index: entry.index, executed })\n', put: '    this.#unflushed.push({ index: entry.index, executed })\n    this.#ports.database.appliedIndex = entry.index\n' }],
   },
   {

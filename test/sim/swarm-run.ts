@@ -29,12 +29,11 @@ function startWorker(work: SwarmWork, onNews: (news: SwarmNews) => void): { read
  * Runs seeds of one range in `jobs` threads, which share its seeds and its events evenly; `onResult` is told of each. Resolves when all are through, or, once `signal` is aborted, with the seeds
  * that are under way; rejects when a thread dies.
  */
-export async function runSwarm(jobs: number, range: Omit<SeedRange, 'step'>, onResult: (totals: SwarmTotals, newest: SimResult) => void = () => undefined, signal?: AbortSignal): Promise<SwarmTotals> {
+export async function runSwarm(jobs: number, range: Omit<SeedRange, 'step' | 'stopAtFirst'>, onResult: (totals: SwarmTotals, newest: SimResult) => void = () => undefined, signal?: AbortSignal): Promise<SwarmTotals> {
   const totals = nothing()
-  const workers = Array.from({ length: jobs }, (_, i) => startWorker({ ranges: [{ ...range, from: range.from + i, step: jobs, seeds: Math.ceil((range.seeds - i) / jobs), eventsMin: range.eventsMin === undefined ? undefined : range.eventsMin / jobs }] }, ({ result }) => {
+  const workers = Array.from({ length: jobs }, (_, i) => startWorker({ ranges: [{ ...range, stopAtFirst: false, from: range.from + i, step: jobs, seeds: Math.ceil((range.seeds - i) / jobs), eventsMin: range.eventsMin === undefined ? undefined : range.eventsMin / jobs }] }, ({ result }) => {
     count(totals, result)
     onResult(totals, result)
-    if (range.stopAtFirst && result.violation !== undefined) for (const { worker } of workers) void worker.terminate()
   }))
   signal?.addEventListener('abort', () => { for (const { worker } of workers) worker.postMessage('end') }, { once: true })
   await Promise.all(workers.map(({ ended }) => ended))

@@ -1,10 +1,10 @@
 import { parentPort, workerData } from 'node:worker_threads'
-import { plantAll, switchOn } from './bugs.ts'
+import { hasFound, plantAll, switchOn } from './bugs.ts'
 import type { Profile } from './faults.ts'
 import type { SimResult } from './simulation.ts'
 
 /**
- * Seeds `from`, `from + step`, … until `untilMs` (epoch) or `seeds` runs, or the first violation when `stopAtFirst`, or until the thread has run `eventsMin` events, those of earlier ranges included.
+ * Seeds `from`, `from + step`, … until `untilMs` (epoch) or `seeds` runs, or the first that has found something (`hasFound`) when `stopAtFirst`, or until the thread has run `eventsMin` events, those of earlier ranges included.
  * Of several profiles seed s is of the one at s modulo their number.
  */
 export interface SeedRange { readonly from: number; readonly step: number; readonly seeds: number; readonly untilMs: number; readonly eventsMin?: number | undefined; readonly ticks: number; readonly profiles: readonly Profile[]; readonly bug: string | undefined; readonly stopAtFirst: boolean }
@@ -31,7 +31,7 @@ if (parentPort !== null) {
       const result = await simulate(drawPlan(seed, ticks, profiles[seed % profiles.length]!))
       events += result.events
       port.postMessage({ range, result } satisfies SwarmNews)
-      if (stopAtFirst && result.violation !== undefined) break
+      if (stopAtFirst && hasFound(bug, result)) break
     }
   }
   port.close()

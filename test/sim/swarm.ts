@@ -1,6 +1,6 @@
 import { readArguments } from './arguments.ts'
 import type { SimArguments } from './arguments.ts'
-import { BUGS } from './bugs.ts'
+import { BUGS, hasFound } from './bugs.ts'
 import { reportFailure, tellShrinking } from './report.ts'
 import { runRanges, runSwarm } from './swarm-run.ts'
 import type { SwarmTotals } from './swarm-run.ts'
@@ -32,7 +32,7 @@ async function swarm(given: SimArguments): Promise<number> {
   /** Seeds that each thread has run: they take turns. */
   const runs = Array.from({ length: given.jobs }, () => 0)
   const untilMs = given.seeds === undefined && given.events === undefined ? startedMs + given.minutes * 60_000 : FOREVER
-  const totals = await runSwarm(given.jobs, { from: given.fromSeed, seeds, untilMs, eventsMin: given.events, ticks: given.ticks, profiles: [given.profile], bug: undefined, stopAtFirst: false }, (sums, { seed, violation }) => {
+  const totals = await runSwarm(given.jobs, { from: given.fromSeed, seeds, untilMs, eventsMin: given.events, ticks: given.ticks, profiles: [given.profile], bug: undefined }, (sums, { seed, violation }) => {
     runs[(seed - given.fromSeed) % given.jobs]!++
     if (violation !== undefined) process.stderr.write(`seed ${seed} breaks: ${violation.claim}; its faults are cut down at the end\n`)
     if (Date.now() - toldMs < PROGRESS_MS) return
@@ -73,14 +73,15 @@ async function hunt(given: SimArguments): Promise<number> {
   const latest: SwarmTotals[] = []
   const sums = await runRanges(bugs.map(({ name, profile }) => ({ ...range, profiles: [given.profile === 'swarm' ? profile : given.profile], bug: name })), (at, totals) => {
     latest[at] = totals
-    if (totals.violations.length > 0) found.add(bugs[at]!.name)
+    if (totals.violations.some((result) => hasFound(bugs[at]!.name, result))) found.add(bugs[at]!.name)
     tell(at, latest)
   })
   tell(bugs.length, sums)
   return found.size === bugs.length ? 0 : 1
 }
 
-function verdict(given: SimArguments, { name, item, profile }: (typeof BUGS)[number], { seeds, violations }: SwarmTotals): string {
+function verdict(given: SimArguments, { name, item, profile }: (typeof BUGS)[number], { seeds, violations: all }: SwarmTotals): string {
+  const violations = all.filter((result) => hasFound(name, result))
   const [first] = violations
   const claim = first?.violation?.claim
   if (given.json) return `${JSON.stringify({ bug: name, item, profile, seeds, found: violations.length, seed: first?.seed, claim })}\n`
