@@ -1,3 +1,5 @@
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
 import type { RpcPorts } from '../rpc/ports.ts'
 import { ratesOf } from '../rpc/options.ts'
 import type { RpcOptions } from '../rpc/options.ts'
@@ -7,6 +9,7 @@ import { PrometheusRegister } from '../rpc/metrics-register.ts'
 import { SteleError, errorCode } from '../primitives/error.ts'
 import { createSigner } from '../primitives/signature.ts'
 import type { Logger } from '../primitives/ports.ts'
+import { takeLock } from '../state/ledger-lock.ts'
 import type { Config } from './config.ts'
 import { ended, endedInTime } from './ending.ts'
 import type { Executor } from './executor.ts'
@@ -28,7 +31,7 @@ export class NodeProcess {
   readonly #logger: Logger
   readonly #register: PrometheusRegister
   readonly #health: HealthServer
-  readonly #createNode: (join?: JoinReason) => SteleNode
+  readonly #createNode: (reason?: JoinReason) => SteleNode
   #node: SteleNode
   #vault: VaultService | undefined
   #rpc: RpcServer | undefined
@@ -39,6 +42,7 @@ export class NodeProcess {
   #refusedAt: number | undefined
   #held: string | undefined
   #stopping: Promise<void> | undefined
+  #unlock: (() => Promise<void>) | undefined
 
   constructor(settings: NodeSettings, logger: Logger, fatal: (error: unknown) => void, executorClass?: typeof Executor) {
     const { config } = settings
@@ -60,10 +64,14 @@ export class NodeProcess {
   /** Why the node serves nothing until an operator acts; undefined when it is not held. */
   get heldFor(): string | undefined { return this.#held }
 
-  /** Resolves with the URLs of both listeners once the node serves, or is held. While its stores are repaired both listeners answer how it is, and nothing else. */
+  /** Resolves with the URLs of both listeners once the node serves, or is held. While its stores are repaired both listeners answer how it is, and nothing else. `LEDGER_LOCKED` when it runs already. */
   async start(): Promise<{ readonly rpc: string; readonly metrics: string }> {
-    const metrics = await this.#health.start()
+    const { dataDir } = this.#settings.config
+    mkdirSync(dataDir, { recursive: true, mode: 0o700 })
+    // The ledger's own lock is not held while a node is held, begins anew or puts a snapshot in place. Before the ports: a taken one does not say by whom.
+    this.#unlock = await takeLock(join(dataDir, 'node.lock'))
     try {
+      const metrics = await this.#health.start()
       const serving = this.#serve()
       this.#busy = serving
       return { rpc: await serving, metrics }
@@ -85,6 +93,7 @@ export class NodeProcess {
     await this.#restarting
     await this.#stopServing()
     await this.#health.stop()
+    await this.#unlock?.()
   }
 
   /** Opens the listener; it answers from `served` once there is something. */

@@ -148,10 +148,12 @@ const spoken = (stderr: string): string[] => stderr.split('\n').filter((line) =>
 t.test('a second process on the same data directory ends with one clear line', async (t) => {
   const path = join(node!.folder, 'second.yaml')
   writeFileSync(path, readFileSync(join(node!.folder, 'config.yaml'), 'utf8').replaceAll(/port: \d+/g, 'port: 0').replaceAll(/\/tcp\/\d+/g, '/tcp/0'))
-  const { code, stderr } = await stele('start', '--config', path)
-  t.not(code, 0)
-  t.equal(spoken(stderr).length, 1, spoken(stderr).join(' / '))
-  t.match(spoken(stderr)[0], /LEDGER_LOCKED/)
+  for (const config of [path, join(node!.folder, 'config.yaml')]) {
+    const { code, stderr } = await stele('start', '--config', config)
+    t.not(code, 0)
+    t.equal(spoken(stderr).length, 1, spoken(stderr).join(' / '))
+    t.match(spoken(stderr)[0], new RegExp(`LEDGER_LOCKED.*${node!.pid}`), 'on other ports or on the same: it names the process')
+  }
   t.ok((await nextHeight()) > 0, 'the first one goes on')
 })
 

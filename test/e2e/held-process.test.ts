@@ -74,6 +74,7 @@ t.test('it is tried again once, then held: nothing is served, node_info and read
   for (const line of ['stele_node_held 1', 'stele_node_repair_mode 0', 'stele_sync_in_progress 0']) t.match(shown, `\n${line}\n`)
   t.equal(restarted.node.mode, 'repair')
   t.throws(() => restarted.node.parts, { code: 'NODE_NOT_STARTED' }, 'nothing is opened that could vote, acknowledge or attest')
+  await t.rejects(new NodeProcess(settings, silentLogger, t.error).start(), { code: 'LEDGER_LOCKED' }, 'the folder is its own all the same')
   await restarted.stop()
 
   t.match(releaseHold(dataDir), { code: 'BLOCK_CERTIFIED_ELSEWHERE', height: 1 })
