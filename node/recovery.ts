@@ -29,6 +29,8 @@ export interface Holding {
   readonly ledger: Ledger
   /** The newest sound block that consensus had handed to this node, committed or not, and the term its log ends with: a lost majority may have committed all of it. */
   readonly last: LogEnd
+  /** Index of the first entry of its log that this node refuses, if any: it was stopped before it could. */
+  readonly refusedIndex: number | undefined
   /** Height up to which this node knows blocks to be committed. */
   readonly applied: number
   readonly certificate: Certificate | undefined
@@ -52,7 +54,7 @@ export async function openHolding(config: Pick<Config, 'dataDir'>, genesis: Gene
     const firm = Math.min(height, Math.max(applied, ledger.lastAttestation()?.height ?? 0))
     return {
       rules, ledger, applied, last: { height, block, term: ledger.term(index) ?? 0, memberSet: rules.memberSet, firm: { height: firm, block: heldAt(ledger, firm) ?? world.position.blockHash } },
-      certificate: newest === undefined ? undefined : read(newest), changes: finalChanges(rules, ledger), close,
+      refusedIndex: index < ledger.lastIndex() ? index + 1 : undefined, certificate: newest === undefined ? undefined : read(newest), changes: finalChanges(rules, ledger), close,
     }
   } catch (error) {
     await close()
@@ -175,7 +177,10 @@ export async function openRecovery(config: Pick<Config, 'dataDir'>, held: Holdin
   // Where another line parts from the newest log is not shown; what is missing then comes from there.
   const cutFrom = (isOther ? firm : height) + 1
   const index = ledger.indexOfHeight(cutFrom)
-  await ledger.append({ hardState: aboveAll(held, statement, presented), ...(index !== undefined && { truncateFrom: index }) })
+  // A start takes a refused entry for one it has acknowledged, and waits in repair mode for a majority that is lost. The statement has released it, unless it is firm or leads to the block named.
+  const isReleased = last.height >= firm && !(isOwn && last.height < height)
+  const truncateFrom = Math.min(index ?? Infinity, (isReleased ? held.refusedIndex : undefined) ?? Infinity)
+  await ledger.append({ hardState: aboveAll(held, statement, presented), ...(truncateFrom !== Infinity && { truncateFrom }) })
   return { cutFrom: index === undefined ? undefined : cutFrom }
 }
 

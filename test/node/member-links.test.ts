@@ -12,13 +12,11 @@ import { fromHex } from '../../primitives/bytes.ts'
 import type { MemberSet } from '../../primitives/member-set.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { silentLogger } from '../../primitives/ports.ts'
-import { recoveryBytes, signedRecovery } from '../../primitives/recovery.ts'
+import { signedRecovery } from '../../primitives/recovery.ts'
 import { ChainStore } from '../../node/chain-store.ts'
-import { loadConfig } from '../../node/config.ts'
 import { NodeChain } from '../../node/ports/chain.ts'
 import { Head } from '../../node/ports/head.ts'
 import { pruneBlocks } from '../../node/pruner.ts'
-import { openHolding, openRecovery, proposeRecovery } from '../../node/recovery.ts'
 import { SnapshotMaker } from '../../node/snapshot-maker.ts'
 import type { SnapshotMakerPorts } from '../../node/snapshot-maker.ts'
 import { checkProof } from '../../node/snapshot-proof.ts'
@@ -28,9 +26,9 @@ import { openLedger } from '../../state/ledger-open.ts'
 import { nodeFileSystem, nodeTimers } from '../../state/node-file-system.ts'
 import { ChangingChain, setOf } from '../helpers/changing-chain.ts'
 import { createCluster, until } from '../helpers/cluster.ts'
-import type { TestCluster } from '../helpers/cluster.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { officeOf, settled } from '../helpers/governance.ts'
+import { settled } from '../helpers/governance.ts'
+import { recovered } from '../helpers/recovered.ts'
 import { inSmallSegments } from '../helpers/told-ledger.ts'
 
 t.setTimeout(290_000)
@@ -90,23 +88,6 @@ t.test('who has pruned a change of members, and lost the snapshots that prove it
   await t.rejects(maker.memberSetLinks(), { code: 'BLOCK_PRUNED' }, 'nobody answers')
   t.same(followLinks(chain.chain, periods[0]!, await maker.memberSetLinks()).map(({ from, set }) => ({ from, set })), periods)
 })
-
-/** Four of whom the last two are given up; the first two go on by themselves. */
-async function recovered(cluster: TestCluster): Promise<void> {
-  const { files } = cluster
-  const hold = (i: number): ReturnType<typeof openHolding> => openHolding(loadConfig(files.members[i]!.config), files.genesis)
-  const nothing = { certificates: [], logs: [] }
-  const first = await hold(0)
-  const statement = proposeRecovery(first, [1, 2], nothing)
-  await first.close()
-  const offices = await Promise.all([1, 2, 3].map((member) => officeOf(cluster, member)))
-  const signatures = offices.map(({ member, governance }) => ({ member, signature: governance.sign(recoveryBytes(files.chain, statement)) }))
-  for (const i of [0, 1]) {
-    const holding = await hold(i)
-    await openRecovery(loadConfig(files.members[i]!.config), holding, { statement, signatures }, nothing)
-    await holding.close()
-  }
-}
 
 t.test('after a recovery, and with the blocks of that time pruned, everything is still proved from genesis on', async (t) => {
   const cluster = await createCluster(testDirectory(t), 4, { parameters: { snapshotBlocks: 5 } })
