@@ -3,29 +3,19 @@ import { SteleError, errorCode } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import type { Damage } from '../state/ledger-damage.ts'
 import type { OpenedLedger } from '../state/ledger-open.ts'
-import type { Entry } from '../state/ledger-record.ts'
 import type { LedgerRepair } from '../state/ledger-repair.ts'
 import type { Ledger } from '../state/ledger.ts'
 import type { ChainRules } from './chain-rules.ts'
+import { CommittedFetch } from './repair-fetch.ts'
+import type { FetchPorts } from './repair-fetch.ts'
 import { agreedPlaces, checkOffered, isFinal, placeOf, refused, samePlace } from './repair-proof.ts'
 import type { CheckedEntry } from './repair-proof.ts'
 import type { RepairRoom } from './repair-room.ts'
-import type { BlockSource, PlacedEntry } from './sync-blocks.ts'
+import type { BlockSource } from './sync-blocks.ts'
 
-/** Longest one member may take for one batch, which is 4 MiB at most (`sync-blocks.ts`), in ms; the next one goes on from there. */
-const BATCH_MS = 60_000
-/** How often in a row it is asked again how the log goes on, before what was fetched is given up. */
-const WAITS_MAX = 30
-
-export interface LedgerRepairPorts {
+export interface LedgerRepairPorts extends FetchPorts {
   readonly open: () => Promise<OpenedLedger>
   readonly room: Pick<RepairRoom, 'enter' | 'wait' | 'throwIfStopping' | 'signal'>
-  readonly rules: ChainRules
-  readonly logger: Logger
-  /** Judges an offered entry by itself; the simulator's blocks have a shape of their own. `checkOffered` unless given. */
-  readonly check?: typeof checkOffered
-  /** `BATCH_MS` unless given. */
-  readonly batchMs?: number
 }
 
 /**
@@ -132,66 +122,16 @@ async function mustBeProved(checked: CheckedEntry, { hash }: Damage, source: Blo
 
 /** Gives up what is in doubt for what the cluster has committed there. False while the cluster has not committed as far as this node acknowledged. */
 async function replaceWithCommitted(repair: LedgerRepair, source: BlockSource, ports: MendPorts): Promise<boolean> {
-  const from = repair.replacedFrom
-  const fetched = await fetchCommitted(from, repair.requiredLastIndex, source, ports)
-  if (fetched === undefined) return false
-  await repair.replaceCommitted(fetched.entries)
-  ports.logger.info({ nodes: fetched.nodes, from, to: repair.requiredLastIndex }, `repaired from node ${fetched.nodes.join(', ')}`)
+  const fetch = new CommittedFetch(repair.replacedFrom, repair.requiredLastIndex, source, ports)
+  const first = await fetch.next()
+  if (first === undefined) return false
+  await repair.replaceCommitted(first, () => fetch.next())
+  fetch.tellEnd()
   return true
 }
 
-interface Fetched { readonly entries: readonly Entry[]; readonly nodes: readonly number[] }
-
-/**
- * Entries `from` to `to` as a majority of voters has committed them; undefined when they have not come so far, or nobody serves them. What is there already is kept
- * while nobody can tell how it goes on: what was committed stays so.
- */
-export async function fetchCommitted(from: number, to: number, source: BlockSource, ports: MendPorts): Promise<Fetched | undefined> {
-  const { room, rules } = ports
-  const entries: Entry[] = []
-  const servedBy = new Set<number>()
-  const failures = new Map<number, number>()
-  let waits = 0
-  for (let batch = 0; from + entries.length <= to; batch++) {
-    const places = await agreedPlaces(from + entries.length, to, source, rules, room.signal)
-    const before = entries.length
-    // Each batch begins with another node, and those that failed come last: one that is slow on purpose must not set the pace.
-    const nodes = source.nodes.map((_, i, all) => all[(i + batch) % all.length]!).sort((a, b) => (failures.get(a) ?? 0) - (failures.get(b) ?? 0))
-    for (const node of nodes) {
-      const missing = places.slice(entries.length - before)
-      if (missing.length === 0) break
-      const taken = entries.length
-      if (!await fetchPlaces(node, missing, entries, source, ports)) failures.set(node, (failures.get(node) ?? 0) + 1)
-      if (entries.length > taken) servedBy.add(node)
-    }
-    if (entries.length > before) waits = 0
-    else if (entries.length === 0 || ++waits > WAITS_MAX) return undefined
-    else await room.wait()
-  }
-  return { entries, nodes: [...servedBy] }
-}
-
-/** Adds what `node` serves of `places` to `entries`, in order. False when it did not serve them all in time, or something else. */
-async function fetchPlaces(node: number, places: readonly PlacedEntry[], entries: Entry[], source: BlockSource, { room, rules, logger, check = checkOffered, batchMs = BATCH_MS }: MendPorts): Promise<boolean> {
-  const first = places[0]!.index
-  let taken = 0
-  try {
-    for await (const offered of source.entries(node, first, first + places.length - 1, AbortSignal.any([room.signal, AbortSignal.timeout(batchMs)]))) {
-      const { entry } = check(offered, rules)
-      const place = places[taken]
-      if (place === undefined || !samePlace(place, placeOf(entry))) throw refused(entry.index, 'it is the one a majority has committed', entry.hash)
-      entries.push(entry)
-      taken++
-    }
-  } catch (error) {
-    if (room.signal.aborted || !(error instanceof SteleError)) throw error
-    logger.warn({ node, code: error.code, details: error.details }, 'a member does not serve committed entries')
-  }
-  return taken === places.length
-}
-
 /** Entries fetched from the cluster may be of a later term than this node has seen: it must never vote below them. */
-export async function raiseTerm(ledger: Ledger): Promise<void> {
+async function raiseTerm(ledger: Ledger): Promise<void> {
   const lastTerm = ledger.term(ledger.lastIndex()) ?? 0
   const { term, commit } = ledger.hardState()
   if (lastTerm > term) await ledger.append({ hardState: { term: lastTerm, vote: 0, commit } })

@@ -5,7 +5,8 @@ import type { OpenedLedger } from '../state/ledger-open.ts'
 import type { Ledger } from '../state/ledger.ts'
 import type { WorldState } from '../state/world-state.ts'
 import type { ChainRules } from './chain-rules.ts'
-import { fetchCommitted, openWholeLedger, raiseTerm } from './repair-ledger.ts'
+import { CommittedFetch } from './repair-fetch.ts'
+import { openWholeLedger } from './repair-ledger.ts'
 import { agreedPlaces, placeOf, samePlace } from './repair-proof.ts'
 import type { RepairRoom } from './repair-room.ts'
 import { openSoundState } from './repair-state.ts'
@@ -68,11 +69,10 @@ async function replaceRefused(ledger: Ledger, { index, height, refused }: Refuse
       continue
     }
     const floor = ledger.lastIndex()
-    const fetched = await fetchCommitted(index, floor, source, { room, rules, logger })
-    if (fetched === undefined) continue
-    await ledger.replaceFrom(index, floor, fetched.entries)
-    await raiseTerm(ledger)
-    logger.info({ index, height, nodes: fetched.nodes }, `repaired from node ${fetched.nodes.join(', ')}`)
-    return
+    const fetch = new CommittedFetch(index, floor, source, { room, rules, logger })
+    const first = await fetch.next()
+    if (first === undefined) continue
+    await ledger.replaceFrom(index, floor, first, () => fetch.next())
+    return fetch.tellEnd()
   }
 }

@@ -15,6 +15,9 @@ export interface Entry {
   readonly hash?: Uint8Array
 }
 
+/** Gives the entries that follow those given so far; undefined when none do, or none are to be had now. */
+export type MoreEntries = () => Promise<readonly Entry[] | undefined>
+
 export interface HardState {
   readonly term: number
   /** Raft id voted for in `term`; 0 for none. */

@@ -13,7 +13,7 @@ import { patchSegment } from './ledger-patch.ts'
 import type { Patch } from './ledger-patch.ts'
 import { previousOf } from './ledger-base.ts'
 import { NO_HASH } from './ledger-record.ts'
-import type { Entry, PreviousEntry } from './ledger-record.ts'
+import type { Entry, MoreEntries, PreviousEntry } from './ledger-record.ts'
 import { guardWrites, heal, startLedger } from './ledger-start.ts'
 import { RecordReader, SMALL_RECORD_BYTES } from './ledger-reader.ts'
 
@@ -81,13 +81,13 @@ export class LedgerRepair {
 
   /**
    * Gives up what is damaged for what the cluster has committed: `entries` from `replacedFrom` on, without a gap, up to
-   * `requiredLastIndex` at least, so that nothing this node acknowledged is forgotten. `LEDGER_REPAIR_INCOMPLETE` otherwise. Damage that has come since the ledger was read is
-   * left in `damaged`, and has to be mended first.
+   * `requiredLastIndex` at least, so that nothing this node acknowledged is forgotten. `LEDGER_REPAIR_INCOMPLETE` otherwise. With `more` they are the first piece, and what
+   * it does not bring stays in `damaged`. So does damage that has come since the ledger was read, which has to be mended first.
    */
-  async replaceCommitted(entries: readonly Entry[]): Promise<void> {
+  async replaceCommitted(entries: readonly Entry[], more?: MoreEntries): Promise<void> {
     const from = this.replacedFrom
     const offered = entries.filter((entry) => entry.index >= from)
-    const covers = from !== Infinity && offered.every((entry, i) => entry.index === from + i) && from + offered.length - 1 >= this.requiredLastIndex
+    const covers = from !== Infinity && offered.every((entry, i) => entry.index === from + i) && (more !== undefined || from + offered.length - 1 >= this.requiredLastIndex)
     if (!covers) {
       throw new SteleError({ code: 'LEDGER_REPAIR_INCOMPLETE', message: 'the committed entries do not cover what was acknowledged', details: { from: from === Infinity ? undefined : from, requiredLastIndex: this.requiredLastIndex } })
     }
@@ -96,8 +96,11 @@ export class LedgerRepair {
     if (this.damaged.some((damage) => damage.kind !== 'hole')) return
     await guardWrites(() => heal(this.#settings, this.#collaborators, this.#image))
     const ledger = await guardWrites(() => startLedger(this.#settings, this.#collaborators, this.#image, async () => undefined))
-    await ledger.replaceFrom(from, floor, offered)
-    await ledger.close()
+    try {
+      await ledger.replaceFrom(from, floor, offered, more)
+    } finally {
+      await ledger.close()
+    }
     await this.#readAgain()
   }
 

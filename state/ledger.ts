@@ -6,7 +6,7 @@ import { EntryCache } from './ledger-cache.ts'
 import type { LogPosition } from './ledger-encode.ts'
 import type { LedgerSettings } from './ledger-options.ts'
 import { ENTRY_PREFIX_BYTES, NO_HASH } from './ledger-record.ts'
-import type { Entry, HardState, LedgerRecord, Refusal, StoredAttestation, StoredCertificate } from './ledger-record.ts'
+import type { Entry, HardState, LedgerRecord, MoreEntries, Refusal, StoredAttestation, StoredCertificate } from './ledger-record.ts'
 import { findPruneCut, firstPlace } from './ledger-prune.ts'
 import { RecordReader, SMALL_RECORD_BYTES } from './ledger-reader.ts'
 import { recordBytesMax, removePruned } from './ledger-segment.ts'
@@ -107,11 +107,17 @@ export class Ledger {
     })
   }
 
-  /** For `LedgerRepair`: replaces the log from `from` on by what the cluster has committed; `floor` is the index that must be reached again. */
-  replaceFrom(from: number, floor: number, entries: readonly Entry[]): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#put({ truncateFrom: from, entries }, true, (error) => (error === undefined ? resolve() : reject(error)), floor)
+  /**
+   * For repairs: replaces the log from `from` on by what the cluster has committed, `entries` and what `more` gives, one piece durable before the next is asked for. `floor` is the index that must be
+   * reached again: below it the ledger opens in repair mode only, so close it afterwards.
+   */
+  async replaceFrom(from: number, floor: number, entries: readonly Entry[], more?: MoreEntries): Promise<void> {
+    const put = (batch: LedgerBatch): Promise<void> => new Promise((resolve, reject) => {
+      this.#put(batch, true, (error) => (error === undefined ? resolve() : reject(error)), floor)
     })
+    await put({ truncateFrom: from, entries })
+    // Each piece tells the floor again, by a truncation of nothing: the disk may lose another record before the last one is there.
+    for (let piece = await more?.(); piece !== undefined; piece = await more?.()) await put({ truncateFrom: this.lastIndex() + 1, entries: piece })
   }
 
   /**

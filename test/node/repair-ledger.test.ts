@@ -1,6 +1,8 @@
 import t from 'tap'
 import type { ChainRules } from '../../node/chain-rules.ts'
-import { fetchCommitted, openWholeLedger } from '../../node/repair-ledger.ts'
+import { CommittedFetch } from '../../node/repair-fetch.ts'
+import type { FetchPorts } from '../../node/repair-fetch.ts'
+import { openWholeLedger } from '../../node/repair-ledger.ts'
 import { BlockSource, serveBlocks } from '../../node/sync-blocks.ts'
 import type { OfferedEntry } from '../../node/sync-blocks.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -10,6 +12,7 @@ import type { Entry } from '../../state/ledger-record.ts'
 import type { Ledger } from '../../state/ledger.ts'
 import { scanLedger } from '../../state/ledger-verify.ts'
 import { CrashFileSystem } from '../helpers/crash-file-system.ts'
+import { keepingLogger } from '../helpers/log-lines.ts'
 import { DIRECTORY, contentOf, openNormal, testCollaborators, testEntry, testOptions } from '../state/ledger-fixture.ts'
 
 type Handler = (from: number, body: Uint8Array) => AsyncIterable<Uint8Array> & Promise<Uint8Array>
@@ -26,14 +29,14 @@ function sourceOf(ledgers: ReadonlyMap<number, Ledger>): BlockSource {
 }
 
 /** Opens the damaged ledger of node 1 beside the others'. */
-function openRepaired(disk: CrashFileSystem, theirs: ReadonlyMap<number, Ledger>): Promise<Ledger> {
+function openRepaired(disk: CrashFileSystem, theirs: ReadonlyMap<number, Ledger>, more: Pick<FetchPorts, 'logger' | 'pieceBytes'> = { logger: silentLogger }): Promise<Ledger> {
   const room = { signal: new AbortController().signal, enter: () => Promise.resolve(sourceOf(theirs)), wait: () => Promise.reject(new Error('it would wait for ever')), throwIfStopping: () => undefined }
   const check = ({ index, term }: OfferedEntry): { entry: ReturnType<typeof testEntry>; header: undefined } => ({ entry: testEntry(index, term), header: undefined })
   const rules = { members: { voters: [1, 2, 3] } } as unknown as ChainRules
-  return openWholeLedger({ open: () => openLedger(testOptions(), testCollaborators(disk)), room, rules, logger: silentLogger, check })
+  return openWholeLedger({ open: () => openLedger(testOptions(), testCollaborators(disk)), room, rules, check, ...more })
 }
 
-/** Ledgers of two nodes that have committed the same four entries. */
+/** Ledgers of two nodes that have committed the same entries. */
 async function othersWith(entries: readonly Entry[]): Promise<ReadonlyMap<number, Ledger>> {
   const theirs = new Map<number, Ledger>()
   for (const node of [2, 3]) {
@@ -43,6 +46,8 @@ async function othersWith(entries: readonly Entry[]): Promise<ReadonlyMap<number
   }
   return theirs
 }
+
+const entriesOf = (ledger: Ledger): unknown => Reflect.get(Object(contentOf(ledger)), 'entries')
 
 t.test('a lost entry of which nobody can tell what it was is given up for what the cluster has committed in its place', async (t) => {
   const theirs = await othersWith([testEntry(1), testEntry(2, 2), testEntry(3, 2), testEntry(4, 2)])
@@ -56,7 +61,7 @@ t.test('a lost entry of which nobody can tell what it was is given up for what t
   bytes[offsets[1]!]! ^= 1 // The header of entry 2, and what entry 3 remembers of it.
   bytes[offsets[2]! + 300]! ^= 1
   const ledger = await openRepaired(disk, theirs)
-  t.same(Reflect.get(Object(contentOf(ledger)), 'entries'), Reflect.get(Object(contentOf(theirs.get(2)!)), 'entries'))
+  t.same(entriesOf(ledger), entriesOf(theirs.get(2)!))
 })
 
 t.test('what stands before a lost entry and was never committed goes with it, when others have committed something else there (found by the simulator, seed 200926)', async (t) => {
@@ -69,7 +74,43 @@ t.test('what stands before a lost entry and was never committed goes with it, wh
   await scanLedger(disk, DIRECTORY, (record, { offset }) => { if (record.type === 'entry') last = offset })
   disk.bytesOf(`${DIRECTORY}/00000001.segment`)[last + 100]! ^= 1
   const ledger = await openRepaired(disk, theirs)
-  t.same(Reflect.get(Object(contentOf(ledger)), 'entries'), Reflect.get(Object(contentOf(theirs.get(2)!)), 'entries'))
+  t.same(entriesOf(ledger), entriesOf(theirs.get(2)!))
+})
+
+const TWELVE = Array.from({ length: 12 }, (_, i) => testEntry(i + 1))
+/** Three of these entries fill it. */
+const PIECE_BYTES = 2_000
+
+/** A ledger of twelve entries of which the second and the third are zeros, so that all behind them is in doubt. */
+async function damagedEarly(): Promise<CrashFileSystem> {
+  const disk = new CrashFileSystem()
+  const own = await openNormal(disk)
+  await own.append({ entries: TWELVE })
+  await own.close()
+  const offsets: number[] = []
+  await scanLedger(disk, DIRECTORY, (record, { offset }) => { if (record.type === 'entry') offsets.push(offset) })
+  disk.bytesOf(`${DIRECTORY}/00000001.segment`).fill(0, offsets[1], offsets[3])
+  return disk
+}
+
+t.test('a long stretch is replaced piece by piece, and a repair that was broken off is no whole ledger', async (t) => {
+  const theirs = await othersWith(TWELVE)
+  const disk = await damagedEarly()
+  const { logger } = keepingLogger(({ phrase, fields }) => {
+    if (phrase === 'fetching committed entries' && fields['index'] === 7) throw new SteleError({ code: 'NODE_STOPPING', message: 'the node is stopping' })
+  })
+  await t.rejects(openRepaired(disk, theirs, { logger, pieceBytes: PIECE_BYTES }), { code: 'NODE_STOPPING' })
+  const opened = await openLedger(testOptions(), testCollaborators(disk))
+  t.match(opened, { status: 'repair', damaged: [{ kind: 'hole', needFrom: 7, indexAfter: 12 }] }, 'two pieces are on the disk, and what was acknowledged is still owed')
+  if (opened.status === 'repair') await opened.repair.close()
+  t.same(entriesOf(await openRepaired(disk, theirs, { logger: silentLogger, pieceBytes: PIECE_BYTES })), entriesOf(theirs.get(2)!))
+})
+
+t.test('no piece replaces anything while the cluster has not committed as far as this node acknowledged', async (t) => {
+  const disk = await damagedEarly()
+  const before = disk.bytesOf(`${DIRECTORY}/00000001.segment`).slice()
+  await t.rejects(openRepaired(disk, await othersWith(TWELVE.slice(0, -1)), { logger: silentLogger, pieceBytes: PIECE_BYTES }), /would wait/)
+  t.ok(Buffer.compare(disk.bytesOf(`${DIRECTORY}/00000001.segment`), before) === 0)
 })
 
 const PLACE_HASH = new Uint8Array(32).fill(1)
@@ -91,8 +132,8 @@ async function fetchFrom(to: number, { agree = () => true, serve = () => Promise
   } as unknown as BlockSource
   const room = { signal: new AbortController().signal, enter: () => Promise.resolve(source), wait: () => { waits++; return Promise.resolve() }, throwIfStopping: () => undefined }
   const check = ({ index, term }: OfferedEntry): { entry: Entry; header: undefined } => ({ entry: { ...testEntry(index, term), hash: PLACE_HASH }, header: undefined })
-  const fetched = await fetchCommitted(1, to, source, { room, rules: { members: { voters: [1, 2, 3, 4] } } as unknown as ChainRules, logger: silentLogger, check, batchMs: 50 })
-  return { indexes: fetched?.entries.map(({ index }) => index), served, waits }
+  const fetched = await new CommittedFetch(1, to, source, { room, rules: { members: { voters: [1, 2, 3, 4] } } as unknown as ChainRules, logger: silentLogger, check, batchMs: 50 }).next()
+  return { indexes: fetched?.map(({ index }) => index), served, waits }
 }
 
 t.test('committed entries are asked of every member by turns', async (t) => {
