@@ -44,7 +44,7 @@ export function openRepaired(open: () => Promise<OpenedLedger>, own: { readonly 
     throwIfStopping: () => undefined,
   }
   const check = (offered: OfferedEntry): CheckedEntry => checkSimEntry(offered, world.reader)
-  return openWholeLedger({ open, room, rules, logger: silentLogger, check, pieceBytes: world.segmentBytes / 2 })
+  return openWholeLedger({ open, room, rules, logger: silentLogger, check, pieceBytes: world.segmentBytes / 16 })
 }
 
 /** As `checkOffered`, for the blocks of the simulated executor. */
