@@ -116,8 +116,13 @@ export class Ledger {
       this.#put(batch, true, (error) => (error === undefined ? resolve() : reject(error)), floor)
     })
     await put({ truncateFrom: from, entries })
-    // Each piece tells the floor again, by a truncation of nothing: the disk may lose another record before the last one is there.
-    for (let piece = await more?.(); piece !== undefined; piece = await more?.()) await put({ truncateFrom: this.lastIndex() + 1, entries: piece })
+    while (this.lastIndex() < floor) {
+      // A truncation of nothing tells the floor once more: the next piece may be long in coming, and this disk loses records.
+      await put({ truncateFrom: this.lastIndex() + 1 })
+      const piece = await more?.()
+      if (piece === undefined) return
+      await put({ entries: piece })
+    }
   }
 
   /**
