@@ -55,11 +55,12 @@ export class CommittedFetch {
   async next(): Promise<readonly Entry[] | undefined> {
     const { room, logger, pieceBytes = PIECE_BYTES } = this.#ports
     if (this.#nextIndex > this.#to) return undefined
-    if (this.#nextIndex > this.#from) logger.info({ from: this.#from, index: this.#nextIndex, to: this.#to }, 'fetching committed entries')
+    const isFirst = this.#nextIndex === this.#from
+    if (!isFirst) logger.info({ from: this.#from, index: this.#nextIndex, to: this.#to }, 'fetching committed entries')
     const piece: Piece = { entries: [], bytesLeft: pieceBytes }
     for (let waits = 0; this.#nextIndex + piece.entries.length <= this.#to;) {
       // The first piece takes the place of all that this node holds from there on: not before the rest is known to exist.
-      if (piece.bytesLeft <= 0 && (await this.#agreedFrom(this.#to)).length > 0) break
+      if (piece.bytesLeft <= 0 && (!isFirst || (await this.#agreedFrom(this.#to)).length > 0)) break
       if (piece.bytesLeft > 0 && await this.#fetchBatch(piece)) waits = 0
       else if (piece.entries.length === 0 || ++waits > WAITS_MAX) return undefined
       else await room.wait()

@@ -50,26 +50,41 @@ export async function isFinal({ entry, header }: CheckedEntry, source: BlockSour
 
 /**
  * What a majority of all voters says it has committed at `from` to `to`: the common answer as far as it reaches without a gap. This node's own
- * word does not count, so with three voters both others must agree.
+ * word does not count, so with three voters both others must agree. Once a majority agrees on all that anybody has told, the rest is not waited for: one that hangs would hold up every batch.
  */
 export async function agreedPlaces(from: number, to: number, source: BlockSource, rules: ChainRules, signal: AbortSignal): Promise<readonly PlacedEntry[]> {
-  const answers = (await Promise.all(source.nodes.map(async (node) => {
+  const needed = commitQuorum(rules.members.voters.length)
+  const enough = new AbortController()
+  const asking = AbortSignal.any([signal, enough.signal])
+  const answers: (readonly PlacedEntry[])[] = []
+  const early = Promise.withResolvers<void>()
+  const all = Promise.all(source.nodes.map(async (node) => {
     try {
-      return await source.placed(node, from, to, signal)
+      answers.push(await source.placed(node, from, to, asking))
     } catch (error) {
       if (signal.aborted || !(error instanceof SteleError)) throw error
-      return [] // A member that does not answer agrees with nobody.
+      return // A member that does not answer agrees with nobody.
     }
-  })))
-  const needed = commitQuorum(rules.members.voters.length)
+    const { length } = commonOf(answers, needed)
+    if (length > 0 && answers.every((answer) => answer.length <= length)) early.resolve()
+  }))
+  try {
+    await Promise.race([early.promise, all])
+    return commonOf(answers, needed)
+  } finally {
+    enough.abort()
+  }
+}
+
+/** What so many of the answers, which begin at the same index, have alike. */
+function commonOf(answers: readonly (readonly PlacedEntry[])[], needed: number): readonly PlacedEntry[] {
   const agreed: PlacedEntry[] = []
-  for (let index = from; index <= to; index++) {
-    const here = answers.flatMap((answer) => answer[index - from] ?? [])
+  for (;;) {
+    const here = answers.flatMap((answer) => answer[agreed.length] ?? [])
     const common = here.find((candidate) => here.filter((other) => samePlace(other, candidate)).length >= needed)
-    if (common === undefined) break
+    if (common === undefined) return agreed
     agreed.push(common)
   }
-  return agreed
 }
 
 export function samePlace(a: PlacedEntry, b: PlacedEntry): boolean {

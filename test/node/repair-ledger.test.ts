@@ -1,14 +1,18 @@
 import t from 'tap'
+import type { Test } from 'tap'
 import type { ChainRules } from '../../node/chain-rules.ts'
 import { CommittedFetch } from '../../node/repair-fetch.ts'
 import type { FetchPorts } from '../../node/repair-fetch.ts'
 import { openWholeLedger } from '../../node/repair-ledger.ts'
+import { agreedPlaces } from '../../node/repair-proof.ts'
 import { BlockSource, serveBlocks } from '../../node/sync-blocks.ts'
 import type { OfferedEntry } from '../../node/sync-blocks.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 import { openLedger } from '../../state/ledger-open.ts'
 import type { Entry } from '../../state/ledger-record.ts'
+import { segmentPath } from '../../state/ledger-segment.ts'
+import type { RecordPlace } from '../../state/ledger-state.ts'
 import type { Ledger } from '../../state/ledger.ts'
 import { scanLedger } from '../../state/ledger-verify.ts'
 import { CrashFileSystem } from '../helpers/crash-file-system.ts'
@@ -93,13 +97,28 @@ async function damagedEarly(): Promise<CrashFileSystem> {
   return disk
 }
 
-t.test('a long stretch is replaced piece by piece, and a repair that was broken off is no whole ledger', async (t) => {
-  const theirs = await othersWith(TWELVE)
+/** The same, after a repair that was stopped before the piece that begins at `index`. */
+async function brokenOff(t: Test, theirs: ReadonlyMap<number, Ledger>, index: number): Promise<CrashFileSystem> {
   const disk = await damagedEarly()
   const { logger } = keepingLogger(({ phrase, fields }) => {
-    if (phrase === 'fetching committed entries' && fields['index'] === 7) throw new SteleError({ code: 'NODE_STOPPING', message: 'the node is stopping' })
+    if (phrase === 'fetching committed entries' && fields['index'] === index) throw new SteleError({ code: 'NODE_STOPPING', message: 'the node is stopping' })
   })
   await t.rejects(openRepaired(disk, theirs, { logger, pieceBytes: PIECE_BYTES }), { code: 'NODE_STOPPING' })
+  return disk
+}
+
+t.test('a repair that was broken off after one piece does not forget what it owes with one more record', async (t) => {
+  const theirs = await othersWith(TWELVE)
+  const disk = await brokenOff(t, theirs, 4)
+  const places: RecordPlace[] = []
+  await scanLedger(disk, DIRECTORY, (record, place) => { if (record.type === 'truncate') places.push(place) })
+  disk.bytesOf(segmentPath(DIRECTORY, places[0]!.segment))[places[0]!.offset]! ^= 1
+  t.same(entriesOf(await openRepaired(disk, theirs)), entriesOf(theirs.get(2)!))
+})
+
+t.test('a long stretch is replaced piece by piece, and a repair that was broken off is no whole ledger', async (t) => {
+  const theirs = await othersWith(TWELVE)
+  const disk = await brokenOff(t, theirs, 7)
   const opened = await openLedger(testOptions(), testCollaborators(disk))
   t.match(opened, { status: 'repair', damaged: [{ kind: 'hole', needFrom: 7, indexAfter: 12 }] }, 'two pieces are on the disk, and what was acknowledged is still owed')
   if (opened.status === 'repair') await opened.repair.close()
@@ -108,9 +127,8 @@ t.test('a long stretch is replaced piece by piece, and a repair that was broken 
 
 t.test('no piece replaces anything while the cluster has not committed as far as this node acknowledged', async (t) => {
   const disk = await damagedEarly()
-  const before = disk.bytesOf(`${DIRECTORY}/00000001.segment`).slice()
   await t.rejects(openRepaired(disk, await othersWith(TWELVE.slice(0, -1)), { logger: silentLogger, pieceBytes: PIECE_BYTES }), /would wait/)
-  t.ok(Buffer.compare(disk.bytesOf(`${DIRECTORY}/00000001.segment`), before) === 0)
+  t.equal((await scanLedger(disk, DIRECTORY)).lastIndex, 12)
 })
 
 const PLACE_HASH = new Uint8Array(32).fill(1)
@@ -154,6 +172,16 @@ t.test('a member that is slow on purpose loses its turn and comes last from then
   })
   t.equal(indexes?.length, 24)
   t.ok(served[2] === undefined && served[3]! + served[4]! === 24, JSON.stringify(served))
+})
+
+t.test('who does not say what it has committed is not waited for beside a majority that agrees, and who says less cuts nothing short', async (t) => {
+  const places = [1, 2, 3].map((index) => ({ index, term: 1, hash: PLACE_HASH }))
+  const rules = { members: { voters: [1, 2, 3, 4, 5] } } as unknown as ChainRules
+  const agreed = (...answers: Promise<unknown>[]): Promise<unknown> => agreedPlaces(1, 3, { nodes: [...answers.keys()], placed: (node: number) => answers[node] } as unknown as BlockSource, rules, new AbortController().signal)
+  const whole = Promise.resolve(places)
+  t.same(await agreed(new Promise(() => undefined), whole, whole, whole), places)
+  t.same(await agreed(Promise.resolve(places.slice(0, 1)), whole, whole, new Promise((resolve) => setImmediate(resolve, places))), places)
+  t.same(await agreed(whole, whole, Promise.resolve([]), Promise.resolve([])), [])
 })
 
 t.test('a moment without a majority does not throw away what was fetched; without an end it does', async (t) => {

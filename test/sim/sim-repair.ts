@@ -44,7 +44,9 @@ export function openRepaired(open: () => Promise<OpenedLedger>, own: { readonly 
     throwIfStopping: () => undefined,
   }
   const check = (offered: OfferedEntry): CheckedEntry => checkSimEntry(offered, world.reader)
-  return openWholeLedger({ open, room, rules, logger: silentLogger, check, pieceBytes: world.segmentBytes / 16 })
+  // Each piece is twice the one before: short repairs come in several too, and long ones do not take a round trip for every entry.
+  let pieceBytes = 256
+  return openWholeLedger({ open, room, rules, logger: silentLogger, check, get pieceBytes() { return (pieceBytes *= 2) } })
 }
 
 /** As `checkOffered`, for the blocks of the simulated executor. */
