@@ -177,20 +177,28 @@ export async function openRecovery(config: Pick<Config, 'dataDir'>, held: Holdin
   // Where another line parts from the newest log is not shown; what is missing then comes from there.
   const cutFrom = (isOther ? firm : height) + 1
   const index = ledger.indexOfHeight(cutFrom)
-  // A start takes a refused entry for one it has acknowledged, and waits in repair mode for a majority that is lost. The statement has released it, unless it is firm or leads to the block named.
-  const isReleased = last.height >= firm && !(isOwn && last.height < height)
-  const truncateFrom = Math.min(index ?? Infinity, (isReleased ? held.refusedIndex : undefined) ?? Infinity)
+  const truncateFrom = Math.min(index ?? Infinity, releasedFrom(held, statement, presented, isOwn))
   await ledger.append({ hardState: aboveAll(held, statement, presented), ...(truncateFrom !== Infinity && { truncateFrom }) })
   return { cutFrom: index === undefined ? undefined : cutFrom }
 }
 
 /**
+ * Index from which the statement releases what this node refuses; Infinity for none. Left in the log, a start would take it for acknowledged, and wait in repair mode for the majority that is lost.
+ * It stays where this node has committed or attested it, so that its program must be wrong, and where it leads to the block named (`isOwn`) and nobody else who goes on has come so far.
+ */
+function releasedFrom({ ledger, last, applied, refusedIndex = Infinity }: Holding, { height, set }: RecoveryStatement, presented: Presented, isOwn: boolean): number {
+  if (last.height < Math.max(applied, ledger.lastAttestation()?.height ?? 0)) return Infinity
+  return isOwn && [last, ...logsOf(set, presented)].every((log) => log.height < height) ? Infinity : refusedIndex
+}
+
+const logsOf = ({ voters }: MemberSet, { logs }: Presented): Presented['logs'] => logs.filter(({ node }) => voters.some((voter) => voter.node === node))
+
+/**
  * The epoch begins in a term above those of all logs that go on. One may end with elections that the others missed: started last, it would be the newer log all the same,
  * and win over what they committed meanwhile.
  */
-function aboveAll({ ledger, last }: Holding, { set }: RecoveryStatement, { logs }: Presented): HardState {
+function aboveAll({ ledger, last }: Holding, { set }: RecoveryStatement, presented: Presented): HardState {
   const known = ledger.hardState()
-  const others = logs.filter(({ node }) => set.voters.some((voter) => voter.node === node))
-  const term = Math.max(last.term, ...others.map((log) => log.term)) + 1
+  const term = Math.max(last.term, ...logsOf(set, presented).map((log) => log.term)) + 1
   return term > known.term ? { ...known, term, vote: 0 } : known
 }

@@ -8,15 +8,15 @@ import { officeOf } from './governance.ts'
 export async function recovered(cluster: TestCluster, height?: number): Promise<void> {
   const { files } = cluster
   const hold = (i: number): ReturnType<typeof openHolding> => openHolding(loadConfig(files.members[i]!.config), files.genesis)
-  const nothing = { certificates: [], logs: [] }
   const first = await hold(0)
-  const statement = proposeRecovery(first, [1, 2], nothing, height)
+  const presented = { certificates: [], logs: [{ node: 1, ...first.last }] }
+  const statement = proposeRecovery(first, [1, 2], presented, height)
   await first.close()
   const offices = await Promise.all([1, 2, 3].map((member) => officeOf(cluster, member)))
   const signatures = offices.map(({ member, governance }) => ({ member, signature: governance.sign(recoveryBytes(files.chain, statement)) }))
   for (const i of [0, 1]) {
     const holding = await hold(i)
-    await openRecovery(loadConfig(files.members[i]!.config), holding, { statement, signatures }, nothing)
+    await openRecovery(loadConfig(files.members[i]!.config), holding, { statement, signatures }, presented)
     await holding.close()
   }
 }
