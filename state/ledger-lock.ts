@@ -23,7 +23,12 @@ export async function takeLock(path: string): Promise<() => Promise<void>> {
       code: 'LEDGER_LOCKED', message: 'another process uses this data directory', details: { path, pid: readPid(pidPath) }, cause: error,
     })
   }
-  writeFileSync(pidPath, `${process.pid}\n`, { mode: 0o600 })
+  try {
+    writeFileSync(pidPath, `${process.pid}\n`, { mode: 0o600 })
+  } catch (error) {
+    database.close()
+    throw unusable(pidPath, error)
+  }
   let held = true
   return async () => {
     if (held) database.close()

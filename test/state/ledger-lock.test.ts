@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { takeLock } from '../../state/ledger-lock.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -36,4 +36,12 @@ t.test('a lock file into which something else was written is named, and left as 
 
 t.test('a directory that cannot be written is told as such, not as locked', async (t) => {
   await t.rejects(takeLock(`${testDirectory(t)}/none/lock`), { code: 'LEDGER_LOCK_FAILED' })
+})
+
+t.test('a lock whose holder cannot be noted is refused by name, and not kept', async (t) => {
+  const path = `${testDirectory(t)}/lock`
+  mkdirSync(`${path}.pid`)
+  await t.rejects(takeLock(path), { code: 'LEDGER_LOCK_FAILED', details: { path: `${path}.pid` } })
+  rmdirSync(`${path}.pid`)
+  await (await takeLock(path))()
 })
