@@ -17,6 +17,8 @@ const LONG: readonly string[] = [
 ]
 /** What changes the process it runs in: its libraries, or how many of its tests run at a time. Each gets one of its own, as do short files of folders that are not named below. */
 const APART: readonly string[] = ['p2p/yamux-windows', 'node/certificate-pursuit']
+/** Files of one process at most: its time limit is to end a hang, not the sum of many on a slow machine. */
+const SHARED_FILES_MAX = 40
 /** Folders whose other files share a process, the longest first. */
 const TOGETHER: readonly (readonly string[])[] = [['primitives'], ['node'], ['state', 'vault'], ['p2p'], ['client', 'interop'], ['rpc', 'history'], ['contracts', 'consensus', 'privacy'], ['docs', 'attacks', 'bench', 'browser', 'nemesis', 'vectors']]
 
@@ -25,7 +27,11 @@ const files = globSync('test/**/*.test.ts', { cwd: ROOT }).sort()
 const gone = [...LONG, ...APART].map(path).filter((file) => !files.includes(file))
 if (gone.length > 0) throw new Error(`test/all.ts names ${gone.join(', ')}, and there is no such file`)
 const named = new Set([...LONG, ...APART].map(path))
-const shared = TOGETHER.map((folders) => ({ name: folders.join('-'), files: files.filter((file) => !named.has(file) && folders.some((folder) => file.startsWith(`test/${folder}/`))) }))
+const shared = TOGETHER.flatMap((folders) => {
+  const all = files.filter((file) => !named.has(file) && folders.some((folder) => file.startsWith(`test/${folder}/`)))
+  const length = Math.ceil(all.length / SHARED_FILES_MAX)
+  return Array.from({ length }, (_, part) => ({ name: [...folders, part + 1].join('-'), files: all.filter((_file, i) => i % length === part) }))
+})
 const inTurn = new Set([...LONG.map(path), ...shared.flatMap((process) => process.files)])
 
 t.jobs = Number(process.env['TAP_JOBS'] ?? 2)
