@@ -3,7 +3,7 @@ import { SteleError, errorCode } from '../primitives/error.ts'
 import type { FileSystem } from './file-system.ts'
 import { START_FILES, readLedgerStart } from './ledger-base.ts'
 import type { LedgerStart } from './ledger-base.ts'
-import { DATA_OFFSET, FORMAT_VERSION, segmentSeed } from './ledger-format.ts'
+import { DATA_OFFSET, FORMAT_VERSION, RECORD_HEADER_BYTES, segmentSeed } from './ledger-format.ts'
 import type { Slot } from './ledger-format.ts'
 import { NO_LOSS } from './ledger-damage.ts'
 import type { Damage } from './ledger-damage.ts'
@@ -35,8 +35,6 @@ interface SegmentFile {
   readonly sequence: number
   readonly preface: SegmentPreface
   readonly missing: boolean
-  /** The file ends before its records begin. */
-  readonly cut: boolean
 }
 
 /** Whether the names in a ledger's directory tell that there was one: a segment, a file for what comes next, or a copy of where it starts. */
@@ -93,7 +91,7 @@ export async function readLedger(fileSystem: FileSystem, directory: string, chai
     if (file.sequence === newest) replayNewest(replay, bytes.whole, file.sequence, seed, slot, damaged)
     else replaySealed(replay, bytes.whole, file.sequence, seed)
   }
-  damaged.push(...replay.finish(), ...unknownEnd(files, replay.end.segment))
+  damaged.push(...replay.finish(), ...unknownEnd(files, replay.end, damaged))
   if (replay.end.offset === 0) replay.end = { ...replay.end, segment: newest, offset: DATA_OFFSET }
   if (replay.end.segment < newest) replay.end = { ...replay.end, segment: newest, offset: DATA_OFFSET }
   return {
@@ -133,15 +131,15 @@ function replayNewest(replay: LedgerReplay, file: Uint8Array, segment: number, s
 }
 
 async function readPrefaces(fileSystem: FileSystem, directory: string, first: number, newest: number, present: Set<number>): Promise<SegmentFile[]> {
-  const starts = new Map<number, { readonly whole: Uint8Array; readonly short: number }>()
-  for (const sequence of present) starts.set(sequence, (await readWhole(fileSystem, segmentPath(directory, sequence), DATA_OFFSET, DATA_OFFSET)))
+  const starts = new Map<number, Uint8Array>()
+  for (const sequence of present) starts.set(sequence, (await readWhole(fileSystem, segmentPath(directory, sequence), DATA_OFFSET, DATA_OFFSET)).whole)
   let salt: Uint8Array | undefined
-  for (const [sequence, { whole }] of starts) salt ??= readPreface(whole, sequence, undefined).header?.salt
+  for (const [sequence, whole] of starts) salt ??= readPreface(whole, sequence, undefined).header?.salt
   return Array.from({ length: newest - first + 1 }, (_, i) => {
     const sequence = first + i
     const bytes = starts.get(sequence)
-    if (bytes === undefined) return { sequence, preface: { header: undefined, slots: [], stains: [] }, missing: true, cut: false }
-    return { sequence, preface: readPreface(bytes.whole, sequence, salt), missing: false, cut: bytes.short > 0 }
+    if (bytes === undefined) return { sequence, preface: { header: undefined, slots: [], stains: [] }, missing: true }
+    return { sequence, preface: readPreface(bytes, sequence, salt), missing: false }
   })
 }
 
@@ -165,15 +163,18 @@ function stainsOf(file: SegmentFile, newest: boolean): Damage[] {
 }
 
 /**
- * A file that has lost its beginning, and nothing after it that tells how far its records went: no slot, and no record that is chained to its last one. A crash leaves no such file, since one is whole
- * and synced before it gets its name; what it held, this node's own promises among it, can no longer be known. `endSegment`: where the newest record stands.
+ * A file that has lost its beginning or the end of its records, and nothing after it that tells how far these went: no slot, and no record that is chained to its last one. A crash leaves no such file, since
+ * one is whole and synced before it gets its name; what it held, this node's own promises among it, can no longer be known. `end`: where the newest record that is known of ends.
  */
-function unknownEnd(files: readonly SegmentFile[], endSegment: number): Damage[] {
-  for (const { sequence, preface, missing, cut } of files.toReversed()) {
-    // Of a file that was cut short the one slot that is left may be the older one.
-    if (preface.slots.length > (cut ? 1 : 0)) return []
-    if (missing || cut || preface.header === undefined) return [{ ...NO_LOSS, segment: sequence, offset: 0, bytes: missing ? 0 : DATA_OFFSET, kind: missing ? 'missing' : cut ? 'short' : 'header', durable: true, fix: 'none' }]
-    if (sequence <= endSegment) return []
+function unknownEnd(files: readonly SegmentFile[], end: ChainEnd, damaged: readonly Damage[]): Damage[] {
+  for (const { sequence, preface, missing } of files.toReversed()) {
+    const [short, torn] = ['short', 'tail'].map((kind) => damaged.find((damage) => damage.kind === kind && damage.segment === sequence))
+    // Its own slots do not tell: the newest batch is acknowledged before its slot is durable. Only zeros behind the last record do.
+    const next = Math.max(DATA_OFFSET, sequence === end.segment ? end.offset : 0)
+    if (short !== undefined && (torn !== undefined || short.offset < next + RECORD_HEADER_BYTES)) return [{ ...short, fix: 'none' }]
+    if (preface.slots.length > 0) return []
+    if (missing || preface.header === undefined) return [{ ...NO_LOSS, segment: sequence, offset: 0, bytes: missing ? 0 : DATA_OFFSET, kind: missing ? 'missing' : 'header', durable: true, fix: 'none' }]
+    if (sequence <= end.segment) return []
   }
   return []
 }

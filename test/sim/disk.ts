@@ -137,7 +137,7 @@ export class SimDisk {
 
   /**
    * While the power is away a file of the ledger goes, turns to zeros or loses its end; `which` picks it and how much is left. False when nothing may be harmed: that the newest file is gone is
-   * told by the spare behind it, and what a cut takes of the last two files but their beginnings is told by nothing while their last batch is the newest.
+   * told by the spare behind it alone.
    */
   spoil(how: 'gone' | 'zeroed' | 'cut', which: number): boolean {
     const paths = [...this.#durableNames.keys()].filter((path) => path.endsWith('.segment')).sort()
@@ -149,7 +149,7 @@ export class SimDisk {
       if (at === paths.length - 1 && ![...this.#durableNames.keys()].some((name) => name.endsWith('.spare') && name > path)) return false
       for (const names of [this.#names, this.#durableNames]) names.delete(path)
     } else {
-      const kept = how === 'zeroed' ? 0 : which % (at < paths.length - 2 ? file.platter.length : 4 * PAGE_BYTES)
+      const kept = how === 'zeroed' ? 0 : which % Math.max(1, file.platter.length)
       file.platter = how === 'zeroed' ? new Uint8Array(file.platter.length) : file.platter.slice(0, kept)
       file.cache = file.platter.slice()
     }

@@ -55,6 +55,10 @@ const HARMS: Readonly<Record<string, (disk: CrashFileSystem, path: string) => vo
   'without its beginning': (disk, path) => { disk.bytesOf(path).fill(0, 0, DATA_OFFSET) },
   'cut to one page': (disk, path) => disk.truncate(path, 4096),
   'cut to its first slot': (disk, path) => disk.truncate(path, 8192),
+  'cut behind its slots (found by the simulator, seed 9103 of the profile files)': (disk, path) => disk.truncate(path, 9_000),
+  'cut within its first record': (disk, path) => disk.truncate(path, DATA_OFFSET + 100),
+  'cut among its records': (disk, path) => disk.truncate(path, DATA_OFFSET + 1_500),
+  'without its last byte': (disk, path) => disk.truncate(path, SMALL_SEGMENT_BYTES - 1),
   empty: (disk, path) => disk.truncate(path, 0),
 }
 
