@@ -179,12 +179,13 @@ function unknownEnd(files: readonly SegmentFile[], end: ChainEnd, damaged: reado
   return []
 }
 
-/** Lost entries that a repair has marked but not yet replaced. */
+/** Lost entries that a repair has marked but not yet replaced, unless other damage puts them in doubt too. */
 function unfinishedRepair(state: LedgerState, damaged: readonly Damage[]): Damage[] {
-  if (state.whole || damaged.some((damage) => damage.needFrom > 0)) return []
+  if (state.whole) return []
   const { index } = state
   let needFrom = index.lastIndex + 1
   for (let i = index.lastIndex; i >= index.firstIndex && index.holes > 0; i--) if (index.isHole(i)) needFrom = i
+  if (damaged.some((damage) => damage.needFrom > 0 && damage.needFrom <= needFrom)) return []
   return [{
     segment: 0, offset: 0, bytes: 0, kind: 'hole', durable: true, fix: 'committed', ...NO_LOSS, needFrom, indexAfter: Math.max(index.lastIndex, state.repairFloor),
   }]

@@ -90,6 +90,7 @@ async function damagedEarly(): Promise<CrashFileSystem> {
   const disk = new CrashFileSystem()
   const own = await openNormal(disk)
   await own.append({ entries: TWELVE })
+  await own.append({ hardState: { term: 1, vote: 2, commit: 2 } })
   await own.close()
   const offsets: number[] = []
   await scanLedger(disk, DIRECTORY, (record, { offset }) => { if (record.type === 'entry') offsets.push(offset) })
@@ -123,6 +124,17 @@ t.test('a long stretch is replaced piece by piece, and a repair that was broken 
   t.match(opened, { status: 'repair', damaged: [{ kind: 'hole', needFrom: 7, indexAfter: 12 }] }, 'two pieces are on the disk, and what was acknowledged is still owed')
   if (opened.status === 'repair') await opened.repair.close()
   t.same(entriesOf(await openRepaired(disk, theirs, { logger: silentLogger, pieceBytes: PIECE_BYTES })), entriesOf(theirs.get(2)!))
+})
+
+t.test('what an unfinished repair has given up is replaced with what is lost behind it later (found by the simulator, seed 9842 of the profile files)', async (t) => {
+  const theirs = await othersWith(TWELVE)
+  const disk = await damagedEarly()
+  await (await openRepaired(disk, theirs)).close()
+  const places: RecordPlace[] = []
+  await scanLedger(disk, DIRECTORY, (record, place) => { if (places.length > 0 || record.type === 'truncate') places.push(place) })
+  // The truncation and the first entries that it brought: the entries given up before are back, as holes. Then two later ones.
+  for (const { segment, offset } of [places[0]!, places[1]!, places[2]!, places[8]!, places[9]!]) disk.bytesOf(segmentPath(DIRECTORY, segment))[offset]! ^= 1
+  t.same(entriesOf(await openRepaired(disk, theirs)), entriesOf(theirs.get(2)!))
 })
 
 t.test('no piece replaces anything while the cluster has not committed as far as this node acknowledged', async (t) => {
