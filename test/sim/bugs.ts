@@ -216,7 +216,7 @@ export const BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'lost-file-ignored', item: '§5.8', profile: 'files', seed: 2, story: 'a ledger whose last file with records is gone opens with those before it (found here)',
-    edits: [{ file: 'state/ledger-image.ts', find: 'unknownEnd(files, replay.end.segment)', put: '[]' }],
+    edits: [{ file: 'state/ledger-image.ts', find: 'unknownEnd(files, replay.end, damaged)', put: '[]' }],
   },
 ]
 
