@@ -1,7 +1,14 @@
 import type { AttestationContent } from '../primitives/certificate.ts'
 import type { Clock, Logger } from '../primitives/ports.ts'
 import type { ExecutedBlock } from './executed-block.ts'
-import type { NodeParts } from './node-parts.ts'
+import type { Finality } from '../consensus/finality.ts'
+import type { WorldState } from '../state/world-state.ts'
+import type { ChainRules } from './chain-rules.ts'
+import type { ChainStore } from './chain-store.ts'
+import type { ContractVersions } from './contract-versions.ts'
+import type { RosterKeeper } from './roster-keeper.ts'
+import type { SnapshotMaker } from './snapshot-maker.ts'
+import type { TransactionBook } from './transaction-book.ts'
 
 /** Committed blocks that are looked at again after a start; older ones become final with them. */
 const RECALLED_BLOCKS_MAX = 256
@@ -13,7 +20,16 @@ export function contentOf({ header, hash }: Pick<ExecutedBlock, 'header' | 'hash
   return { v: 1, epoch: header.epoch, height: header.height, term: header.term, block: hash, stateRoot: header.stateRoot, memberSet: header.memberSet }
 }
 
-type FollowedParts = Pick<NodeParts, 'versions' | 'rules' | 'keeper' | 'finality' | 'book' | 'store' | 'world' | 'maker'>
+interface FollowedParts {
+  readonly versions: ContractVersions
+  readonly rules: ChainRules
+  readonly keeper: RosterKeeper
+  readonly finality: Finality
+  readonly book: TransactionBook
+  readonly store: ChainStore
+  readonly world: WorldState
+  readonly maker: SnapshotMaker
+}
 
 /** What happens in a node when a block is committed, and when it is final; others may listen. */
 export class ChainFollower {

@@ -1,6 +1,6 @@
 import { equalBytes } from '../primitives/bytes.ts'
-import type { ChainParameters } from '../primitives/genesis.ts'
-import { parametersHash } from '../primitives/genesis.ts'
+import type { ChainParameters, Genesis } from '../primitives/genesis.ts'
+import { chainIdOf, genesisMemberSet, parametersHash } from '../primitives/genesis.ts'
 import type { MemberPeriod } from '../primitives/member-history.ts'
 import { memberSetHash } from '../primitives/member-set.ts'
 import type { MemberSet } from '../primitives/member-set.ts'
@@ -112,4 +112,9 @@ export class ChainRules implements HeaderRules {
   #at(height: bigint): MemberPeriod & { readonly hash: Uint8Array } {
     return this.#periods.findLast(({ from }) => from <= height) ?? this.#periods[0]!
   }
+}
+
+/** The rules of a chain as genesis fixes them; the state moves them on. */
+export function headerRules(genesis: Genesis): ChainRules {
+  return new ChainRules(chainIdOf(genesis), genesisMemberSet(genesis), genesis.parameters)
 }

@@ -17,12 +17,16 @@ import { recoveryIn } from './block-check.ts'
 import { historySubtree } from './block-index.ts'
 import { findReceipt, findTransaction, receiptsOf } from '../state/indexes.ts'
 import type { Location } from '../state/keyspace.ts'
-import type { ArchiveShelf } from './archive-shelf.ts'
 import type { Ledger } from '../state/ledger.ts'
 import type { WorldState } from '../state/world-state.ts'
 
 /** A block as stored: the envelope, its header decoded, its hash. */
 export interface StoredBlock { readonly height: number; readonly hash: Uint8Array; readonly header: BlockHeader; readonly envelope: BlockEnvelope }
+
+/** A source of blocks that the ledger has pruned. */
+interface BlockArchive {
+  block(height: number): { readonly data: Uint8Array; readonly receipts: Uint8Array[] } | undefined
+}
 
 /** Decoded blocks kept, and event trees (0.5 MB for a full block); committed blocks never change. */
 const RECENT_BLOCKS_MAX = 8
@@ -37,11 +41,11 @@ export class ChainStore {
   readonly #chain: Uint8Array
   readonly #ledger: Ledger
   readonly #world: WorldState
-  readonly #archive: Pick<ArchiveShelf, 'block'> | undefined
+  readonly #archive: BlockArchive | undefined
   readonly #recent = new Map<number, StoredBlock>()
   readonly #eventTrees = new Map<number, Promise<EventTree>>()
 
-  constructor(chain: Uint8Array, ledger: Ledger, world: WorldState, archive?: Pick<ArchiveShelf, 'block'>) {
+  constructor(chain: Uint8Array, ledger: Ledger, world: WorldState, archive?: BlockArchive) {
     this.#archive = archive
     this.#chain = chain
     this.#ledger = ledger

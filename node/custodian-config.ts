@@ -2,7 +2,7 @@ import { dirname, resolve } from 'node:path'
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { Compile } from 'typebox/compile'
-import { deepFreeze, parseYaml, readText } from './config.ts'
+import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
 
 /**
  * The configuration file of an institution's custodian; the commands that act for the institution read it too. Paths are relative to the file.

@@ -1,9 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fromJson, toJson } from '../primitives/codec.ts'
 import { SteleError, errorCode } from '../primitives/error.ts'
-import { chainIdOf, checkGenesis, genesisMemberSet, genesisSchema } from '../primitives/genesis.ts'
+import { checkGenesis, genesisSchema } from '../primitives/genesis.ts'
 import type { Genesis } from '../primitives/genesis.ts'
-import { ChainRules } from './chain-rules.ts'
 
 /** Reads and checks a genesis file. Throws `GENESIS_UNREADABLE`, or `GENESIS_INVALID` naming the file, the path in it and the rule. */
 export function readGenesis(path: string): Genesis {
@@ -25,9 +24,4 @@ export function readGenesis(path: string): Genesis {
 
 export function writeGenesis(path: string, genesis: Genesis): void {
   writeFileSync(path, `${JSON.stringify(toJson(genesisSchema, genesis), null, 2)}\n`, { flag: 'wx', mode: 0o644 })
-}
-
-/** The rules of a chain as genesis fixes them; the state moves them on. */
-export function headerRules(genesis: Genesis): ChainRules {
-  return new ChainRules(chainIdOf(genesis), genesisMemberSet(genesis), genesis.parameters)
 }

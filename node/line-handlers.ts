@@ -1,11 +1,25 @@
 import { SteleError } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import type { LedgerLogStore } from './log-store.ts'
-import type { NodeParts } from './node-parts.ts'
+import type { Finality } from '../consensus/finality.ts'
+import type { ClockWatch } from './clock-watch.ts'
+import type { Executor } from './executor.ts'
+import type { PresenceWatch } from './presence.ts'
+import type { RosterPursuit } from './roster-pursuit.ts'
+import type { Votes } from './votes.ts'
 import { decodePresence } from './presence.ts'
-import type { RaftLinesHandlers } from './raft-lines.ts'
+import type { RaftLines, RaftLinesHandlers } from './raft-lines.ts'
 
-type HeardParts = Pick<NodeParts, 'presence' | 'finality' | 'votes' | 'clocks' | 'lines' | 'executor' | 'rosterPursuit'> & { readonly log: LedgerLogStore }
+interface HeardParts {
+  readonly presence: PresenceWatch
+  readonly finality: Finality
+  readonly votes: Votes
+  readonly clocks: ClockWatch
+  readonly lines: RaftLines
+  readonly executor: Executor
+  readonly rosterPursuit: RosterPursuit
+  readonly log: LedgerLogStore
+}
 
 /** Where the words of other nodes that are not Raft's own go; a node that says what no sound one says is told of to the network. */
 export function lineHandlers(parts: () => HeardParts, failed: (error: unknown) => void, logger: Logger): RaftLinesHandlers {

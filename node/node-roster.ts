@@ -3,14 +3,17 @@ import { join } from 'node:path'
 import { maybeFromHex, toHex } from '../primitives/bytes.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { Genesis } from '../primitives/genesis.ts'
-import type { Logger } from '../primitives/ports.ts'
+import type { Clock, Logger } from '../primitives/ports.ts'
 import { configurationOf } from '../consensus/core/reconfiguration.ts'
 import type { Configuration } from '../consensus/core/reconfiguration.ts'
 import { readGovernance, readMember, readNode, readRoster } from '../contracts/index.ts'
 import type { PendingStep, Reader } from '../contracts/index.ts'
 import type { PeerRecord } from '../p2p/roster.ts'
 import { recoveryAbove } from './recovery-file.ts'
-import type { NodeParts } from './node-parts.ts'
+import type { Driver } from '../consensus/driver.ts'
+import type { Finality } from '../consensus/finality.ts'
+import type { Ledger } from '../state/ledger.ts'
+import type { ChainRules } from './chain-rules.ts'
 
 /** A learner that has stored something and lags by at most this many entries may become a voter: the few it lacks arrive within a round trip or two. */
 export const LEARNER_LAG_MAX = 64
@@ -48,11 +51,19 @@ export function memberOfNode(reader: Reader, node: number): { readonly member: n
   return found === undefined ? { member: 0, name: node < readGovernance(reader).nextNode ? 'removed' : 'joining' } : { member: found.member, name: readMember(reader, found.member)?.name ?? 'unknown' }
 }
 
+interface SettleParts {
+  readonly driver: Driver
+  readonly finality: Finality
+  readonly ledger: Ledger
+  readonly clock: Clock
+  readonly rules: ChainRules
+}
+
 /**
  * Whether the leader takes a step of a change of members that is left to it: a learner votes once it has nearly all of the log; who lost its vote is let go once
  * the block that took it is final and the node has heard of it, or is down, or has had its time. `timeOf`: a block's time in ms.
  */
-export function maySettle({ stage, node }: PendingStep, { driver, finality, ledger, clock, rules }: Pick<NodeParts, 'driver' | 'finality' | 'ledger' | 'clock' | 'rules'>, timeOf: (block: Uint8Array) => bigint): boolean {
+export function maySettle({ stage, node }: PendingStep, { driver, finality, ledger, clock, rules }: SettleParts, timeOf: (block: Uint8Array) => bigint): boolean {
   const { peers, committedIndex } = driver.status
   const peer = peers.find(({ id }) => id === node)
   if (stage === 'promote' || stage === 'swap') return peer !== undefined && peer.recentlyActive && peer.state === 'replicate' && peer.match > 0 && peer.match + LEARNER_LAG_MAX >= committedIndex

@@ -8,6 +8,7 @@ import type { Logger } from '../primitives/ports.ts'
 import { openDatabase } from '../state/database.ts'
 import type { Ledger } from '../state/ledger.ts'
 import type { SnapshotFolder } from '../state/snapshot-folder.ts'
+import { isDamage } from '../state/world-errors.ts'
 import { openStoredState, openWorldState } from '../state/world-state.ts'
 import type { WorldState } from '../state/world-state.ts'
 import type { ReplayWindow } from '../contracts/index.ts'
@@ -179,17 +180,6 @@ function mustStandOnLedger(world: WorldState, ledger: Ledger): void {
   const stands = index !== undefined && index <= appliedIndex && ledger.heightAt(appliedIndex) === height
     && (index === 0 || equalBytes(ledger.entry(index)?.hash ?? new Uint8Array(32), blockHash))
   if (!stands) throw new SteleError({ code: 'STATE_DAMAGED', message: 'the state stands at a block that the ledger does not hold', details: { height, appliedIndex, lastIndex: ledger.lastIndex(), block: toHex(blockHash) } })
-}
-
-/**
- * Whether building the state anew mends it. LevelDB tells damage in its own files as failures to open. Those that rebuilding cannot mend carry the system's code: no permission, no room.
- */
-export function isDamage(error: unknown): boolean {
-  const code = errorCode(error)
-  if (code === 'STATE_DAMAGED' || code === 'STATE_READ_FAILED' || code?.startsWith('CODEC_') === true) return true
-  if (code !== 'STATE_OPEN_FAILED' || !(error instanceof SteleError)) return false
-  const cause = error.cause instanceof Error ? error.cause.cause : undefined
-  return !/permission denied|no space|too many open|read-only/i.test(cause instanceof Error ? cause.message : '')
 }
 
 /** Renames the folder; only the newest such copy is kept, as evidence. */

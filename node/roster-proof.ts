@@ -8,7 +8,12 @@ import type { Logger } from '../primitives/ports.ts'
 import { STATE_KEYS_MAX, stateBundles, verifyStateBundles } from '../primitives/state-bundle.ts'
 import type { StateBundles } from '../primitives/state-bundle.ts'
 import type { SyncProtocol } from '../p2p/sync-protocol.ts'
-import type { NodeParts } from './node-parts.ts'
+import type { Network } from '../p2p/network.ts'
+import type { WorldState } from '../state/world-state.ts'
+import type { ChainRules } from './chain-rules.ts'
+import type { ChainStore } from './chain-store.ts'
+import type { RosterKeeper } from './roster-keeper.ts'
+import type { SnapshotMaker } from './snapshot-maker.ts'
 import { nodesIn } from './node-roster.ts'
 import type { RosterAt } from './node-roster.ts'
 import { PROOF_BYTES_MAX } from './snapshot-proof.ts'
@@ -25,7 +30,14 @@ const rosterAnswer = struct({ links: memberSetLinks, state: array(bytes({ max: P
 /** Every member set so far with the steps that prove it, and the nodes of now. Without these where nothing has become final since the other node started, or before the first block. */
 export interface ProvenMembers { readonly periods: readonly MemberPeriod[]; readonly links: readonly MemberSetLink[]; readonly roster: RosterAt | undefined }
 
-type ServerParts = Pick<NodeParts, 'network' | 'world' | 'store' | 'rules' | 'maker' | 'keeper'>
+interface ServerParts {
+  readonly network: Network
+  readonly world: WorldState
+  readonly store: ChainStore
+  readonly rules: ChainRules
+  readonly maker: SnapshotMaker
+  readonly keeper: RosterKeeper
+}
 
 /**
  * Tells members that have been away who takes part now. A proof is kept from each change of nodes on: where so many are missing that nothing becomes final, the one that returns may be needed

@@ -41,6 +41,9 @@ export type Keyspace = keyof typeof KEYSPACE
 /** Keyspaces whose keys are owner ‖ height ‖ position ‖ ordinal; the owner has one fixed length in each. */
 export type OrderedKeyspace = 'auditBySubject' | 'auditByRequester' | 'recordVersion' | 'consentChange' | 'permitByCustodian'
 
+/** Lists beside the state that travel with it: they cannot be made from the state alone. */
+export const SNAPSHOT_INDEXES: readonly OrderedKeyspace[] = ['auditBySubject', 'auditByRequester', 'recordVersion', 'consentChange', 'permitByCustodian']
+
 /** Where in the chain something happened. */
 export interface Location { readonly height: number; readonly position: number }
 

@@ -6,8 +6,7 @@ import type { BlockHeader } from '../primitives/block.ts'
 import { SteleError, errorCode } from '../primitives/error.ts'
 import { hash } from '../primitives/hash.ts'
 import { MerkleAccumulator } from '../primitives/merkle.ts'
-import { KEYSPACE } from './keyspace.ts'
-import type { OrderedKeyspace } from './keyspace.ts'
+import { SNAPSHOT_INDEXES, KEYSPACE } from './keyspace.ts'
 
 export const SNAPSHOT_LIMITS = {
   /** A part holds about this many bytes of rows; one more row never makes it larger than a message between nodes. Equal on all nodes, so that parts are interchangeable. */
@@ -18,8 +17,6 @@ export const SNAPSHOT_LIMITS = {
   manifestBytesMax: 32 * 1024 * 1024,
 } as const
 
-/** Lists beside the state that travel with it: they cannot be made from the state alone. */
-export const SNAPSHOT_INDEXES: readonly OrderedKeyspace[] = ['auditBySubject', 'auditByRequester', 'recordVersion', 'consentChange', 'permitByCustodian']
 const INDEX_BYTES: readonly number[] = SNAPSHOT_INDEXES.map((space) => KEYSPACE[space])
 
 const chunkEntry = struct({

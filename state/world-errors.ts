@@ -1,4 +1,4 @@
-import { SteleError } from '../primitives/error.ts'
+import { SteleError, errorCode } from '../primitives/error.ts'
 
 /** Codes of the world state and its database: what each means and what to do next. Never reused for another meaning. */
 export const WORLD_ERRORS = {
@@ -22,4 +22,15 @@ export type WorldErrorCode = keyof typeof WORLD_ERRORS
 /** An error of this folder's world state with the text of the table above; `details` name key, path or height. */
 export function worldError(code: WorldErrorCode, details: Readonly<Record<string, unknown>> = {}, cause?: unknown): SteleError {
   return new SteleError({ code, message: WORLD_ERRORS[code], details, cause })
+}
+
+/**
+ * Whether building the state anew mends it. LevelDB tells damage in its own files as failures to open. Those that rebuilding cannot mend carry the system's code: no permission, no room.
+ */
+export function isDamage(error: unknown): boolean {
+  const code = errorCode(error)
+  if (code === 'STATE_DAMAGED' || code === 'STATE_READ_FAILED' || code?.startsWith('CODEC_') === true) return true
+  if (code !== 'STATE_OPEN_FAILED' || !(error instanceof SteleError)) return false
+  const cause = error.cause instanceof Error ? error.cause.cause : undefined
+  return !/permission denied|no space|too many open|read-only/i.test(cause instanceof Error ? cause.message : '')
 }

@@ -9,7 +9,7 @@ import { archiveBlock, archiveEnd, archiveStart, encodeRecord } from '../../node
 import { exportOffline } from '../../node/archive-offline.ts'
 import { archiveFolder, ArchiveShelf, importArchive } from '../../node/archive-shelf.ts'
 import { verifyArchive } from '../../node/archive-verify.ts'
-import { headerRules } from '../../node/genesis-file.ts'
+import { headerRules } from '../../node/chain-rules.ts'
 import { nextStep } from '../../node/next-step.ts'
 import { openOffline } from '../../node/offline-stores.ts'
 import { createOffline } from '../../node/snapshot-offline.ts'
