@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { silentLogger } from '../primitives/ports.ts'
-import { openLedger } from '../state/ledger-open.ts'
-import type { Ledger } from '../state/ledger.ts'
-import { nodeFileSystem, nodeTimers } from '../state/node-file-system.ts'
+import { openLedger } from '../state/ledger/open.ts'
+import type { Ledger } from '../state/ledger/ledger.ts'
+import { nodeFileSystem, nodeTimers } from '../state/fs/node-file-system.ts'
 
 const ROUNDS = 400
 const GROUPED_APPENDS = 4000

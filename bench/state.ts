@@ -13,10 +13,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { verifyStateProof } from '../primitives/state-proof.ts'
-import { type Database, openDatabase } from '../state/database.ts'
-import { memoryDatabase } from '../state/memory-database.ts'
-import type { Layer } from '../state/overlay.ts'
-import { openWorldState, type WorldState } from '../state/world-state.ts'
+import { type Database, openDatabase } from '../state/db/database.ts'
+import { memoryDatabase } from '../state/db/memory.ts'
+import type { Layer } from '../state/world/overlay.ts'
+import { openWorldState, type WorldState } from '../state/world/world-state.ts'
 
 const WRITES_PER_BLOCK = 300
 const BLOCKS = 200

@@ -12,11 +12,11 @@ import { createSealKeyPair, openSectionKey, sealSectionKey } from '../privacy/se
 import { encryptSection } from '../privacy/encrypt-section.ts'
 import { openSection } from '../privacy/decrypt-section.ts'
 import { createSectionSecret } from '../privacy/section-format.ts'
-import { EncryptedFiles } from '../vault/encrypted-files.ts'
+import { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import { KeyStore } from '../vault/key-store.ts'
-import { LocalBlobStore } from '../vault/local-store.ts'
+import { LocalBlobStore } from '../vault/blobs/local-store.ts'
 import { BLOB_STORE_DEFAULTS } from '../vault/options.ts'
-import { putSection } from '../vault/put-section.ts'
+import { putSection } from '../vault/blobs/put-section.ts'
 
 const MIB = 1024 * 1024
 const mebibytes = Number(process.argv[2] ?? 128)

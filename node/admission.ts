@@ -9,7 +9,7 @@ import type { Cancellations } from './cancellations.ts'
 import type { ChainStore } from './chain-store.ts'
 import type { Executor } from './executor.ts'
 import type { TransactionReader, VerifyTransactions } from './transaction-reader.ts'
-import type { WorldState } from '../state/world-state.ts'
+import type { WorldState } from '../state/world/world-state.ts'
 
 export interface AdmissionOptions { readonly chain: Uint8Array; readonly lifetimeMsMax: number }
 

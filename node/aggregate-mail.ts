@@ -5,7 +5,7 @@ import { decode } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'
 import { errorCode } from '../primitives/error.ts'
 import type { Caller } from '../rpc/ports.ts'
-import type { MailboxAddress, MailboxKind } from '../vault/mailbox.ts'
+import type { MailboxAddress, MailboxKind } from '../vault/mailbox/mailbox.ts'
 import { committedReceipt } from './chain-store.ts'
 import type { ChainStore } from './chain-store.ts'
 

@@ -1,4 +1,4 @@
-import type { WorldState } from '../state/world-state.ts'
+import type { WorldState } from '../state/world/world-state.ts'
 import { indexRows } from './block-index.ts'
 import type { ExecutedBlock } from './executed-block.ts'
 

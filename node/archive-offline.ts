@@ -5,7 +5,7 @@ import type { ChainRules } from './chain-rules.ts'
 import { snapshotsFolder } from './join-swap.ts'
 import { openOffline } from './offline-stores.ts'
 import { PROOF_BYTES_MAX, snapshotProof } from './snapshot-proof.ts'
-import { SnapshotFolder } from '../state/snapshot-folder.ts'
+import { SnapshotFolder } from '../state/snapshot/folder.ts'
 
 export interface ExportOfflineOptions { readonly dataDir: string; readonly rules: ChainRules; readonly path: string; readonly from: number | undefined; readonly to: number | undefined; readonly onProgress: (height: number, to: number) => void }
 

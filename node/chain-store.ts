@@ -15,10 +15,10 @@ import type { Finality, Receipt, ReceiptBundle } from '../primitives/receipt.ts'
 import { verifyRecovery } from '../primitives/recovery.ts'
 import { recoveryIn } from './block-check.ts'
 import { historySubtree } from './block-index.ts'
-import { findReceipt, findTransaction, receiptsOf } from '../state/indexes.ts'
-import type { Location } from '../state/keyspace.ts'
-import type { Ledger } from '../state/ledger.ts'
-import type { WorldState } from '../state/world-state.ts'
+import { findReceipt, findTransaction, receiptsOf } from '../state/db/indexes.ts'
+import type { Location } from '../state/db/keyspace.ts'
+import type { Ledger } from '../state/ledger/ledger.ts'
+import type { WorldState } from '../state/world/world-state.ts'
 
 /** A block as stored: the envelope, its header decoded, its hash. */
 export interface StoredBlock { readonly height: number; readonly hash: Uint8Array; readonly header: BlockHeader; readonly envelope: BlockEnvelope }

@@ -2,14 +2,14 @@ import { concatBytes, equalBytes } from '../primitives/bytes.ts'
 import { decisionEvent } from '../primitives/calls/access.ts'
 import type { DecisionEvent } from '../primitives/calls/access.ts'
 import { decode } from '../primitives/codec.ts'
-import type { DatabaseView, RowReader } from '../state/database.ts'
-import { rowKey } from '../state/keyspace.ts'
-import type { Location } from '../state/keyspace.ts'
-import type { MailboxAddress } from '../vault/mailbox.ts'
+import type { DatabaseView, RowReader } from '../state/db/database.ts'
+import { rowKey } from '../state/db/keyspace.ts'
+import type { Location } from '../state/db/keyspace.ts'
+import type { MailboxAddress } from '../vault/mailbox/mailbox.ts'
 import { committedReceipt } from './chain-store.ts'
 import type { ChainStore } from './chain-store.ts'
 
-/** Rows of the audit trail read at a time: a view of the database is only for moments (state/frozen-view.ts). */
+/** Rows of the audit trail read at a time: a view of the database is only for moments (state/world/frozen-view.ts). */
 const PAGE_ROWS = 4_000
 
 /**

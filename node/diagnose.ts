@@ -3,7 +3,7 @@ import { equalBytes, toHex } from '../primitives/bytes.ts'
 import { SteleError } from '../primitives/error.ts'
 import { sha256 } from '../primitives/hash.ts'
 import type { SyncProtocol } from '../p2p/sync-protocol.ts'
-import type { WorldState } from '../state/world-state.ts'
+import type { WorldState } from '../state/world/world-state.ts'
 import type { TracedWrite } from './trace.ts'
 
 const METHOD = 'state-digests'

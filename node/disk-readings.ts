@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { errorCode } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import { DEFAULT_HEALTH_OPTIONS } from '../rpc/options.ts'
-import { freeBytesOf } from '../vault/disk-space.ts'
+import { freeBytesOf } from '../vault/disk/disk-space.ts'
 
 /** How often the sizes are read again, in ms. */
 const READ_MS = 10_000

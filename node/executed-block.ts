@@ -4,7 +4,7 @@ import type { Receipt } from '../primitives/receipt.ts'
 import type { Transaction } from '../primitives/transaction.ts'
 import type { VoterChange } from '../contracts/index.ts'
 import type { WindowLayer } from '../contracts/runtime/replay-window.ts'
-import type { Layer } from '../state/overlay.ts'
+import type { Layer } from '../state/world/overlay.ts'
 import type { NextRules } from './chain-rules.ts'
 
 /** A hash that the history tree closed with a block: complete subtree over leaves [index · 2^level, (index + 1) · 2^level). */

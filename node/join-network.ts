@@ -1,7 +1,7 @@
 import { SteleError, errorCode } from '../primitives/error.ts'
 import { PeerFault } from '../p2p/errors.ts'
 import type { Network } from '../p2p/network.ts'
-import { isDamage } from '../state/world-errors.ts'
+import { isDamage } from '../state/db/errors.ts'
 import { joinBySnapshot } from './snapshot-join.ts'
 import type { JoinPorts } from './snapshot-join.ts'
 

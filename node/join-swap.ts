@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { SteleError, errorCode } from '../primitives/error.ts'
-import { SnapshotFolder, syncFolder, writeWhole } from '../state/snapshot-folder.ts'
+import { SnapshotFolder, syncFolder, writeWhole } from '../state/snapshot/folder.ts'
 import { folderBytes, hasRoom } from './disk-readings.ts'
 import { MOUNTS, mustBeOneDisk } from './one-disk.ts'
 

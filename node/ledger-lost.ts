@@ -1,9 +1,9 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { SteleError, errorCode } from '../primitives/error.ts'
-import type { FileSystem } from '../state/file-system.ts'
-import { hasLedger } from '../state/ledger-image.ts'
-import type { Ledger } from '../state/ledger.ts'
+import type { FileSystem } from '../state/fs/file-system.ts'
+import { hasLedger } from '../state/ledger/image.ts'
+import type { Ledger } from '../state/ledger/ledger.ts'
 
 /** What a node writes into its data folder only once it has a ledger there. Vault, mailbox, archives and evidence are not among it: a new node may be given those of another. */
 const TRACES = /^(state(\..*)?|presence\.json|roster\.json|snapshots|join|replaced-\d+|hold(-\d+)?\.json|recovery-\d+\.json)$/

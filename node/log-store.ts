@@ -4,8 +4,8 @@ import type { HardState } from '../consensus/core/config.ts'
 import { decodeMessage, encodeMessage } from '../consensus/message-wire.ts'
 import type { LogBatch, LogStore } from '../consensus/ports.ts'
 import { equalBytes } from '../primitives/bytes.ts'
-import type { Ledger } from '../state/ledger.ts'
-import type { Entry as LedgerEntry } from '../state/ledger-record.ts'
+import type { Ledger } from '../state/ledger/ledger.ts'
+import type { Entry as LedgerEntry } from '../state/ledger/record.ts'
 
 /** What an entry's data claims to be. `isChange`: it changes who takes part. */
 export interface Described { readonly height: number; readonly hash: Uint8Array; readonly isChange: boolean }

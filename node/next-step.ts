@@ -18,9 +18,9 @@ import { REPAIR_ERRORS } from './repair-errors.ts'
 import { VERIFY_ERRORS } from './verify-errors.ts'
 import { PRIMITIVES_ERRORS } from '../primitives/errors.ts'
 import { RPC_ERRORS } from '../rpc/errors.ts'
-import { LEDGER_ERRORS } from '../state/errors.ts'
-import { SNAPSHOT_ERRORS } from '../state/snapshot-errors.ts'
-import { WORLD_ERRORS } from '../state/world-errors.ts'
+import { LEDGER_ERRORS } from '../state/ledger/errors.ts'
+import { SNAPSHOT_ERRORS } from '../state/snapshot/errors.ts'
+import { WORLD_ERRORS } from '../state/db/errors.ts'
 import { VAULT_ERRORS } from '../vault/errors.ts'
 
 type Table = Readonly<Record<string, string>>

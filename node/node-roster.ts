@@ -12,7 +12,7 @@ import type { PeerRecord } from '../p2p/roster.ts'
 import { recoveryAbove } from './recovery-file.ts'
 import type { Driver } from '../consensus/driver.ts'
 import type { Finality } from '../consensus/finality.ts'
-import type { Ledger } from '../state/ledger.ts'
+import type { Ledger } from '../state/ledger/ledger.ts'
 import type { ChainRules } from './chain-rules.ts'
 
 /** A learner that has stored something and lags by at most this many entries may become a voter: the few it lacks arrive within a round trip or two. */

@@ -3,7 +3,7 @@ import type { AttestationContent, Certificate } from '../primitives/certificate.
 import { SteleError } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import type { Network } from '../p2p/network.ts'
-import type { Ledger } from '../state/ledger.ts'
+import type { Ledger } from '../state/ledger/ledger.ts'
 import type { Contradictions } from './contradictions.ts'
 import { firstDifference } from './diagnose.ts'
 import type { FirstDifference } from './diagnose.ts'

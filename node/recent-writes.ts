@@ -1,4 +1,4 @@
-import type { StateWrite } from '../state/overlay.ts'
+import type { StateWrite } from '../state/world/overlay.ts'
 import type { ExecutedBlock } from './executed-block.ts'
 import type { TracedWrite } from './trace.ts'
 

@@ -3,12 +3,12 @@ import { errorCode } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import { readVersion, readerOf } from '../contracts/index.ts'
 import { versions } from '../contracts/records/tables.ts'
-import { rowKey } from '../state/keyspace.ts'
-import type { WorldState } from '../state/world-state.ts'
-import type { BlobReader } from '../vault/blob-reader.ts'
-import { BlobSieve } from '../vault/blob-sieve.ts'
-import { fetchBlob, holdersOf } from '../vault/copies.ts'
-import type { StoredVersion } from '../vault/copies.ts'
+import { rowKey } from '../state/db/keyspace.ts'
+import type { WorldState } from '../state/world/world-state.ts'
+import type { BlobReader } from '../vault/replication/blob-reader.ts'
+import { BlobSieve } from '../vault/blobs/bloom-filter.ts'
+import { fetchBlob, holdersOf } from '../vault/replication/copies.ts'
+import type { StoredVersion } from '../vault/replication/copies.ts'
 import type { BlobStore, VaultNode } from '../vault/ports.ts'
 
 /** Versions read from the state at a time. */
@@ -86,7 +86,7 @@ export class RecordCopies {
   async* #versions(signal: AbortSignal, pause: () => Promise<void>): AsyncGenerator<StoredVersion> {
     const { world } = this.#ports
     for (let from = FROM; ;) {
-      // No view of the database is held longer than a page (state/frozen-view.ts).
+      // No view of the database is held longer than a page (state/world/frozen-view.ts).
       const keys = await world.read(async (rows) => {
         const page: Uint8Array[] = []
         for await (const { key } of rows.range({ from, to: TO, limit: PAGE })) page.push(key)

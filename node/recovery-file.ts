@@ -10,7 +10,7 @@ import { sha256 } from '../primitives/hash.ts'
 import { MEMBER_SET_VOTERS_MAX } from '../primitives/member-set.ts'
 import { recoveryStatement, signedRecovery } from '../primitives/recovery.ts'
 import type { SignedRecovery } from '../primitives/recovery.ts'
-import { syncFolder } from '../state/snapshot-folder.ts'
+import { syncFolder } from '../state/snapshot/folder.ts'
 
 const FORMAT = 'stele-recovery'
 

@@ -3,9 +3,9 @@ import { toHex } from '../primitives/bytes.ts'
 import { SteleError, errorCode } from '../primitives/error.ts'
 import type { Clock, Logger } from '../primitives/ports.ts'
 import type { BlobRef } from '../privacy/blob.ts'
-import type { BlobReader } from '../vault/blob-reader.ts'
+import type { BlobReader } from '../vault/replication/blob-reader.ts'
 import type { BlobStore } from '../vault/ports.ts'
-import type { VaultRepair } from '../vault/repair.ts'
+import type { VaultRepair } from '../vault/replication/repair.ts'
 import type { RecordCopies } from './record-copies.ts'
 
 export interface BlobRepairOptions {

@@ -1,6 +1,6 @@
 import { SteleError } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
-import type { Entry } from '../state/ledger-record.ts'
+import type { Entry } from '../state/ledger/record.ts'
 import type { ChainRules } from './chain-rules.ts'
 import { agreedPlaces, checkOffered, placeOf, refused, samePlace } from './repair-proof.ts'
 import type { RepairRoom } from './repair-room.ts'

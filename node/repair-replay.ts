@@ -1,6 +1,6 @@
 import { SteleError } from '../primitives/error.ts'
-import type { Entry } from '../state/ledger-record.ts'
-import type { WorldState } from '../state/world-state.ts'
+import type { Entry } from '../state/ledger/record.ts'
+import type { WorldState } from '../state/world/world-state.ts'
 import { Applier } from './applier.ts'
 import type { Executor } from './executor.ts'
 import type { RefusedEntry, StatePorts } from './repair-state.ts'

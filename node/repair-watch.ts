@@ -1,6 +1,6 @@
 import { errorCode } from '../primitives/error.ts'
-import { rowsOf } from '../state/database.ts'
-import type { Database, DatabaseView, RangeOptions, Row } from '../state/database.ts'
+import { rowsOf } from '../state/db/database.ts'
+import type { Database, DatabaseView, RangeOptions, Row } from '../state/db/database.ts'
 
 /** A database that tells `onDamaged` of every row found damaged, whoever reads it, and then throws as before. */
 export function watchDatabase(database: Database, onDamaged: (error: unknown) => void): Database {

@@ -9,7 +9,7 @@ import { STATE_KEYS_MAX, stateBundles, verifyStateBundles } from '../primitives/
 import type { StateBundles } from '../primitives/state-bundle.ts'
 import type { SyncProtocol } from '../p2p/sync-protocol.ts'
 import type { Network } from '../p2p/network.ts'
-import type { WorldState } from '../state/world-state.ts'
+import type { WorldState } from '../state/world/world-state.ts'
 import type { ChainRules } from './chain-rules.ts'
 import type { ChainStore } from './chain-store.ts'
 import type { RosterKeeper } from './roster-keeper.ts'

@@ -5,9 +5,9 @@ import { encode } from '../primitives/codec.ts'
 import { SteleError, errorCode } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import type { SyncProtocol } from '../p2p/sync-protocol.ts'
-import { checkChunk, chunkName, readStored, syncFolder, writeWhole } from '../state/snapshot-folder.ts'
-import type { ReadManifest } from '../state/snapshot-format.ts'
-import type { SnapshotInstall } from '../state/snapshot-install.ts'
+import { checkChunk, chunkName, readStored, syncFolder, writeWhole } from '../state/snapshot/folder.ts'
+import type { ReadManifest } from '../state/snapshot/format.ts'
+import type { SnapshotInstall } from '../state/snapshot/install.ts'
 import { SNAPSHOT_METHODS, chunkQuery } from './snapshot-server.ts'
 
 export interface FetchProgress { readonly height: number; readonly parts: number; readonly of: number; readonly bytes: number; readonly bytesOf: number }

@@ -6,8 +6,8 @@ import { begins, followLinks, memberSetAt, memberSetLinks } from '../primitives/
 import type { MemberPeriod, MemberSetLink } from '../primitives/member-history.ts'
 import type { MemberSet } from '../primitives/member-set.ts'
 import { finalitySchema, verifyFinality } from '../primitives/receipt.ts'
-import { invalidSnapshot } from '../state/snapshot-format.ts'
-import type { ReadManifest } from '../state/snapshot-format.ts'
+import { invalidSnapshot } from '../state/snapshot/format.ts'
+import type { ReadManifest } from '../state/snapshot/format.ts'
 import type { ChainRules } from './chain-rules.ts'
 import type { ChainStore } from './chain-store.ts'
 

@@ -1,6 +1,6 @@
 import type { ChainParameters } from '../primitives/genesis.ts'
 import type { MemberPeriod } from '../primitives/member-history.ts'
-import type { Ledger } from '../state/ledger.ts'
+import type { Ledger } from '../state/ledger/ledger.ts'
 
 type Rhythm = Pick<ChainParameters, 'snapshotBlocks' | 'snapshotBytes'>
 

@@ -2,8 +2,8 @@ import { array, bytes, decode, encode, fixedBytes, struct, u32, u64 } from '../p
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import type { SyncProtocol } from '../p2p/sync-protocol.ts'
-import type { SnapshotFolder } from '../state/snapshot-folder.ts'
-import type { ReadManifest } from '../state/snapshot-format.ts'
+import type { SnapshotFolder } from '../state/snapshot/folder.ts'
+import type { ReadManifest } from '../state/snapshot/format.ts'
 import { PROOF_BYTES_MAX } from './snapshot-proof.ts'
 
 /** Methods of the sync protocol by which snapshots travel. */

@@ -5,9 +5,9 @@ import { readerOf } from '../contracts/index.ts'
 import type { StateView, WindowContent } from '../contracts/index.ts'
 import { concatBytes, equalBytes, u64Bytes } from '../primitives/bytes.ts'
 import { hash } from '../primitives/hash.ts'
-import { textToBytes } from '../state/digest.ts'
-import { SNAPSHOT_LIMITS, invalidSnapshot, packRows, rowBytes, unpackRows } from '../state/snapshot-format.ts'
-import type { PackedRow } from '../state/snapshot-format.ts'
+import { textToBytes } from '../state/tree/digest.ts'
+import { SNAPSHOT_LIMITS, invalidSnapshot, packRows, rowBytes, unpackRows } from '../state/snapshot/format.ts'
+import type { PackedRow } from '../state/snapshot/format.ts'
 
 const NOTHING = new Uint8Array(0)
 /** Minute (8) ‖ id (32), no value: an id. Anything else: a claim's key, with its end (8) as the value. */

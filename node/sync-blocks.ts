@@ -3,7 +3,7 @@ import { decodeBlock } from '../primitives/block.ts'
 import { finalitySchema } from '../primitives/receipt.ts'
 import type { Finality } from '../primitives/receipt.ts'
 import type { SyncProtocol } from '../p2p/sync-protocol.ts'
-import type { Ledger } from '../state/ledger.ts'
+import type { Ledger } from '../state/ledger/ledger.ts'
 import type { ChainStore } from './chain-store.ts'
 
 /** Methods of the sync protocol that other members' repair asks. */

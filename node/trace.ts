@@ -1,4 +1,4 @@
-import type { TransactionStore } from '../state/overlay.ts'
+import type { TransactionStore } from '../state/world/overlay.ts'
 
 /** One write of a traced block. `value` undefined: deleted. `position`: of its transaction in the block; −1 for the block's own bookkeeping after the last. */
 export interface TracedWrite { readonly position: number; readonly key: Uint8Array; readonly value: Uint8Array | undefined; readonly transaction?: string | undefined }

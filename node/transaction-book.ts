@@ -1,4 +1,4 @@
-import { RecentCache } from '../state/recent-cache.ts'
+import { RecentCache } from '../state/db/recent-cache.ts'
 import type { ExecutedBlock } from './executed-block.ts'
 
 /** What this node saw happen to a transaction since it started. What waits is in the mempool; what is older is found in the indexes. */

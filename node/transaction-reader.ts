@@ -3,7 +3,7 @@ import { DecodedTransaction, signatureItems } from '../primitives/transaction.ts
 import type { Transaction } from '../primitives/transaction.ts'
 import type { SignatureItem } from '../primitives/signature.ts'
 import { Slab } from '../primitives/slab.ts'
-import { RecentCache } from '../state/recent-cache.ts'
+import { RecentCache } from '../state/db/recent-cache.ts'
 
 /** Half of these are remembered for certain: twice a full mempool, which is how many may be read between a transaction's arrival here and its block. */
 const REMEMBERED_MAX = 40_000

@@ -4,7 +4,7 @@ import { borrowJoined } from '../primitives/bytes.ts'
 import { SteleError } from '../primitives/error.ts'
 import { sha256Hex } from '../primitives/hash.ts'
 import type { SignatureItem } from '../primitives/signature.ts'
-import { RecentCache } from '../state/recent-cache.ts'
+import { RecentCache } from '../state/db/recent-cache.ts'
 import { verifyNow } from './signature-batch.ts'
 import { packItems } from './verify-packing.ts'
 

@@ -3,7 +3,7 @@ import type { Attestation, AttestationContent, Certificate } from '../primitives
 import { decode } from '../primitives/codec.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import { verify } from '../primitives/signature.ts'
-import type { RecordPlace } from '../state/ledger-state.ts'
+import type { RecordPlace } from '../state/ledger/state.ts'
 import type { ChainRules } from './chain-rules.ts'
 import type { ContentDigests } from './verify-content.ts'
 import { recordAt } from './verify-ledger.ts'

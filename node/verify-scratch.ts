@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { openDatabase } from '../state/database.ts'
-import type { Database } from '../state/database.ts'
-import { memoryDatabase } from '../state/memory-database.ts'
+import { openDatabase } from '../state/db/database.ts'
+import type { Database } from '../state/db/database.ts'
+import { memoryDatabase } from '../state/db/memory.ts'
 
 /** A ledger of more segments than this is executed again into a database in the temporary folder: its state might not fit into memory. */
 export const MEMORY_SEGMENTS_MAX = 2

@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isUnreadable } from '../state/unreadable.ts'
+import { isUnreadable } from '../state/fs/unreadable.ts'
 import type { VerifyJournal } from './verify-report.ts'
 
 /**

@@ -1,4 +1,4 @@
-import { LEDGER_ERRORS } from '../state/errors.ts'
+import { LEDGER_ERRORS } from '../state/ledger/errors.ts'
 import { bad, dim, good } from './output.ts'
 import { VERIFY_ERRORS } from './verify-errors.ts'
 import { VERIFY_PARTS } from './verify-report.ts'

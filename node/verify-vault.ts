@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { toHex } from '../primitives/bytes.ts'
 import { errorCode } from '../primitives/error.ts'
 import { noMetrics, silentLogger } from '../primitives/ports.ts'
-import { CompleteBlobs } from '../vault/complete-blobs.ts'
+import { CompleteBlobs } from '../vault/blobs/complete-blobs.ts'
 import { createVaultMetrics } from '../vault/metrics.ts'
 import type { VerifyJournal } from './verify-report.ts'
 

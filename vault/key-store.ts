@@ -4,9 +4,9 @@ import type { Infer } from '../primitives/codec.ts'
 import { SteleError } from '../primitives/error.ts'
 import { sectionKeySchema } from '../privacy/section-format.ts'
 import type { SectionKey } from '../privacy/section-format.ts'
-import type { EncryptedFiles } from './encrypted-files.ts'
+import type { EncryptedFiles } from './disk/encrypted-files.ts'
 import type { VaultErrorCode } from './errors.ts'
-import { KeyedLock } from './keyed-lock.ts'
+import { KeyedLock } from './disk/keyed-lock.ts'
 
 /** Keys of one record version at most, those of failed attempts to register it among them. */
 const KEYS_MAX = 1_024

@@ -58,7 +58,7 @@ function withPlace(command: Command): Command {
 
 async function open({ data, genesis: genesisOption }: Options) {
   const [{ findPlace }, { readGenesis }, { headerRules }, { SnapshotFolder }, { keptFolder, snapshotsFolder }] = await Promise.all([
-    import('../verify-place.ts'), import('../genesis-file.ts'), import('../chain-rules.ts'), import('../../state/snapshot-folder.ts'), import('../join-swap.ts'),
+    import('../verify-place.ts'), import('../genesis-file.ts'), import('../chain-rules.ts'), import('../../state/snapshot/folder.ts'), import('../join-swap.ts'),
   ])
   const { dataDir, genesis: path } = findPlace(data, genesisOption)
   const genesis = readGenesis(path)

@@ -9,7 +9,7 @@ import { array, decode, encode, fixedBytes, optional, struct, u32, u64 } from '.
 import { SteleError } from '../../primitives/error.ts'
 import { hash } from '../../primitives/hash.ts'
 import { LINKAGE_ELEMENTS_MAX } from '../../privacy/linkage/noise.ts'
-import type { EncryptedFiles } from '../../vault/encrypted-files.ts'
+import type { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 import { openLine } from './joint-line.ts'
 import { linkedMessage } from './linked-voice.ts'
 import { runLinked } from './linked-session.ts'

@@ -3,7 +3,7 @@ import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { Caller } from '../../rpc/ports.ts'
-import { readPage } from '../../state/indexes.ts'
+import { readPage } from '../../state/db/indexes.ts'
 import type { SteleNode } from '../stele-node.ts'
 
 /** Requests of the last five minutes that one reader can have made and still be served. */

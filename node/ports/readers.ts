@@ -10,7 +10,7 @@ import { consentCount, listConsents, listRecords, readAccount, readerOf, readVer
 import type { ListedConsent, ReadVersion } from '../../contracts/index.ts'
 import { attributes, sequences } from '../../contracts/identity/accounts.ts'
 import { readMember, readNode, readRoster, readRecord } from '../../contracts/index.ts'
-import { findRow, readPage } from '../../state/indexes.ts'
+import { findRow, readPage } from '../../state/db/indexes.ts'
 import { peerIdOf } from '../../p2p/identity.ts'
 import type { Caller, IdentityReader, PageOf, PageQuery, ProvenPageOf, RecordReader } from '../../rpc/ports.ts'
 import type { Consent } from '../../rpc/shapes/consent.ts'

@@ -1,7 +1,7 @@
 import type { Test } from 'tap'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import type { Database, Row } from '../../state/database.ts'
+import type { Database, Row } from '../../state/db/database.ts'
 
 const text = (bytes: Uint8Array | undefined): string | undefined => (bytes === undefined ? undefined : Buffer.from(bytes).toString('latin1'))
 const put = (key: string, value: string) => ({ key: utf8Bytes(key), value: utf8Bytes(value) })

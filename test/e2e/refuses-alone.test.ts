@@ -5,7 +5,7 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { stateKeyOf } from '../../primitives/state-key.ts'
 import { Executor } from '../../node/executor.ts'
-import type { Layer, TransactionStore } from '../../state/overlay.ts'
+import type { Layer, TransactionStore } from '../../state/world/overlay.ts'
 import { createCluster, lead, until } from '../helpers/cluster.ts'
 import { testDirectory } from '../helpers/directory.ts'
 

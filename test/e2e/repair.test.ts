@@ -4,7 +4,7 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync, writeFil
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { equalBytes } from '../../primitives/bytes.ts'
-import { SLOT_OFFSETS } from '../../state/ledger-format.ts'
+import { SLOT_OFFSETS } from '../../state/ledger/format.ts'
 import type { SteleNode } from '../../node/stele-node.ts'
 import { verifyData } from '../../node/verify-data.ts'
 import { createCluster, until } from '../helpers/cluster.ts'

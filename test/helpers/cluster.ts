@@ -20,7 +20,7 @@ import { SteleNode } from '../../node/stele-node.ts'
 import { systemRandom } from '../../node/system.ts'
 import type { Executor } from '../../node/executor.ts'
 import type { Registry } from '../../contracts/index.ts'
-import type { FileSystem } from '../../state/file-system.ts'
+import type { FileSystem } from '../../state/fs/file-system.ts'
 import { readFileSync } from 'node:fs'
 
 export { freePorts }

@@ -1,5 +1,5 @@
 import { SteleError } from '../../primitives/error.ts'
-import type { FileSystem, OpenFile, Timers } from '../../state/file-system.ts'
+import type { FileSystem, OpenFile, Timers } from '../../state/fs/file-system.ts'
 
 const SECTOR_BYTES = 512
 

@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { RECORD_HEADER_BYTES } from '../../state/ledger-format.ts'
-import { readLedger } from '../../state/ledger-image.ts'
-import type { LedgerRecord } from '../../state/ledger-record.ts'
-import { segmentPath } from '../../state/ledger-segment.ts'
-import { nodeFileSystem } from '../../state/node-file-system.ts'
+import { RECORD_HEADER_BYTES } from '../../state/ledger/format.ts'
+import { readLedger } from '../../state/ledger/image.ts'
+import type { LedgerRecord } from '../../state/ledger/record.ts'
+import { segmentPath } from '../../state/ledger/segment.ts'
+import { nodeFileSystem } from '../../state/fs/node-file-system.ts'
 
 /** Flips one bit of a file. */
 export function flipBit(path: string, offset: number, bit = 0): void {

@@ -6,10 +6,10 @@ import { silentLogger } from '../../primitives/ports.ts'
 import { decodeTransaction } from '../../primitives/transaction.ts'
 import { ChainStore } from '../../node/chain-store.ts'
 import { systemRandom } from '../../node/system.ts'
-import { openDatabase } from '../../state/database.ts'
-import { openLedger } from '../../state/ledger-open.ts'
-import { nodeFileSystem, nodeTimers } from '../../state/node-file-system.ts'
-import { openWorldState } from '../../state/world-state.ts'
+import { openDatabase } from '../../state/db/database.ts'
+import { openLedger } from '../../state/ledger/open.ts'
+import { nodeFileSystem, nodeTimers } from '../../state/fs/node-file-system.ts'
+import { openWorldState } from '../../state/world/world-state.ts'
 
 /** What a stopped node has on disk. Hex throughout. */
 export interface StoredChain {

@@ -13,9 +13,9 @@ import { ChainStore } from '../../node/chain-store.ts'
 import { Executor } from '../../node/executor.ts'
 import { recoverTip, writeGenesisState } from '../../node/recover.ts'
 import { TransactionReader } from '../../node/transaction-reader.ts'
-import type { Ledger } from '../../state/ledger.ts'
-import { memoryDatabase } from '../../state/memory-database.ts'
-import { openWorldState } from '../../state/world-state.ts'
+import type { Ledger } from '../../state/ledger/ledger.ts'
+import { memoryDatabase } from '../../state/db/memory.ts'
+import { openWorldState } from '../../state/world/world-state.ts'
 import { bytes32, ContractWorld, sectionOf, signerOf, testGenesis } from '../helpers/contract-world.ts'
 
 const genesis = testGenesis(4)

@@ -4,8 +4,8 @@ import { entryDigest } from '../../consensus/core/message.ts'
 import type { Append } from '../../consensus/core/message.ts'
 import { encodeMessage } from '../../consensus/message-wire.ts'
 import { LedgerLogStore } from '../../node/log-store.ts'
-import type { Ledger } from '../../state/ledger.ts'
-import type { Entry as LedgerEntry } from '../../state/ledger-record.ts'
+import type { Ledger } from '../../state/ledger/ledger.ts'
+import type { Entry as LedgerEntry } from '../../state/ledger/record.ts'
 
 const MIB = 2 ** 20
 const entry = (index: number, term: number, fill = 0) => ({ index, term, kind: 'block', data: new Uint8Array(MIB).fill(fill) } as const)

@@ -6,8 +6,8 @@ import type { Section } from '../../primitives/calls/records.ts'
 import { recordCounts, recordLists, records, sections, versions } from '../../contracts/records/tables.ts'
 import { writerOf } from '../../contracts/runtime/table.ts'
 import { NodeReaders } from '../../node/ports/readers.ts'
-import { indexOperation, orderedWrite, PAGE_LIMITS } from '../../state/indexes.ts'
-import { memoryDatabase } from '../../state/memory-database.ts'
+import { indexOperation, orderedWrite, PAGE_LIMITS } from '../../state/db/indexes.ts'
+import { memoryDatabase } from '../../state/db/memory.ts'
 import { bytes32, ContractWorld, sectionOf } from '../helpers/contract-world.ts'
 
 const LATEST = PAGE_LIMITS.rowsMax + 1

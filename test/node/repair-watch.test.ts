@@ -1,8 +1,8 @@
 import t from 'tap'
 import { watchDatabase } from '../../node/repair-watch.ts'
-import { memoryDatabase } from '../../state/memory-database.ts'
-import type { Database } from '../../state/database.ts'
-import { worldError } from '../../state/world-errors.ts'
+import { memoryDatabase } from '../../state/db/memory.ts'
+import type { Database } from '../../state/db/database.ts'
+import { worldError } from '../../state/db/errors.ts'
 
 const key = Uint8Array.of(1)
 const END = Uint8Array.of(9)

@@ -6,7 +6,7 @@ import type { SnapshotMakerPorts } from '../../node/snapshot-maker.ts'
 import { encodeProof } from '../../node/snapshot-proof.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { silentLogger } from '../../primitives/ports.ts'
-import { SnapshotFolder } from '../../state/snapshot-folder.ts'
+import { SnapshotFolder } from '../../state/snapshot/folder.ts'
 import { until } from '../helpers/cluster.ts'
 
 t.test('while nothing becomes final only the newest snapshots stay: each is the whole state once more', async (t) => {

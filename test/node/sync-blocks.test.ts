@@ -1,9 +1,9 @@
 // Goal: what a small question costs the member that answers it is bounded. Method: the production server and source over a ledger in memory.
 import t from 'tap'
 import { BlockSource, SYNC_METHODS, serveBlocks } from '../../node/sync-blocks.ts'
-import type { Ledger } from '../../state/ledger.ts'
+import type { Ledger } from '../../state/ledger/ledger.ts'
 import { CrashFileSystem } from '../helpers/crash-file-system.ts'
-import { openNormal, testEntry } from '../state/ledger-fixture.ts'
+import { openNormal, testEntry } from '../state/ledger/fixture.ts'
 
 const signal = new AbortController().signal
 

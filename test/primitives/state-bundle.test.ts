@@ -9,9 +9,9 @@ import { consents } from '../../contracts/consent/tables.ts'
 import { members } from '../../contracts/membership/tables.ts'
 import { records, sections } from '../../contracts/records/tables.ts'
 import { bytes32, SampleChain, sampleStateProof, sampleStateRoot } from '../../docs/spec/sample-chain.ts'
-import { textToBytes } from '../../state/digest.ts'
-import { leafChange, proveKey, updateTree, type NodeSource } from '../../state/state-tree.ts'
-import type { TreeNode } from '../../state/tree-node.ts'
+import { textToBytes } from '../../state/tree/digest.ts'
+import { leafChange, proveKey, updateTree, type NodeSource } from '../../state/tree/state-tree.ts'
+import type { TreeNode } from '../../state/tree/node.ts'
 import { EMPTY_STATE_ROOT } from '../../primitives/state-proof.ts'
 
 const sample = new SampleChain([1, 1, 1])

@@ -99,11 +99,11 @@ export const BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'no-sync', item: '13', profile: 'swarm', seed: 2, story: 'writes are called durable without a sync (tikv#994)',
-    edits: [{ file: 'state/ledger-writer.ts', find: 'this.#file.sync()', put: 'undefined' }],
+    edits: [{ file: 'state/ledger/writer.ts', find: 'this.#file.sync()', put: 'undefined' }],
   },
   {
     name: 'sync-error-ignored', item: '13', profile: 'disk', seed: 2, story: 'a sync fails once, the next one succeeds, and a hole stays (cockroach#37102)',
-    edits: [{ file: 'state/ledger-writer.ts', find: 'this.#file.sync()', put: 'this.#file["sync"]().catch(() => undefined)' }],
+    edits: [{ file: 'state/ledger/writer.ts', find: 'this.#file.sync()', put: 'this.#file["sync"]().catch(() => undefined)' }],
   },
   {
     name: 'leader-counts-itself-early', item: '14', profile: 'crash', seed: 27, story: 'a leader counts its own entry before its disk has it (etcd#14370)',
@@ -135,7 +135,7 @@ export const BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'vote-lost-at-restart', item: '24', profile: 'swarm', seed: 1, story: 'a member comes back under its old id without its vote (fabric#3639)',
-    edits: [{ file: 'state/ledger-start.ts', find: '{ ...state.hardState, commit }', put: '{ ...state.hardState, vote: 0, commit }' }],
+    edits: [{ file: 'state/ledger/start.ts', find: '{ ...state.hardState, commit }', put: '{ ...state.hardState, vote: 0, commit }' }],
   },
   {
     name: 'transfer-flag-survives', item: '28', profile: 'leaders', seed: 1, halts: true, story: 'a leader never ends a transfer that failed, and refuses all writes (hashicorp#696)',
@@ -160,11 +160,11 @@ export const BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'slot-ignored', item: '§5.8', profile: 'disk', seed: 307, story: 'records that the slot vouches for are cut like a torn tail (NATS 2.12, Jepsen 2025)',
-    edits: [{ file: 'state/ledger-replay.ts', find: 'slot.ordinal > this.end.ordinal', put: 'false' }],
+    edits: [{ file: 'state/ledger/replay.ts', find: 'slot.ordinal > this.end.ordinal', put: 'false' }],
   },
   {
     name: 'checksum-ignored', item: '§5.8', profile: 'disk', seed: 93, story: 'a record is believed although its bytes have changed',
-    edits: [{ file: 'state/ledger-scan.ts', find: 'recordChecksum(head, [rest], seed) === header.checksum', put: 'true' }],
+    edits: [{ file: 'state/ledger/scan.ts', find: 'recordChecksum(head, [rest], seed) === header.checksum', put: 'true' }],
   },
   {
     name: 'repair-given-up', item: '§5.8', profile: 'disk', seed: 1, story: 'a repair gives up what the other nodes could bring back',
@@ -216,7 +216,7 @@ export const BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'lost-file-ignored', item: '§5.8', profile: 'files', seed: 2, story: 'a ledger whose last file with records is gone opens with those before it (found here)',
-    edits: [{ file: 'state/ledger-image.ts', find: 'unknownEnd(files, replay.end, damaged)', put: '[]' }],
+    edits: [{ file: 'state/ledger/image.ts', find: 'unknownEnd(files, replay.end, damaged)', put: '[]' }],
   },
 ]
 

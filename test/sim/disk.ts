@@ -1,4 +1,4 @@
-import type { FileSystem, OpenFile } from '../../state/file-system.ts'
+import type { FileSystem, OpenFile } from '../../state/fs/file-system.ts'
 import { SeededRandom } from '../helpers/raft-random.ts'
 import type { Life, Scheduler } from './scheduler.ts'
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { silentLogger } from '../../primitives/ports.ts'
 import { blobIdOfHashes, BLOB_LIMITS, chunkHash } from '../../privacy/blob.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
-import { LocalBlobStore } from '../../vault/local-store.ts'
+import { LocalBlobStore } from '../../vault/blobs/local-store.ts'
 import { BLOB_STORE_DEFAULTS } from '../../vault/options.ts'
 import type { BlobStoreOptions } from '../../vault/options.ts'
 

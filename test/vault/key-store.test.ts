@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { toHex } from '../../primitives/bytes.ts'
-import { EncryptedFiles } from '../../vault/encrypted-files.ts'
+import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 import { KeyStore } from '../../vault/key-store.ts'
 import type { KeptVersion } from '../../vault/key-store.ts'
 import { filesBelow, filesWith, random } from './fixtures.ts'
@@ -132,7 +132,7 @@ t.test('neither keys nor record ids are readable on disk', async (t) => {
 t.test('every key reported as kept before a kill -9 is there afterwards', async (t) => {
   const directory = t.testdir({})
   const script = `
-    import { EncryptedFiles } from ${JSON.stringify(new URL('../../vault/encrypted-files.ts', import.meta.url).href)}
+    import { EncryptedFiles } from ${JSON.stringify(new URL('../../vault/disk/encrypted-files.ts', import.meta.url).href)}
     const files = new EncryptedFiles({ directory: ${JSON.stringify(directory)} }, new Uint8Array(32).fill(5))
     await files.start()
     for (let i = 0; ; i++) {
