@@ -26,6 +26,12 @@ COPY rpc ./rpc
 COPY client ./client
 COPY interop ./interop
 COPY node ./node
+COPY host ./host
+COPY keystore ./keystore
+COPY custodian ./custodian
+COPY institution ./institution
+COPY datasets ./datasets
+COPY cli ./cli
 RUN chmod 755 node/stele && ln -s /app/node/stele /usr/local/bin/stele && mkdir /data && chown node:node /data
 
 # The sources belong to root; the process may write to /data alone, so the root file system can be read-only.

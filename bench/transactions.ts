@@ -10,8 +10,8 @@ import type { Genesis } from '../primitives/genesis.ts'
 import { ed25519KeyId } from '../primitives/signature.ts'
 import { createTransaction } from '../primitives/transaction.ts'
 import type { Transaction } from '../primitives/transaction.ts'
-import { readGenesis } from '../node/genesis-file.ts'
-import { readKeys } from '../node/keys.ts'
+import { readGenesis } from '../host/genesis-file.ts'
+import { readKeys } from '../keystore/keys.ts'
 
 export const random = (length: number): Uint8Array => new Uint8Array(randomBytes(length))
 

@@ -5,7 +5,7 @@ import { Value } from 'typebox/value'
 import { LineCounter, parseDocument } from 'yaml'
 import type { Document } from 'yaml'
 import { SteleError, errorCode } from '../primitives/error.ts'
-import { nearestWord } from '../node/nearest-word.ts'
+import { nearestWord } from './nearest-word.ts'
 
 /** Text of a configuration file; `CONFIG_UNREADABLE`. */
 export function readText(path: string): string {

@@ -11,7 +11,7 @@ import type { ArchiveBlock } from './archive-format.ts'
 import { verifyArchive } from './archive-verify.ts'
 import type { ArchiveReport, VerifyArchiveOptions } from './archive-verify.ts'
 import type { ChainRules } from './chain-rules.ts'
-import { mustOwnData } from './files.ts'
+import { mustOwnData } from '../host/files.ts'
 import type { Trust } from './snapshot-verify.ts'
 
 export const archiveFolder = (dataDir: string): string => join(dataDir, 'archive')

@@ -36,7 +36,7 @@ import { openStores } from './repair.ts'
 import { askMembers, isNewer } from './roster-proof.ts'
 import { addressesOf } from './routes.ts'
 import { snapshotWindow } from './snapshot-restore.ts'
-import { systemRandom } from './system.ts'
+import { systemRandom } from '../host/system.ts'
 import { TransactionReader } from './transaction-reader.ts'
 import type { VerifierPool } from './verifier.ts'
 

@@ -9,8 +9,8 @@ import { nodeFileSystem, nodeTimers } from '../state/fs/node-file-system.ts'
 import { openStoredState } from '../state/world/world-state.ts'
 import type { WorldState } from '../state/world/world-state.ts'
 import { ChainStore } from './chain-store.ts'
-import { mustOwnData } from './files.ts'
-import { systemRandom } from './system.ts'
+import { mustOwnData } from '../host/files.ts'
+import { systemRandom } from '../host/system.ts'
 
 /** Ledger and state of a stopped node, for tools. `DATA_NOT_OWNED`, `LEDGER_LOCKED` while it runs, `LEDGER_MISSING`, `LEDGER_DAMAGED`, `STATE_MISSING` and other STATE_*. */
 export async function openOffline(dataDir: string, chain: Uint8Array): Promise<{ readonly ledger: Ledger; readonly world: WorldState; readonly store: ChainStore; close(): Promise<void> }> {

@@ -4,7 +4,7 @@ import type { MemberSet } from '../primitives/member-set.ts'
 import { createSigner } from '../primitives/signature.ts'
 import { pendingStep, readGovernance, readNode } from '../contracts/index.ts'
 import type { Reader } from '../contracts/index.ts'
-import type { NodeKeys } from './keys.ts'
+import type { NodeKeys } from '../keystore/keys.ts'
 
 /**
  * What a state makes of the keys this node runs with. `named`: they are the node's. `absent`: it does not name the node, which joins. `ahead`: it names others; a vote that

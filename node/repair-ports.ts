@@ -7,7 +7,7 @@ import { headerRules } from './chain-rules.ts'
 import type { NodeSettings } from './node-parts.ts'
 import { genesisNodes, newestRoster } from './node-roster.ts'
 import type { SteleNode } from './stele-node.ts'
-import { STELE_VERSION, VERSIONS } from './version.ts'
+import { STELE_VERSION, VERSIONS } from '../host/version.ts'
 
 type AnyPort = Readonly<Record<string, (...args: readonly unknown[]) => unknown>>
 

@@ -2,7 +2,7 @@ import { SteleError } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import type { Network } from '../p2p/network.ts'
 import { takePartInGossip } from './join-network.ts'
-import { STELE_VERSION } from './version.ts'
+import { STELE_VERSION } from '../host/version.ts'
 import { BlockSource } from './sync-blocks.ts'
 
 /** What is asked again when nothing happens, in ms. A member that connects ends the wait. */

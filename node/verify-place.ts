@@ -44,7 +44,7 @@ function hasLedger(folder: string): boolean {
   return existsSync(folder) && isBegun(readdirSync(folder))
 }
 
-/** True while a process holds the folder. Asks the lock by a read-only look, so that not one byte of the folder changes; state/ledger-lock.ts explains the lock. */
+/** True while a process holds the folder. Asks the lock by a read-only look, so that not one byte of the folder changes; host/lock.ts explains the lock. */
 export function isRunning(dataDir: string): boolean {
   const path = lockPath(ledgerFolder(dataDir))
   if (!existsSync(path)) return false

@@ -2,8 +2,8 @@
 // Arguments: URL of a node, folder of the network (./node/stele dev --data DIR).
 import { readFileSync } from 'node:fs'
 import { chainFromGenesis, checkAccount, createClient, createWallet, enrolAccount, formatReceiptReport, grantConsent, http, institutionAccount, verifyReceipt } from '../../client/index.ts'
-import { readGenesis } from '../../node/genesis-file.ts'
-import { readKeys } from '../../node/keys.ts'
+import { readGenesis } from '../../host/genesis-file.ts'
+import { readKeys } from '../../keystore/keys.ts'
 
 const [url = 'http://127.0.0.1:8500', folder = 'net'] = process.argv.slice(2)
 const genesis = readGenesis(`${folder}/genesis.json`) // the one thing you must trust: take it from a source you know

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { explain } from '../../node/output.ts'
+import { explain } from '../../cli/support/output.ts'
 import { Progress } from './progress.ts'
 import { Stage } from './stage.ts'
 import { sayDuration } from './words.ts'

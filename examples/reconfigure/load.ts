@@ -9,7 +9,7 @@ import { errorCode } from '../../primitives/error.ts'
 import type { Genesis } from '../../primitives/genesis.ts'
 import { createSigner, ed25519KeyId } from '../../primitives/signature.ts'
 import { randomBytes } from 'node:crypto'
-import type { OperatorKeys } from '../../node/keys.ts'
+import type { OperatorKeys } from '../../keystore/keys.ts'
 
 export interface Confirmed { readonly id: Uint8Array; readonly height: number }
 

@@ -1,10 +1,10 @@
 import { copyFileSync, cpSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePorts } from '../../node/free-ports.ts'
-import { startChild } from '../../node/children.ts'
-import { startDevNetwork } from '../../node/dev-network.ts'
-import type { DevNetwork } from '../../node/dev-network.ts'
-import type { Child } from '../../node/children.ts'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { startChild } from '../../cli/devnet/children.ts'
+import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
+import type { DevNetwork } from '../../cli/devnet/dev-network.ts'
+import type { Child } from '../../cli/devnet/children.ts'
 import { run, stele } from './cli.ts'
 import type { Outcome } from './cli.ts'
 
@@ -96,7 +96,7 @@ export class Town {
     copyFileSync(join(post.folder, 'passphrase'), join(folder, 'passphrase'))
     await this.decide(by, 'replace', '--card', join(folder, 'member.json'))
     await this.#peers(folder)
-    const { writeMemberConfigs } = await import('../../node/member-keys.ts')
+    const { writeMemberConfigs } = await import('../../keystore/member-keys.ts')
     const { config } = writeMemberConfigs({ folder, member, node, genesis: this.genesis, passphraseFile: 'passphrase', listen: [address], rpc: { host: '127.0.0.1', port: rpc! }, admin: { host: '127.0.0.1', port: admin! }, peers: 'peers.json' })
     post.node = node
     post.config = config

@@ -14,7 +14,7 @@ import { RefusedBy, refusalsIn } from '../refused-by.ts'
 import type { Refusal } from '../refused-by.ts'
 import type { ReleaseCheck } from '../release-check.ts'
 import type { SteleNode } from '../stele-node.ts'
-import { STELE_VERSION, VERSIONS } from '../version.ts'
+import { STELE_VERSION, VERSIONS } from '../../host/version.ts'
 import { isCustodian } from './caller-rights.ts'
 import type { Head } from './head.ts'
 

@@ -3,7 +3,7 @@ import { mkdir, open as openHandle, readdir, rename, rm } from 'node:fs/promises
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import type { FileSystem, OpenFile, Timers } from './file-system.ts'
-import { takeLock } from '../ledger-lock.ts'
+import { takeLock } from '../../host/lock.ts'
 
 const FLAGS = { read: 'r', write: 'r+', create: 'wx+' } as const
 /** Linux accepts at most 1,024 buffers in one writev. */

@@ -13,7 +13,7 @@ import { checkedSeed, mixedSeed, openSecret, secretsRoot } from '../../contracts
 import { drawRows, openingsFault, openRows, placesFit } from '../../contracts/anonymization/openings.ts'
 import { sealRows, tableOfRows } from '../../contracts/anonymization/originals.ts'
 import type { RowsFile } from '../../contracts/anonymization/originals.ts'
-import { termsOf } from '../../node/dataset/steps.ts'
+import { termsOf } from '../../datasets/federated/steps.ts'
 import { bytes32, ContractWorld } from '../helpers/contract-world.ts'
 
 const DATASET = bytes32('dataset')

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { ROOT } from '../../docs/generate/sources.ts'
-import { startDevNetwork } from '../../node/dev-network.ts'
+import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 const run = promisify(execFile)

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import t from 'tap'
-import { startChild } from '../../node/children.ts'
-import { startDevNetwork } from '../../node/dev-network.ts'
+import { startChild } from '../../cli/devnet/children.ts'
+import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { generateBundles } from '../../interop/fhir/generator.ts'
 
 t.setTimeout(290_000)

@@ -7,7 +7,7 @@ import { attestationSchema, certificateSchema } from '../../primitives/certifica
 import { verifyEvidence } from '../../primitives/evidence.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { signedVote } from '../../primitives/vote.ts'
-import { readKeys } from '../../node/keys.ts'
+import { readKeys } from '../../keystore/keys.ts'
 import { contentOf } from '../../node/chain-follower.ts'
 import { createCluster, until } from '../helpers/cluster.ts'
 import { signAttestation, signVote } from '../helpers/equivocation.ts'

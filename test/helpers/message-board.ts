@@ -1,4 +1,4 @@
-import type { JointLine } from '../../node/dataset/joint-line.ts'
+import type { JointLine } from '../../datasets/federated/joint-channel.ts'
 
 /** What everybody has said; listeners are woken by the next word. */
 export class Board<M> {

@@ -1,7 +1,7 @@
 /** `npm run check:history`: linearizability of recorded histories. See `--help`. */
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { extname, join } from 'node:path'
-import { explain, print, say } from '../../node/output.ts'
+import { explain, print, say } from '../../cli/support/output.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { checkHistory, limitsOf } from './check.ts'
 import type { HistoryResult } from './check.ts'

@@ -1,4 +1,4 @@
-import { explain } from '../../node/output.ts'
+import { explain } from '../../cli/support/output.ts'
 import type { NemesisCluster } from './cluster.ts'
 import type { Disturbance } from './mesh.ts'
 import { faultText } from './schedule.ts'

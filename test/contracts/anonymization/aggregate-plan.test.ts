@@ -9,7 +9,7 @@ import { answerableRows } from '../../../contracts/anonymization/contributed-row
 import { definitionForm } from '../../../contracts/anonymization/definition-forms.ts'
 import { parseHierarchy } from '../../../contracts/anonymization/kernel/index.ts'
 import type { DatasetDefinition } from '../../../contracts/anonymization/kernel/index.ts'
-import { contribute } from '../../../node/dataset/aggregates.ts'
+import { contribute } from '../../../datasets/federated/aggregates.ts'
 
 const DEFINITION: DatasetDefinition = {
   attributes: [

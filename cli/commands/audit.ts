@@ -1,0 +1,71 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Command } from 'commander'
+import { findInstitutions, listAudit } from '../../client/actions/index.ts'
+import type { AuditEntry, AuditWarning } from '../../client/actions/list-audit.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { decisionEvent } from '../../primitives/calls/access.ts'
+import { encode, toJson } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { receiptBundle } from '../../primitives/receipt.ts'
+import { hexBytes, integer, openPerson, personOptions } from '../support/command-options.ts'
+import type { PersonOptions } from '../support/command-options.ts'
+import { explain, print, printJson, say, table } from '../support/output.ts'
+
+interface AuditOptions extends PersonOptions { readonly subject?: Uint8Array; readonly limit?: number; readonly to?: number; readonly receipts?: string }
+
+const NAMELESS = { open: '', absent: '(left no name)', 'not-for-us': '(sealed to others)', invalid: '(false name)' } as const
+
+const WARNINGS: Readonly<Record<AuditWarning['kind'], (count: number) => string>> = {
+  withheld: (count) => `left out ${count} of these entries, which other nodes prove: ask the institution that runs it why`,
+  unproven: (count) => `showed ${count} entries whose proofs do not hold or could not be checked: do not trust it if that stays so`,
+  silent: () => 'gave no list: what only it would show is missing',
+  differs: () => 'gave a list that does not fit those of the others, and some of it may be missing here: read it alone, with --rpc and this URL only',
+}
+
+export function register(program: Command): void {
+  personOptions(program.command('audit')
+    .description('who asked for what: permits and denials alike, every proof verified here')
+    .option('--subject <hex>', 'whose trail, for auditors; one\'s own unless told', hexBytes(32))
+    .option('--limit <n>', 'about how many entries to show, the newest first (default: 200)', integer(1, 10_000))
+    .option('--to <height>', 'last block looked at, for older entries (default: the newest)', integer(1, Number.MAX_SAFE_INTEGER))
+    .option('--receipts <dir>', 'write each entry\'s proof there, for `stele verify receipt`'))
+    .addHelpText('after', `
+Institution and account of whoever asked stand on the ledger; name and reason are what they say themselves.
+Examples:
+  stele audit --wallet ana.json
+  stele audit --wallet ana.json --to 1041          entries before those of block 1042
+  stele audit --wallet auditor.json --subject HEX --receipts proofs/`)
+    .action(run)
+}
+
+async function run(options: AuditOptions): Promise<void> {
+  const { subject, limit, to } = options
+  const { client } = await openPerson(options)
+  const { entries, warnings, next } = await listAudit(client, { ...(subject !== undefined && { subject }), ...(limit !== undefined && { limit }), ...(to !== undefined && { atHeight: to }) })
+  // The accounts alone say enough where their institutions cannot be proven, as to a patient who is suspended.
+  const institutions = await findInstitutions(client, entries.map(({ decision }) => decision.requester)).catch((error: unknown) => {
+    if (!(error instanceof SteleError)) throw error
+    say(`warning: the institutions of those who asked are not shown: ${explain(error)}`)
+    return new Map<string, string>()
+  })
+  await client.transport.close()
+  for (const warning of warnings) say(`warning: ${warning.node} ${WARNINGS[warning.kind](warning.count)}`)
+  if (options.receipts !== undefined) {
+    for (const { bundle, decision } of entries) if (bundle !== undefined) writeFileSync(join(options.receipts, `${toHex(decision.request)}.receipt`), `${toHex(encode(receiptBundle, bundle))}\n`)
+  }
+  show(entries.map((entry) => ({ ...entry, institution: institutions.get(toHex(entry.decision.requester)) })), options.json === true)
+  if (next !== undefined) say(`there are older entries: see them with --to ${next}`)
+}
+
+/** Columns from the ledger first: name and reason are what the requester says, whatever that is, and nothing that they say may look like more. */
+function show(entries: readonly (AuditEntry & { readonly institution: string | undefined })[], json: boolean): void {
+  if (json) {
+    return printJson(entries.map(({ height, timeMs, institution, decision, details, detailsState, bundle }) => ({ height, timeMs: timeMs ?? null, final: bundle !== undefined, institution: institution ?? null, detailsState, details: details ?? null, decision: toJson(decisionEvent, decision) })))
+  }
+  const rows = entries.map(({ timeMs, institution, decision, details, detailsState, bundle }) => [
+    timeMs === undefined ? 'pruned here' : new Date(timeMs).toISOString().slice(0, 19), institution ?? 'unknown', `${toHex(decision.requester).slice(0, 12)}…`, decision.action, `${toHex(decision.record).slice(0, 12)}…`, decision.purpose,
+    decision.decision === 'permit' ? 'allowed' : 'refused', bundle !== undefined ? 'proven' : timeMs === undefined ? 'pruned here' : 'not final', details?.who ?? NAMELESS[detailsState], details?.reason ?? '',
+  ])
+  print(table([['TIME (UTC)', 'INSTITUTION', 'ACCOUNT', 'ASKED TO', 'RECORD', 'PURPOSE', 'DECISION', 'PROOF', 'NAME GIVEN', 'REASON GIVEN'], ...rows]))
+}

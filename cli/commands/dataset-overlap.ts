@@ -1,0 +1,57 @@
+import type { Command } from 'commander'
+import { toHex } from '../../primitives/bytes.ts'
+import { collect, hexBytes, institutionOptions, openDesk } from '../support/command-options.ts'
+import { print, printJson } from '../support/output.ts'
+import { readWhole } from '../../host/files.ts'
+
+interface Desk { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean }
+interface OverlapOptions extends Desk { readonly document: readonly string[]; readonly kept: readonly string[]; readonly out: string }
+interface CompareOptions extends Desk { readonly document: string; readonly earlier: readonly string[]; readonly part: readonly string[] }
+
+const path = collect((text: string) => text)
+/** What members need besides the document of a release to hold it against earlier ones. */
+export const comparing = (command: Command): Command => command
+  .option('--earlier <file>', 'document of an earlier release of the same persons, repeatable', path, [])
+  .option('--part <file>', 'overlap parts of a contributor, from `dataset overlap`, repeatable', path, [])
+
+/** Holding releases of the same persons against one another. */
+export function registerOverlap(dataset: Command): void {
+  institutionOptions(dataset.command('overlap').description('as a contributor: commit to how your persons lie in a claimed release and in earlier ones')
+    .argument('<release>', 'id of the claimed release', hexBytes(32)).requiredOption('--document <file>', 'documents of it and of the earlier releases, repeatable', path)
+    .requiredOption('--kept <file>', 'what you kept when you selected for them (`dataset select --kept-out`), repeatable', path)
+    .requiredOption('--out <file>', 'your parts, for all members')).action(giveParts)
+  comparing(institutionOptions(dataset.command('compare').description('as the author: claim how a release lies beside earlier ones; the recipient\'s budget pays when they single somebody out')
+    .argument('<release>', 'id of the claimed release', hexBytes(32)).requiredOption('--document <file>', 'its document'))).action(compare)
+}
+
+async function giveParts(release: Uint8Array, options: OverlapOptions): Promise<void> {
+  const [{ readForm, writeForm }, { giveOverlapParts, overlapPartsFile, readDocuments }, { keptFile }, { refuseTaken }] = await Promise.all([import('../../datasets/federated/files.ts'), import('../../datasets/federated/overlaps.ts'), import('../../datasets/federated/selection.ts'), import('../../datasets/anonymize/new-file.ts')])
+  await refuseTaken(options.out)
+  const kept = await Promise.all(options.kept.map((each) => readForm(each, keptFile, 'what was kept of a selection')))
+  const documents = await readDocuments(options.document)
+  const desk = await openDesk(options)
+  try {
+    const parts = await giveOverlapParts(desk.client, desk.member, release, { documents, kept }, (made) => writeForm(options.out, overlapPartsFile, [...made]))
+    if (options.json === true) printJson({ overlaps: parts.map(({ earlier, cells }) => ({ earlier: toHex(earlier), cells: cells.length })) })
+    else print(parts.length === 0 ? 'nothing to give: you contributed to no earlier release beside this one, or your parts are on the ledger already, in the files of earlier runs' : `${parts.length} overlaps committed to; ${options.out} is for all members, besides the files of earlier runs for this release`)
+  } finally {
+    await desk.close()
+  }
+}
+
+async function compare(release: Uint8Array, options: CompareOptions): Promise<void> {
+  const { claimOverlaps, readOverlapFiles } = await import('../../datasets/federated/overlaps.ts')
+  const files = await readOverlapFiles(options)
+  const document = await readWhole(options.document)
+  const desk = await openDesk(options)
+  try {
+    const { compared, charged } = await claimOverlaps(desk.client, release, document, files)
+    if (options.json === true) printJson({ compared: compared.map(({ earlier, figures }) => ({ earlier: toHex(earlier), ...figures })), charged })
+    else {
+      for (const { earlier, figures } of compared) print(`beside ${toHex(earlier).slice(0, 16)}…: ${figures.common} persons in both, ${figures.refines ? 'refined' : 'grouped anew'}, least that share both classes ${figures.smallestIntersection}, least that left a class ${figures.smallestLeft}, joined one ${figures.smallestJoined}${figures.exposes ? '; who left or joined are more alike than the policy allows a class to be' : ''}`)
+      print(charged === 0 ? 'costs nothing' : `paid ${charged / 1_000_000} of the recipient's budget: holding the releases together singles out fewer than k, or persons too much alike`)
+    }
+  } finally {
+    await desk.close()
+  }
+}

@@ -1,0 +1,149 @@
+import { InvalidArgumentError, Option } from 'commander'
+import type { Command } from 'commander'
+import { equalBytes, maybeFromHex, toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { checkAccount } from '../../client/actions/check-account.ts'
+import { chainFromGenesis, fetchChain } from '../../client/chain.ts'
+import type { Chain } from '../../client/chain.ts'
+import { createClient } from '../../client/create-client.ts'
+import type { Client } from '../../client/create-client.ts'
+import { fallback } from '../../client/transports/fallback.ts'
+import { http } from '../../client/transports/http.ts'
+import type { Wallet } from '../../client/wallet.ts'
+import type { TagMeaning } from '../../privacy/tags.ts'
+import { readGenesis } from '../../host/genesis-file.ts'
+import { openInstitution } from '../../institution/institution.ts'
+import type { Institution } from '../../institution/institution.ts'
+import { say } from './output.ts'
+import { readPassphrase } from '../../keystore/passphrase.ts'
+import { changeWallet, openWallet } from '../../keystore/wallet-store.ts'
+
+export const DEFAULT_RPC = 'http://127.0.0.1:8545'
+
+/** Options of every command that talks to nodes. */
+export interface NodeOptions { readonly rpc: readonly string[]; readonly genesis?: string; readonly json?: boolean }
+/** Options of a command that a person gives. */
+export interface PersonOptions extends NodeOptions { readonly wallet: string; readonly passphraseFile?: string; readonly relation: number }
+
+export function nodeOptions(command: Command): Command {
+  return command
+    .option('--rpc <url...>', 'nodes to ask, in this order; name some of several institutions, for one alone could hold back a revocation or leave out audit entries', [DEFAULT_RPC])
+    .option('--genesis <file>', 'genesis file to trust; without it the node\'s own is taken on first use')
+    .option('--json', 'print JSON')
+}
+
+/** Options of a command on a wallet that works without nodes and does more with them. */
+export interface OptionalNodeOptions { readonly rpc?: readonly string[]; readonly genesis?: string }
+
+export function optionalNodeOptions(command: Command, what: string): Command {
+  return command
+    .option('--rpc <url...>', `nodes to ask, in this order: ${what}`)
+    .option('--genesis <file>', 'genesis file to trust; without it the node\'s own is taken on first use')
+}
+
+/** A client that signs nothing, when any of the options was given. */
+export async function openNodesIfNamed({ rpc, genesis }: OptionalNodeOptions): Promise<Client | undefined> {
+  return rpc === undefined && genesis === undefined ? undefined : openNodes({ rpc: rpc ?? [DEFAULT_RPC], ...(genesis !== undefined && { genesis }) })
+}
+
+export function personOptions(command: Command): Command {
+  return nodeOptions(command)
+    .requiredOption('--wallet <file>', 'encrypted wallet file')
+    .option('--passphrase-file <file>', 'file that opens the wallet; else STELE_PASSPHRASE, else a prompt')
+    .addOption(new Option('--relation <n>', 'which relation of the wallet').argParser(integer(0, 1023)).default(0))
+}
+
+export function institutionOptions(command: Command): Command {
+  return command
+    .requiredOption('--config <file>', 'configuration file of the institution\'s custodian')
+    .option('--rpc <url...>', 'further nodes, asked when the institution\'s own is down', [])
+    .option('--json', 'print JSON')
+}
+
+export function integer(min: number, max: number): (value: string) => number {
+  return (value) => {
+    const number = Number(value)
+    if (!Number.isInteger(number) || number < min || number > max) throw new InvalidArgumentError(`an integer from ${min} to ${max}`)
+    return number
+  }
+}
+
+/** Bytes as lower-case hex, of exactly that length. */
+export function hexBytes(length: number): (value: string) => Uint8Array {
+  return (value) => {
+    const bytes = maybeFromHex(value)
+    if (bytes?.length !== length) throw new InvalidArgumentError(`${length} bytes in lower-case hex`)
+    return bytes
+  }
+}
+
+/** Collects a repeatable option. */
+export const collect = <T>(parse: (value: string) => T) => (value: string, before: readonly T[] = []): T[] => [...before, parse(value)]
+
+/** A client that signs nothing. Says it when the chain is taken from the node instead of from a file. */
+export async function openNodes({ rpc, genesis }: NodeOptions): Promise<Client> {
+  const transport = fallback(rpc.map((url) => http(url)))
+  const chain: Chain = genesis === undefined ? await fetchChain(transport) : chainFromGenesis(readGenesis(genesis))
+  if (genesis === undefined) say('note: the chain is taken on trust from the node; --genesis pins it')
+  return createClient({ transport, chain })
+}
+
+export async function passphraseOf(file: string | undefined): Promise<string> {
+  return readPassphrase({ ...(file === undefined ? {} : { file }), environment: process.env, terminal: { input: process.stdin, output: process.stderr } })
+}
+
+export interface Person {
+  readonly client: Client
+  readonly wallet: Wallet
+  readonly relation: number
+  /** Adds to the wallet file what tags of the relation mean. */
+  remember(meanings: readonly TagMeaning[]): Promise<void>
+}
+
+/** Throws `CLIENT_CHAIN_MISMATCH` for a wallet of another chain. */
+export function mustBeOf(chain: Chain, wallet: Wallet): void {
+  if (!equalBytes(wallet.chain, chain.id)) throw new SteleError({ code: 'CLIENT_CHAIN_MISMATCH', message: 'the wallet belongs to another chain', details: { wallet: toHex(wallet.chain), nodes: toHex(chain.id) } })
+}
+
+/** A client that signs as the account of the wallet's relation. Throws `CLIENT_CHAIN_MISMATCH`, `CLIENT_WALLET_INVALID`. */
+export function signingAs({ transport, chain }: Client, wallet: Wallet, relation: number): Client {
+  mustBeOf(chain, wallet)
+  return createClient({ transport, chain, account: wallet.account(relation) })
+}
+
+/** Has the ledger prove the account of a relation, and says so when it has got further keys since: they may be a thief's. Throws as `checkAccount`. */
+export async function proveAccount(client: Client, wallet: Wallet, relation: number): Promise<void> {
+  const { laterKeys } = await checkAccount(client, wallet, relation)
+  if (laterKeys > 0) say(`note: keys were added to this account since it was enrolled (${laterKeys}); \`stele wallet show --genesis FILE --rpc URL\` lists them. If one is not yours, it is a thief's: have the institution suspend the account`)
+}
+
+/**
+ * Opens a wallet for the chain of the nodes; the client signs as the account of the relation. The first time, the ledger must prove that the account was enrolled with the wallet's keys alone. Throws KEYSTORE_*, CLIENT_*.
+ */
+export async function openPerson(options: PersonOptions): Promise<Person> {
+  const nodes = await openNodes(options)
+  const passphrase = await passphraseOf(options.passphraseFile)
+  const wallet = await openWallet(options.wallet, passphrase)
+  const { relation } = options
+  const client = signingAs(nodes, wallet, relation)
+  if (wallet.relations[relation]?.accountChecked !== true) {
+    await proveAccount(client, wallet, relation)
+    const { id } = wallet.account(relation)
+    await changeWallet(options.wallet, passphrase, (now) => { if (equalBytes(now.account(relation).id, id)) now.setAccount(relation, id, { checked: true }) })
+      .catch(() => say('note: the wallet file cannot be written; its account is checked again next time'))
+  }
+  return {
+    client, wallet, relation,
+    remember: async (meanings) => {
+      if (meanings.length > 0) await changeWallet(options.wallet, passphrase, (now) => { for (const meaning of meanings) now.tags(relation).add(meaning) })
+    },
+  }
+}
+
+/** Opens an institution's side: operator keys and the door to its custodian. */
+export async function openDesk({ config: path, rpc }: { readonly config: string; readonly rpc: readonly string[] }): Promise<Institution> {
+  // Only here: checking a configuration loads some seven hundred modules.
+  const { loadCustodianConfig } = await import('../../custodian/config.ts')
+  const config = loadCustodianConfig(path)
+  return openInstitution(config, await passphraseOf(config.passphraseFile), rpc)
+}

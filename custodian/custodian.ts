@@ -1,0 +1,110 @@
+import { randomBytes } from 'node:crypto'
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { toHex } from '../primitives/bytes.ts'
+import { errorCode, SteleError } from '../primitives/error.ts'
+import type { Logger } from '../primitives/ports.ts'
+import { chainFromGenesis } from '../client/chain.ts'
+import { createClient } from '../client/create-client.ts'
+import type { Client } from '../client/create-client.ts'
+import { institutionAccount } from '../client/account.ts'
+import { followMembers } from '../client/actions/follow-members.ts'
+import { getStateProof } from '../client/actions/get-state-proof.ts'
+import { provenSections } from '../client/actions/read-record.ts'
+import { http } from '../client/transports/http.ts'
+import type { Transport } from '../client/transports/transport.ts'
+import type { Genesis } from '../primitives/genesis.ts'
+import { sectionStateKey } from '../primitives/state-key.ts'
+import { takeLock } from '../host/lock.ts'
+import type { CustodianConfig } from './config.ts'
+import { CustodianCursor } from './cursor.ts'
+import { CustodianDoor } from './socket-server.ts'
+import { CustodianFollower } from './permit-follower.ts'
+import { CustodianKeys } from './master-key.ts'
+import type { ReleaseNode } from './key-release.ts'
+import type { OperatorKeys } from '../keystore/keys.ts'
+
+/** Time for one call to the node, beyond the waiting that the call itself asks for; ms. */
+const CALL_MS = 10_000
+
+export interface CustodianSettings {
+  readonly config: CustodianConfig
+  readonly genesis: Genesis
+  readonly operator: OperatorKeys
+  readonly masterKey: Uint8Array
+}
+
+/**
+ * The key-holding process of one institution: keeps data keys, follows final permits, releases each key only after the quorum check of DESIGN §5.13.
+ * It trusts genesis and its own clock; its node is believed only where proofs and signed heads do not reach.
+ */
+export class Custodian {
+  readonly #settings: CustodianSettings
+  readonly #logger: Logger
+  readonly #keys: CustodianKeys
+  readonly #door: CustodianDoor
+  readonly #follower: CustodianFollower
+  readonly #transport: Transport
+  #unlock: (() => Promise<void>) | undefined
+
+  constructor(settings: CustodianSettings, { logger, transport = http(settings.config.rpc) }: { readonly logger: Logger; readonly transport?: Transport }) {
+    const { config, genesis, operator, masterKey } = settings
+    const chain = chainFromGenesis(genesis)
+    const account = institutionAccount(chain.id, config.member, operator.sign)
+    const client = createClient({ transport, chain, account })
+    this.#settings = settings
+    this.#logger = logger
+    this.#transport = transport
+    this.#keys = new CustodianKeys({ directory: config.dataDir }, masterKey)
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), logger })
+    this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {
+      chain, logger, followMembers: () => followMembers(client), cursor: new CustodianCursor(join(config.dataDir, 'cursor')),
+      feed: (after, limit, waitMs, signal) => client.callSigned('access_permits', { afterHeight: after.height, afterPosition: after.position, limit, waitMs }, { signal, timeoutMs: waitMs + CALL_MS, retries: 0 }).catch((cause: unknown) => {
+        // Genesis cannot tell: the institution may have joined later, or have other keys since.
+        if (errorCode(cause) !== 'RPC_UNAUTHENTICATED') throw cause
+        throw new SteleError({ code: 'CUSTODIAN_NOT_OPERATOR', message: 'the ledger does not name this operator key for this member', details: { member: config.member }, cause })
+      }),
+      release: { chain, node: releaseNode(client), keys: this.#keys.sections, random: { bytes: (length) => new Uint8Array(randomBytes(length)) }, nowMs: () => Date.now() },
+    })
+  }
+
+  /** Resolves when the door is open and permits are followed; the node need not be up yet. `LEDGER_LOCKED` when another process uses the folder. */
+  async start(): Promise<{ readonly socket: string }> {
+    const { config } = this.#settings
+    await mkdir(config.dataDir, { recursive: true, mode: 0o700 })
+    this.#unlock ??= await takeLock(join(config.dataDir, 'lock'))
+    try {
+      await this.#keys.start()
+      await this.#door.start()
+      await this.#follower.start()
+    } catch (error) {
+      await this.stop() // An open door would keep the process alive, which then looks sound and releases nothing.
+      throw error
+    }
+    this.#logger.info({ rpc: config.rpc, socket: config.socket }, 'custodian ready')
+    return { socket: config.socket }
+  }
+
+  async stop(): Promise<void> {
+    await this.#door.stop()
+    await this.#follower.stop()
+    await this.#transport.close()
+    await this.#unlock?.()
+    this.#unlock = undefined
+  }
+}
+
+/** Every version has a first section. */
+async function isRegistered(client: Client, record: Uint8Array, version: number): Promise<boolean> {
+  return (await getStateProof(client, { key: sectionStateKey(record, version, 0) }, { timeoutMs: CALL_MS, retries: 0 })).value !== undefined
+}
+
+function releaseNode(client: Client): ReleaseNode {
+  return {
+    releaseCheck: (request, nonce) => client.callSigned('access_releaseCheck', { request: toHex(request), nonce: toHex(nonce) }, { timeoutMs: CALL_MS, retries: 1 }),
+    mailboxPut: async ({ request, section, sealed }) => {
+      await client.callSigned('vault_mailbox_put', { request: toHex(request), section, kind: 'key', sealed: toHex(sealed) }, { timeoutMs: CALL_MS, retries: 1 })
+    },
+    sections: (permit) => provenSections(client, permit, { timeoutMs: CALL_MS, retries: 1 }),
+  }
+}

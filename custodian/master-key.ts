@@ -1,0 +1,82 @@
+import { existsSync } from 'node:fs'
+import { mkdir, rename } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { equalBytes, maybeFromHex, toHex } from '../primitives/bytes.ts'
+import { SteleError } from '../primitives/error.ts'
+import { syncFolder } from '../state/snapshot/folder.ts'
+import { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
+import { KeyStore } from './key-store.ts'
+import type { CustodianConfig } from './config.ts'
+import { newSeed } from '../keystore/keys.ts'
+import { openKeystoreFile, sealJson, writeKeystore } from '../keystore/keystore.ts'
+import type { KdfParameters } from '../keystore/format.ts'
+import { readPassphrase } from '../keystore/passphrase.ts'
+
+const KIND = 'stele-custodian'
+
+/** The 32-byte master key of a custodian's data folder, from its keystore file; made with a fresh one when there is no file. Throws KEYSTORE_*. */
+export async function openMasterKey(path: string, passphrase: string, cost?: KdfParameters): Promise<Uint8Array> {
+  if (!existsSync(path)) await writeKeystore(path, await sealJson(KIND, {}, { master: toHex(newSeed()) }, passphrase, cost))
+  const { secret } = await openKeystoreFile(path, KIND, passphrase)
+  const hex = typeof secret === 'object' && secret !== null && 'master' in secret ? secret.master : undefined
+  const master = typeof hex === 'string' ? maybeFromHex(hex) : undefined
+  if (master?.length !== 32) throw new SteleError({ code: 'KEYSTORE_MALFORMED', message: 'the key file does not hold the keys of its kind', details: { path, kind: 'custodian', key: 'master' } })
+  return master
+}
+
+/**
+ * The master key of a configured custodian; the first time it is made together with the key store, so that one without the other is a fault: a volume that is not mounted would be taken for an empty
+ * store. The key file has its name only once the store stands; a first start that broke off before is gone on with under the same key. The operator's passphrase, which importers know, opens it only where the
+ * configuration names no other. Throws `CUSTODIAN_KEYS_GONE`, KEYSTORE_*, KEY_STORE_*, PASSPHRASE_*.
+ */
+export async function masterKeyOf({ keystore, dataDir, masterPassphraseFile: file }: Pick<CustodianConfig, 'keystore' | 'dataDir' | 'masterPassphraseFile'>, operatorPassphrase: string, cost?: KdfParameters): Promise<Uint8Array> {
+  const isNew = !existsSync(keystore)
+  const path = isNew ? `${keystore}.new` : keystore
+  if (!isNew && !existsSync(join(dataDir, 'keys', 'check'))) throw new SteleError({ code: 'CUSTODIAN_KEYS_GONE', message: 'the master key is there, its key store is not', details: { dataDir, keystore } })
+  const master = await openMasterKey(path, file === undefined ? operatorPassphrase : await readPassphrase({ file }), cost)
+  if (isNew) {
+    await new CustodianKeys({ directory: dataDir }, master).start()
+    await rename(path, keystore)
+    await syncFolder(dirname(keystore))
+  }
+  return master
+}
+
+/**
+ * Everything a custodian keeps secret: section keys of records, tag keys of relations and which card became which account, each in an encrypted file of its own that can be destroyed alone.
+ * The one copy: whoever backs this folder up can no longer forget (DESIGN §5.12).
+ */
+export class CustodianKeys {
+  readonly sections: KeyStore
+  /** Card → signed enrolment. */
+  readonly enrolments: EncryptedFiles
+  readonly #relations: EncryptedFiles
+  readonly #directory: string
+
+  constructor(options: { readonly directory: string }, masterKey: Uint8Array) {
+    this.#directory = options.directory
+    this.sections = new KeyStore(new EncryptedFiles({ directory: join(options.directory, 'keys') }, masterKey))
+    this.enrolments = new EncryptedFiles({ directory: join(options.directory, 'enrolments') }, masterKey)
+    this.#relations = new EncryptedFiles({ directory: join(options.directory, 'relations') }, masterKey)
+  }
+
+  /** `KEY_STORE_WRONG_KEY` when the folder was made under another master key. */
+  async start(): Promise<void> {
+    await mkdir(this.#directory, { recursive: true, mode: 0o700 })
+    await this.sections.start()
+    await this.#relations.start()
+    await this.enrolments.start()
+  }
+
+  /** The tag key of a relation, known by the patient's account. Undefined when it was never told or is erased. */
+  tagKey(subject: Uint8Array): Promise<Uint8Array | undefined> {
+    return this.#relations.get(subject)
+  }
+
+  /** On disk when this returns. A relation keeps its tag key for life: another one is refused with `KEY_STORE_CONFLICT`. */
+  async putTagKey(subject: Uint8Array, tagKey: Uint8Array): Promise<void> {
+    const kept = await this.#relations.get(subject)
+    if (kept !== undefined && !equalBytes(kept, tagKey)) throw new SteleError({ code: 'KEY_STORE_CONFLICT', message: 'the relation has another tag key', details: { subject: toHex(subject) } })
+    if (kept === undefined) await this.#relations.put(subject, tagKey)
+  }
+}

@@ -1,0 +1,179 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { uploadRecord, waitForReceipt } from '../client/actions/index.ts'
+import type { SectionKeyStore } from '../client/actions/register-record.ts'
+import { memorySpool } from '../client/cipher-spool.ts'
+import { buildTransaction } from '../client/transaction.ts'
+import type { Client } from '../client/create-client.ts'
+import { isRetryable } from '../client/errors.ts'
+import { collectPages } from '../client/pages.ts'
+import { inParallel } from '../client/parallel.ts'
+import { prepareRecord } from '../client/record-input.ts'
+import type { RecordInput } from '../client/record-input.ts'
+import { recognise, requireOnePatient, resourceToRecord } from '../interop/fhir/record.ts'
+import type { KnownResource } from '../interop/fhir/record.ts'
+import type { FhirResource } from '../interop/fhir/bundle.ts'
+import { toHex, utf8Bytes } from '../primitives/bytes.ts'
+import { isWithinConfidentiality } from '../primitives/calls/labels.ts'
+import type { Confidentiality } from '../primitives/calls/labels.ts'
+import { errorCode, SteleError } from '../primitives/error.ts'
+import { sha256 } from '../primitives/hash.ts'
+import type { RpcRecordVersion } from '../primitives/rpc-types.ts'
+import type { Transaction } from '../primitives/transaction.ts'
+import type { TagDictionary, TagMeaning } from '../privacy/tags.ts'
+import type { CustodianDoorClient } from '../custodian/socket-client.ts'
+
+/** How an import goes on through a node's restart or an election. Times in ms. */
+export const IMPORT_DEFAULTS = { atOnce: 16, commitMs: 10_000, patienceMs: 60_000, pauseMs: 250 } as const
+
+/** What an institution imports with: it signs as the custodian, and the keys go to its custodian process first. */
+export interface ImportParts {
+  /** Signs as the institution; its first node is the institution's own, which alone takes its ciphertext. */
+  readonly client: Client
+  readonly keyStore: SectionKeyStore
+}
+
+export interface StoredRecord { readonly record: Uint8Array; readonly version: number; readonly transaction: Uint8Array; readonly height: number }
+
+/**
+ * Stores one record version and waits until it is committed: encrypt, keep keys, upload, register. Every step is safe to repeat and is repeated while the
+ * cluster is in trouble, for `patienceMs` at most; nothing is encrypted or registered twice. Throws what `registerRecord` throws.
+ */
+export async function storeRecord({ client, keyStore }: ImportParts, input: RecordInput, patienceMs: number = IMPORT_DEFAULTS.patienceMs): Promise<StoredRecord> {
+  const spool = memorySpool()
+  const prepared = await prepareRecord(input, spool, client.random)
+  const { record, version, subject, sections } = prepared.register
+  const deadline = client.nowMs() + patienceMs
+  await patiently(client, deadline, () => keyStore.keep({ subject, record, version, sections, keys: prepared.keys }))
+  const receipts = await patiently(client, deadline, () => uploadRecord(client, prepared, spool))
+  // Built once: every attempt is the same transaction, so a repetition cannot register twice.
+  const transaction = buildTransaction({ chain: client.chain.id, account: client.signer(), contract: 'records', call: 'register', args: { ...prepared.register, receipts } }, client)
+  const height = await patiently(client, deadline, () => commit(client, transaction))
+  return { record, version, transaction: transaction.id, height }
+}
+
+/** Sends and waits until committed in one request; in the rare case that this takes longer, goes on asking. Throws as `waitForReceipt` does. */
+async function commit(client: Client, transaction: Transaction): Promise<number> {
+  const status = await client.call('tx_send', { transaction: toHex(transaction.bytes), wait: 'committed', timeoutMs: IMPORT_DEFAULTS.commitMs }, { timeoutMs: 2 * IMPORT_DEFAULTS.commitMs })
+  if ((status.status === 'committed' || status.status === 'final') && status.height !== null) return status.height
+  return (await waitForReceipt(client, transaction.id, { until: 'committed', resend: transaction })).height
+}
+
+async function patiently<T>(client: Client, deadline: number, attempt: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (!isRetryable(error) || client.nowMs() >= deadline) throw error
+    }
+    await sleep(IMPORT_DEFAULTS.pauseMs)
+  }
+}
+
+/** An import asks besides what the custodian has of earlier ones. */
+interface ResourceImportParts extends ImportParts { readonly keyStore: Pick<CustodianDoorClient, 'keep' | 'findKeys'> }
+
+export interface ResourceImport {
+  readonly subject: Uint8Array
+  readonly tags: TagDictionary
+  readonly custodian: number
+  readonly resources: readonly FhirResource[]
+  /** Names the system that the resources come from: each has its own ids. */
+  readonly source: { readonly system: string; readonly value: string }
+}
+
+/**
+ * Stores FHIR resources of one subject, one record each, several at once; one that was stored before and has changed since becomes the next version of its record. `onStored` sees each as it is committed.
+ * What an earlier run has stored is passed over as long as the custodian has its keys, so an import that broke off is finished by the same call, and one whose keys were lost is repeated by it.
+ * Throws `FHIR_SEVERAL_PATIENTS` before the first upload.
+ */
+export async function importResources(parts: ResourceImportParts, given: ResourceImport, onStored: (resource: FhirResource, stored: StoredRecord) => void, atOnce: number = IMPORT_DEFAULTS.atOnce): Promise<void> {
+  requireOnePatient(given.resources)
+  await inParallel([...Map.groupBy(recognise(given.resources), ({ name }) => name).values()], atOnce, async (versions) => {
+    for (const [at, known] of oldestFirst(versions).entries()) {
+      const stored = await storeOnce(parts, given, known, at === versions.length - 1)
+      if (stored !== undefined) onStored(known.resource, stored)
+    }
+  })
+}
+
+/** Versions of one resource by when they were made; where that is not told, a bundle of a history lists the newest first. */
+function oldestFirst(versions: readonly KnownResource[]): KnownResource[] {
+  return versions.toReversed().sort(({ resource: a }, { resource: b }) => (a.changedMs ?? NaN) - (b.changedMs ?? NaN) || 0)
+}
+
+/**
+ * Stores a resource as the next version of its record; undefined when this institution has stored it before, or a later one: an older export must not take the place of a correction. The record has the first of
+ * its ids that nobody else has taken: members see an id before it is registered, and whoever may write for the patient can be faster.
+ */
+async function storeOnce(parts: ResourceImportParts, { subject, tags, custodian, source }: ResourceImport, { resource, name, digest }: KnownResource, isLast: boolean): Promise<StoredRecord | undefined> {
+  const { client, keyStore } = parts
+  const ask = <T>(question: () => Promise<T>): Promise<T> => patiently(client, client.nowMs() + IMPORT_DEFAULTS.patienceMs, question)
+  const isOwn = (known: RpcRecordVersion): boolean => known.subject === toHex(subject) && known.registrar === toHex(client.signer().id)
+  const described = resourceToRecord(resource, { source, importedAtMs: client.nowMs() })
+  // A source whose clock was ahead once would have all its corrections passed over until then.
+  const changed = resource.changedMs !== undefined && { changedMs: Math.min(resource.changedMs, client.nowMs()) }
+  for (let attempt = 0, refused = -1; ; ) {
+    const record = sha256(tags.add(secretOf('resource', [attempt, source.system, source.value, name])))
+    const contentOf = (version: number): TagMeaning => secretOf('content', [toHex(record), version, digest])
+    const versions = await ask(() => versionsOf(client, record))
+    // Refused the next version and shown no newer one: the record is of a patient whom another institution enrolled.
+    if (versions.length === refused || (versions.length > 0 && !isOwn(versions[0]!))) {
+      attempt++
+      refused = -1
+      continue
+    }
+    const says = (known: RpcRecordVersion): boolean => known.provenance.source === toHex(tags.add(contentOf(known.version)))
+    if (await hasPlace({ ...resource, ...changed }, versions.filter(isOwn), { says, isLast, findKeys: (known) => ask(() => keyStore.findKeys(known)) })) return undefined
+    const version = versions.length + 1
+    try {
+      return await storeRecord({ client, keyStore: { keep: (entry) => keyStore.keep({ ...entry, ...changed }) } }, { subject, tags, custodians: [custodian], ...described, provenance: { ...described.provenance, source: contentOf(version) }, record, version })
+    } catch (error) {
+      if (!isTaken(error)) throw error
+      // Asked again: what a run that broke off had sent may have been committed only now.
+      refused = versions.length
+    }
+  }
+}
+
+interface Known extends Pick<CustodianDoorClient, 'findKeys'> {
+  readonly says: (known: RpcRecordVersion) => boolean
+  /** The export has no later version of the resource. */
+  readonly isLast: boolean
+}
+
+/**
+ * Whether a resource needs no new version, judged by the versions that can still be opened: the newest is of a later time, or says the same and is no less closed. An earlier one that does counts only where the
+ * export goes on to a later version, and where the newest is more closed than the resource, which without a time may be an old one; else what was corrected has become true again.
+ */
+async function hasPlace({ confidentiality, changedMs = Infinity }: Pick<FhirResource, 'confidentiality' | 'changedMs'>, own: readonly RpcRecordVersion[], { says, isLast, findKeys }: Known): Promise<boolean> {
+  const levelOf = (known: RpcRecordVersion): Confidentiality => known.sections[0]!.confidentiality
+  let newest: RpcRecordVersion | undefined
+  for (const known of own.toReversed()) {
+    const kept = newest === undefined || says(known) ? await findKeys(known) : undefined
+    if (kept === undefined) continue
+    if (newest === undefined && changedMs < (kept.changedMs ?? 0)) return true
+    if (says(known) && isWithinConfidentiality(confidentiality, levelOf(known))) return true
+    newest ??= known
+    if (isLast && isWithinConfidentiality(levelOf(newest), confidentiality)) return false
+  }
+  return false
+}
+
+/** A meaning whose tag is the same each time and tells nobody anything who lacks the tag key of the relation, not even that two are about the same. */
+function secretOf(kind: 'resource' | 'content', parts: readonly (string | number)[]): TagMeaning {
+  return { kind: 'source', system: `urn:stele:${kind}`, value: toHex(sha256(utf8Bytes(JSON.stringify(parts)))) }
+}
+
+/** Oldest first, as the institution's own node has them, which needs no proof: proofs need a certificate, and writes go on without. None of a patient whom another institution enrolled. */
+async function versionsOf(client: Client, record: Uint8Array): Promise<RpcRecordVersion[]> {
+  try {
+    return await collectPages((page) => client.callSigned('record_history', { record: toHex(record), order: 'oldest', consistency: 'linearizable', ...page }))
+  } catch (error) {
+    if (errorCode(error) === 'RPC_NOT_FOUND') return []
+    throw error
+  }
+}
+
+function isTaken(error: unknown): boolean {
+  return error instanceof SteleError && error.code === 'CLIENT_TX_FAILED' && error.details['result'] === 'VERSION_NOT_NEXT'
+}

@@ -1,0 +1,73 @@
+// Goal: compiled code comes from a folder that only the user can fill; whoever fills it runs code with the rights of the node. And the launcher finds a Node that can start.
+import { execFileSync } from 'node:child_process'
+import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, resolve } from 'node:path'
+import t from 'tap'
+import type { Test } from 'tap'
+import { compileCacheFolder } from '../../cli/compile-cache.js'
+
+const STELE = resolve(import.meta.dirname, '../../node/stele')
+const uid = process.getuid!()
+
+/** A folder for caches of this test alone; the system's own temporary folder is one that others may write into. */
+function home(t: Test): string {
+  const folder = mkdtempSync(join(tmpdir(), 'stele-cache-'))
+  t.teardown(() => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
+t.test('a folder that others may write into, or that is not the own, keeps nothing', async (t) => {
+  const open = home(t)
+  chmodSync(open, 0o1777)
+  t.equal(compileCacheFolder({ XDG_CACHE_HOME: open }), undefined, 'above it, as in /tmp')
+  const cache = home(t)
+  const folder = join(cache, 'stele')
+  for (const mode of [0o777, 0o770, 0o702]) {
+    mkdirSync(folder)
+    chmodSync(folder, mode)
+    t.equal(compileCacheFolder({ XDG_CACHE_HOME: cache }), undefined, mode.toString(8))
+    rmSync(folder, { recursive: true })
+  }
+  symlinkSync(home(t), folder)
+  t.equal(compileCacheFolder({ XDG_CACHE_HOME: cache }), undefined, 'a link')
+  rmSync(folder)
+  mkdirSync(folder, { mode: 0o700 })
+  t.equal(compileCacheFolder({ XDG_CACHE_HOME: cache }, uid + 1), undefined, 'the folder of somebody else')
+  t.equal(compileCacheFolder({ XDG_CACHE_HOME: '/proc' }), undefined, 'nothing can be made there')
+})
+
+t.test('the folder is the one that is set, else the own one below the cache folder, made for nobody else', async (t) => {
+  const cache = home(t)
+  t.equal(compileCacheFolder({ NODE_COMPILE_CACHE: '/var/cache/stele', XDG_CACHE_HOME: cache }), '/var/cache/stele')
+  t.equal(compileCacheFolder({ XDG_CACHE_HOME: cache, HOME: '/proc' }), join(cache, 'stele'))
+  t.equal(statSync(join(cache, 'stele')).mode & 0o777, 0o700)
+  t.equal(compileCacheFolder({ HOME: cache }), join(cache, '.cache/stele'))
+  t.equal(compileCacheFolder({ HOME: cache, XDG_CACHE_HOME: 'relative' }), join(cache, '.cache/stele'), 'a relative path is none, says the XDG specification')
+})
+
+t.test('the launcher takes no code from the temporary folder, and keeps its own apart', async (t) => {
+  const [cache, temporary] = [home(t), home(t)]
+  const { NODE_COMPILE_CACHE: _set, ...env } = process.env
+  execFileSync(STELE, ['--version'], { env: { ...env, XDG_CACHE_HOME: cache, TMPDIR: temporary } })
+  t.not(readdirSync(join(cache, 'stele')).length, 0)
+  t.notOk(existsSync(join(temporary, 'node-compile-cache')))
+})
+
+t.test('the launcher takes the Node that lies beside it, or the one on the PATH where that cannot start here', async (t) => {
+  const root = home(t)
+  const bundled = ['x64', 'arm64'].map((arch) => join(root, `node_modules/node-linux-${arch}/bin/node`))
+  for (const node of bundled) {
+    mkdirSync(dirname(node), { recursive: true })
+    writeFileSync(node, Buffer.concat([Buffer.from('\x7fELF'), Buffer.alloc(60)]), { mode: 0o755 })
+  }
+  mkdirSync(join(root, 'node'))
+  copyFileSync(STELE, join(root, 'node/stele'))
+  writeFileSync(join(root, 'cli/launch.js'), 'console.log(process.argv0)')
+  const started = (): string => execFileSync(join(root, 'node/stele'), { encoding: 'utf8', env: { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` } }).trim()
+  t.equal(started(), 'node')
+  const own = bundled.find((node) => node.includes(process.arch))!
+  rmSync(own)
+  symlinkSync(process.execPath, own)
+  t.equal(started(), own)
+})
