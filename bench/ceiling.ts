@@ -3,7 +3,7 @@ import { MessageChannel, Worker } from 'node:worker_threads'
 import { createSigner } from '../primitives/signature.ts'
 import type { SignatureItem } from '../primitives/signature.ts'
 import { createTransaction, signatureItems } from '../primitives/transaction.ts'
-import { packItems } from '../node/verify-packing.ts'
+import { packItems } from '../node/signatures/packing.ts'
 import { random, validUntil } from './transactions.ts'
 
 /** Signatures that the nodes' worker is given at once: it checks few of them one by one, many together (docs/adr/0026). */
@@ -17,7 +17,7 @@ export async function verificationsPerSecond(seconds: number, batch: number): Pr
   const packed = packItems(signatures(batch))
   const workers = Array.from({ length: availableParallelism() }, () => {
     const { port2: urgent } = new MessageChannel()
-    return new Worker(new URL('../node/verify-worker.ts', import.meta.url), { execArgv: [], workerData: urgent, transferList: [urgent] })
+    return new Worker(new URL('../node/signatures/worker.ts', import.meta.url), { execArgv: [], workerData: urgent, transferList: [urgent] })
   })
   try {
     await Promise.all(workers.map((worker) => verifyBatch(worker, packed, batch)))

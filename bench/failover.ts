@@ -1,4 +1,4 @@
-import { loadConfig } from '../node/config.ts'
+import { loadConfig } from '../node/config/config.ts'
 import { join } from 'node:path'
 import type { Answer } from './load.ts'
 import { sendBody } from './load.ts'

@@ -12,11 +12,11 @@ const PROCESS_MS_MAX = 300_000
 /** What takes 8 s and more, the longest first. */
 const LONG: readonly string[] = [
   'e2e/nemesis', 'e2e/demo', 'e2e/races', 'e2e/snapshot', 'e2e/cli', 'node/crash', 'e2e/dataset', 'e2e/commands', 'e2e/newcomer', 'sim/swarm', 'sim/swarm-disks', 'sim/swarm-members', 'sim/swarm-lines', 'e2e/repair', 'e2e/canary', 'e2e/leaks',
-  'node/snapshot-join', 'e2e/repair-process', 'e2e/cluster', 'e2e/hand-over', 'bench/main', 'e2e/held-process', 'e2e/bad-input', 'node/verify-data', 'e2e/two-histories', 'node/key-rotation', 'sim/bugs',
-  'conformance/anonymization', 'node/archive', 'node/contract-activation', 'sim/simulation', 'datasets/federated/linked-session',
+  'node/sync/snapshot-join', 'e2e/repair-process', 'e2e/cluster', 'e2e/hand-over', 'bench/main', 'e2e/held-process', 'e2e/bad-input', 'node/verify/data', 'e2e/two-histories', 'node/membership/key-rotation', 'sim/bugs',
+  'conformance/anonymization', 'node/archive/archive', 'node/chain/contract-activation', 'sim/simulation', 'datasets/federated/linked-session',
 ]
 /** What changes the process it runs in: its libraries, or how many of its tests run at a time. Each gets one of its own, as do short files of folders that are not named below. */
-const APART: readonly string[] = ['p2p/yamux-windows', 'node/certificate-pursuit']
+const APART: readonly string[] = ['p2p/yamux-windows', 'node/replication/certificate-sync']
 /** Files of one process at most: its time limit is to end a hang, not the sum of many on a slow machine. */
 const SHARED_FILES_MAX = 40
 /** Folders whose other files share a process, the longest first. */

@@ -65,7 +65,7 @@ function progressOf(json: boolean | undefined): { readonly show: (height: number
 }
 
 async function runExport(path: string, { data, genesis, from, to, json }: ExportFlags): Promise<void> {
-  const [{ findPlace }, { readGenesis }, { headerRules }, { exportOffline }, { mustBeWritable }] = await Promise.all([import('../../node/verify-place.ts'), import('../../host/genesis-file.ts'), import('../../node/chain-rules.ts'), import('../../node/archive-offline.ts'), import('../../host/files.ts')])
+  const [{ findPlace }, { readGenesis }, { headerRules }, { exportOffline }, { mustBeWritable }] = await Promise.all([import('../../node/verify/place.ts'), import('../../host/genesis-file.ts'), import('../../node/chain/chain-rules.ts'), import('../../node/archive/offline.ts'), import('../../host/files.ts')])
   mustBeWritable(path)
   const place = findPlace(data, genesis)
   const progress = progressOf(json)
@@ -77,7 +77,7 @@ async function runExport(path: string, { data, genesis, from, to, json }: Export
 
 async function runVerify(path: string, { genesis, json }: VerifyFlags): Promise<void> {
   if (genesis === undefined) throw new SteleError({ code: 'USAGE_GENESIS_MISSING', message: 'name the genesis file to judge by: --genesis FILE, from a source you trust' })
-  const [{ readGenesis }, { headerRules }, { verifyArchive }] = await Promise.all([import('../../host/genesis-file.ts'), import('../../node/chain-rules.ts'), import('../../node/archive-verify.ts')])
+  const [{ readGenesis }, { headerRules }, { verifyArchive }] = await Promise.all([import('../../host/genesis-file.ts'), import('../../node/chain/chain-rules.ts'), import('../../node/archive/verify.ts')])
   const rules = headerRules(readGenesis(genesis))
   const progress = progressOf(json)
   try {
@@ -95,7 +95,7 @@ async function runVerify(path: string, { genesis, json }: VerifyFlags): Promise<
 }
 
 async function runImport(path: string, { data, genesis, json }: ImportFlags): Promise<void> {
-  const [{ findPlace }, { readGenesis }, { headerRules }, { importArchive }] = await Promise.all([import('../../node/verify-place.ts'), import('../../host/genesis-file.ts'), import('../../node/chain-rules.ts'), import('../../node/archive-shelf.ts')])
+  const [{ findPlace }, { readGenesis }, { headerRules }, { importArchive }] = await Promise.all([import('../../node/verify/place.ts'), import('../../host/genesis-file.ts'), import('../../node/chain/chain-rules.ts'), import('../../node/archive/store.ts')])
   const place = findPlace(data, genesis)
   const rules = headerRules(readGenesis(place.genesis))
   const progress = progressOf(json)

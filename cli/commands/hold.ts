@@ -19,12 +19,12 @@ Examples:
 }
 
 async function dataDirOf(path: string): Promise<string> {
-  const { loadConfig } = await import('../../node/config.ts')
+  const { loadConfig } = await import('../../node/config/config.ts')
   return loadConfig(path).dataDir
 }
 
 async function show({ config, json }: Options): Promise<void> {
-  const { readHold } = await import('../../node/hold.ts')
+  const { readHold } = await import('../../node/divergence/quarantine.ts')
   const hold = readHold(await dataDirOf(config))
   if (hold !== undefined) process.exitCode = EXIT.notReady
   if (json === true) return printJson(hold ?? { code: null })
@@ -32,7 +32,7 @@ async function show({ config, json }: Options): Promise<void> {
 }
 
 async function release({ config, json }: Options): Promise<void> {
-  const { releaseHold } = await import('../../node/hold.ts')
+  const { releaseHold } = await import('../../node/divergence/quarantine.ts')
   const hold = releaseHold(await dataDirOf(config))
   if (json === true) printJson({ released: hold })
   else print(`released; start the node again: it executes block ${hold.height} anew, and is held again if it still differs`)

@@ -141,7 +141,7 @@ async function parametersInForce({ rpc }: { readonly rpc?: string }): Promise<vo
 }
 
 async function peers({ rpc, out }: { readonly rpc?: string; readonly out: string }): Promise<void> {
-  const [{ peersFileText }, { mustBeWritable }] = await Promise.all([import('../../node/node-roster.ts'), import('../../host/files.ts')])
+  const [{ peersFileText }, { mustBeWritable }] = await Promise.all([import('../../node/membership/roster.ts'), import('../../host/files.ts')])
   mustBeWritable(out, { replace: true })
   const { nodes, asOf: { height } } = await connect(rpc).call('cluster_membership', {})
   writeFileSync(out, peersFileText({ height, nodes: nodes.map(({ node, member, transportKey, addresses }) => ({ node, member, transportKey: fromHex(transportKey), addresses })) }))

@@ -10,7 +10,7 @@ import { sha256 } from '../../primitives/hash.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { collect, integer, passphraseOf } from '../support/command-options.ts'
 import { print, printJson, say } from '../support/output.ts'
-import type { Holding } from '../../node/recovery.ts'
+import type { Holding } from '../../node/recovery/recovery.ts'
 
 interface NodeData { readonly config: string; readonly certificates?: readonly string[]; readonly json?: boolean }
 
@@ -42,14 +42,14 @@ Propose on the surviving node whose log is newest: the highest term, then the hi
 }
 
 async function holding(path: string): Promise<{ readonly held: Holding; readonly dataDir: string; readonly node: number }> {
-  const [{ loadConfig }, { readGenesis }, { openHolding }] = await Promise.all([import('../../node/config.ts'), import('../../host/genesis-file.ts'), import('../../node/recovery.ts')])
+  const [{ loadConfig }, { readGenesis }, { openHolding }] = await Promise.all([import('../../node/config/config.ts'), import('../../host/genesis-file.ts'), import('../../node/recovery/recovery.ts')])
   const config = loadConfig(path)
   const logger = { ...silentLogger, info: (fields: object, phrase: string) => say(`${phrase}: ${JSON.stringify(fields)}`) }
   return { held: await openHolding(config, readGenesis(config.genesis), logger), dataDir: config.dataDir, node: config.node }
 }
 
 async function exportCertificate({ config, out, json }: NodeData & { readonly out: string }): Promise<void> {
-  const [{ exportText }, { mustBeWritable }] = await Promise.all([import('../../node/recovery-import.ts'), import('../../host/files.ts')])
+  const [{ exportText }, { mustBeWritable }] = await Promise.all([import('../../node/recovery/import.ts'), import('../../host/files.ts')])
   mustBeWritable(out)
   const { held, node } = await holding(config)
   const { last, applied, certificate, changes, rules } = held
@@ -62,7 +62,7 @@ async function exportCertificate({ config, out, json }: NodeData & { readonly ou
 }
 
 async function propose({ config, members, certificates = [], height, out, json }: NodeData & { readonly members: readonly number[]; readonly height?: number; readonly out: string }): Promise<void> {
-  const [{ proposeRecovery, signingSets }, { keepPresented, mustHaveShown, readExports }, { recoveryText }, { mustBeWritable }] = await Promise.all([import('../../node/recovery.ts'), import('../../node/recovery-import.ts'), import('../../node/recovery-file.ts'), import('../../host/files.ts')])
+  const [{ proposeRecovery, signingSets }, { keepPresented, mustHaveShown, readExports }, { recoveryText }, { mustBeWritable }] = await Promise.all([import('../../node/recovery/recovery.ts'), import('../../node/recovery/import.ts'), import('../../node/membership/recovery-file.ts'), import('../../host/files.ts')])
   mustBeWritable(out)
   const { held, dataDir, node } = await holding(config)
   try {
@@ -91,7 +91,7 @@ function remember(governance: string, { statement }: SignedRecovery, message: Ui
 }
 
 async function sign({ statement: path, member, governance, passphraseFile, json }: { readonly statement: string; readonly member: number; readonly governance: string; readonly passphraseFile?: string; readonly json?: boolean }): Promise<void> {
-  const [{ mustBeSigner, readUnsigned, recoveryText }, { readKeys }] = await Promise.all([import('../../node/recovery-file.ts'), import('../../keystore/keys.ts')])
+  const [{ mustBeSigner, readUnsigned, recoveryText }, { readKeys }] = await Promise.all([import('../../node/membership/recovery-file.ts'), import('../../keystore/keys.ts')])
   const { recovery, signers } = readUnsigned(path)
   const { statement: { height, lostTo, set } } = recovery
   say(`signing: epoch ${set.epoch} goes on from block ${height} with members ${set.voters.map((voter) => voter.member).join(', ')}${lostTo > height ? `; blocks ${height + 1n} to ${lostTo} are given up` : ''}`)
@@ -108,7 +108,7 @@ async function sign({ statement: path, member, governance, passphraseFile, json 
 }
 
 async function open({ config, statement: path, certificates = [], json }: NodeData & { readonly statement: string }): Promise<void> {
-  const [{ openRecovery }, { keepPresented, readExports }, { readRecoveryFile }] = await Promise.all([import('../../node/recovery.ts'), import('../../node/recovery-import.ts'), import('../../node/recovery-file.ts')])
+  const [{ openRecovery }, { keepPresented, readExports }, { readRecoveryFile }] = await Promise.all([import('../../node/recovery/recovery.ts'), import('../../node/recovery/import.ts'), import('../../node/membership/recovery-file.ts')])
   const recovery = readRecoveryFile(path)
   const { held, dataDir } = await holding(config)
   try {

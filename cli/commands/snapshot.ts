@@ -58,7 +58,7 @@ function withPlace(command: Command): Command {
 
 async function open({ data, genesis: genesisOption }: Options) {
   const [{ findPlace }, { readGenesis }, { headerRules }, { SnapshotFolder }, { keptFolder, snapshotsFolder }] = await Promise.all([
-    import('../../node/verify-place.ts'), import('../../host/genesis-file.ts'), import('../../node/chain-rules.ts'), import('../../state/snapshot/folder.ts'), import('../../node/join-swap.ts'),
+    import('../../node/verify/place.ts'), import('../../host/genesis-file.ts'), import('../../node/chain/chain-rules.ts'), import('../../state/snapshot/folder.ts'), import('../../node/snapshot/install.ts'),
   ])
   const { dataDir, genesis: path } = findPlace(data, genesisOption)
   const genesis = readGenesis(path)
@@ -81,7 +81,7 @@ async function list(options: Options): Promise<void> {
 }
 
 async function verify(wanted: number | undefined, options: Options): Promise<void> {
-  const [{ there, folder: { path }, trust }, { verifySnapshot }] = await Promise.all([open(options), import('../../node/snapshot-verify.ts')])
+  const [{ there, folder: { path }, trust }, { verifySnapshot }] = await Promise.all([open(options), import('../../node/snapshot/verify.ts')])
   const chosen = there.filter(({ height }) => wanted === undefined || height === wanted)
   if (there.length === 0) throw new SteleError({ code: 'SNAPSHOT_NOT_FOUND', message: 'there is no snapshot in this folder', details: { path } })
   if (chosen.length === 0) throw new SteleError({ code: 'SNAPSHOT_NOT_FOUND', message: 'there is no snapshot of this height in this folder', details: { height: wanted, path, there: there.map(({ height }) => height) } })
@@ -105,7 +105,7 @@ async function verify(wanted: number | undefined, options: Options): Promise<voi
 }
 
 async function create(options: Options): Promise<void> {
-  const [place, { createOffline }] = await Promise.all([open(options), import('../../node/snapshot-offline.ts')])
+  const [place, { createOffline }] = await Promise.all([open(options), import('../../node/snapshot/offline.ts')])
   const height = await createOffline(place)
   const { id, manifest } = await place.kept.manifest(height)
   if (options.json === true) return printJson({ height, id: toHex(id), parts: manifest.chunks.length, path: place.kept.of(height) })

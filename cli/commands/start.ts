@@ -12,7 +12,7 @@ Examples:
   STELE_PASSPHRASE=… stele start --config node.yaml     (or passphraseFile in the configuration, or a prompt)`)
     .action(async ({ config: path, json }: { config: string; json?: boolean }) => {
       const [{ loadConfig }, { createLogger }, { readGenesis }, { readKeys }, { readPassphrase }, { NodeProcess }, { createFatal, stopOnSignal }, { settleAfterStart }] = await Promise.all([
-        import('../../node/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/passphrase.ts'), import('../../node/node-process.ts'), import('../support/lifecycle.ts'), import('../../node/settle.ts'),
+        import('../../node/config/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/passphrase.ts'), import('../../node/node-process.ts'), import('../support/lifecycle.ts'), import('../../node/tune-v8.ts'),
       ])
       const config = loadConfig(path)
       const logger = createLogger(config.log.level, { self: config.node })

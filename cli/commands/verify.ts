@@ -3,8 +3,8 @@ import type { Command } from 'commander'
 import { SteleError } from '../../primitives/error.ts'
 import { hexBytes } from '../support/command-options.ts'
 import { bad, EXIT, explain, good, print, printJson } from '../support/output.ts'
-import { VERIFY_PARTS } from '../../node/verify-report.ts'
-import type { VerifyPart } from '../../node/verify-report.ts'
+import { VERIFY_PARTS } from '../../node/verify/report.ts'
+import type { VerifyPart } from '../../node/verify/report.ts'
 
 interface DataOptions { readonly data?: string; readonly genesis?: string; readonly only?: readonly VerifyPart[]; readonly allowTornTail?: boolean; readonly json?: boolean }
 
@@ -72,7 +72,7 @@ of the chain gave it up (SUPERSEDED).`)
 async function verifyFolder({ data, genesis: genesisOption, only, allowTornTail, json }: DataOptions): Promise<void> {
   if (data === undefined) throw new SteleError({ code: 'USAGE_DATA_MISSING', message: 'name what to verify: --data DIR, `receipt FILE` or `proof FILE`; see stele verify --help' })
   const [{ findPlace }, { readGenesis }, { verifyData }, { createProgressLine, formatVerifyReport }] = await Promise.all([
-    import('../../node/verify-place.ts'), import('../../host/genesis-file.ts'), import('../../node/verify-data.ts'), import('../support/verify-text.ts'),
+    import('../../node/verify/place.ts'), import('../../host/genesis-file.ts'), import('../../node/verify/data.ts'), import('../support/verify-text.ts'),
   ])
   const place = findPlace(data, genesisOption)
   const line = createProgressLine((text) => process.stderr.write(text), () => performance.now())

@@ -8,7 +8,7 @@ import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import type { ChainParameters } from '../../primitives/genesis.ts'
 import { createNetwork } from './create-network.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { loadConfig } from '../../node/config.ts'
+import { loadConfig } from '../../node/config/config.ts'
 
 export const MEMBER_NAMES = ['city-hospital', 'lake-clinic', 'north-lab', 'research-institute', 'harbour-hospital', 'east-clinic', 'south-lab'] as const
 

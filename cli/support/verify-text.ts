@@ -1,8 +1,8 @@
 import { LEDGER_ERRORS } from '../../state/ledger/errors.ts'
 import { bad, dim, good } from './output.ts'
-import { VERIFY_ERRORS } from '../../node/verify-errors.ts'
-import { VERIFY_PARTS } from '../../node/verify-report.ts'
-import type { Finding, VerifyPart, VerifyProgress, VerifyReport } from '../../node/verify-report.ts'
+import { VERIFY_ERRORS } from '../../node/verify/errors.ts'
+import { VERIFY_PARTS } from '../../node/verify/report.ts'
+import type { Finding, VerifyPart, VerifyProgress, VerifyReport } from '../../node/verify/report.ts'
 
 const MISDEEDS = { attestation: 'attested to two different blocks at height', header: 'signed two different blocks as leader for height', vote: 'voted for two candidates in term' } as const
 

@@ -1,4 +1,4 @@
-import { configSchema } from '../../node/config.ts'
+import { configSchema } from '../../node/config/config.ts'
 import { custodianConfigSchema } from '../../custodian/config.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
 
@@ -69,7 +69,7 @@ function parameterRows(): string {
 export function renderConfiguration(): string {
   return `# Configuration
 
-<!-- Made by \`node docs/generate.ts\` from node/config.ts, custodian/config.ts and primitives/genesis.ts. Do not edit. -->
+<!-- Made by \`node docs/generate.ts\` from node/config/config.ts, custodian/config.ts and primitives/genesis.ts. Do not edit. -->
 
 A node has one YAML file, a custodian another. Unknown keys are refused, with the line and the nearest key that exists. Paths are relative to the file.
 What must be equal on all nodes is not an option here but a **chain parameter** in genesis.

@@ -80,7 +80,7 @@ export class Town {
 
   async #peers(folder: string): Promise<void> {
     const { writeFileSync } = await import('node:fs')
-    const { peersFileText } = await import('../../node/node-roster.ts')
+    const { peersFileText } = await import('../../node/membership/roster.ts')
     const { fromHex } = await import('../../primitives/bytes.ts')
     const { nodes, asOf: { height } } = await this.membership() as { readonly asOf: { readonly height: number }; readonly nodes: readonly { readonly node: number; readonly member: number; readonly transportKey: string; readonly addresses: readonly string[] }[] }
     writeFileSync(join(folder, 'peers.json'), peersFileText({ height, nodes: nodes.map(({ node, member, transportKey, addresses }) => ({ node, member, transportKey: fromHex(transportKey), addresses })) }))

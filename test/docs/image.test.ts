@@ -2,7 +2,7 @@
 import { readFile, readdir } from 'node:fs/promises'
 import t from 'tap'
 import { ROOT, readSources } from '../../docs/generate/sources.ts'
-import { configSchema } from '../../node/config.ts'
+import { configSchema } from '../../node/config/config.ts'
 
 const text = (path: string): Promise<string> => readFile(new URL(path, ROOT), 'utf8')
 const dockerfile = await text('Dockerfile')

@@ -1,5 +1,5 @@
-import { loadConfig } from '../../node/config.ts'
-import { openHolding, openRecovery, proposeRecovery } from '../../node/recovery.ts'
+import { loadConfig } from '../../node/config/config.ts'
+import { openHolding, openRecovery, proposeRecovery } from '../../node/recovery/recovery.ts'
 import { recoveryBytes } from '../../primitives/recovery.ts'
 import type { TestCluster } from './cluster.ts'
 import { officeOf } from './governance.ts'

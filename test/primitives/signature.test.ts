@@ -3,8 +3,8 @@ import t from 'tap'
 import { fromHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { createSigner, verify, verifyNative } from '../../primitives/signature.ts'
 import { verify as verifyPortable } from '../../primitives/signature-browser.ts'
-import { allValid, verifyNow } from '../../node/signature-batch.ts'
-import { packItems } from '../../node/verify-packing.ts'
+import { allValid, verifyNow } from '../../node/signatures/batch.ts'
+import { packItems } from '../../node/signatures/packing.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 
 interface EdgeCase { key: string; sig: string; msg: string; flags: string[] | null }

@@ -86,7 +86,7 @@ export const BUGS: readonly PlantedBug[] = [
     name: 'term-and-vote-apart', item: '11', profile: 'leaders', seed: 41, story: 'term and vote are persisted by two writes, and answered after the first (hashicorp/raft#661)',
     edits: [
       {
-        file: 'node/log-store.ts',
+        file: 'node/chain/log-store.ts',
         find: 'this.#ledger.append({\n      ...(hardState === undefined ? {} : { hardState }), ...(truncateFrom === undefined ? {} : { truncateFrom }), entries: stored, refusals,\n    })',
         put: 'this.#ledger.append({ ...(hardState === undefined ? {} : { hardState: { ...hardState, vote: 0 } }), ...(truncateFrom === undefined ? {} : { truncateFrom }), entries: stored, refusals })'
           + '.then(() => { if (hardState !== undefined && hardState.vote !== 0 && hardState.term === this.#ledger.hardState().term) void this.#ledger.append({ hardState }) })',
@@ -168,7 +168,7 @@ export const BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'repair-given-up', item: '§5.8', profile: 'disk', seed: 1, story: 'a repair gives up what the other nodes could bring back',
-    edits: [{ file: 'node/repair-ledger.ts', find: '      await mendAll(repair, source, ports)\n', put: "      throw new SteleError({ code: 'LEDGER_UNREPAIRABLE', message: 'planted' })\n" }],
+    edits: [{ file: 'node/repair/ledger.ts', find: '      await mendAll(repair, source, ports)\n', put: "      throw new SteleError({ code: 'LEDGER_UNREPAIRABLE', message: 'planted' })\n" }],
   },
   {
     name: 'joint-tallied-as-union', item: '8', profile: 'members', seed: 25, story: 'a joint configuration decides by a majority of the union of both halves (CCF#3837, async-raft#62)',
@@ -185,18 +185,18 @@ export const BUGS: readonly PlantedBug[] = [
   {
     name: 'learners-vote', item: '34', profile: 'members', seed: 11, story: 'after a restart learners count as voters (kin of EastGuard#150)',
     edits: [{
-      file: 'node/node-roster.ts',
+      file: 'node/membership/roster.ts',
       find: '{ voters: nodes, outgoing, learners: learners.filter((id) => !outgoing.includes(id)), learnersNext: learners.filter((id) => outgoing.includes(id)), autoLeave: false }',
       put: '{ voters: [...nodes, ...learners.filter((id) => !outgoing.includes(id))].sort((a, b) => a - b), outgoing, learners: [], learnersNext: learners.filter((id) => outgoing.includes(id)), autoLeave: false }',
     }],
   },
   {
     name: 'phantom-voter', item: '34', profile: 'members', seed: 1, story: 'a node gets a vote before it has spoken once (EastGuard#150)',
-    edits: [{ file: 'node/node-roster.ts', find: "peer !== undefined && peer.recentlyActive && peer.state === 'replicate' && peer.match > 0 && peer.match + LEARNER_LAG_MAX >= committedIndex", put: 'true' }],
+    edits: [{ file: 'node/membership/roster.ts', find: "peer !== undefined && peer.recentlyActive && peer.state === 'replicate' && peer.match > 0 && peer.match + LEARNER_LAG_MAX >= committedIndex", put: 'true' }],
   },
   {
     name: 'certified-by-present-voters', item: '§5.7', profile: 'members', seed: 2, story: 'a block is certified by the voters of today instead of those of its height',
-    edits: [{ file: 'node/chain-rules.ts', find: 'this.#at(BigInt(height)).set', put: 'this.members' }],
+    edits: [{ file: 'node/chain/chain-rules.ts', find: 'this.#at(BigInt(height)).set', put: 'this.members' }],
   },
   {
     name: 'certified-by-majority', item: '§5.7', profile: 'liar', seed: 3, story: 'a simple majority makes a certificate, so one liar between two halves makes two',
@@ -208,7 +208,7 @@ export const BUGS: readonly PlantedBug[] = [
   },
   {
     name: 'vote-lost-by-snapshot', item: '24', profile: 'snapshots', seed: 3, story: 'a node that takes a snapshot forgets its vote (kin of fabric#3639)',
-    edits: [{ file: 'node/snapshot-join.ts', find: '{ ...hardState, commit: index }', put: '{ ...hardState, vote: 0, commit: index }' }],
+    edits: [{ file: 'node/sync/snapshot-join.ts', find: '{ ...hardState, commit: index }', put: '{ ...hardState, vote: 0, commit: index }' }],
   },
   {
     name: 'stuck-in-snapshot', item: '31', profile: 'snapshots', seed: 3, halts: true, story: 'a follower that was offered a snapshot is never looked at again (etcd#10308, raft#31)',

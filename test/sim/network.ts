@@ -22,7 +22,7 @@ export interface NetworkFaults {
   ordered: boolean
 }
 
-/** First byte of a frame that carries an attestation, as in `node/raft-lines.ts`. */
+/** First byte of a frame that carries an attestation, as in `node/replication/raft-transport.ts`. */
 export const ATTESTATION_FRAME = 0x40
 const REMEMBERED_FRAMES_MAX = 256
 /** Frames that may wait for a line, fewer than in `p2p/options.ts`, so that it comes to that. */

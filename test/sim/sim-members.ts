@@ -1,4 +1,4 @@
-import { configurationIn, nodesIn } from '../../node/node-roster.ts'
+import { configurationIn, nodesIn } from '../../node/membership/roster.ts'
 import { configurationOf } from '../../consensus/core/reconfiguration.ts'
 import type { Configuration } from '../../consensus/core/reconfiguration.ts'
 import { activate, firstStage } from '../../contracts/membership/activation.ts'

@@ -1,7 +1,7 @@
 import type { Input, StepRefusal } from '../../consensus/core/effects.ts'
 import { Raft } from '../../consensus/core/raft.ts'
 import type { LogBatch } from '../../consensus/ports.ts'
-import { LedgerLogStore } from '../../node/log-store.ts'
+import { LedgerLogStore } from '../../node/chain/log-store.ts'
 import type { Ledger } from '../../state/ledger/ledger.ts'
 import type { Invariants } from './invariants.ts'
 import type { Life } from './scheduler.ts'

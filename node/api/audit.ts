@@ -1,0 +1,170 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { concatBytes, fromHex, toHex, u32Bytes, u64Bytes } from '../../primitives/bytes.ts'
+import { decisionEvent } from '../../primitives/calls/access.ts'
+import type { DecisionEvent } from '../../primitives/calls/access.ts'
+import { decode, encode } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { receiptBundle } from '../../primitives/receipt.ts'
+import { readAccount, readerOf } from '../../contracts/index.ts'
+import { isPageCursor, PAGE_LIMITS, readPage } from '../../state/db/indexes.ts'
+import type { AuditReader, Caller, PageQuery, ProvenPageOf } from '../../rpc/ports.ts'
+import type { AuditEntry, Decision, Permit, Permits } from '../../rpc/shapes/access.ts'
+import type { SteleNode } from '../runtime/stele-node.ts'
+import type { VaultService } from '../records/vault-service.ts'
+import { isCustodian, isOfItsInstitution } from './caller-rights.ts'
+import type { Head } from './head.ts'
+import { Turns } from './turns.ts'
+
+/** A certificate may come some milliseconds before the block it certifies is on disk here. */
+const FLUSH_POLL_MS = 10
+
+/** Permits looked at, the newest first, that may still be in force below the blocks of this node. */
+const PASSED_OVER_MAX = 100
+
+/** Decisions as the audit trail shows them, and the feed of permits that custodians follow. */
+export class NodeAudit implements AuditReader {
+  readonly #node: SteleNode
+  readonly #vault: VaultService
+  readonly #head: Head
+  readonly #logger: Logger
+  readonly #turns = new Turns()
+
+  constructor(node: SteleNode, vault: VaultService, head: Head, logger: Logger) {
+    this.#node = node
+    this.#vault = vault
+    this.#head = head
+    this.#logger = logger
+  }
+
+  async audit(subject: string, { atHeight, after, limit, order }: PageQuery, caller: Caller): Promise<ProvenPageOf<AuditEntry>> {
+    this.mustAnswer(subject, after, caller)
+    const height = Math.min(atHeight ?? Infinity, this.#node.parts.store.height)
+    const { rows, next } = await readPage(this.#node.parts.world.rows(), { space: 'auditBySubject', owner: fromHex(subject), order, atHeight: height, limit, ...(after === null ? {} : { after }) })
+    const items = await this.#turns.each(rows, ({ height: at, position, value }) => this.entry(at, position, decode(decisionEvent, value)))
+    return { items, next, firstHeight: this.#node.parts.store.floor, asOf: this.#head.at(height) }
+  }
+
+  async permits({ after, limit, waitMs }: { readonly after: { readonly height: number; readonly position: number }; readonly limit: number; readonly waitMs: number }, caller: Caller, signal: AbortSignal): Promise<Permits> {
+    if (!isCustodian(readerOf(this.#node.parts.world.view()), caller)) throw new SteleError({ code: 'RPC_FORBIDDEN', message: 'permits are for custodian institutions' })
+    if (after.height < this.#node.parts.store.floor - 1) await this.#tellPassedOver(after.height, caller.member)
+    const deadline = performance.now() + waitMs
+    for (;;) {
+      const { finalHeight } = this.#node.parts.store
+      const found = await this.#permitsAfter(after, limit, caller.member)
+      if (found.items.length > 0 || performance.now() >= deadline || signal.aborted) return found
+      await this.#finalAbove(finalHeight, deadline, signal)
+    }
+  }
+
+  /** One decision with its details and, when final, its proof. Without time and proof when its block was pruned: that it was decided stands in the index, which stays. */
+  async entry(height: number, position: number, decision: DecisionEvent): Promise<AuditEntry> {
+    const { store } = this.#node.parts
+    const kept = store.keeps(height)
+    const bundle = kept ? await store.receiptBundle({ height, position }) : undefined
+    const details = await this.#vault.office.get({ request: decision.request, section: 0, kind: 'details' }).catch((error: unknown) => {
+      if (error instanceof SteleError) return undefined // Not delivered yet, or erased: the entry stands without them.
+      throw error
+    })
+    return {
+      height, position, timeMs: kept ? Number(store.block(height)!.header.timeMs) : null, decision: decisionJson(decision), final: height <= store.finalHeight,
+      details: details === undefined ? null : toHex(details.sealed), bundle: bundle === undefined ? null : toHex(encode(receiptBundle, bundle)),
+    }
+  }
+
+  /** Refuses whoever may not see the trail, and a cursor that no page or feed of a trail gave. */
+  mustAnswer(subject: string, after: string | null, caller: Caller): void {
+    this.mustSee(subject, caller)
+    if (after !== null && !isPageCursor(after)) throw new SteleError({ code: 'RPC_CURSOR_INVALID', message: 'the cursor is none of an audit trail' })
+  }
+
+  /** The subject and the auditors of its institution. */
+  mustSee(subject: string, caller: Caller): void {
+    if (caller.account === subject) return
+    if (caller.kind !== 'auditor' || !isOfItsInstitution(readerOf(this.#node.parts.world.view()), fromHex(subject), caller)) throw new SteleError({ code: 'RPC_NOT_FOUND', message: 'there is no such thing, or it is not for the caller to know' })
+  }
+
+  /** As `mustSee`, for who was let in a while ago: the account may have been suspended since. */
+  mustStillSee(subject: string, caller: Caller): void {
+    if (readAccount(readerOf(this.#node.parts.world.view()), fromHex(caller.account))?.suspended === true) throw new SteleError({ code: 'RPC_UNAUTHENTICATED', message: 'the account was suspended' })
+    this.mustSee(subject, caller)
+  }
+
+  /** Blocks are pruned long after their permits have ended. But a node that has just joined by a snapshot may lack those of permits still in force: nobody else tells that no key comes. */
+  async #tellPassedOver(above: number, member: number): Promise<void> {
+    const { store, world } = this.#node.parts
+    const { timeMs } = store.block(store.height)!.header
+    const { rows } = await readPage(world.rows(), { space: 'permitByCustodian', owner: u32Bytes(member), order: 'newest', atHeight: store.floor - 1, limit: PASSED_OVER_MAX })
+    const requests = rows.filter(({ height }) => height > above).map(({ value }) => decode(decisionEvent, value)).filter(({ until }) => until > timeMs).map(({ request }) => toHex(request))
+    if (requests.length > 0) this.#logger.warn({ requests, firstHeight: store.floor }, 'the custodian gives no keys on these permits, whose blocks this node does not have; they have to be asked for again')
+  }
+
+  async #permitsAfter(asked: { readonly height: number; readonly position: number }, limit: number, member: number): Promise<Permits> {
+    const { store, world } = this.#node.parts
+    const finalHeight = store.finalHeight
+    const inForce = asked.height > finalHeight ? await this.#firstInForce(finalHeight, member) : undefined
+    const wanted = inForce === undefined ? asked : { height: inForce - 1, position: 0xffff_ffff }
+    // Without its block a permit cannot be proved.
+    const after = wanted.height < store.floor - 1 ? { height: store.floor - 1, position: 0xffff_ffff } : wanted
+    const cursor = toHex(concatBytes(u64Bytes(after.height), u32Bytes(after.position), Uint8Array.of(255, 255)))
+    const { rows, next } = await readPage(world.rows(), { space: 'permitByCustodian', owner: u32Bytes(member), order: 'oldest', atHeight: finalHeight, after: cursor, limit })
+    const items = await this.#turns.each(rows, async ({ height, position, value }): Promise<Permit> => {
+      const bundle = await store.receiptBundle({ height, position })
+      if (bundle === undefined) throw new SteleError({ code: 'STATE_DAMAGED', message: 'a final permit has no proof', details: { height } })
+      return { height, position, timeMs: Number(store.block(height)!.header.timeMs), decision: decisionJson(decode(decisionEvent, value)), bundle: toHex(encode(receiptBundle, bundle)) }
+    })
+    const last = rows.at(-1)
+    const beyond = next === null && finalHeight > after.height ? { height: finalHeight, position: 0xffff_ffff } : after
+    return { items, next: next !== null && last !== undefined ? { height: last.height, position: last.position } : beyond, asOf: this.#head.asOf }
+  }
+
+  /**
+   * Height of the oldest permit that is still in force. A custodian that has read further than this node goes on from there: a recovery gave up what it read, and its cursor would pass over the permits that
+   * stand there now. To release twice is harmless.
+   */
+  async #firstInForce(finalHeight: number, member: number): Promise<number | undefined> {
+    const { clock, world } = this.#node.parts
+    const now = BigInt(clock.nowMs())
+    let first: number | undefined
+    let after: string | undefined
+    do {
+      const { rows, next } = await readPage(world.rows(), { space: 'permitByCustodian', owner: u32Bytes(member), order: 'newest', atHeight: finalHeight, after, limit: PAGE_LIMITS.rowsMax })
+      const oldest = rows.findLast(({ value }) => decode(decisionEvent, value).until > now)
+      if (oldest === undefined) break
+      first = oldest.height
+      after = next ?? undefined
+    } while (after !== undefined)
+    return first
+  }
+
+  /** Until a block above `height` is final and its proof can be given, that is flushed as well; or the time is up. */
+  async #finalAbove(height: number, deadline: number, signal: AbortSignal): Promise<void> {
+    const { finality, store } = this.#node.parts
+    // Of a block that is certified and not flushed yet no event comes any more.
+    if (finality.finalHeight <= height) await this.#finalEvent(deadline - performance.now(), signal)
+    while (store.finalHeight <= height && performance.now() < deadline && !signal.aborted) await sleep(FLUSH_POLL_MS)
+  }
+
+  /** Until a further block is certified, or the time is up. */
+  #finalEvent(timeoutMs: number, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const finish = (): void => {
+        clearTimeout(timer)
+        stop()
+        signal.removeEventListener('abort', finish)
+        resolve()
+      }
+      const timer = setTimeout(finish, timeoutMs)
+      const stop = this.#node.onFinal(finish)
+      signal.addEventListener('abort', finish)
+    })
+  }
+}
+
+export function decisionJson(decision: DecisionEvent): Decision {
+  return {
+    request: toHex(decision.request), requester: toHex(decision.requester), subject: toHex(decision.subject), record: toHex(decision.record), version: decision.version,
+    sections: decision.sections, action: decision.action, purpose: decision.purpose, decision: decision.decision, basis: toHex(decision.basis), until: Number(decision.until),
+    readerKey: toHex(decision.readerKey), detailsHash: toHex(decision.detailsHash),
+  }
+}

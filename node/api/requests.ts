@@ -1,0 +1,48 @@
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { decodeRequestAuth, requestSigningBytes, REQUEST_TOLERANCE_MS } from '../../primitives/request.ts'
+import { keyIdToPublicKey } from '../../primitives/signature.ts'
+import { readAccount, readerOf } from '../../contracts/index.ts'
+import { isActiveSignKey } from '../../contracts/identity/accounts.ts'
+import type { Caller, RequestVerifier } from '../../rpc/ports.ts'
+import type { SteleNode } from '../runtime/stele-node.ts'
+import { UsedNonces } from './used-nonces.ts'
+
+/** Reads that stay open to a suspended patient, since revoking does: they tell the consents, and with them the sequence number that the next revocation needs. `mayProveAll` proves nothing to them but these and their own account. */
+const OPEN_WHILE_SUSPENDED: ReadonlySet<string> = new Set(['consent_list', 'chain_proof'])
+
+/** Checks signed private reads: key of the account, fresh, used once. */
+export class NodeRequests implements RequestVerifier {
+  readonly #node: SteleNode
+  readonly #nonces = new UsedNonces()
+
+  constructor(node: SteleNode) {
+    this.#node = node
+  }
+
+  async verify({ method, params, auth }: { readonly method: string; readonly params: object; readonly auth: string }): Promise<Caller> {
+    const { rules, world, clock, verifier, executor } = this.#node.parts
+    const request = decodeRequestAuth(auth)
+    const refuse = (code: string, message: string): never => { throw new SteleError({ code, message }) }
+    if (Math.abs(Number(request.timeMs) - clock.nowMs()) > REQUEST_TOLERANCE_MS) refuse('REQUEST_TIME_OFF', 'the request was signed too long ago, or the clocks differ too much')
+    const publicKey = keyIdToPublicKey(request.signer)
+    // The newest executed state, so that an account can read as soon as its enrolment stands in a block here.
+    const account = readAccount(readerOf(executor.tip.layer ?? world.view()), request.account)
+    const isShut = account?.suspended === true && !(account.kind === 'patient' && OPEN_WHILE_SUSPENDED.has(method))
+    if (publicKey === undefined || account === undefined || isShut || !isActiveSignKey(account, request.signer, BigInt(executor.tip.height + 1))) {
+      return refuse('RPC_UNAUTHENTICATED', 'the signer is no active key of an account in good standing')
+    }
+    const message = requestSigningBytes(rules.chain, method, params, request)
+    const [valid] = await verifier.verifyBatch([{ publicKey, message, signature: request.signature }])
+    if (valid !== true) refuse('RPC_UNAUTHENTICATED', 'the signature of the request does not verify')
+    const caller = { account: toHex(request.account), kind: account.kind, member: account.member }
+    // Only after the signature was found valid, so that garbage takes no room; until the request is too old anyway.
+    this.#nonces.use(caller, toHex(request.nonce), clock.nowMs(), clock.nowMs() + 2 * REQUEST_TOLERANCE_MS)
+    return caller
+  }
+}
+
+/** True when both hex names are of the same thing. */
+export function sameAccount(a: string, b: Uint8Array): boolean {
+  return equalBytes(fromHex(a), b)
+}

@@ -1,0 +1,69 @@
+import { readdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { errorCode } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { DEFAULT_HEALTH_OPTIONS } from '../../rpc/options.ts'
+import { freeBytesOf } from '../../vault/disk/disk-space.ts'
+
+/** How often the sizes are read again, in ms. */
+const READ_MS = 10_000
+/** What stays free when something large is written that a node can do without, in bytes; with less it is not ready either. */
+const RESERVE_BYTES = DEFAULT_HEALTH_OPTIONS.freeBytesMin
+
+/** Whether the disk of a folder takes `bytes` more without becoming full. */
+export async function hasRoom(folder: string, bytes: number): Promise<boolean> {
+  return Number(await freeBytesOf(folder)) >= bytes + RESERVE_BYTES
+}
+
+/** Sizes on the disk of a data folder, for health and metrics: read now and then, never while somebody waits. In bytes. */
+export class DiskReadings {
+  readonly #dataDir: string
+  readonly #logger: Logger
+  readonly #everyMs: number
+  #timer: NodeJS.Timeout | undefined
+  #freeBytes = 0
+  #databaseBytes = 0
+  #ledgerBytes = 0
+
+  constructor(dataDir: string, logger: Logger, everyMs = READ_MS) {
+    this.#dataDir = dataDir
+    this.#logger = logger
+    this.#everyMs = everyMs
+  }
+
+  get freeBytes(): number { return this.#freeBytes }
+  get databaseBytes(): number { return this.#databaseBytes }
+  get ledgerBytes(): number { return this.#ledgerBytes }
+
+  async read(): Promise<void> {
+    this.#freeBytes = Number(await freeBytesOf(this.#dataDir))
+    this.#databaseBytes = await folderBytes(join(this.#dataDir, 'state'))
+    this.#ledgerBytes = await folderBytes(join(this.#dataDir, 'ledger'))
+  }
+
+  /** Resolves once they have been read for the first time. The data folder must be there; what is in it may come later. */
+  async start(): Promise<void> {
+    this.#timer ??= setInterval(() => { this.read().catch((error: unknown) => this.#lost(error)) }, this.#everyMs).unref()
+    await this.read()
+  }
+
+  stop(): void {
+    clearInterval(this.#timer)
+  }
+
+  /** A folder that cannot be measured any more, as when its disk is gone, has no room: health says so, the log why, once. */
+  #lost(error: unknown): void {
+    if (this.#freeBytes > 0) this.#logger.error({ dataDir: this.#dataDir, error }, 'the data folder cannot be measured any more; look whether its disk is there')
+    this.#freeBytes = 0
+  }
+}
+
+/** Bytes of all files below a folder; files that go meanwhile (LevelDB compacts) do not count, and a folder that is not there has none. */
+export async function folderBytes(folder: string): Promise<number> {
+  const names = await readdir(folder, { recursive: true }).catch((error: unknown) => {
+    if (errorCode(error) !== 'ENOENT') throw error
+    return []
+  })
+  const sizes = await Promise.allSettled(names.map((name) => stat(join(folder, name))))
+  return sizes.reduce((sum, size) => sum + (size.status === 'fulfilled' ? size.value.size : 0), 0)
+}

@@ -1,0 +1,106 @@
+import { concatBytes, toHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { readVersion, readerOf } from '../../contracts/index.ts'
+import { versions } from '../../contracts/records/tables.ts'
+import { rowKey } from '../../state/db/keyspace.ts'
+import type { WorldState } from '../../state/world/world-state.ts'
+import type { BlobReader } from '../../vault/replication/blob-reader.ts'
+import { BlobSieve } from '../../vault/blobs/bloom-filter.ts'
+import { fetchBlob, holdersOf } from '../../vault/replication/copies.ts'
+import type { StoredVersion } from '../../vault/replication/copies.ts'
+import type { BlobStore, VaultNode } from '../../vault/ports.ts'
+
+/** Versions read from the state at a time. */
+const PAGE = 256
+/** How long a blob that no version names waits for its registration, which follows its receipts within minutes. */
+const UNNAMED_KEPT_MS = 24 * 3_600_000
+/** Blobs looked at between two pauses. */
+const BLOBS_AT_ONCE = 1_000
+const [FROM, TO] = [versions.id, versions.id + 1].map((id) => rowKey('value', Uint8Array.of(id >> 8, id & 0xff))) as [Uint8Array, Uint8Array]
+
+export interface RecordCopiesPorts {
+  readonly world: WorldState
+  readonly store: BlobStore
+  readonly reader: BlobReader
+  readonly self: number
+  /** The voters of now, this node among them. */
+  readonly nodes: () => readonly Pick<VaultNode, 'node' | 'member'>[]
+  readonly copies: () => number
+  /** Block time of the state: what was registered up to then is in it. */
+  readonly timeMs: () => number
+  readonly logger: Logger
+}
+
+/** Keeps as many copies of each record as the chain asks for, whoever leaves: a node that is to have one and lacks it fetches it from the others. */
+export class RecordCopies {
+  readonly #ports: RecordCopiesPorts
+
+  constructor(ports: RecordCopiesPorts) {
+    this.#ports = ports
+  }
+
+  /** Looks at every version once; `pause` is awaited after each page of them and each blob that was fetched. Resolves with how many came, and how many nobody could give. */
+  async complete(signal: AbortSignal, pause: () => Promise<void>): Promise<{ readonly fetched: number; readonly missing: number }> {
+    const { store, reader, self, nodes, copies, logger } = this.#ports
+    const count = { fetched: 0, missing: 0 }
+    for await (const version of this.#versions(signal, pause)) {
+      if (!holdersOf(version, nodes(), copies()).includes(self)) continue
+      for (const blob of version.blobs) {
+        if (await store.has(blob)) continue
+        try {
+          await fetchBlob(blob, store, reader, signal)
+          count.fetched++
+        } catch (error) {
+          signal.throwIfAborted()
+          const code = errorCode(error)
+          if (code === 'VAULT_QUOTA' || code === 'VAULT_DISK_FULL') throw error // So would all that follow.
+          count.missing++
+          logger.debug({ blob: toHex(blob), record: toHex(version.record), code }, 'a copy that this node is to keep cannot be had now')
+        }
+        await pause()
+      }
+    }
+    return count
+  }
+
+  /**
+   * Removes blobs that came more than a day ago and that no registered version names: what was uploaded and never registered. Their age counts to the ledger's time, not the clock's, so a node
+   * whose state is behind, or empty, does not take records that it has not heard of for abandoned. Resolves with how many went.
+   */
+  async removeUnnamed(signal: AbortSignal, pause: () => Promise<void>): Promise<number> {
+    const { store, timeMs } = this.#ports
+    // Read first: what is registered while this goes on has younger blobs.
+    const sinceMs = timeMs() - UNNAMED_KEPT_MS
+    const named = new BlobSieve()
+    for await (const { blobs } of this.#versions(signal, pause)) for (const blob of blobs) named.add(blob)
+    let [seen, removed] = [0, 0]
+    for await (const blob of store.list()) {
+      signal.throwIfAborted()
+      if (!named.mayHave(blob) && (await store.deleteOlder(blob, sinceMs))) removed++
+      if (++seen % BLOBS_AT_ONCE === 0) await pause()
+    }
+    return removed
+  }
+
+  async* #versions(signal: AbortSignal, pause: () => Promise<void>): AsyncGenerator<StoredVersion> {
+    const { world } = this.#ports
+    for (let from = FROM; ;) {
+      // No view of the database is held longer than a page (state/world/frozen-view.ts).
+      const keys = await world.read(async (rows) => {
+        const page: Uint8Array[] = []
+        for await (const { key } of rows.range({ from, to: TO, limit: PAGE })) page.push(key)
+        return page
+      })
+      for (const key of keys) {
+        signal.throwIfAborted()
+        const [record, number] = [key.subarray(3, 35), new DataView(key.buffer, key.byteOffset + 35, 4).getUint32(0)]
+        const found = readVersion(readerOf(world.view()), record, number)
+        if (found !== undefined) yield { record, nodes: found.nodes, custodians: found.custodians, blobs: found.sections.map(({ blob }) => blob) }
+      }
+      if (keys.length < PAGE) return
+      await pause()
+      from = concatBytes(keys.at(-1)!, Uint8Array.of(0))
+    }
+  }
+}

@@ -1,0 +1,180 @@
+import { randomBytes } from 'node:crypto'
+import { toHex } from '../../primitives/bytes.ts'
+import { SteleError, errorCode } from '../../primitives/error.ts'
+import type { Clock, Logger } from '../../primitives/ports.ts'
+import type { BlobRef } from '../../privacy/blob.ts'
+import type { BlobReader } from '../../vault/replication/blob-reader.ts'
+import type { BlobStore } from '../../vault/ports.ts'
+import type { VaultRepair } from '../../vault/replication/repair.ts'
+import type { RecordCopies } from './record-copies.ts'
+
+export interface BlobRepairOptions {
+  /** Wait before the first pass after a start, and between passes, in ms; of the scrub, and of the search for missing copies. Too short wears the disk, too long finds rot when the other copies rot too. */
+  readonly scrubFirstMs: number
+  readonly scrubIntervalMs: number
+  /** After each blob the scrub rests this many times as long as the blob took, and at least `scrubRestMsMin`: reading back takes one part in so many of a disk. */
+  readonly scrubRestFactor: number
+  readonly scrubRestMsMin: number
+}
+
+/** As long as a copy is missing the others must not fail: a fifth of the time goes into finding and fetching it. */
+const COMPLETING_REST_FACTOR = 4
+
+export const BLOB_REPAIR_DEFAULTS: BlobRepairOptions = { scrubFirstMs: 5 * 60_000, scrubIntervalMs: 24 * 3_600_000, scrubRestFactor: 20, scrubRestMsMin: 50 }
+
+/** `copies`: removes what no record names, then brings in what this node is to keep and lacks. */
+export interface BlobRepairPorts { readonly store: BlobStore; readonly reader: BlobReader; readonly repair: VaultRepair; readonly copies?: Pick<RecordCopies, 'complete' | 'removeUnnamed'>; readonly clock: Pick<Clock, 'monotonicMs'>; readonly logger: Logger }
+
+/** Reads blobs wherever they are: what this node lacks, or has damaged, is read from another member and proved by the blob's id; damage is mended here. */
+export class BlobRepair {
+  readonly #options: BlobRepairOptions
+  readonly #store: BlobStore
+  readonly #reader: BlobReader
+  readonly #repair: VaultRepair
+  readonly #copies: BlobRepairPorts['copies']
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #logger: Logger
+  readonly #stop = new AbortController()
+  /** Blobs being mended, by id. */
+  readonly #mending = new Map<string, Promise<void>>()
+  /** Where each scrub begins. Another place after each start: a scrub may take days, and a node that starts more often would never read back the last ids. */
+  readonly #from = new Uint8Array(randomBytes(32))
+  #running: Promise<unknown> | undefined
+
+  constructor(options: BlobRepairOptions, { store, reader, repair, copies, clock, logger }: BlobRepairPorts) {
+    this.#options = options
+    this.#store = store
+    this.#reader = reader
+    this.#repair = repair
+    this.#copies = copies
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  /** Begins scrubbing and completing copies in the background; side by side, since a scrub may take days and a lost copy is not to wait for it. */
+  start(): void {
+    this.#running ??= Promise.all([
+      this.#forEver(() => this.#scrub()),
+      this.#forEver(async () => {
+        await this.#removeUnnamed()
+        await this.#complete()
+      }),
+    ])
+  }
+
+  /** Resolves when nothing is read or mended any more. */
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+    await Promise.all(this.#mending.values())
+  }
+
+  /** A chunk of a blob; from another member when it is not here, or damaged here. `VAULT_NOT_FOUND`; `VAULT_DAMAGED` when no member has it intact. */
+  async chunk(blob: Uint8Array, index: number): Promise<Uint8Array> {
+    return this.#pastDamage(blob, () => this.#store.getChunk(blob, index), () => this.#reader.chunk(blob, index, this.#stop.signal))
+  }
+
+  /** Size and chunk hashes of a blob. Codes as `chunk`. */
+  async hashes(blob: Uint8Array): Promise<{ readonly ref: BlobRef; readonly hashes: readonly Uint8Array[] }> {
+    return this.#pastDamage(blob, async () => {
+      const [hashes, found] = [await this.#store.chunkHashes(blob), await this.#store.stat(blob)]
+      return { ref: { blob, size: found?.size ?? 0n }, hashes }
+    }, () => this.#reader.hashes(blob, this.#stop.signal))
+  }
+
+  async #pastDamage<T>(blob: Uint8Array, here: () => Promise<T>, elsewhere: () => Promise<T>): Promise<T> {
+    try {
+      return await here()
+    } catch (error) {
+      // Not every member has a copy, and a node that took another's place begins without any.
+      if (errorCode(error) === 'VAULT_NOT_FOUND') return elsewhere()
+      if (errorCode(error) !== 'VAULT_DAMAGED') throw error
+      try {
+        return await elsewhere()
+      } catch (cause) {
+        if (!(cause instanceof SteleError)) throw cause
+        this.#logger.error({ blob: toHex(blob), code: cause.code }, 'a damaged blob is intact at no member that answers')
+        throw error
+      } finally {
+        this.#mend(blob)
+      }
+    }
+  }
+
+  #mend(blob: Uint8Array): void {
+    const name = toHex(blob)
+    if (this.#mending.has(name) || this.#stop.signal.aborted) return
+    const mending = this.#repair.repair(blob, this.#stop.signal).then(
+      () => undefined,
+      (error: unknown) => this.#told(error, 'a damaged blob could not be mended'),
+    ).finally(() => this.#mending.delete(name))
+    this.#mending.set(name, mending)
+  }
+
+  /** `pass` never fails. */
+  async #forEver(pass: () => Promise<void>): Promise<void> {
+    await this.#rest(this.#options.scrubFirstMs)
+    while (!this.#stop.signal.aborted) {
+      await pass()
+      await this.#rest(this.#options.scrubIntervalMs)
+    }
+  }
+
+  async #scrub(): Promise<void> {
+    const { scrubRestFactor, scrubRestMsMin } = this.#options
+    try {
+      const { blobs, repaired, unrepaired } = await this.#repair.scrub(this.#stop.signal, this.#pace(scrubRestMsMin, scrubRestFactor), this.#from)
+      this.#logger.info({ blobs, repaired: repaired.length, unrepaired: unrepaired.length }, 'all blobs were read back')
+    } catch (error) {
+      this.#told(error, 'the blobs could not be read back')
+    }
+  }
+
+  /** Before copies are completed: a vault full of what nobody registered could not take what it lacks. */
+  async #removeUnnamed(): Promise<void> {
+    try {
+      const removed = await this.#copies?.removeUnnamed(this.#stop.signal, this.#pace(0, COMPLETING_REST_FACTOR))
+      if (removed !== undefined && removed > 0) this.#logger.info({ count: removed }, 'blobs that were never registered were removed')
+    } catch (error) {
+      this.#told(error, 'blobs that were never registered could not be removed')
+    }
+  }
+
+  async #complete(): Promise<void> {
+    try {
+      const completed = await this.#copies?.complete(this.#stop.signal, this.#pace(0, COMPLETING_REST_FACTOR))
+      if (completed !== undefined && completed.fetched > 0) this.#logger.info({ ...completed }, 'copies of records were completed')
+      if (completed !== undefined && completed.missing > 0) this.#logger.warn({ ...completed }, 'blobs that this node is to keep cannot be had now; it looks again tomorrow')
+    } catch (error) {
+      this.#told(error, 'copies of records could not be completed')
+    }
+  }
+
+  /** Rests after each piece of work, `factor` times as long as it took. */
+  #pace(atLeastMs: number, factor: number): () => Promise<void> {
+    let startedMs = this.#clock.monotonicMs()
+    return async () => {
+      await this.#rest(Math.max(atLeastMs, factor * (this.#clock.monotonicMs() - startedMs)))
+      startedMs = this.#clock.monotonicMs()
+    }
+  }
+
+  #told(error: unknown, phrase: string): void {
+    if (!this.#stop.signal.aborted) this.#logger.error({ error }, phrase)
+  }
+
+  /** Ends early when stopped. */
+  #rest(ms: number): Promise<void> {
+    const { signal } = this.#stop
+    return new Promise((resolve) => {
+      if (signal.aborted) return resolve()
+      const done = (): void => {
+        clearTimeout(timer)
+        signal.removeEventListener('abort', done)
+        resolve()
+      }
+      const timer = setTimeout(done, ms)
+      signal.addEventListener('abort', done)
+    })
+  }
+}
