@@ -1,0 +1,2 @@
+/** A public path of release 0.1.0. New programs import `stele/node`. */
+export * from '../keystore/wallet-store.ts'
