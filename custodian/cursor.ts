@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { errorCode, SteleError } from '../primitives/error.ts'
-import { replaceFile } from '../vault/disk/disk.ts'
+import { replaceFile } from '../host/durable-file.ts'
 
 /** A place in the feed of permits: after the receipt at this position of the block at this height. */
 export interface PermitPlace { readonly height: number; readonly position: number }

@@ -3,7 +3,7 @@ import { mkdir, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { equalBytes, maybeFromHex, toHex } from '../primitives/bytes.ts'
 import { SteleError } from '../primitives/error.ts'
-import { syncFolder } from '../state/snapshot/folder.ts'
+import { syncDirectory } from '../host/durable-file.ts'
 import { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import { KeyStore } from './key-store.ts'
 import type { CustodianConfig } from './config.ts'
@@ -37,7 +37,7 @@ export async function masterKeyOf({ keystore, dataDir, masterPassphraseFile: fil
   if (isNew) {
     await new CustodianKeys({ directory: dataDir }, master).start()
     await rename(path, keystore)
-    await syncFolder(dirname(keystore))
+    await syncDirectory(dirname(keystore))
   }
   return master
 }

@@ -4,7 +4,7 @@ import { open, rename, truncate } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { syncFolder } from '../../state/snapshot/folder.ts'
+import { syncDirectory } from '../../host/durable-file.ts'
 import { writeFully } from '../../vault/disk/disk.ts'
 import { ArchiveReader, archiveBlock, archiveEnd, archiveStart, decodeAs, encodeRecord } from './format.ts'
 import type { ChainRules } from '../chain/chain-rules.ts'
@@ -58,7 +58,7 @@ export async function exportArchive({ from, to, path, store, rules, links, onPro
     await file.close()
   }
   await rename(partial, path)
-  await syncFolder(dirname(path))
+  await syncDirectory(dirname(path))
   return { bytes: at, resumedAt: begun?.next ?? from }
 }
 

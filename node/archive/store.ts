@@ -5,7 +5,8 @@ import { crc32 } from 'node:zlib'
 import { decodeBlock, decodeHeader } from '../../primitives/block.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { namesIn, syncFile, syncFolder } from '../../state/snapshot/folder.ts'
+import { syncDirectory } from '../../host/durable-file.ts'
+import { namesIn, syncFile } from '../../state/snapshot/folder.ts'
 import { ArchiveReader, archiveBlock, archiveError, decodeAs } from './format.ts'
 import type { ArchiveBlock } from './format.ts'
 import { verifyArchive } from './verify.ts'
@@ -27,7 +28,7 @@ export async function importArchive(path: string, dataDir: string, trust: Trust,
   try {
     await mkdir(folder, { recursive: true, mode: 0o700 })
     await putInPlace(path, target, trust, options)
-    await syncFolder(folder)
+    await syncDirectory(folder)
   } catch (cause) {
     if (cause instanceof SteleError || !(cause instanceof Error) || !('syscall' in cause)) throw cause
     throw new SteleError({ code: 'OUTPUT_UNWRITABLE', message: 'nothing can be written there', details: { folder, reason: errorCode(cause) }, cause })

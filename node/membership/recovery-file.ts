@@ -1,7 +1,6 @@
-import { randomUUID } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
-import { link, open, rm } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
+import { writeDurably } from '../../host/durable-file.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { array, encode, fixedBytes, fromJson, struct, toJson, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
@@ -10,7 +9,6 @@ import { sha256 } from '../../primitives/hash.ts'
 import { MEMBER_SET_VOTERS_MAX } from '../../primitives/member-set.ts'
 import { recoveryStatement, signedRecovery } from '../../primitives/recovery.ts'
 import type { SignedRecovery } from '../../primitives/recovery.ts'
-import { syncFolder } from '../../state/snapshot/folder.ts'
 
 const FORMAT = 'stele-recovery'
 
@@ -82,27 +80,4 @@ export async function keepRecovery(dataDir: string, recovery: SignedRecovery): P
   if (equalBytes(encode(recoveryStatement, known.statement), encode(recoveryStatement, recovery.statement))) return
   await writeDurably(`${pathOf(dataDir, epoch)}.rival-${toHex(sha256(encode(recoveryStatement, recovery.statement))).slice(0, 16)}`, recoveryText(recovery))
   throw new SteleError({ code: 'RECOVERY_RIVAL', message: 'another statement has opened this epoch here', details: { epoch, known: { height: Number(known.statement.height), block: toHex(known.statement.block) }, given: { height: Number(recovery.statement.height), block: toHex(recovery.statement.block) } } })
-}
-
-/** Writes a file that is there whole or not at all, and never takes the place of one that is there: false then. */
-export async function writeDurably(path: string, text: string): Promise<boolean> {
-  const temporary = `${path}.new-${randomUUID()}`
-  const file = await open(temporary, 'wx', 0o600)
-  try {
-    await file.writeFile(text)
-    await file.sync()
-  } finally {
-    await file.close()
-  }
-  try {
-    // A link, not a rename: it fails where a file is.
-    await link(temporary, path)
-    await syncFolder(dirname(path))
-    return true
-  } catch (error) {
-    if (errorCode(error) !== 'EEXIST') throw error
-    return false
-  } finally {
-    await rm(temporary)
-  }
 }

@@ -9,7 +9,7 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import type { ChainRules } from '../chain/chain-rules.ts'
 import type { Holding } from './recovery.ts'
-import { writeDurably } from '../membership/recovery-file.ts'
+import { writeDurably } from '../../host/durable-file.ts'
 
 const FORMAT = 'stele-recovery-export'
 

@@ -2,7 +2,8 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { SteleError, errorCode } from '../../primitives/error.ts'
-import { SnapshotFolder, syncFolder, writeWhole } from '../../state/snapshot/folder.ts'
+import { syncDirectory, writeWhole } from '../../host/durable-file.ts'
+import { SnapshotFolder } from '../../state/snapshot/folder.ts'
 import { folderBytes, hasRoom } from '../chain/disk-usage.ts'
 import { MOUNTS, mustBeOneDisk } from '../chain/one-disk.ts'
 
@@ -36,7 +37,7 @@ export async function dropPassedJoin(dataDir: string, chain: Uint8Array, height:
 /** From here on the installation counts: everything staged is durable and checked, and `completeJoin` goes on after any crash. `keeps`: what is replaced stays, for the operator. */
 export async function commitJoin(dataDir: string, height: number, keeps: boolean): Promise<void> {
   await writeWhole(join(joinFolder(dataDir), COMMIT), new TextEncoder().encode(keeps ? `${height} keep` : String(height)))
-  await syncFolder(joinFolder(dataDir))
+  await syncDirectory(joinFolder(dataDir))
 }
 
 /**
@@ -52,12 +53,12 @@ export async function completeJoin(dataDir: string, mounts = MOUNTS): Promise<nu
   const replaced = replacedFolder(dataDir, height)
   await mkdir(replaced, { recursive: true, mode: 0o700 })
   for (const name of Object.values(STAGED)) await replace(join(folder, name), join(dataDir, name), join(replaced, name))
-  await syncFolder(replaced)
-  await syncFolder(dataDir)
+  await syncDirectory(replaced)
+  await syncDirectory(dataDir)
   if (!keeps) await rm(replaced, { recursive: true, force: true })
   // Last of all: as long as the note is there, the next start comes by here.
   await rm(folder, { recursive: true, force: true })
-  await syncFolder(dataDir)
+  await syncDirectory(dataDir)
   return height
 }
 

@@ -5,7 +5,8 @@ import { encode } from '../../primitives/codec.ts'
 import { SteleError, errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { SyncProtocol } from '../../p2p/sync-protocol.ts'
-import { checkChunk, chunkName, readStored, syncFolder, writeWhole } from '../../state/snapshot/folder.ts'
+import { syncDirectory, writeWhole } from '../../host/durable-file.ts'
+import { checkChunk, chunkName, readStored } from '../../state/snapshot/folder.ts'
 import type { ReadManifest } from '../../state/snapshot/format.ts'
 import type { SnapshotInstall } from '../../state/snapshot/install.ts'
 import { SNAPSHOT_METHODS, chunkQuery } from './snapshot-server.ts'
@@ -41,7 +42,7 @@ export async function fetchParts(directory: string, read: ReadManifest, install:
   await mkdir(directory, { recursive: true, mode: 0o700 })
   await new PartsFetch(directory, read, install, ports).run()
   // Their names, and that of the folder: a power cut must not take from a snapshot what this node then stands on alone.
-  for (const folder of [directory, dirname(directory)]) await syncFolder(folder)
+  for (const folder of [directory, dirname(directory)]) await syncDirectory(folder)
 }
 
 class PartsFetch {

@@ -14,7 +14,8 @@ import type { Ledger } from '../../state/ledger/ledger.ts'
 import type { LedgerOrigin } from '../../state/ledger/create.ts'
 import type { Entry, HardState, StoredAttestation, StoredCertificate } from '../../state/ledger/record.ts'
 import { NO_HASH } from '../../state/ledger/record.ts'
-import { SnapshotFolder, readStored, syncFolder, writeWhole } from '../../state/snapshot/folder.ts'
+import { syncDirectory, writeWhole } from '../../host/durable-file.ts'
+import { SnapshotFolder, readStored } from '../../state/snapshot/folder.ts'
 import { readManifest } from '../../state/snapshot/format.ts'
 import type { ReadManifest } from '../../state/snapshot/format.ts'
 import { SnapshotInstall } from '../../state/snapshot/install.ts'
@@ -119,7 +120,7 @@ async function prepareFolder(chosen: ChosenSnapshot, ports: JoinPorts): Promise<
   await mkdir(parts, { recursive: true, mode: 0o700 })
   await writeWhole(join(parts, 'proof'), chosen.proofBytes)
   await writeWhole(join(parts, 'manifest'), chosen.read.bytes)
-  await syncFolder(parts)
+  await syncDirectory(parts)
 }
 
 async function isSame(path: string, read: ReadManifest, chain: Uint8Array): Promise<boolean> {

@@ -1,5 +1,6 @@
 import { mkdir, open, readFile, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { syncDirectory, writeWhole } from '../../host/durable-file.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
@@ -10,19 +11,6 @@ import { isUnreadable } from '../fs/unreadable.ts'
 const MANIFEST = 'manifest'
 const PROOF = 'proof'
 const HEIGHT_DIGITS = 16
-
-/** Writes a file so that it is there whole or not at all, and durable when this resolves but for its name. */
-export async function writeWhole(path: string, content: Uint8Array): Promise<void> {
-  const unfinished = `${path}.new`
-  const file = await open(unfinished, 'w', 0o600)
-  try {
-    await file.writeFile(content)
-    await file.datasync()
-  } finally {
-    await file.close()
-  }
-  await rename(unfinished, path)
-}
 
 /** A file of a snapshot. One that the disk does not give back reads as empty: it is lost like an altered one, and whoever checks it finds damage. */
 export async function readStored(path: string): Promise<Uint8Array> {
@@ -42,15 +30,6 @@ export async function syncFile(path: string): Promise<void> {
     await file.datasync()
   } finally {
     await file.close()
-  }
-}
-
-export async function syncFolder(path: string): Promise<void> {
-  const handle = await open(path, 'r')
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
   }
 }
 
@@ -102,7 +81,7 @@ export class SnapshotFolder {
 
   async writeProof(height: number, proof: Uint8Array): Promise<void> {
     await writeWhole(join(this.of(height), PROOF), proof)
-    await syncFolder(this.of(height))
+    await syncDirectory(this.of(height))
   }
 
   /** Part `n`, compared with the manifest's digest. `SNAPSHOT_NOT_FOUND`, `SNAPSHOT_CHUNK_CORRUPT`. */
@@ -123,10 +102,10 @@ export class SnapshotFolder {
   async finish(height: number, manifest: Uint8Array): Promise<void> {
     const folder = `${this.of(height)}.new`
     await writeWhole(join(folder, MANIFEST), manifest)
-    await syncFolder(folder)
+    await syncDirectory(folder)
     await rm(this.of(height), { recursive: true, force: true })
     await rename(folder, this.of(height))
-    await syncFolder(this.path)
+    await syncDirectory(this.path)
   }
 
   async remove(height: number): Promise<void> {

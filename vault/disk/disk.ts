@@ -1,6 +1,5 @@
-import { open, readdir, rename, rm } from 'node:fs/promises'
+import { open, readdir } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
-import { dirname } from 'node:path'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 
 /** Our error for a failed file operation; ours pass through unchanged. */
@@ -30,11 +29,6 @@ export async function withFile<T>(path: string, flags: string, task: (file: File
   } finally {
     await file.close()
   }
-}
-
-/** Makes renames, creations and removals in `directory` survive a power failure. */
-export async function syncDirectory(directory: string): Promise<void> {
-  await withFile(directory, 'r', async (handle) => handle.sync())
 }
 
 /** Exactly `length` bytes at `position`; undefined when the file ends before, or the disk cannot give them any more: either way they are lost here, and only another copy helps. */
@@ -76,21 +70,6 @@ export async function writeFully(file: FileHandle, position: number, bytes: Uint
     const { bytesWritten } = await file.write(bytes, done, bytes.length - done, position + done)
     done += bytesWritten
   }
-}
-
-/** Writes a small file so that after a crash either the old or the new content is there, whole. `temporary` lies in the same file system. */
-export async function replaceFile(path: string, temporary: string, bytes: Uint8Array): Promise<void> {
-  try {
-    await withFile(temporary, 'w', async (file) => {
-      await writeFully(file, 0, bytes)
-      await file.datasync()
-    })
-    await rename(temporary, path)
-  } catch (error) {
-    await rm(temporary, { force: true })
-    throw error
-  }
-  await syncDirectory(dirname(path))
 }
 
 /** Names in a directory, in byte order; none when it does not exist. */

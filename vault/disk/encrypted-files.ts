@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { concatBytes, equalBytes, toHex } from '../../primitives/bytes.ts'
 import { bytes, decode, encode, struct } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { diskError, isMissing, namesIn, replaceFile, syncDirectory, withFile, writeFully } from './disk.ts'
+import { replaceFile, syncDirectory } from '../../host/durable-file.ts'
+import { diskError, isMissing, namesIn, withFile, writeFully } from './disk.ts'
 import { KeyedLock } from './keyed-lock.ts'
 
 /** Bytes of one value at most. */

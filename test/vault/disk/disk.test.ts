@@ -3,7 +3,8 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { SteleError } from '../../../primitives/error.ts'
 import { forEachBounded } from '../../../vault/disk/bounded.ts'
-import { diskError, namesIn, readExactly, replaceFile, withFile } from '../../../vault/disk/disk.ts'
+import { replaceFile } from '../../../host/durable-file.ts'
+import { diskError, namesIn, readExactly, withFile } from '../../../vault/disk/disk.ts'
 import { KeyedLock } from '../../../vault/disk/keyed-lock.ts'
 
 const nodeError = (code: string) => Object.assign(new Error('the system said so'), { code })
