@@ -33,7 +33,7 @@ export interface Bench {
   readonly ceiling: Readonly<Record<keyof typeof VERIFIED, number>> | undefined
 }
 
-const NO_ETCD = 'etcd is not installed, or was left out'
+const NO_ETCD = 'etcd is not installed, or --no-etcd was given'
 const LOAD = 'signed transactions committed'
 
 /** Runs before latency is taken: a node that has just started compiles its code while it works, for some ten thousand blocks. */
@@ -50,7 +50,7 @@ async function idle({ network, sizes }: Bench): Promise<Row[]> {
   const { residentMiB, cpuPercent } = await measureIdle(network, sizes.idleSeconds)
   return [
     { figure: `memory per idle node, after ${sizes.idleSeconds} s`, unit: 'MiB', values: residentMiB, goal: { atMost: 150 } },
-    { figure: 'CPU of an idle node, of one core', unit: '%', values: cpuPercent },
+    { figure: 'CPU per idle node, share of one core', unit: '%', values: cpuPercent },
   ]
 }
 
@@ -72,7 +72,7 @@ async function latency({ network, institutions, sizes, etcd }: Bench): Promise<R
   return [
     { ...row(`commit latency, one client over a WebSocket that pauses ${PAUSE_MS} ms after each write`, paused, 'p50', etcd?.pausedP50), goal: { ratioAtMost: 1.5 } },
     ...committed, row('final latency, one client over HTTP', final, 'p50'), row('final latency, one client over HTTP', final, 'p99'),
-    { figure: `commit latency over HTTP, the first ${sizes.writes} writes after the start, p50`, unit: 'ms', values: [cold.p50] },
+    { figure: `commit latency over HTTP, first ${sizes.writes} writes after startup, p50`, unit: 'ms', values: [cold.p50] },
   ]
 }
 
@@ -91,16 +91,16 @@ async function throughput(bench: Bench): Promise<Row[]> {
   noteLoad(batched, single, note)
   const values = batched.map(({ perSecond }) => perSecond)
   const ofCeiling = (way: keyof typeof VERIFIED, figure: string): Row => ({
-    figure: `in batches, ${figure}`, unit: '/s', values, ...(bench.ceiling === undefined ? { missing: 'ceiling was not asked for' } : { reference: { name: 'checked ÷ nodes', values: [bench.ceiling[way]] } }),
+    figure: `batched throughput ${figure}`, unit: '/s', values, ...(bench.ceiling === undefined ? { missing: 'add --only ceiling to measure it' } : { reference: { name: 'verifications per node', values: [bench.ceiling[way]] } }),
   })
   return [
-    { figure: `${LOAD}, ${BATCHED.batch} a request`, unit: '/s', values, goal: { ratioAtLeast: 1 }, ...(etcd === undefined ? { missing: NO_ETCD } : { reference: { name: `etcd puts over gRPC, ${etcd.openPuts} open`, values: etcd.grpc } }) },
-    { figure: `${LOAD}, 1 a request`, unit: '/s', values: single.map(({ perSecond }) => perSecond), ...(etcd === undefined ? { missing: NO_ETCD } : { reference: { name: 'etcd puts over its HTTP gateway, the same client', values: etcd.gateway } }) },
-    { ...ofCeiling('oneByOne', 'as share of the signatures that the machine could check one by one'), goal: { ratioAtLeast: 0.5 } },
-    ofCeiling('together', 'as share of those that it could check together'),
-    { figure: 'CPU of a node per 1,000 transactions', unit: 's', values: batched.flatMap(({ nodeCpu }) => nodeCpu) },
-    { figure: 'kept on disk per transaction and node', unit: 'bytes', values: kept },
-    { figure: 'written to disk per transaction and node', unit: 'bytes', values: written },
+    { figure: `${LOAD}, ${BATCHED.batch} per request`, unit: '/s', values, goal: { ratioAtLeast: 1 }, ...(etcd === undefined ? { missing: NO_ETCD } : { reference: { name: `etcd puts over gRPC, ${etcd.openPuts} in flight`, values: etcd.grpc } }) },
+    { figure: `${LOAD}, 1 per request`, unit: '/s', values: single.map(({ perSecond }) => perSecond), ...(etcd === undefined ? { missing: NO_ETCD } : { reference: { name: 'etcd puts over its HTTP gateway, same client', values: etcd.gateway } }) },
+    { ...ofCeiling('oneByOne', 'against single signature verification'), goal: { ratioAtLeast: 0.5 } },
+    ofCeiling('together', 'against batch signature verification'),
+    { figure: 'CPU time per 1,000 transactions and node', unit: 's', values: batched.flatMap(({ nodeCpu }) => nodeCpu) },
+    { figure: 'disk space per transaction and node', unit: 'bytes', values: kept },
+    { figure: 'disk writes per transaction and node', unit: 'bytes', values: written },
   ]
 }
 
@@ -108,8 +108,8 @@ function noteLoad(batched: readonly Throughput[], single: readonly Throughput[],
   const cpu = (runs: readonly Throughput[]): string => median(runs.map(({ generatorCpu }) => generatorCpu)).toFixed(3)
   const perBlock = median(batched.map(({ blocks, seconds, perSecond }) => (seconds * perSecond) / blocks))
   const refused = batched.reduce((sum, run) => sum + run.refused, 0)
-  note(`The load generator took ${cpu(batched)} CPU seconds per 1,000 transactions in batches, ${cpu(single)} one by one, on the same cores; signing and encoding were done before.`)
-  note(`In batches, ${Math.round(perBlock)} transactions a block at the median; ${refused} calls were refused for want of room and sent again.`)
+  note(`The load generator used ${cpu(batched)} CPU seconds per 1,000 transactions in batches, ${cpu(single)} for single requests, on the same cores. Signing and encoding are not timed.`)
+  note(`In batches, ${Math.round(perBlock)} transactions per block (median); ${refused} calls were rejected as over capacity and retried.`)
 }
 
 async function decisions({ network, institutions, sizes }: Bench): Promise<Row[]> {
@@ -122,7 +122,7 @@ async function decisions({ network, institutions, sizes }: Bench): Promise<Row[]
   }
   await decide() // Warms the code up.
   const runs = await repeat(sizes.runs, async () => [(await offerLoad(network, enrolments(institutions, sizes.decisions), BATCHED)).perSecond, await decide()] as const)
-  return [{ figure: 'access decisions committed', unit: '/s', values: runs.map(([, decided]) => decided), goal: { ratioAtLeast: 0.8 }, reference: { name: `${LOAD}, in turn with them`, values: runs.map(([committed]) => committed) } }]
+  return [{ figure: 'access decisions committed', unit: '/s', values: runs.map(([, decided]) => decided), goal: { ratioAtLeast: 0.8 }, reference: { name: `${LOAD}, alternating runs`, values: runs.map(([committed]) => committed) } }]
 }
 
 async function reads({ network, sizes, cleanup }: Bench): Promise<Row[]> {
@@ -140,8 +140,8 @@ async function reads({ network, sizes, cleanup }: Bench): Promise<Row[]> {
 async function catchUp({ network, institutions, sizes }: Bench): Promise<Row[]> {
   const runs = await repeat(Math.min(3, sizes.runs), () => measureCatchUp(network, institutions, sizes.transactions))
   return [{
-    figure: 'catch-up of a node that was away', unit: '/s', values: runs.map(({ caughtUpPerSecond }) => caughtUpPerSecond), goal: { ratioAtLeast: 5 },
-    reference: { name: 'committed by the others meanwhile', values: runs.map(({ committedPerSecond }) => committedPerSecond) },
+    figure: 'catch-up after downtime, transactions', unit: '/s', values: runs.map(({ caughtUpPerSecond }) => caughtUpPerSecond), goal: { ratioAtLeast: 5 },
+    reference: { name: 'commit rate during the downtime', values: runs.map(({ committedPerSecond }) => committedPerSecond) },
   }]
 }
 
@@ -149,20 +149,20 @@ async function failover({ network, institutions, sizes }: Bench): Promise<Row[]>
   const values = await repeat(sizes.failoverRounds, () => measureFailover(network, institutions))
   const reference = { name: 'election timeout', values: [electionTimeoutMs(network)] }
   return [
-    { figure: 'a write commits again after kill -9 of the leader, p50', unit: 'ms', values, reference, goal: { ratioAtMost: 2 } },
-    { figure: 'the same, the longest', unit: 'ms', values: [Math.max(...values)], reference },
+    { figure: 'failover after kill -9 of the leader, p50', unit: 'ms', values, reference, goal: { ratioAtMost: 2 } },
+    { figure: 'failover after kill -9 of the leader, maximum', unit: 'ms', values: [Math.max(...values)], reference },
   ]
 }
 
 async function growth({ cleanup, network, institutions, sizes, say }: Bench): Promise<Row[]> {
   const { grown, fresh } = await measureGrowth(cleanup, network, institutions, sizes.growth, say)
-  return [{ figure: `${LOAD}, ledger of ${sizes.growth} accounts`, unit: '/s', values: grown, reference: { name: 'by fresh nodes, in turn', values: fresh }, goal: { ratioAtLeast: 0.8 } }]
+  return [{ figure: `${LOAD}, ledger of ${sizes.growth} accounts`, unit: '/s', values: grown, reference: { name: 'fresh nodes, alternating runs', values: fresh }, goal: { ratioAtLeast: 0.8 } }]
 }
 
 async function join({ cleanup, sizes, say, note }: Bench): Promise<Row[]> {
   const { replaySeconds, joinSeconds, height, snapshotMiB, blocksAfter } = await measureJoin(cleanup, sizes.growth, say)
-  note(`Joining: ${sizes.growth} transactions in ${height} blocks; the snapshot has ${snapshotMiB.toFixed(1)} MiB, and ${blocksAfter} blocks came after it. Both times begin with the start of the process.`)
-  return [{ figure: `a new node joins by snapshot, ${sizes.growth} transactions behind it`, unit: 's', values: [joinSeconds], reference: { name: 'the same by replay', values: [replaySeconds] }, goal: { ratioAtMost: 0.2 } }]
+  note(`Joining: ${sizes.growth} transactions in ${height} blocks; the snapshot is ${snapshotMiB.toFixed(1)} MiB, and ${blocksAfter} blocks follow it. Both times include process startup.`)
+  return [{ figure: `join by snapshot, ledger of ${sizes.growth} transactions`, unit: 's', values: [joinSeconds], reference: { name: 'join by replay', values: [replaySeconds] }, goal: { ratioAtMost: 0.2 } }]
 }
 
 /** What takes each figure, in rows of the table. */

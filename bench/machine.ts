@@ -23,5 +23,5 @@ function revision(): string {
 }
 
 export function machineLine({ date, cpu, cores, memoryGiB, node, revision: commit, load, syncMs }: Machine): string {
-  return `${date} UTC · ${cores} × ${cpu}, ${memoryGiB} GiB, load ${load.toFixed(1)} before · Node ${node} · revision ${commit} · fdatasync of 4 KiB p50 ${syncMs.toFixed(2)} ms · all processes on this machine, over loopback`
+  return `${date} UTC · ${cores} × ${cpu}, ${memoryGiB} GiB, load average ${load.toFixed(1)} at start · Node ${node} · revision ${commit} · fdatasync of 4 KiB p50 ${syncMs.toFixed(2)} ms · all processes on this machine, over loopback`
 }

@@ -37,7 +37,7 @@ async function run({ figures, quick, sizes, etcd: wanted }: Options, cleanup: Cl
     say('ceiling')
     const perNode = async (batch: number): Promise<number> => (await verificationsPerSecond(sizes.ceilingSeconds, batch)) / NODES
     ceiling = { oneByOne: await perNode(VERIFIED.oneByOne), together: await perNode(VERIFIED.together) }
-    rows.push({ figure: 'signatures checked one by one on all cores ÷ nodes', unit: '/s', values: [ceiling.oneByOne] }, { figure: `signatures checked ${VERIFIED.together} together, likewise`, unit: '/s', values: [ceiling.together] })
+    rows.push({ figure: 'signature verifications per node, single', unit: '/s', values: [ceiling.oneByOne] }, { figure: `signature verifications per node, batches of ${VERIFIED.together}`, unit: '/s', values: [ceiling.together] })
   }
   const onNodes = figures.filter((name) => name !== 'ceiling')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
@@ -56,9 +56,9 @@ async function run({ figures, quick, sizes, etcd: wanted }: Options, cleanup: Cl
   }
   await network.stop()
   if (etcd !== undefined) {
-    say('etcd once more')
+    say('etcd, second measurement')
     await etcd.measureAgain(sizes, cleanup)
-    notes.unshift(`etcd ${version}, three members with default settings, ${ETCD_VALUE_BYTES} bytes a value, unsigned; measured before the nodes were started and after they were stopped. The load generator took ${etcd.generatorCpu.toFixed(3)} CPU seconds per 1,000 puts over gRPC.`)
+    notes.unshift(`etcd ${version}, three members with default settings, ${ETCD_VALUE_BYTES} bytes per value, unsigned; measured before the nodes start and after they stop. The load generator used ${etcd.generatorCpu.toFixed(3)} CPU seconds per 1,000 puts over gRPC.`)
   }
   return { machine, quick, rows, notes }
 }

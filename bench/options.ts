@@ -31,13 +31,13 @@ export interface Options { readonly figures: readonly FigureName[]; readonly qui
 export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --markdown] [--write] [--no-etcd]
                  [--transactions N] [--runs N] [--growth N]
 
-  --quick          a minute instead of ten; shows that everything runs, not what it reaches
-  --only NAME      one of ${FIGURES.join(', ')}; may be given again (growth and join run only when named)
-  --no-etcd        leaves etcd out, though it is installed
+  --quick          a one-minute smoke test; its figures are not meaningful
+  --only NAME      one of ${FIGURES.join(', ')}; repeatable (growth and join run only when named)
+  --no-etcd        skip etcd even if it is installed
   --json           one JSON document on standard output instead of the table
   --markdown       the table as in docs/performance.md
-  --write          also puts the table into docs/performance.md and the raw figures into bench/last-run.json
-  --transactions N, --runs N, --growth N   other sizes than usual`
+  --write          also write the table to docs/performance.md and the raw figures to bench/last-run.json
+  --transactions N, --runs N, --growth N   override the default sizes`
 
 /** Reads the command line. Throws `TypeError` or `RangeError` naming the flag. */
 export function readOptions(args: readonly string[]): Options {

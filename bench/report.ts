@@ -62,7 +62,7 @@ function cells(row: Row): string[] {
   ]
 }
 
-const quickNote = (quick: boolean): string[] => (quick ? ['Quick run: it shows that everything runs; the figures mean little.'] : [])
+const quickNote = (quick: boolean): string[] => (quick ? ['Quick run: a smoke test. Do not rely on these figures.'] : [])
 
 /** The table for a terminal. */
 export function formatTable({ machine, quick, rows, notes }: Report): string {
