@@ -5,7 +5,7 @@ import { runSeeds } from './fixed-seeds.ts'
 // Many whole runs; the bound only ends a hang.
 t.setTimeout(290_000)
 
-/** Seeds that broke something in a long run; docs/simulator.md tells what. */
+/** Regression seeds: each once violated an invariant. */
 const FOUND = [100042, 100152, 100592, 101308, 101389, 200557, 200926, 500055, 700698, 900328, 1000195]
 
 t.test('crashes and bad disks break no invariant', async (t) => runSeeds(t,
