@@ -16,7 +16,7 @@ import { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import { KeyStore } from '../custodian/key-store.ts'
 import { LocalBlobStore } from '../vault/blobs/local-store.ts'
 import { BLOB_STORE_DEFAULTS } from '../vault/options.ts'
-import { putSection } from '../vault/blobs/put-section.ts'
+import { putSection } from './put-section.ts'
 
 const MIB = 1024 * 1024
 const mebibytes = Number(process.argv[2] ?? 128)

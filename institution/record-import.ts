@@ -6,7 +6,7 @@ import { buildTransaction } from '../client/transaction.ts'
 import type { Client } from '../client/create-client.ts'
 import { isRetryable } from '../client/errors.ts'
 import { collectPages } from '../client/pages.ts'
-import { inParallel } from '../client/parallel.ts'
+import { forEachBounded } from '../primitives/bounded.ts'
 import { prepareRecord } from '../client/record-input.ts'
 import type { RecordInput } from '../client/record-input.ts'
 import { recognise, requireOnePatient, resourceToRecord } from '../interop/fhir/record.ts'
@@ -88,7 +88,7 @@ export interface ResourceImport {
  */
 export async function importResources(parts: ResourceImportParts, given: ResourceImport, onStored: (resource: FhirResource, stored: StoredRecord) => void, atOnce: number = IMPORT_DEFAULTS.atOnce): Promise<void> {
   requireOnePatient(given.resources)
-  await inParallel([...Map.groupBy(recognise(given.resources), ({ name }) => name).values()], atOnce, async (versions) => {
+  await forEachBounded([...Map.groupBy(recognise(given.resources), ({ name }) => name).values()], atOnce, async (versions) => {
     for (const [at, known] of oldestFirst(versions).entries()) {
       const stored = await storeOnce(parts, given, known, at === versions.length - 1)
       if (stored !== undefined) onStored(known.resource, stored)

@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { PURPOSES } from '../../primitives/calls/purposes.ts'
 import { collect, hexBytes, institutionOptions, integer, personOptions } from '../support/command-options.ts'
 import type { AnswerOptions, AskOptions, ContributeOptions, ReadOptions, TotalOptions } from './dataset-aggregate-actions.ts'
-import { parseDays, parseEpsilon, parseMeasure, parseValues } from '../../datasets/federated/query-text.ts'
+import { parseDays, parseEpsilon, parseMeasure, parseValues } from '../support/query-text.ts'
 
 /** Noisy counts and sums over institutions. */
 export function registerAggregate(dataset: Command): void {

@@ -4,7 +4,7 @@ import { memberRow } from '../../primitives/calls/membership.ts'
 import { decode, type Schema } from '../../primitives/codec.ts'
 import type { StateSubject } from '../../primitives/state-key.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { inParallel } from '../parallel.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
 import { getStateProof } from './get-state-proof.ts'
 
 /** Proofs asked for at once. One by one, since several in one answer are for institutions; few people ask for the records of one. */
@@ -22,7 +22,7 @@ export async function findInstitutions(client: Client, accounts: readonly Uint8A
 
 async function provenRows<I, T>(client: Client, ids: ReadonlySet<I>, subject: (id: I) => StateSubject, row: Schema<T>, options: SignedOptions): Promise<ReadonlyMap<I, T>> {
   const rows = new Map<I, T>()
-  await inParallel([...ids], AT_ONCE, async (id) => {
+  await forEachBounded([...ids], AT_ONCE, async (id) => {
     const { value } = await getStateProof(client, subject(id), options)
     if (value !== undefined) rows.set(id, decode(row, value))
   })

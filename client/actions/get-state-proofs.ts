@@ -4,7 +4,7 @@ import { STATE_KEYS_MAX, stateBundles } from '../../primitives/state-bundle.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
-import { inParallel } from '../parallel.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
 import { verifyStates } from '../verify-state.ts'
 import { withMembers } from './follow-members.ts'
 
@@ -17,7 +17,7 @@ const AT_ONCE = 2
  */
 export async function getStateProofs(client: Client, keys: readonly Uint8Array[], onValue: (key: Uint8Array, value: Uint8Array | undefined) => void, options: SignedOptions = {}): Promise<void> {
   const groups = Array.from({ length: Math.ceil(keys.length / STATE_KEYS_MAX) }, (_, i) => keys.slice(i * STATE_KEYS_MAX, (i + 1) * STATE_KEYS_MAX))
-  await inParallel(groups, AT_ONCE, async (group) => {
+  await forEachBounded(groups, AT_ONCE, async (group) => {
     for (let left = group; left.length > 0; ) {
       const { proof } = await client.callSigned('chain_proofs', { keys: left.map(toHex) }, options)
       const bundle = bytesOf('proof', proof)

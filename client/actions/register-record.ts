@@ -8,7 +8,7 @@ import { memorySpool, type CipherSpool } from '../cipher-spool.ts'
 import { withTransport, type Client, type SignedOptions } from '../create-client.ts'
 import { clientError, isRetryable } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
-import { inParallel } from '../parallel.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
 import { sleep } from '../platform.ts'
 import { prepareRecord, type PreparedRecord, type RecordInput } from '../record-input.ts'
 import type { SendOptions } from './send-transaction.ts'
@@ -70,12 +70,12 @@ async function uploadTo(node: Client, { register, chunkRoots }: Pick<PreparedRec
     return receiptsOf(answer)
   }
   const progress = { sent: 0, total: 0 }
-  await inParallel([...blobs.entries()], UPLOAD_DEFAULTS.sectionsAtOnce, async ([section, { blob, size }]) => {
+  await forEachBounded([...blobs.entries()], UPLOAD_DEFAULTS.sectionsAtOnce, async ([section, { blob, size }]) => {
     let { missing: ranges } = await node.callSigned('vault_begin', { blob, size, chunkRoot: toHex(chunkRoots[section]!) }, signed)
     for (;;) {
       const missing = listChunks(ranges)
       progress.total += missing.length
-      await inParallel(missing, UPLOAD_DEFAULTS.chunksAtOnce, async (index) => {
+      await forEachBounded(missing, UPLOAD_DEFAULTS.chunksAtOnce, async (index) => {
         await putChunk(node, blob, index, await spool.get(section, index), signed)
         onProgress?.(++progress.sent, progress.total)
       })

@@ -1,6 +1,6 @@
 import { toHex } from '../../primitives/bytes.ts'
 import type { OverlapFigures, SelectedPerson } from '../../primitives/calls/anonymization.ts'
-import { array, decode, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
+import { array, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { hash } from '../../primitives/hash.ts'
 import { memberId, transactionId } from '../../primitives/ids.ts'
@@ -46,11 +46,6 @@ function addUp(cells: readonly Cell[]): Cell[] {
 
 export function overlapPartHash(part: OverlapPart): Uint8Array {
   return hash('overlap-part', encode(overlapPartSchema, part))
-}
-
-/** Throws `CODEC_*`. */
-export function readOverlapPart(bytes: Uint8Array): OverlapPart {
-  return decode(overlapPartSchema, bytes, { maxBytes: DOCUMENT_LIMITS.bytesMax })
 }
 
 /** What a checker knows of a release from its document. */

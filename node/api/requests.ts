@@ -1,4 +1,4 @@
-import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { decodeRequestAuth, requestSigningBytes, REQUEST_TOLERANCE_MS } from '../../primitives/request.ts'
 import { keyIdToPublicKey } from '../../primitives/signature.ts'
@@ -40,9 +40,4 @@ export class NodeRequests implements RequestVerifier {
     this.#nonces.use(caller, toHex(request.nonce), clock.nowMs(), clock.nowMs() + 2 * REQUEST_TOLERANCE_MS)
     return caller
   }
-}
-
-/** True when both hex names are of the same thing. */
-export function sameAccount(a: string, b: Uint8Array): boolean {
-  return equalBytes(fromHex(a), b)
 }

@@ -7,7 +7,6 @@ import type { ChainRules } from '../chain/chain-rules.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
 import type { ContractVersions } from '../chain/contract-versions.ts'
 import type { RosterKeeper } from '../membership/roster-keeper.ts'
-import type { SnapshotMaker } from '../snapshot/maker.ts'
 import type { TransactionBook } from '../transactions/tracker.ts'
 
 /** Committed blocks that are looked at again after a start; older ones become final with them. */
@@ -28,7 +27,7 @@ interface FollowedParts {
   readonly book: TransactionBook
   readonly store: ChainStore
   readonly world: WorldState
-  readonly maker: SnapshotMaker
+  readonly maker: { certify(): void }
 }
 
 /** What happens in a node when a block is committed, and when it is final; others may listen. */

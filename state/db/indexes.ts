@@ -78,11 +78,6 @@ export function findTransaction(view: DatabaseView, id: Uint8Array): Location | 
   return row === undefined ? undefined : locationFrom(row)
 }
 
-export function findBlock(view: DatabaseView, height: number): { readonly blockHash: Uint8Array; readonly raftIndex: number } | undefined {
-  const row = view.get(rowKey('block', u64Bytes(height)))
-  return row === undefined ? undefined : { blockHash: row.slice(0, 32), raftIndex: readU64(row, 32) }
-}
-
 export function findHeight(view: DatabaseView, blockHash: Uint8Array): number | undefined {
   const row = view.get(rowKey('blockHash', blockHash))
   return row === undefined ? undefined : readU64(row)

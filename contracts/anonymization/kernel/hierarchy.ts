@@ -113,9 +113,3 @@ function splitLine(name: string, line: string): string[] {
   if (fields.reduce((sum, field) => sum + field.length, 0) === 0) refuse('ANONYMIZATION_HIERARCHY_MALFORMED', { hierarchy: name, rule: 'a quoted field ends with its quote' })
   return fields
 }
-
-/** Leaves below a node. */
-export function leafCount(hierarchy: Hierarchy, level: number, node: number): number {
-  const { low, high } = hierarchy.levels[level]!
-  return high[node]! - low[node]! + 1
-}

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { openLedger } from '../../../state/ledger/open.ts'
 import type { Entry } from '../../../state/ledger/record.ts'
-import { scanLedger } from '../../../state/ledger/verify.ts'
+import { scanLedger } from '../../helpers/scan-ledger.ts'
 import { CrashFileSystem, Crashed } from '../../helpers/crash-file-system.ts'
 import { DIRECTORY, codeOf, contentOf, openNormal, openRepair, testCollaborators, testEntry, testOptions } from './fixture.ts'
 

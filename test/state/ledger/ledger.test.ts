@@ -2,7 +2,7 @@ import t from 'tap'
 import { encodeSegmentHeader, HEADER_OFFSETS, maybeDecodeSegmentHeader, SLOT_OFFSETS } from '../../../state/ledger/format.ts'
 import { nodeFileSystem, nodeTimers } from '../../../state/fs/node-file-system.ts'
 import { openLedger } from '../../../state/ledger/open.ts'
-import { scanLedger } from '../../../state/ledger/verify.ts'
+import { scanLedger } from '../../helpers/scan-ledger.ts'
 import { CrashFileSystem, ManualTimers } from '../../helpers/crash-file-system.ts'
 import { DIRECTORY, contentOf, openNormal, testCollaborators, testEntry, testOptions } from './fixture.ts'
 

@@ -4,7 +4,7 @@ import type { Ledger } from '../../../state/ledger/ledger.ts'
 import { openLedger } from '../../../state/ledger/open.ts'
 import type { Entry } from '../../../state/ledger/record.ts'
 import { segmentPath } from '../../../state/ledger/segment.ts'
-import { scanLedger } from '../../../state/ledger/verify.ts'
+import { scanLedger } from '../../helpers/scan-ledger.ts'
 import { CrashFileSystem } from '../../helpers/crash-file-system.ts'
 import { DIRECTORY, SMALL_SEGMENT_BYTES, codeOf, contentOf, openNormal, openRepair, testCollaborators, testEntry, testOptions } from './fixture.ts'
 

@@ -10,7 +10,7 @@ import { collectBytes, openSection } from '../../../privacy/decrypt-section.ts'
 import { encryptSection } from '../../../privacy/encrypt-section.ts'
 import { createSectionSecret } from '../../../privacy/section-format.ts'
 import type { BlobStore } from '../../../vault/ports.ts'
-import { putSection } from '../../../vault/blobs/put-section.ts'
+import { putSection } from '../../../bench/put-section.ts'
 import { createStore, filesBelow, filesWith, makeBlob, random } from '../fixtures.ts'
 
 const MIB = 1024 * 1024

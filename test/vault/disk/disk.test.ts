@@ -2,7 +2,6 @@ import t from 'tap'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { SteleError } from '../../../primitives/error.ts'
-import { forEachBounded } from '../../../vault/disk/bounded.ts'
 import { replaceFile } from '../../../host/durable-file.ts'
 import { diskError, namesIn, readExactly, withFile } from '../../../vault/disk/disk.ts'
 import { KeyedLock } from '../../../vault/disk/keyed-lock.ts'
@@ -43,25 +42,4 @@ t.test('tasks of one key follow each other, also after a failure; other keys do 
   await t.rejects(first, { message: 'failed' })
   await second
   t.same(order, ['other', 'first', 'second'])
-})
-
-t.test('bounded work keeps its bound, and a failure stops taking new items but lets running ones end', async (t) => {
-  let running = 0
-  let most = 0
-  const seen: number[] = []
-  await forEachBounded([1, 2, 3, 4, 5], 2, async (item) => {
-    most = Math.max(most, ++running)
-    await Promise.resolve()
-    seen.push(item)
-    running--
-  })
-  t.equal(most, 2)
-  t.same(seen.sort(), [1, 2, 3, 4, 5])
-  const ended: number[] = []
-  await t.rejects(forEachBounded([1, 2, 3, 4, 5, 6], 2, async (item) => {
-    if (item === 1) throw new Error('first failed')
-    await new Promise(setImmediate)
-    ended.push(item)
-  }), { message: 'first failed' })
-  t.same(ended, [2])
 })

@@ -1,7 +1,7 @@
-import { equalBytes } from '../../primitives/bytes.ts'
-import { invariant } from '../../primitives/assert.ts'
-import type { EncryptedSection, SectionEncryption } from '../../privacy/encrypt-section.ts'
-import type { BlobStore } from '../ports.ts'
+import { equalBytes } from '../primitives/bytes.ts'
+import { invariant } from '../primitives/assert.ts'
+import type { EncryptedSection, SectionEncryption } from '../privacy/encrypt-section.ts'
+import type { BlobStore } from '../vault/ports.ts'
 
 /** Encrypts a section straight into a vault, chunk by chunk; complete and on disk when this returns. A failure on either side leaves nothing behind. */
 export async function putSection(store: BlobStore, encryption: SectionEncryption): Promise<EncryptedSection> {

@@ -1,5 +1,5 @@
 /** Runs `task` over `items`, at most `limit` at a time. The first failure stops taking new items; it is thrown once the running ones have ended. */
-export async function forEachBounded<T>(items: Iterable<T>, limit: number, task: (item: T) => Promise<void>): Promise<void> {
+export async function forEachBounded<T>(items: readonly T[], limit: number, task: (item: T) => Promise<void>): Promise<void> {
   const iterator = items[Symbol.iterator]()
   let failure: { readonly error: unknown } | undefined
   const lane = async (): Promise<void> => {
@@ -11,6 +11,6 @@ export async function forEachBounded<T>(items: Iterable<T>, limit: number, task:
       }
     }
   }
-  await Promise.all(Array.from({ length: limit }, lane))
+  await Promise.all(Array.from({ length: Math.min(limit, items.length) }, lane))
   if (failure !== undefined) throw failure.error
 }

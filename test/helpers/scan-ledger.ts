@@ -1,10 +1,10 @@
 import { SteleError } from '../../primitives/error.ts'
-import type { FileSystem } from '../fs/file-system.ts'
-import type { Damage } from './damage.ts'
-import type { RecordHeader } from './format.ts'
-import { readLedger } from './image.ts'
-import type { LedgerRecord } from './record.ts'
-import type { RecordPlace } from './state.ts'
+import type { FileSystem } from '../../state/fs/file-system.ts'
+import type { Damage } from '../../state/ledger/damage.ts'
+import type { RecordHeader } from '../../state/ledger/format.ts'
+import { readLedger } from '../../state/ledger/image.ts'
+import type { LedgerRecord } from '../../state/ledger/record.ts'
+import type { RecordPlace } from '../../state/ledger/state.ts'
 
 export interface LedgerReport {
   readonly segments: number
