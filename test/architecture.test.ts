@@ -1,27 +1,11 @@
-/** Goal: the house stays as DESIGN §4 and STYLE §2 draw it. Method: read the imports of every source file and compare the arrows between folders with the table below. */
+/** Goal: imports run one way. Method: read the imports of every source file and compare them with the table in layout.ts. */
 import { readFile } from 'node:fs/promises'
 import { posix } from 'node:path'
 import t from 'tap'
-import { ROOMS, ROOT, readSources } from '../docs/generate/sources.ts'
+import { ROOT, readSources } from '../docs/generate/sources.ts'
 import type { Source } from '../docs/generate/sources.ts'
+import { PUBLIC_PATHS, folderOf, hasRules, mayImport } from './layout.ts'
 
-/** What each folder may import. A new arrow is a failing test, and then an ADR. */
-const ARROWS: Readonly<Record<string, readonly string[]>> = {
-  primitives: [],
-  consensus: ['primitives'],
-  contracts: ['primitives', 'privacy'],
-  privacy: ['primitives'],
-  p2p: ['primitives'],
-  state: ['primitives'],
-  vault: ['primitives', 'privacy'],
-  rpc: ['primitives'],
-  client: ['primitives', 'privacy'],
-  interop: ['primitives'],
-  // The composition root and the command line; the only place that sees everything.
-  node: ['primitives', 'consensus', 'contracts', 'privacy', 'p2p', 'state', 'vault', 'rpc', 'client', 'interop'],
-}
-/** Arrows for types alone: ports belong to the consumer, whoever implements one names it. */
-const TYPE_ARROWS: Readonly<Record<string, readonly string[]>> = { p2p: ['consensus'], state: ['consensus', 'contracts'], vault: ['consensus', 'contracts'] }
 /** Users of the house, not rooms of it: they may import everything, and nobody imports them. */
 const USERS = ['examples', 'bench', 'test']
 
@@ -52,18 +36,19 @@ t.test('imports are found at all, so that silence means something', async (t) =>
   t.strictSame(importsOf(example).map(({ target, typeOnly }) => [target, typeOnly]), [['consensus/ports.ts', true], ['state/y.ts', false], ['rpc/z.ts', false], ['node/w.ts', false], ['p2p/side.ts', false], ['vault/v.ts', true]])
 })
 
-/** Imports that follow no arrow of the tables. */
+/** Imports that the layout does not allow. */
 function strays(list: readonly Import[]): Import[] {
-  return list.filter(({ from, target, typeOnly }) => {
-    if (target === undefined || from.room in ARROWS === false || inRoom(target, from.room)) return false
-    const room = target.split('/')[0]!
-    if (!(ROOMS as readonly string[]).includes(room) && !room.startsWith('..') && room !== 'test') return false
-    return !(ARROWS[from.room]!.includes(room) || (typeOnly && (TYPE_ARROWS[from.room] ?? []).includes(room)))
-  })
+  return list.filter(({ from, target, typeOnly }) => target !== undefined && !USERS.includes(from.room) && !mayImport(from.path, target, typeOnly))
 }
 
-t.test('every arrow between folders is one that DESIGN §4 draws', async (t) => {
+t.test('every source file lies in a folder of the layout, and imports only what that folder may', async (t) => {
+  t.strictSame(sources.filter(({ room, path }) => !USERS.includes(room) && !hasRules(path)).map(({ path }) => path), [])
   t.strictSame(strays(imports).map(place), [])
+})
+
+t.test('the top level of node/ stays small, and its public paths only re-export', async (t) => {
+  t.ok(sources.filter(({ path }) => folderOf(path) === 'node').length <= 15)
+  for (const path of PUBLIC_PATHS) t.match(sources.find((source) => source.path === path)?.code.trim(), /^(?:export (?:\*|\{[^}]*\}) from '[^']+'\s*)+$/, path)
 })
 
 t.test('a new arrow is noticed, also inside contracts/ and for types', async (t) => {
@@ -71,22 +56,26 @@ t.test('a new arrow is noticed, also inside contracts/ and for types', async (t)
   const bad = [
     example('consensus/core/x.ts', "import { x } from '../../state/ledger.ts'"), example('contracts/access/x.ts', "import type { x } from '../../state/overlay.ts'"),
     example('rpc/x.ts', "import { x } from '../consensus/driver.ts'"), example('p2p/x.ts', "import { x } from '../consensus/ports.ts'"), example('client/x.ts', "export { x } from '../node/keys.ts'"),
+    example('node/chain/x.ts', "import type { x } from '../runtime/node-parts.ts'"), example('node/records/x.ts', "import { x } from '../runtime/stele-node.ts'"),
+    example('node/api/x.ts', "import { x } from '../../client/index.ts'"), example('state/db/x.ts', "await import('../tree/node.ts')"),
+    example('vault/disk/x.ts', "import { x } from '../errors.ts'"), example('cli/support/x.ts', "import { x } from '../commands/tx.ts'"),
+    example('cli/commands/x.ts', "import { x } from '../../node/keys.ts'"), example('datasets/x.ts', "import { x } from '../cli/support/output.ts'"),
   ]
   t.equal(strays(bad.flatMap(importsOf)).length, bad.length)
   t.equal(strays(importsOf(example('p2p/x.ts', "import type { x } from '../consensus/ports.ts'"))).length, 0, 'a port may be named by type')
 })
 
-t.test('nobody imports node, examples, bench or test; no path leaves the project', async (t) => {
-  const wrong = imports.filter(({ from, target }) => target !== undefined && !USERS.includes(from.room) && (target.startsWith('..') || ['examples', 'bench', 'test'].some((room) => inRoom(target, room)) || (from.room !== 'node' && inRoom(target, 'node'))))
+t.test('nobody imports node, cli, examples, bench or test; no path leaves the project', async (t) => {
+  const wrong = imports.filter(({ from, target }) => target !== undefined && !USERS.includes(from.room) && (target.startsWith('..') || ['examples', 'bench', 'test'].some((room) => inRoom(target, room)) || (!['node', 'cli'].includes(from.room) && (inRoom(target, 'node') || inRoom(target, 'cli')))))
   t.strictSame(wrong.map(place), [])
 })
 
 t.test('the folders form no cycle, type imports counted or not', async (t) => {
   const arrows = new Map<string, Set<string>>()
   for (const { from, target } of imports) {
-    const room = target?.split('/')[0]
-    if (room === undefined || room === from.room) continue
-    arrows.set(from.room, (arrows.get(from.room) ?? new Set()).add(room))
+    if (target === undefined || PUBLIC_PATHS.includes(from.path)) continue
+    const [own, room] = [folderOf(from.path), folderOf(target)]
+    if (room !== own) arrows.set(own, (arrows.get(own) ?? new Set()).add(room))
   }
   const path: string[] = []
   const cycles: string[] = []
@@ -145,7 +134,9 @@ const HOMES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^classic-level$/, ['state']],
   [/^(?:libp2p|@libp2p\/.*|@chainsafe\/libp2p-noise|@multiformats\/.*)$/, ['p2p']],
   [/^(?:fastify|@fastify\/.*|prom-client)$/, ['rpc']],
-  [/^(?:pino|commander|yaml)$/, ['node']],
+  [/^pino$/, ['host']],
+  [/^commander$/, ['cli']],
+  [/^yaml$/, ['host', 'keystore', 'datasets']],
   [/^msgpackr$/, ['primitives']],
 ]
 

@@ -1,0 +1,104 @@
+/** The folders of the project and the imports allowed between them (docs/architecture.md). */
+
+const BELOW_NODE = 'host keystore consensus contracts p2p privacy state/* vault/* rpc'
+const RUNTIME_PARTS = `config signatures chain transactions snapshot archive sync membership
+  divergence replication verify repair`
+const OUTSIDE_CLI = `${BELOW_NODE} client interop custodian institution datasets node/*`
+
+/** A folder of `node/` may import everything below the node, and these folders of `node/`. */
+const inNode = (folders = '') => `${BELOW_NODE} ${folders.replaceAll(/\w+/g, 'node/$&')}`
+
+/**
+ * What each folder may import besides `primitives`. `state/*` is `state/` with all its subfolders.
+ * `node`, `cli` and `vault` alone mean the files at their top level. A new entry needs an ADR.
+ */
+const ALLOWED: Record<string, string> = {
+  primitives: '',
+  consensus: '',
+  p2p: '',
+  rpc: '',
+  privacy: '',
+  interop: '',
+  host: '',
+  contracts: 'privacy',
+  client: 'privacy',
+  keystore: 'host privacy client',
+  custodian: 'host keystore privacy client vault vault/disk',
+  institution: 'custodian keystore host client interop privacy',
+  datasets: 'host contracts client interop privacy vault/disk',
+
+  'state/fs': 'host',
+  'state/db': '',
+  'state/tree': 'state/db',
+  'state/world': 'state/db state/tree',
+  'state/ledger': 'state/fs',
+  'state/snapshot': 'state/fs state/db state/tree state/world',
+
+  vault: 'privacy',
+  'vault/disk': '',
+  'vault/blobs': 'vault vault/disk privacy',
+  'vault/mailbox': 'vault vault/disk',
+  'vault/replication': 'vault vault/disk vault/blobs vault/mailbox privacy',
+
+  'node/config': inNode(),
+  'node/signatures': inNode(),
+  'node/chain': inNode('signatures'),
+  'node/transactions': inNode('chain signatures'),
+  'node/snapshot': inNode('chain'),
+  'node/archive': inNode('chain snapshot'),
+  'node/sync': inNode('chain snapshot'),
+  'node/membership': inNode('chain snapshot'),
+  'node/divergence': inNode('chain sync'),
+  'node/replication': inNode('chain transactions sync membership'),
+  'node/verify': inNode('config signatures chain snapshot divergence'),
+  'node/repair': inNode('chain snapshot sync verify'),
+  'node/recovery': inNode('config signatures chain snapshot membership repair'),
+  'node/runtime': inNode(RUNTIME_PARTS),
+  'node/records': inNode('chain membership'),
+  'node/api': inNode('chain membership records runtime'),
+  node: `${BELOW_NODE} node/*`,
+
+  'cli/devnet': 'host keystore node/config',
+  'cli/support': OUTSIDE_CLI,
+  'cli/demo': `${OUTSIDE_CLI} cli/support cli/devnet`,
+  'cli/commands': `${OUTSIDE_CLI} cli/support cli/devnet cli/demo`,
+  cli: `${OUTSIDE_CLI} cli/*`,
+}
+
+/** Imports for types alone: an interface belongs to its user, and its implementation names it. */
+const ALLOWED_TYPES: Record<string, string> = {
+  p2p: 'consensus',
+  'node/records': 'node/runtime',
+}
+
+/** Any folder that stores files may use the durable writes. */
+const DURABLE_WRITES = 'host/durable-file.ts'
+
+/** Paths that programs written against release 0.1.0 import. They only re-export. */
+export const PUBLIC_PATHS = [
+  'custodian-config',
+  'custodian-keys',
+  'genesis-file',
+  'institution',
+  'keys',
+  'record-import',
+  'wallet-store',
+].map((name) => `node/${name}.ts`)
+
+/** The folder whose rules apply to a file: the second level where the project has one. */
+export function folderOf(path: string): string {
+  const [top = '', second, rest] = path.split('/')
+  const hasLevels = ['node', 'cli', 'state', 'vault'].includes(top)
+  return hasLevels && rest !== undefined ? `${top}/${second}` : top
+}
+
+export const hasRules = (path: string): boolean => folderOf(path) in ALLOWED
+
+export function mayImport(from: string, target: string, typeOnly: boolean): boolean {
+  const [own, other] = [folderOf(from), folderOf(target)]
+  if (PUBLIC_PATHS.includes(target)) return false
+  if (own === other || other === 'primitives' || PUBLIC_PATHS.includes(from)) return true
+  if (target === DURABLE_WRITES && /^(state|vault)\//.test(own)) return true
+  const allowed = `${ALLOWED[own] ?? ''} ${typeOnly ? (ALLOWED_TYPES[own] ?? '') : ''}`.split(/\s+/)
+  return allowed.includes(other) || allowed.includes(`${target.split('/')[0]}/*`)
+}
