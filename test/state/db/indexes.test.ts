@@ -2,12 +2,12 @@ import t from 'tap'
 import { u64Bytes, utf8Bytes } from '../../../primitives/bytes.ts'
 import type { Database, DatabaseView } from '../../../state/db/database.ts'
 import { blockWrites, findHeight, findReceipt, findTransaction, indexOperation, orderedWrite, PAGE_LIMITS, readPage, receiptsOf, receiptWrites, transactionWrites, type IndexWrite, type PageQuery } from '../../../state/db/indexes.ts'
-import { KEYSPACE, readU64, rowKey, spaceEnd } from '../../../state/db/keyspace.ts'
+import { KEYSPACE, rowKey, spaceEnd } from '../../../state/db/keyspace.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
 
 function findBlock(view: DatabaseView, height: number): { readonly blockHash: Uint8Array; readonly raftIndex: number } | undefined {
   const row = view.get(rowKey('block', u64Bytes(height)))
-  return row === undefined ? undefined : { blockHash: row.slice(0, 32), raftIndex: readU64(row, 32) }
+  return row === undefined ? undefined : { blockHash: row.slice(0, 32), raftIndex: Number(Buffer.from(row).readBigUInt64BE(32)) }
 }
 
 const account = (n: number): Uint8Array => new Uint8Array(32).fill(n)
