@@ -42,7 +42,7 @@ Noisy counts instead of rows, each institution with noise of its own:
   stele dataset total HEX --config owner/custodian.yaml --dataset dataset.json
   stele dataset read HEX --wallet researcher.json
 
-Modes say who sees rows (docs/anonymization.md): committee (every member computes again), coded (likewise, over rows that were generalised at home), owner (the author
+Modes say who sees rows (docs/datasets.md): committee (every member computes again), coded (likewise, over rows that were generalised at home), owner (the author
 alone; it opens random rows to who asks), joint (nobody).
 dataset.json goes to the contributors; selections go to the author alone, over a channel of yours; what
 you kept goes to nobody; the document goes to the members; release.csv to the
