@@ -1,46 +1,59 @@
-/**
- * Goal: all test files within the time that CI grants, its processors busy until the end. Method: plain `node` for each, since the hooks that tap's own runner loads for coverage and mocks cost half a second
- * per process; small files of a folder share a process; what takes longest starts first. Compiled code is kept below `node_modules`, so that only the first processes compile tap and what we share.
- */
-import { globSync } from 'node:fs'
-import { join } from 'node:path'
+// Runs one tier of tests, two processes at a time, and reports the slowest files. It starts plain
+// `node`, because the hooks that tap loads for coverage and mocks cost half a second per process.
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import t from 'tap'
+import { TIER } from './helpers/tier.ts'
 
 const ROOT = join(import.meta.dirname, '..')
-/** Tests come to an end long before this, or hang. */
-const PROCESS_MS_MAX = 300_000
-/** What takes 8 s and more, the longest first. */
-const LONG: readonly string[] = [
-  'e2e/nemesis', 'e2e/demo', 'e2e/races', 'e2e/snapshot', 'e2e/cli', 'node/crash', 'e2e/dataset', 'e2e/commands', 'e2e/newcomer', 'sim/swarm', 'sim/swarm-disks', 'sim/swarm-members', 'sim/swarm-lines', 'e2e/repair', 'e2e/canary', 'e2e/leaks',
-  'node/sync/snapshot-join', 'e2e/repair-process', 'e2e/cluster', 'e2e/hand-over', 'bench/main', 'e2e/held-process', 'e2e/bad-input', 'node/verify/data', 'e2e/two-histories', 'node/membership/key-rotation', 'sim/bugs',
-  'conformance/anonymization', 'node/archive/archive', 'node/chain/contract-activation', 'sim/simulation', 'datasets/federated/linked-session',
-]
-/** What changes the process it runs in: its libraries, or how many of its tests run at a time. Each gets one of its own, as do short files of folders that are not named below. */
-const APART: readonly string[] = ['p2p/yamux-windows', 'node/replication/certificate-sync']
-/** Files of one process at most: its time limit is to end a hang, not the sum of many on a slow machine. */
-const SHARED_FILES_MAX = 40
-/** Folders whose other files share a process, the longest first. */
-const TOGETHER: readonly (readonly string[])[] = [['primitives'], ['node'], ['cli', 'custodian', 'datasets', 'host', 'institution', 'keystore'], ['state', 'vault'], ['p2p'], ['client', 'interop'], ['rpc', 'history'], ['contracts', 'consensus', 'privacy'], ['docs', 'attacks', 'bench', 'browser', 'nemesis', 'vectors']]
+/** One line per file: seconds elapsed, seconds of CPU, path. */
+const TIMES = `.tap/times-${TIER}.tsv`
+const SLOWEST_SHOWN = 10
+/** Small enough that both processors stay busy until the end. */
+const FILES_PER_PROCESS_MAX = 20
+/** Files that get a process of their own: slow ones, and one that patches a library. */
+const ALONE = /\.long\.test\.ts$|^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
 
-const path = (name: string): string => `test/${name}.test.ts`
-const files = globSync('test/**/*.test.ts', { cwd: ROOT }).sort()
-const gone = [...LONG, ...APART].map(path).filter((file) => !files.includes(file))
-if (gone.length > 0) throw new Error(`test/all.ts names ${gone.join(', ')}, and there is no such file`)
-const named = new Set([...LONG, ...APART].map(path))
-const shared = TOGETHER.flatMap((folders) => {
-  const all = files.filter((file) => !named.has(file) && folders.some((folder) => file.startsWith(`test/${folder}/`)))
-  const length = Math.ceil(all.length / SHARED_FILES_MAX)
-  return Array.from({ length }, (_, part) => ({ name: [...folders, part + 1].join('-'), files: all.filter((_file, i) => i % length === part) }))
-})
-const inTurn = new Set([...LONG.map(path), ...shared.flatMap((process) => process.files)])
+function isInTier(file: string): boolean {
+  if (file.endsWith('.long.test.ts')) return TIER === 'long'
+  return TIER === 'short' || readFileSync(join(ROOT, file), 'utf8').includes("helpers/tier.ts'")
+}
 
+/** The files of each process, the largest group first. The files of a folder share processes. */
+function groupsOf(files: readonly string[]): string[][] {
+  const folders = Map.groupBy(files, (file) => (ALONE.test(file) ? file : file.split('/')[1]))
+  return [...folders.values()]
+    .flatMap((members) => {
+      const length = Math.ceil(members.length / FILES_PER_PROCESS_MAX)
+      return Array.from({ length }, (_, part) => members.filter((_, i) => i % length === part))
+    })
+    .sort((a, b) => b.length - a.length)
+}
+
+function run(files: readonly string[], index: number): Promise<unknown> {
+  const name = files.length === 1 ? files[0]! : `${files[0]} and ${files.length - 1} more`
+  const node = [process.execPath, `--import=${join(ROOT, 'test/helpers/without-domains.ts')}`]
+  const env = {
+    ...process.env,
+    NODE_COMPILE_CACHE: join(ROOT, 'node_modules/.cache/compiled'),
+    STELE_TEST_TIMES: join(ROOT, TIMES),
+  }
+  // `env -u`: tap adds its hooks to the environment of every process it starts.
+  const args = ['-u', 'NODE_OPTIONS', ...node, 'test/helpers/several.ts', TIER + index, ...files]
+  const options = { cwd: ROOT, env, buffered: true, timeout: 300_000, at: null, stack: '' }
+  return t.spawn('env', args, options, name)
+}
+
+const files = globSync('test/**/*.test.ts', { cwd: ROOT }).filter(isInTier).sort()
+mkdirSync(dirname(join(ROOT, TIMES)), { recursive: true })
+writeFileSync(join(ROOT, TIMES), '')
 t.jobs = Number(process.env['TAP_JOBS'] ?? 2)
 t.setTimeout(0)
-const env = { ...process.env, NODE_COMPILE_CACHE: join(ROOT, 'node_modules/.cache/compiled') }
-function run(name: string, args: readonly string[]): void {
-  // `env -u`: tap puts its hooks into the environment of whatever it starts, which would load them again.
-  void t.spawn('env', ['-u', 'NODE_OPTIONS', process.execPath, `--import=${join(ROOT, 'test/helpers/without-domains.ts')}`, ...args], { cwd: ROOT, env, buffered: true, timeout: PROCESS_MS_MAX, at: null, stack: '' }, name)
-}
-for (const file of LONG.map(path)) run(file, [file])
-for (const { name, files } of shared) run(`test/{${name}}/ together`, ['test/helpers/several.ts', name, ...files])
-for (const file of files.filter((file) => !inTurn.has(file))) run(file, [file])
+await Promise.all(groupsOf(files).map(run))
+
+const times = readFileSync(join(ROOT, TIMES), 'utf8').trimEnd().split('\n')
+const finished = new Set(times.map((line) => line.split('\t')[2]))
+const unfinished = files.filter((file) => !finished.has(file))
+t.strictSame(unfinished, [], 'every file ran to its end')
+const slowest = times.sort((a, b) => parseFloat(b) - parseFloat(a)).slice(0, SLOWEST_SHOWN)
+console.error([`Slowest files (seconds, CPU seconds; all are in ${TIMES}):`, ...slowest].join('\n'))

@@ -1,32 +1,35 @@
 // Goal: a person or a script runs the network from the command line alone, and exit codes tell what happened.
-// Method: real processes on both sides, the nodes that `stele dev` starts and `stele` itself, as a shell would run them.
-import { spawn } from 'node:child_process'
+// Method: one network of real processes for all cases. The long tier starts `stele` for each command, as a shell would; the short tier calls `runCli` in one process.
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import t from 'tap'
 import { toHex } from '../../primitives/bytes.ts'
 import { startProcesses } from '../helpers/dev.ts'
 import { enrolmentOf } from '../helpers/calls.ts'
-import { testDirectory } from '../helpers/directory.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
+import { shortFolder } from '../helpers/custodian-door.ts'
+import { spawnStele } from '../helpers/stele.ts'
+import type { SpawnOptions } from '../helpers/stele.ts'
+import { byTier } from '../helpers/tier.ts'
+import { useRecords } from './cli-records.ts'
 
-const STELE = resolve(import.meta.dirname, '../../node/stele')
+interface Outcome { readonly code: number; readonly out: string; readonly err: string }
 
-interface Outcome { readonly code: number | null; readonly out: string; readonly err: string }
-
-function stele(args: readonly string[], options: { readonly input?: string; readonly env?: NodeJS.ProcessEnv } = {}): Promise<Outcome> {
-  const child = spawn(STELE, args, { env: { ...process.env, NO_COLOR: '1', ...options.env }, stdio: ['pipe', 'pipe', 'pipe'] })
-  let [out, err] = ['', '']
-  child.stdout.setEncoding('utf8').on('data', (part: string) => { out += part })
-  child.stderr.setEncoding('utf8').on('data', (part: string) => { err += part })
-  child.stdin.on('error', () => { err += '(input refused)' })
-  child.stdin.end(options.input ?? '')
-  return new Promise((done) => child.once('close', (code) => done({ code, out, err })))
+async function stele(args: readonly string[], options?: SpawnOptions): Promise<Outcome> {
+  const { code, stdout: out, stderr: err } = await (options === undefined ? run(...args) : spawnStele(args, options))
+  return { code, out, err }
 }
 const json = ({ out }: Outcome): Record<string, unknown> => JSON.parse(out) as Record<string, unknown>
 
 // Some twenty processes start here one after the other; a busy machine takes a second for each.
 t.setTimeout(290_000)
-const directory = testDirectory(t)
+const directory = shortFolder(t)
+const shell = new CommandLine(directory)
+t.teardown(() => shell.stop())
+const run = byTier({ short: (...args: string[]) => shell.run(...args), long: (...args: string[]) => spawnStele(args, { cwd: directory }) })
+const network = await startProcesses(join(directory, 'network'), 3)
+t.teardown(() => network.stop())
+const rpc = (i: number): string[] => ['--rpc', network.nodes[i]!.rpc]
 
 t.test('three institutions make keys, compose genesis, and refuse to overwrite anything', async (t) => {
   const keys = (i: number): string => join(directory, `member-${i}`)
@@ -59,9 +62,6 @@ t.test('usage mistakes exit with 2 and say what is wrong; nothing secret is an o
 })
 
 t.test('a running network: status, a transaction from the shell, its receipt, and verification', { timeout: 290_000 }, async (t) => {
-  const network = await startProcesses(join(directory, 'network'), 3)
-  t.teardown(() => network.stop())
-  const rpc = (i: number): string[] => ['--rpc', network.nodes[i]!.rpc]
   const { transaction } = enrolmentOf(network.chain, network.members[0]!)
   const hex = toHex(transaction.bytes)
   const sent = await stele(['tx', 'send', '-', '--wait', 'final', '--json', ...rpc(0)], { input: `${hex}\n` })
@@ -93,7 +93,7 @@ t.test('a running network: status, a transaction from the shell, its receipt, an
   const { bundle } = JSON.parse(readFileSync(receipt, 'utf8')) as { bundle: string }
   const spoilt = join(directory, 'spoilt.json')
   writeFileSync(spoilt, JSON.stringify({ bundle: `${bundle.slice(0, 600)}${bundle[600] === '0' ? '1' : '0'}${bundle.slice(601)}` }))
-  const verify = (path: string, input = ''): Promise<Outcome> => stele(['verify', 'receipt', path, '--genesis', network.genesis], { input })
+  const verify = (path: string, input?: string): Promise<Outcome> => stele(['verify', 'receipt', path, '--genesis', network.genesis], input === undefined ? undefined : { input })
   const [good, piped, bad, foreign] = await Promise.all([verify(receipt), verify('-', bundle), verify(spoilt), stele(['verify', 'receipt', receipt, '--genesis', join(directory, 'genesis.json'), '--json'])])
   t.match(good, { code: 0, out: /✓ leaf hash.*✓ Merkle path.*✓ block 1.*✓ 2 of 3 attestations|✓ leaf hash.*✓ 3 of 3 attestations/ })
   t.match(piped, { code: 0 })
@@ -123,6 +123,11 @@ t.test('a running network: status, a transaction from the shell, its receipt, an
   const running = await stele(['verify', '--data', network.nodes[0]!.folder, '--json'])
   t.equal(running.code, 0)
   t.match(json(running), { sound: true, running: true, skipped: [{ part: 'state' }] })
+})
+
+t.test('a person and an institution do everything from the command line, and a stopped custodian means that nobody reads', (t) => useRecords(t, network, directory, run))
+
+t.test('a stopped network: status cannot reach it, and verification finds a flipped bit', async (t) => {
   await network.stop()
   t.match(await stele(['status', ...rpc(0)]), { code: 3, err: /CLIENT_UNREACHABLE/ })
   const { data } = network.nodes[0]!

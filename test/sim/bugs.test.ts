@@ -3,11 +3,13 @@ import { readFile } from 'node:fs/promises'
 import t from 'tap'
 import { BUGS, applyEdit, hasFound } from './bugs.ts'
 import { runRanges } from './swarm-run.ts'
+import { byTier } from '../helpers/tier.ts'
 
 /** Seeds tried from the known one on, in case a change of the code has moved the schedule: the rarest bugs show in one of 70. */
 const SEEDS_MAX = 300
 /** Short runs find them all. */
 const TICKS = 80
+const HUNTED = byTier({ short: BUGS.filter((_, i) => i % 8 === 0), long: BUGS })
 const ROOT = new URL('../../', import.meta.url)
 
 // Many whole runs; the bound only ends a hang.
@@ -33,10 +35,10 @@ t.test('a bug that harms data is found by the harm it does, not by a cluster tha
   t.ok(hasFound(undefined, stands), 'where nothing is planted every violation counts')
 })
 
-t.test('every planted bug is found, and nothing is found when none is switched on', { timeout: 300_000 }, async (t) => {
+t.test(`${HUNTED.length} of ${BUGS.length} planted bugs are switched on and found, and nothing is found when none is`, { timeout: 300_000 }, async (t) => {
   const range = { seeds: SEEDS_MAX, untilMs: Number.MAX_SAFE_INTEGER, ticks: TICKS, stopAtFirst: true }
-  const sums = await runRanges([...BUGS.map(({ name, seed, profile }) => ({ ...range, from: seed, profiles: [profile], bug: name })), { ...range, from: 1, seeds: 2, profiles: ['swarm'], bug: undefined }])
-  BUGS.forEach(({ name, item, profile, seed }, i) => {
+  const sums = await runRanges([...HUNTED.map(({ name, seed, profile }) => ({ ...range, from: seed, profiles: [profile], bug: name })), { ...range, from: 1, seeds: 2, profiles: ['swarm'], bug: undefined }])
+  HUNTED.forEach(({ name, item, profile, seed }, i) => {
     const { seeds, events, violations } = sums[i]!
     const found = violations.find((result) => hasFound(name, result))
     t.ok(found, `${name} (${item}): found in ${seeds} seeds of ${profile}, ${events} events, from seed ${seed} on: ${found?.violation?.claim}`)

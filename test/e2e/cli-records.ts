@@ -1,31 +1,21 @@
-import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
-import t from 'tap'
+// The part of cli.test.ts that uses wallets, records, consents and the custodian, on that file's network.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Test } from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
-import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { generateBundles } from '../../interop/fhir/generator.ts'
+import type { Outcome } from '../helpers/command-lines.ts'
+import type { ProcessCluster } from '../helpers/dev.ts'
+import { spawnStele } from '../helpers/stele.ts'
 
-t.setTimeout(290_000)
-
-const STELE = resolve(import.meta.dirname, '../../node/stele')
-
-t.test('a person and an institution do everything from the command line, and a stopped custodian means that nobody reads', async (t) => {
-  // Not t.testdir(): a Unix socket's path must be short.
-  const directory = mkdtempSync(join(tmpdir(), 'stele-cli-'))
-  t.teardown(() => rmSync(directory, { recursive: true, force: true }))
-  const network = await startDevNetwork({ nodes: 3, directory })
-  t.teardown(() => network.stop())
+/** `stele` runs a command in `directory`. */
+export async function useRecords(t: Test, network: ProcessCluster, directory: string, stele: (...args: string[]) => Promise<Outcome>): Promise<void> {
   const [home] = network.nodes
   const config = join(home!.folder, 'custodian.yaml')
   let custodian = await startChild('custodian', ['custodian', '--config', config, '--json'], home!.folder)
   t.teardown(() => custodian.stop())
   const passphraseFile = join(directory, 'passphrase')
   writeFileSync(passphraseFile, 'correct horse battery staple', { mode: 0o600 })
-  const stele = (...args: string[]): Promise<{ code: number; stdout: string; stderr: string }> => new Promise((done) => {
-    execFile(STELE, args, { cwd: directory }, (error, stdout, stderr) => done({ code: error === null ? 0 : Number(error.code), stdout, stderr }))
-  })
   const nodes = ['--rpc', ...network.nodes.map(({ rpc }) => rpc), '--genesis', network.genesis]
   const person = (name: string): string[] => ['--wallet', `${name}.json`, '--passphrase-file', passphraseFile, ...nodes]
   const json = async (...args: string[]): Promise<never> => {
@@ -63,7 +53,7 @@ t.test('a person and an institution do everything from the command line, and a s
   t.match(await stele('record', 'get', ...asking, '--wait', '4'), { code: 1, stdout: '', stderr: /CLIENT_KEY_NOT_RELEASED/ }, 'with the custodian stopped nobody can read')
   t.match(await stele('record', 'put', '--config', config, '--subject', patient, '--file', 'observation.json'), { code: 1, stderr: /CUSTODIAN_UNREACHABLE/ })
   custodian = await startChild('custodian', ['custodian', '--config', config, '--json'], home!.folder)
-  t.match(await stele('custodian', '--config', config), { code: 1, stderr: /LEDGER_LOCKED/ }, 'one custodian at a time on a data folder')
+  t.match(await spawnStele(['custodian', '--config', config]), { code: 1, stderr: /LEDGER_LOCKED/ }, 'one custodian at a time on a data folder')
   await json('record', 'get', ...asking, '--out', 'again.json')
 
   await json('consent', 'revoke', consent, ...person('ana'))
@@ -88,4 +78,4 @@ t.test('a person and an institution do everything from the command line, and a s
 
   t.match(await stele('consent', 'grant', ...person('ana'), '--purpose', 'TREAT', '--days', '1'), { code: 2, stderr: /USAGE_GRANTEE/ })
   t.match(await stele('record', 'get', ...person('rao'), '--subject', 'xyz', '--record', record, '--details', 'asking.json'), { code: 2, stderr: /32 bytes in lower-case hex/ })
-})
+}
