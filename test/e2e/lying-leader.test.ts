@@ -1,6 +1,6 @@
 // Goal: a leader whose execution differs by one write gets nothing past the others (DESIGN §5.6; issue "Shows" 9).
 // Method: four whole nodes in one process; one of them alters one write of the blocks it proposes and is made leader.
-// The proof that this test can fail stands in docs/testing.md: without re-execution by the members it does.
+// To see it fail, remove the comparison of the member's state root with the proposer's in node/chain/executor.ts.
 import t from 'tap'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'

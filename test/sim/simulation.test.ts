@@ -8,7 +8,7 @@ import type { SimResult } from './simulation.ts'
 import { SimNetwork } from './network.ts'
 import { Scheduler, mustSettle } from './scheduler.ts'
 
-/** Seeds that once broke something, or nearly did; each has its story in docs/testing.md. */
+/** Seeds that once broke something, or nearly did. */
 const FIXED: readonly (readonly [seed: number, ticks: number, profile: Profile])[] = [
   [65, 150, 'swarm'], // A restart counted as durable what a failed sync had left in the page cache.
   [4, 100, 'network'],
