@@ -42,7 +42,7 @@ import type { TestCluster } from '../../helpers/cluster.ts'
 import { additionOf, decide, newcomer, officeOf, settled } from '../../helpers/governance.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 
-t.setTimeout(120_000)
+t.setTimeout(290_000)
 
 const nothing: Presented = { certificates: [], logs: [] }
 

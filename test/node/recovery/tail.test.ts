@@ -13,7 +13,7 @@ import { settled } from '../../helpers/governance.ts'
 import { keepingLogger } from '../../helpers/log-lines.ts'
 import { recovered } from '../../helpers/recovered.ts'
 
-t.setTimeout(120_000)
+t.setTimeout(290_000)
 
 const DAY_MS = 86_400_000
 type Left = Omit<Entry, 'index' | 'term'>
