@@ -1,7 +1,7 @@
 # A trial network of four members in containers. Checked by reading only: it was written where no container engine runs.
 #   docker compose -f ops/compose.yaml up --build
 #   curl -s http://127.0.0.1:8511/readyz?verbose
-# `init` makes the keys of all four in one place, which is why this is a trial: real members run `stele keygen` each at home (docs/operations.md).
+# `init` makes the keys of all four in one place, which is why this is a trial: real members run `stele keygen` each at home (docs/installation.md).
 name: stele-trial
 
 x-node: &node
