@@ -9,21 +9,21 @@ import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
  * Descriptions say what gets worse at either end; docs/configuration.md is made from this table.
  */
 export const custodianConfigSchema = Type.Object({
-  version: Type.Literal(1, { description: 'format of this file' }),
-  member: Type.Integer({ minimum: 1, maximum: 0xffffffff, description: 'the institution\'s member number' }),
-  genesis: Type.String({ minLength: 1, description: 'path of the genesis file: the one thing that the custodian trusts' }),
-  rpc: Type.String({ pattern: '^https?://', description: 'URL of the institution\'s own node; it evaluates permits, so never another institution\'s' }),
-  operator: Type.String({ minLength: 1, description: 'encrypted operator keys, mode 0600' }),
-  passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'file of one line, which opens the keystores; else STELE_PASSPHRASE, else a prompt' })),
-  masterPassphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'file of one line, which opens the master key (`keystore`) alone; without it the passphrase of the operator keys does, and whoever imports records can open every data key' })),
-  dataDir: Type.String({ minLength: 1, description: 'folder of data keys, tag keys and the cursor; one process at a time; leave it out of backups that must forget' }),
-  keystore: Type.Optional(Type.String({ minLength: 1, description: 'encrypted master key of dataDir, made at the first start; default: dataDir with `.key.json` appended' })),
-  socket: Type.Optional(Type.String({ minLength: 1, description: 'Unix socket for the institution\'s importer; default: custodian.sock in dataDir' })),
-  socketAccess: Type.Enum(['owner', 'group'], { default: 'owner', description: 'who may hand keys in: the custodian\'s own user, or its group too, so that importers run as other users; for these `socket` must lie outside dataDir, which only the owner enters' }),
-  waitMs: Type.Integer({ minimum: 100, maximum: 25_000, default: 20_000, description: 'longest wait for the next permit in one request, ms; too small asks needlessly often, too large notices a dead node late' }),
-  retryMs: Type.Integer({ minimum: 50, maximum: 60_000, default: 500, description: 'pause before a release is tried again when too few members answered, ms; too small loads a cluster in trouble, too large keeps readers waiting' }),
+  version: Type.Literal(1, { description: 'Format version of this file.' }),
+  member: Type.Integer({ minimum: 1, maximum: 0xffffffff, description: 'The institution\'s member number.' }),
+  genesis: Type.String({ minLength: 1, description: 'Path of the genesis file, the custodian\'s only trust anchor.' }),
+  rpc: Type.String({ pattern: '^https?://', description: 'URL of the institution\'s own node. That node evaluates permits, so never use another institution\'s.' }),
+  operator: Type.String({ minLength: 1, description: 'Encrypted operator keys, mode 0600.' }),
+  passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the keystores\' passphrase. Without it: `STELE_PASSPHRASE`, then a prompt.' })),
+  masterPassphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with a separate passphrase for the master key. Without it the operator passphrase is used, so importers can open every data key.' })),
+  dataDir: Type.String({ minLength: 1, description: 'Folder for data keys, tag keys and the permit cursor. Only one process may use it. Backups of it retain erased keys.' }),
+  keystore: Type.Optional(Type.String({ minLength: 1, description: 'Encrypted master key, created on the first start. Default: `dataDir` with `.key.json` appended.' })),
+  socket: Type.Optional(Type.String({ minLength: 1, description: 'Unix socket for the institution\'s importers. Default: `custodian.sock` in `dataDir`.' })),
+  socketAccess: Type.Enum(['owner', 'group'], { default: 'owner', description: 'Who may submit keys: the custodian\'s user, or also its group. For `group`, put `socket` outside `dataDir`, which only the owner can enter.' }),
+  waitMs: Type.Integer({ minimum: 100, maximum: 25_000, default: 20_000, description: 'Long-poll timeout for new permits, in ms. A low value polls more often; a high one detects a dead node later.' }),
+  retryMs: Type.Integer({ minimum: 50, maximum: 60_000, default: 500, description: 'Delay before retrying a key release when too few members responded, in ms. A low value loads a struggling cluster; a high one delays readers.' }),
   log: Type.Object({
-    level: Type.Enum(['debug', 'info', 'warn', 'error'], { default: 'info', description: 'least severity that is written' }),
+    level: Type.Enum(['debug', 'info', 'warn', 'error'], { default: 'info', description: 'Lowest level that is logged.' }),
   }, { additionalProperties: false, default: {} }),
 }, { additionalProperties: false })
 

@@ -5,7 +5,7 @@ const SECONDS = [0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 60] as co
 
 /** Metrics of the public listener. Labels are names of the registry and codes of the error tables, so their number is bounded. */
 export function createRpcMetrics(register: MetricsRegister) {
-  const requests = register.counter('stele_rpc_requests_total', 'Calls answered, by method and outcome code', ['method', 'code'])
+  const requests = register.counter('stele_rpc_requests_total', 'Completed calls, by method and result code', ['method', 'code'])
   const duration = register.histogram('stele_rpc_request_duration_seconds', 'Time from the parsed call to its result', SECONDS, ['method'])
   const refused = register.counter('stele_rpc_refusals_total', 'HTTP requests and connections refused before a call was read, by code', ['code'])
   const connections = register.gauge('stele_rpc_connections', 'Open connections of the RPC listener')

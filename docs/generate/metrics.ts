@@ -12,36 +12,36 @@ export interface Metric {
 
 /** What an operator should be told, and when. Every metric that a person must act on stands here; a test refuses names that no longer exist. */
 export const ALERTS: Readonly<Record<string, string>> = {
-  stele_raft_has_leader: '0 for 1 min: page. Writes stop; see operations.md, "no leader".',
-  stele_raft_leader_changes: 'more than 3 an hour: warn. Slow disks, an overloaded machine or an unsteady network.',
-  stele_raft_voters_reachable: 'below the quorum for writes + 1 for 5 min: warn; below the quorum: page. One more failure stops writes. Two thirds of the voters or fewer for 1 min: page. Custodians release no keys, so nobody reads.',
-  stele_raft_applied_index: 'stays behind `stele_raft_commit_index` by more than 1,000 for 1 min: warn. The node is too slow or its disk is.',
-  stele_chain_final_height: 'stands still while `stele_chain_height` grows: committed but not certified, too few members attest. `stele_chain_finality_lag_seconds` tells.',
-  stele_chain_finality_lag_seconds: 'above 10: warn; above 60: page. Keys are released against final permits only, so reading stops.',
-  stele_mempool_transactions: 'above 80 % of `mempool.transactionsMax` for 1 min: warn. Clients will be told CONSENSUS_BUSY.',
-  stele_sync_in_progress: '1 for 30 min: warn. The node does not catch up.',
-  stele_node_repair_mode: '1: page at once. Damaged ledger; the node does not vote. See operations.md, "repair mode".',
-  stele_node_held: '1: page at once. It differs from the others and does not mend itself; see operations.md, "Alarms", `stele_node_held`.',
-  stele_node_fenced: '1: page at once. It computes another state than those who refused its blocks; with an even number of voters they may be half.',
-  stele_storage_ok: '0 is hardly ever seen, since the process ends: `up` and `process_start_time_seconds` tell.',
-  stele_storage_free_bytes: 'below 10 GiB for 10 min: warn. A full disk ends the process.',
-  stele_p2p_connected_nodes: 'below the number of other voters for 10 min: warn.',
-  stele_p2p_gate_refused_total: 'grows steadily: look. Strangers knock, or a member uses old keys.',
-  stele_p2p_faults_total: 'grows: look at the label `code`. One member misbehaves or runs another version.',
-  stele_p2p_bans_total: 'grows: warn. Talk to the member.',
-  stele_p2p_handler_failures_total: 'grows: report. A bug of this node.',
-  stele_p2p_frames_dropped_total: 'grows steadily, but for reason `unreachable`: warn. A peer or the network is too slow.',
-  stele_evidence_total: 'any: page. A member signed two things for one height; see operations.md, "Alarms".',
-  stele_attestation_contradictions_total: 'any: page. A member follows another history than this node; see operations.md, "Alarms".',
-  stele_vault_used_bytes: 'above 80 % of `vault.bytesMax`: warn. A full vault refuses.',
-  stele_vault_damage_total: 'grows: page. A disk loses bits; the vault mends them from other members.',
-  stele_vault_copies_total: 'outcome `failed` keeps growing for 15 min: warn. New records find too few members.',
-  stele_mailbox_deliveries_waiting: 'above 0 for 10 min: warn. A member does not take its mail.',
-  stele_rpc_requests_total: 'code `RPC_INTERNAL` grows: report with the trace id in the log. code `RPC_RATE_LIMITED` grows: a caller is too busy. method `access_permits` does not grow for 5 min: page. The custodian is down, or refused.',
-  stele_rpc_refusals_total: 'code `RPC_REQUEST_SLOW` or `RPC_CONNECTION_LIMIT` grows: somebody holds connections, see the access log of the proxy.',
-  stele_rpc_connections: 'above 1,500 of 2,048: warn. Find who holds them.',
-  stele_rpc_request_duration_seconds: '99th percentile above 1 s for 5 min, but for calls that wait by design: warn.',
-  stele_rpc_subscribers_lagged_total: 'grows: a subscriber reads too slowly.',
+  stele_raft_has_leader: '0 for 1 min: page. Writes have stopped ([runbook](runbooks.md#availability)).',
+  stele_raft_leader_changes: 'More than 3 an hour: warn. Check for slow disks, overload or an unstable network.',
+  stele_raft_voters_reachable: 'Any voter missing for 5 min: warn. Two thirds or fewer for 1 min: page, because custodians release no keys. Without a majority, writes stop too.',
+  stele_raft_applied_index: 'More than 1,000 behind `stele_raft_commit_index` for 1 min: warn. The node or its disk is too slow.',
+  stele_chain_final_height: 'If it stalls while `stele_chain_height` grows, too few members attest. See `stele_chain_finality_lag_seconds`.',
+  stele_chain_finality_lag_seconds: 'Above 10: warn. Above 60: page. Reading stops, because keys are released only for final permits.',
+  stele_mempool_transactions: 'Above 80 % of `mempool.transactionsMax` for 1 min: warn. At the limit, clients get `CONSENSUS_BUSY`.',
+  stele_sync_in_progress: '1 for 30 min: warn. The node is not catching up.',
+  stele_node_repair_mode: '1: page. The node is repairing damaged data and does not vote ([runbook](runbooks.md#repair-mode)).',
+  stele_node_held: '1: page. The node diverged and needs an operator ([runbook](runbooks.md#a-quarantined-node)).',
+  stele_node_fenced: '1: page. The node computes a different state from the voters that rejected its blocks ([runbook](runbooks.md#a-fenced-node)).',
+  stele_storage_ok: 'Rarely seen at 0, because the process exits. Watch `up` and `process_start_time_seconds` instead.',
+  stele_storage_free_bytes: 'Below 10 GiB for 10 min: warn. The process exits when the disk is full.',
+  stele_p2p_connected_nodes: 'Below the number of other voters for 10 min: warn.',
+  stele_p2p_gate_refused_total: 'Steady growth means that strangers are connecting, or that a member uses old keys.',
+  stele_p2p_faults_total: 'If it grows, check the label `code`. A member misbehaves or runs another version.',
+  stele_p2p_bans_total: 'Any increase: warn. Contact that member.',
+  stele_p2p_handler_failures_total: 'Any increase is a bug in this node. Please report it.',
+  stele_p2p_frames_dropped_total: 'Steady growth, except for reason `unreachable`: warn. A peer or the network is too slow.',
+  stele_evidence_total: 'Any increase: page. A member equivocated ([runbook](runbooks.md#divergence-and-membership)).',
+  stele_attestation_contradictions_total: 'Any increase: page. A member follows a different history ([runbook](runbooks.md#conflicting-attestations)).',
+  stele_vault_used_bytes: 'Above 80 % of `vault.bytesMax`: warn. A full vault refuses uploads.',
+  stele_vault_damage_total: 'Any increase: page. The disk is corrupting data; the vault repairs it from other members.',
+  stele_vault_copies_total: 'Outcome `failed` grows for 15 min: warn. New records may reach too few members.',
+  stele_mailbox_deliveries_waiting: 'Above 0 for 10 min: warn. A member is not accepting deliveries.',
+  stele_rpc_requests_total: 'No `access_permits` calls for 5 min: page ([runbook](runbooks.md#a-silent-custodian)). Report any `RPC_INTERNAL` with its trace id. `RPC_RATE_LIMITED` means that a caller is too busy.',
+  stele_rpc_refusals_total: 'If `RPC_REQUEST_SLOW` or `RPC_CONNECTION_LIMIT` grows, a client is holding connections. Check the proxy\'s access log.',
+  stele_rpc_connections: 'Above 1,500 of 2,048: warn. Find the clients that hold them.',
+  stele_rpc_request_duration_seconds: '99th percentile above 1 s for 5 min, excluding calls that wait by design: warn.',
+  stele_rpc_subscribers_lagged_total: 'Growth means that a subscriber reads too slowly.',
 }
 
 /** Names a source registers itself; a wrong one is a bug in a factory. */
@@ -85,12 +85,21 @@ export async function renderMetrics(): Promise<string> {
   const rows = metrics.map(({ name, type, help, labels, path }) => `| \`${name}\` | ${type} | ${labels.map((label) => `\`${label}\``).join(', ') || '–'} | ${cell(help)} | ${cell(ALERTS[name] ?? '–')} | ${path} |`)
   return `# Metrics
 
-<!-- Made by \`node docs/generate.ts\` from the metrics factories in the sources and the alerts in docs/generate/metrics.ts. Do not edit. -->
+<!-- Generated by \`node docs/generate.ts\` from the metrics factories in the sources and the alerts in docs/generate/metrics.ts. Do not edit. -->
 
-Prometheus text at \`GET /metrics\` on the second listener (\`admin.host\`, \`admin.port\`). Names follow etcd for agreement and CometBFT for chain, mempool and peers. No label
-holds a person, an account, a record or text of a peer. Besides these come the process metrics of prom-client (\`process_*\`, \`nodejs_*\`); of those watch
-\`process_start_time_seconds\` (changes more than twice in 15 min: page; the node ends and is started again and again, as with a full disk),
-\`nodejs_eventloop_lag_p99_seconds\` (above 0.2 for 5 min: warn; the node is overloaded and elections may follow) and \`process_resident_memory_bytes\`.
+A node serves Prometheus metrics at \`GET /metrics\` on \`admin.host\` and \`admin.port\`.
+\`ops/alerts.yaml\` has the alert rules, and the [runbooks](runbooks.md) say what to do.
+
+Names follow etcd for consensus, and CometBFT for the chain, mempool and peers. No label contains a
+person, an account, a record or text from a peer.
+
+The node also exports prom-client's \`process_*\` and \`nodejs_*\` metrics. Watch these:
+
+- \`process_start_time_seconds\`: page if it changes more than twice in 15 min. The node is in a
+  crash loop, for example because its disk is full.
+- \`nodejs_eventloop_lag_p99_seconds\`: warn above 0.2 for 5 min. The node is overloaded, which can
+  cause elections.
+- \`process_resident_memory_bytes\`.
 
 | metric | type | labels | meaning | alert | registered in |
 |---|---|---|---|---|---|
@@ -98,10 +107,10 @@ ${rows.join('\n')}
 
 ## Probes
 
-| path | answers |
+| path | response |
 |---|---|
-| \`/livez\` | 200 while the process answers. Restart the process when it does not |
-| \`/readyz\` | 200 when the node should get traffic, else 503 with one line per reason: mode, keys, leader, quorum for writes, quorum for finality, lag, finality, storage. \`?verbose\` lists all checks |
-| \`/healthz\` | as \`/readyz\` |
+| \`/livez\` | 200 while the process responds. Restart it otherwise. |
+| \`/readyz\` | 200 if the node should get traffic, otherwise 503 with one line per failed check. \`?verbose\` lists all checks: mode, keys, leader, write quorum, finality quorum, lag, finality and storage. |
+| \`/healthz\` | The same as \`/readyz\`. |
 `
 }

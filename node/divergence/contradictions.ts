@@ -18,7 +18,7 @@ export class Contradictions {
 
   constructor({ logger, metrics }: { readonly logger: Logger; readonly metrics: MetricsRegister }) {
     this.#logger = logger
-    this.#heard = metrics.counter('stele_attestation_contradictions_total', 'Attestations of members to another block than the one committed here')
+    this.#heard = metrics.counter('stele_attestation_contradictions_total', 'Attestations to a different block from the one this node committed')
   }
 
   /** Every node at most once; ascending by number. */

@@ -52,7 +52,7 @@ export class EvidenceStore {
     this.#path = join(dataDir, 'evidence.ndjson')
     this.#chain = chain
     this.#with = collaborators
-    this.#pieces = collaborators.metrics.counter('stele_evidence_total', 'Pieces of evidence that a member signed two different things where a sound one signs one; alert on any')
+    this.#pieces = collaborators.metrics.counter('stele_evidence_total', 'Items of evidence that a member equivocated')
   }
 
   /** Reads what earlier runs kept. A line that proves nothing is passed over: `stele verify` names it. */

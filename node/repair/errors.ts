@@ -1,7 +1,7 @@
 /** Codes of repair mode. docs/errors.md is generated from these tables. */
 export const REPAIR_ERRORS = {
-  NODE_REPAIR: 'The node found damage in what it stores and serves nothing until it has fetched intact copies, or it differs from the others and waits for its operator (`stele hold show`). Ask another node; `/readyz` of this one says which.',
-  REPAIR_COPY_REFUSED: 'Another member offered an entry that is not the lost one, or cannot prove it. The next member is asked; if it happens often, look at that member.',
+  NODE_REPAIR: 'The node is repairing damaged data or is quarantined, and serves nothing. Ask another node. Operators: see `/readyz` and `stele hold show`.',
+  REPAIR_COPY_REFUSED: 'A peer offered a wrong or unproven copy of a lost entry. The node asks the next peer. If this recurs, investigate that member.',
 } as const
 
 export type RepairErrorCode = keyof typeof REPAIR_ERRORS

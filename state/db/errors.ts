@@ -2,19 +2,19 @@ import { SteleError, errorCode } from '../../primitives/error.ts'
 
 /** Codes of the world state and its database: what each means and what to do next. Never reused for another meaning. */
 export const WORLD_ERRORS = {
-  STATE_LOCKED: 'another process holds this data directory; stop it or choose another directory',
-  STATE_OPEN_FAILED: 'the state database cannot be opened; check path, owner, permissions and free space; if it stays so, delete the state folder: it is made again from the ledger',
-  STATE_MISSING: 'there is no state beside the ledger; of a node: start it once, which makes it again from the ledger, stop it, and run the command again; of a backup: never start a node on it, run the command on the folder of a stopped node',
+  STATE_LOCKED: 'another process uses this data directory; stop it or choose another directory',
+  STATE_OPEN_FAILED: 'the state database cannot be opened; check its path, owner, permissions and free space; if that does not help, delete the state folder and the node rebuilds it from the ledger',
+  STATE_MISSING: 'the folder has a ledger but no state; start and stop the node once to rebuild it; if the folder is a backup, never start a node on it and use a stopped node\'s folder instead',
   STATE_CLOSED: 'the state was used after it was closed',
-  STATE_DAMAGED: 'stored state is not what was written (the details name the key or tree path); delete the state directory and let the ledger replay it',
-  STATE_READ_FAILED: 'the database could not be read; see the cause, check the disk, and restart the node',
-  STATE_VIEW_CLOSED: 'a view of the database was used after it was closed; take a new one, or hold it with `WorldState.read`',
-  STATE_WRITE_FAILED: 'a batch could not be written, for instance because the disk is full; the node stops, free space and restart it',
-  STATE_WRONG_CHAIN: 'this data directory belongs to another chain',
-  STATE_VERSION_UNSUPPORTED: 'the state was written in the format of another version of this program; start that version, or delete the state folder: it is made again from the ledger',
+  STATE_DAMAGED: 'the stored state is damaged at the key or tree path in the details; delete the state folder and the node rebuilds it from the ledger',
+  STATE_READ_FAILED: 'the state database cannot be read; check the disk, then restart the node',
+  STATE_VIEW_CLOSED: 'a database view was used after it was closed; open a new one, or keep it open with `WorldState.read`',
+  STATE_WRITE_FAILED: 'a write to the state database failed, so the node stops; free space and restart it',
+  STATE_WRONG_CHAIN: 'this data directory belongs to another chain; check `dataDir` and `genesis`',
+  STATE_VERSION_UNSUPPORTED: 'another version of Stele wrote this state; start that version, or delete the state folder and the node rebuilds it from the ledger',
   STATE_LAYER_STALE: 'a speculative layer was used after a competing layer became durable or after it was dropped',
-  STATE_LIMIT: 'a key or value exceeds the limits of the state',
-  STATE_CURSOR_INVALID: 'a page cursor does not belong to this query; start again without one',
+  STATE_LIMIT: 'a state key or value exceeds its size limit',
+  STATE_CURSOR_INVALID: 'the page cursor does not belong to this query; start again without a cursor',
 } as const
 
 export type WorldErrorCode = keyof typeof WORLD_ERRORS

@@ -1,14 +1,14 @@
 /** Codes of snapshots: what each means and what to do next. */
 export const SNAPSHOT_ERRORS = {
-  SNAPSHOT_NOT_FOUND: 'There is no such snapshot here, or a file of it is gone. `stele snapshot list` shows what there is.',
-  SNAPSHOT_VERSION_UNSUPPORTED: 'The snapshot was made in a format that this program does not know. Use the program that made it, or take the snapshot of a member that runs this one.',
+  SNAPSHOT_NOT_FOUND: 'The snapshot does not exist, or one of its files is missing. Run `stele snapshot list` to see the available ones.',
+  SNAPSHOT_VERSION_UNSUPPORTED: 'This version of Stele cannot read the snapshot\'s format. Use the version that wrote it, or get a snapshot from a member that runs this version.',
   SNAPSHOT_WRONG_CHAIN: 'The snapshot belongs to another chain. Check which genesis file was given.',
-  SNAPSHOT_INVALID: 'The snapshot breaks a rule, which the details name. Nothing of it was taken; fetch it from another member.',
-  SNAPSHOT_CHUNK_CORRUPT: 'A part of the snapshot is not the one its manifest names. It was not taken; another member is asked.',
-  SNAPSHOT_NOT_CERTIFIED: 'The snapshot\'s block is not final yet, or nothing here proves it. Wait for its certificate, or ask a member that has it.',
-  SNAPSHOT_OTHER_BEGUN: 'Another snapshot was begun in this place. Finish it, or delete what was begun.',
-  SNAPSHOT_UNAVAILABLE: 'No member serves the missing parts of the snapshot now. The node asks again by itself.',
-  SNAPSHOT_NOT_NEEDED: 'This node already holds what the snapshot would bring.',
+  SNAPSHOT_INVALID: 'The snapshot breaks the rule named in the details and was not installed. Fetch it from another member.',
+  SNAPSHOT_CHUNK_CORRUPT: 'A snapshot chunk does not match its manifest and was discarded. The node asks another member.',
+  SNAPSHOT_NOT_CERTIFIED: 'This node has no certificate for the snapshot\'s block. Wait until the block is final, or ask a member that has the certificate.',
+  SNAPSHOT_OTHER_BEGUN: 'This folder holds a different, unfinished snapshot. Finish that one, or delete it.',
+  SNAPSHOT_UNAVAILABLE: 'No member currently serves the missing snapshot chunks. The node retries automatically.',
+  SNAPSHOT_NOT_NEEDED: 'This node already has everything that the snapshot contains.',
 } as const
 
 export type SnapshotErrorCode = keyof typeof SNAPSHOT_ERRORS

@@ -266,7 +266,7 @@ t.test('a sound folder is told in a line a part, an unsound one with place, rule
   t.match(damaged, /✗ ledger .*\n {4}LEDGER_DAMAGED height 2, entry 3, segment 1, offset 16900, 312 bytes\n {6}broken rule: every record matches its checksum \(record entry, repair copy\)\n✓ chain/)
   t.match(damaged, /! chain +not all of it[^]*and 899 more findings[^]*not sound: 900 findings in \/data\n→ .*Start the node/)
   const lost = formatVerifyReport({ ...report, sound: false, findingCount: 2, findings: [{ part: 'ledger', code: 'LEDGER_DAMAGED', rule: 'a' }, { part: 'ledger', code: 'LEDGER_UNREPAIRABLE', rule: 'b' }] })
-  t.match(lost, /\n→ .*member propose replace.*Starting it again does not help\.$/)
+  t.match(lost, /\n→ .*Restarting does not help\..*member propose replace.*replace-a-node\)\.$/)
   t.notMatch(lost, /Start the node/, 'a start would be refused')
 })
 

@@ -121,7 +121,7 @@ t.test('blocks are exported, verified with no node, and served again after they 
   await t.rejects(openOffline(dataDir, rules.chain), { code: 'STATE_MISSING' })
   mkdirSync(join(dataDir, 'state'))
   await t.rejects(openOffline(dataDir, rules.chain), { code: 'STATE_MISSING' }, 'nor with an empty one')
-  t.match(nextStep('STATE_MISSING'), /of a backup: never start a node on it/, 'an old ledger under a number that votes would vote twice')
+  t.match(nextStep('STATE_MISSING'), /is a backup, never start a node on it/, 'an old ledger under a number that votes would vote twice')
   rmSync(join(dataDir, 'state'), { recursive: true })
   renameSync(join(dataDir, 'aside'), join(dataDir, 'state'))
   await t.rejects(openOffline(join(directory, 'nowhere'), rules.chain), { code: 'LEDGER_MISSING' })
