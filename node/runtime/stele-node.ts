@@ -11,7 +11,7 @@ import type { ChainRules } from '../chain/chain-rules.ts'
 import { tailOf } from './consensus-wiring.ts'
 import { ContractVersions } from '../chain/contract-versions.ts'
 import { DiskReadings } from '../chain/disk-usage.ts'
-import { ended } from '../../host/shutdown.ts'
+import { stopInOrder } from '../../host/shutdown.ts'
 import type { ExecutedBlock } from '../chain/executed-block.ts'
 import { Executor } from '../chain/executor.ts'
 import { headerRules } from '../chain/chain-rules.ts'
@@ -48,7 +48,7 @@ export class SteleNode {
   readonly #stopping = new AbortController()
   #parts: NodeParts | undefined
   #starting: Promise<void> | undefined
-  #stopped = false
+  #stopped: Promise<void> | undefined
   #archives: ArchiveShelf | undefined
   #expiryTimer: NodeJS.Timeout | undefined
 
@@ -188,38 +188,47 @@ export class SteleNode {
     await this.#disk.start()
   }
 
-  /** Stops in reverse order; everything acknowledged is on disk. Safe to call twice. */
-  async stop(): Promise<void> {
-    if (this.#stopped) return
-    this.#stopped = true
+  /** Stops in reverse order, and always ends; everything acknowledged is on disk. A second call waits for the first. */
+  stop(): Promise<void> {
+    this.#stopped ??= this.#stop()
+    return this.#stopped
+  }
+
+  async #stop(): Promise<void> {
+    const { logger } = this.#with
     this.#mode.enter('stopping')
     // With a code: what the stop interrupts fails with it, and a failure without one would end the process as a broken invariant.
     this.#stopping.abort(new SteleError({ code: 'NODE_STOPPING', message: 'the node is stopping', retryable: true }))
     // A start under way ends with its own error, which its caller gets; here only its end matters.
-    await this.#starting?.catch((error: unknown) => this.#with.logger.debug({ code: errorCode(error) }, 'the start was ended'))
-    this.#disk.stop()
-    if (this.#parts === undefined) return
-    const { driver, relay, finality, network, verifier, applier, world, ledger, maker, watch, clocks, keeper, pursuit, rosterPursuit, presence } = this.#parts
+    const started = this.#starting?.catch((error: unknown) => logger.debug({ code: errorCode(error) }, 'the start was ended'))
+    try {
+      await stopInOrder([['start', () => started]], logger)
+    } finally {
+      this.#disk.stop()
+      if (this.#parts !== undefined) await this.#stopParts(this.#parts)
+    }
+  }
+
+  async #stopParts(parts: NodeParts): Promise<void> {
+    const { driver, relay, finality, network, verifier, applier, world, ledger, maker, watch, clocks, keeper, pursuit, rosterPursuit, presence } = parts
+    const { logger } = this.#with
     clearInterval(this.#expiryTimer)
     clocks.stop()
     watch.stop()
-    // Writes go on without an election when a leader is stopped in order.
-    if (await driver.handOver()) this.#with.logger.info({}, 'the leadership was handed over')
-    keeper.stop()
-    relay.stop()
-    pursuit.stop()
-    rosterPursuit.stop()
-    const { logger } = this.#with
-    await ended('presence', presence.stop(), logger)
-    driver.stop()
-    finality.stop()
-    await ended('network', network.stop(), logger)
-    await ended('applier', applier.settled(), logger)
-    await ended('snapshots', maker.stop(), logger)
-    await ended('verifier', verifier.stop(), logger)
-    await ended('ledger', ledger.close(), logger)
-    await ended('state', world.close(), logger)
-    this.#archives?.close()
+    await stopInOrder([
+      // Writes go on without an election when a leader is stopped in order.
+      ['leadership', async () => { if (await driver.handOver()) logger.info({}, 'the leadership was handed over') }],
+      ['peer requests', () => { for (const part of [keeper, relay, pursuit, rosterPursuit]) part.stop() }],
+      ['presence', () => presence.stop()],
+      ['consensus', () => { for (const part of [driver, finality]) part.stop() }],
+      ['network', () => network.stop()],
+      ['applier', () => applier.settled()],
+      ['snapshots', () => maker.stop()],
+      ['verifier', () => verifier.stop()],
+      ['ledger', () => ledger.close()],
+      ['state', () => world.close()],
+      ['archives', () => this.#archives?.close()],
+    ], logger)
     logger.info({}, 'node stopped')
   }
 

@@ -2,6 +2,7 @@ import { createTransaction } from '../../primitives/transaction.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { encode } from '../../primitives/codec.ts'
 import { identityCalls } from '../../primitives/calls/identity.ts'
+import { SteleError, errorCode } from '../../primitives/error.ts'
 import { genesisAccountId } from '../../primitives/genesis.ts'
 import type { ChainParameters } from '../../primitives/genesis.ts'
 import { noMetrics, silentLogger } from '../../primitives/ports.ts'
@@ -31,6 +32,8 @@ export interface TestCluster {
   readonly operators: readonly Signer[]
   /** A node that asks to be started again with a snapshot is. */
   startNode(i: number, join?: JoinReason): Promise<SteleNode>
+  /** Stops node `i` and starts it again with a snapshot, in the background. */
+  rejoin(i: number, reason: JoinReason): void
   stopNode(i: number): Promise<void>
   stop(): Promise<void>
   /** A node that leads, once there is one. */
@@ -56,31 +59,46 @@ export async function createCluster(directory: string, count: number, options: {
   const passphrases = files.members.map(({ passphraseFile }) => readFileSync(passphraseFile, 'utf8').trim())
   const operatorKeys = await Promise.all(files.members.map(({ folder }, i) => readKeys(`${folder}/operator.json`, 'operator', passphrases[i]!)))
   const operators = operatorKeys.map(({ sign }) => createSigner(sign))
-  const rejoining: (Promise<SteleNode> | undefined)[] = []
+  const rejoining: (Promise<void> | undefined)[] = []
+  let stopped = false
+  async function rejoin(i: number, reason: JoinReason): Promise<void> {
+    try {
+      await cluster.stopNode(i)
+      await cluster.startNode(i, reason)
+    } catch (error) {
+      if (errorCode(error) !== 'NODE_STOPPING') throw error
+    }
+  }
   const cluster: TestCluster = {
     files, nodes, operators,
     async startNode(i, join) {
+      if (join === undefined) stopped = false
       const { config: path, folder } = files.members[i]!
       const config = { ...loadConfig(path), consensus: options.consensus ?? FAST, ...options.config }
       const keys = await readKeys(`${folder}/node.json`, 'node', passphrases[i]!)
+      if (stopped && join !== undefined) throw new SteleError({ code: 'NODE_STOPPING', message: 'the cluster is stopping' })
       const fileSystem = options.fileSystemOf?.(i)
       const registry = options.registryOf?.(i)
       const node = new SteleNode({ config, genesis: files.genesis, keys }, {
         logger: options.loggerOf?.(i) ?? options.logger ?? silentLogger, metrics: noMetrics, ...(fileSystem === undefined ? {} : { fileSystem }), ...(registry === undefined ? {} : { registry }),
-        join, rejoin: (reason) => { rejoining[i] = cluster.stopNode(i).then(() => cluster.startNode(i, reason)) },
+        join, rejoin: (reason) => cluster.rejoin(i, reason),
         fatal: (error) => options.onFatal === undefined ? process.nextTick(() => { throw error }) : options.onFatal(i, error),
       }, options.executorOf?.(i))
       nodes[i] = node
       await node.start()
       return node
     },
+    rejoin(i, reason) { rejoining[i] = rejoin(i, reason) },
     async stopNode(i) {
       await nodes[i]?.stop()
       nodes[i] = undefined
     },
     async stop() {
+      // A node that rejoins looks for a snapshot until it is stopped, so stop it rather than wait for it.
+      stopped = true
+      const results = await Promise.allSettled(nodes.map((node) => node?.stop()))
       await Promise.all(rejoining)
-      await Promise.all(nodes.map((node) => node?.stop()))
+      for (const result of results) if (result.status === 'rejected') throw result.reason
     },
     async leader() {
       for (;;) {
