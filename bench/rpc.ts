@@ -11,28 +11,14 @@ import autocannon from 'autocannon'
 import Fastify from 'fastify'
 import { silentLogger } from '../primitives/ports.ts'
 import { PrometheusRegister } from '../rpc/metrics-register.ts'
-import type { RpcPorts } from '../rpc/ports.ts'
-import { SAMPLE, SAMPLE_AS_OF } from '../rpc/samples.ts'
 import { RpcServer } from '../rpc/server.ts'
-import type { ChainHead } from '../rpc/shapes/chain.ts'
-import { METHODS } from '../rpc/methods/index.ts'
+import { examplePorts } from '../test/rpc/example-ports.ts'
 
 const seconds = Number(process.argv[2] ?? 4)
 const TRANSACTION_BYTES = 480
 const CONNECTIONS = 32
 
-const absent = (): never => { throw new Error('not part of this benchmark') }
-const accepted = { id: SAMPLE.transaction, status: 'pending', height: null, position: null, code: null, final: false, asOf: SAMPLE_AS_OF } as const
-const head = METHODS.chain_head.examples[0]!.result as ChainHead
-const ports: RpcPorts = {
-  requests: { verify: absent }, reads: { linearizable: absent },
-  transactions: { send: async () => accepted, status: async () => accepted, wait: absent, receipt: absent }, cancellations: { cancel: absent },
-  chain: { head: () => head, info: absent, block: absent, proof: absent, proofs: absent, bundle: absent, memberLinks: absent, keyOf: absent },
-  identity: { account: absent, members: absent }, consents: { list: absent }, records: { list: absent, history: absent }, audit: { audit: absent, permits: absent },
-  vault: { begin: absent, status: absent, putChunk: absent, getChunk: absent, hashes: absent, commit: absent },
-  mailbox: { put: absent, get: absent, delete: absent, list: absent }, cluster: { status: absent, nodeInfo: absent, membership: absent, evidence: absent, releaseCheck: absent },
-  events: { headers: absent, txStatus: absent, audit: absent },
-}
+const ports = examplePorts()
 
 interface Figure { readonly name: string; readonly perSecond: number; readonly p50Ms: number; readonly p99Ms: number; readonly cpuMicros: number }
 

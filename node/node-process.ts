@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { RpcPorts } from '../rpc/ports.ts'
+import type { RpcPorts } from '../rpc/methods/index.ts'
 import { ratesOf } from '../rpc/options.ts'
 import type { RpcOptions } from '../rpc/options.ts'
 import { RpcServer } from '../rpc/server.ts'

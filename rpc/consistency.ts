@@ -1,5 +1,5 @@
 import { Type } from 'typebox'
-import type { RpcPorts } from './ports.ts'
+import type { ReadBarrier } from './ports.ts'
 import { oneOf } from './schema.ts'
 
 /** How fresh a read must be. */
@@ -7,7 +7,7 @@ export const consistency = Type.Optional(oneOf(['local', 'linearizable'], 'local
 export type Consistency = 'local' | 'linearizable' | undefined
 
 /** Waits until a read of this node's state is as fresh as was asked for. Codes to expect: `FRESHNESS_ERRORS`. */
-export function fresh(ports: RpcPorts, wanted: Consistency, context: { readonly signal: AbortSignal }): Promise<void> {
+export function fresh(ports: { readonly reads: ReadBarrier }, wanted: Consistency, context: { readonly signal: AbortSignal }): Promise<void> {
   return wanted === 'linearizable' ? ports.reads.linearizable(context.signal) : Promise.resolve()
 }
 

@@ -2,7 +2,7 @@ import type { Static, TObject, TProperties, TSchema } from 'typebox'
 import { Compile } from 'typebox/compile'
 import type { Validator } from 'typebox/compile'
 import { record } from './schema.ts'
-import type { Caller, RpcPorts } from './ports.ts'
+import type { Caller } from './ports.ts'
 
 /** `read` looks up, `write` submits, `heavy` builds proofs or talks to other nodes, `bulk` moves ciphertext. Limits per class are in options. */
 export const RATE_CLASSES = ['read', 'write', 'heavy', 'bulk'] as const
@@ -35,8 +35,8 @@ export interface CallContext {
   readonly subscriptions: SubscriptionHost | undefined
 }
 
-export interface MethodDefinition<P extends TProperties = TProperties, R extends TSchema = TSchema> {
-  readonly name: string
+export interface MethodDefinition<Ports, Name extends string = string, P extends TProperties = TProperties, R extends TSchema = TSchema> {
+  readonly name: Name
   readonly summary: string
   readonly description?: string
   /** Members in the order of the by-position form. */
@@ -52,7 +52,7 @@ export interface MethodDefinition<P extends TProperties = TProperties, R extends
   readonly timeoutMs?: number
   /** The by-position form is one list of any length that becomes this member. */
   readonly rest?: string
-  handle(ports: RpcPorts, params: Static<TObject<P>>, context: CallContext): Promise<Static<R>> | Static<R>
+  handle(ports: Ports, params: Static<TObject<P>>, context: CallContext): Promise<Static<R>> | Static<R>
 }
 
 /** A method as the dispatcher uses it: types erased, schema compiled, ports bound. */
@@ -70,16 +70,18 @@ export interface BoundMethod {
   handle(params: object, context: CallContext): unknown
 }
 
-/** States a method; only checks types. `params` are given as members, unknown ones are refused. */
-export function defineMethod<const P extends TProperties, R extends TSchema>(definition: Omit<MethodDefinition<P, R>, 'params'> & { readonly params: P }): MethodDefinition<P, R> {
-  return { ...definition, params: record(definition.params) }
+/** Returns the function that defines the methods of a namespace, whose handlers see `Ports`. `params` are given as members, unknown ones are refused. */
+export function methodDefiner<Ports>() {
+  return <const Name extends string, const P extends TProperties, R extends TSchema>(
+    definition: Omit<MethodDefinition<Ports, Name, P, R>, 'params'> & { readonly params: P },
+  ): MethodDefinition<Ports, Name, P, R> => ({ ...definition, params: record(definition.params) })
 }
 
 /** The parts of a definition that do not depend on its parameter types, for lists of unlike methods. */
-export type AnyMethod = Omit<MethodDefinition, 'handle' | 'params'> & { readonly params: TObject; handle(ports: RpcPorts, params: never, context: CallContext): unknown }
+export type AnyMethod<Ports = never> = Omit<MethodDefinition<Ports>, 'handle' | 'params'> & { readonly params: TObject; readonly handle: (ports: Ports, params: never, context: CallContext) => unknown }
 
 /** Compiles the schema of a method (about 1 ms each, once) and ties its handler to the node's ports. */
-export function bindMethod(definition: AnyMethod, ports: RpcPorts): BoundMethod {
+export function bindMethod<Ports>(definition: AnyMethod<Ports>, ports: Ports): BoundMethod {
   const { name, access, rateClass, timeoutMs, rest, params } = definition
   return {
     name, access, rateClass, timeoutMs, rest,
@@ -93,6 +95,6 @@ export function bindMethod(definition: AnyMethod, ports: RpcPorts): BoundMethod 
 }
 
 /** A map, never an object: `__proto__` and `constructor` are simply absent. */
-export function bindMethods(definitions: readonly AnyMethod[], ports: RpcPorts): ReadonlyMap<string, BoundMethod> {
+export function bindMethods<Ports>(definitions: readonly AnyMethod<Ports>[], ports: Ports): ReadonlyMap<string, BoundMethod> {
   return new Map(definitions.map((definition) => [definition.name, bindMethod(definition, ports)]))
 }

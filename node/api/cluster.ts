@@ -3,7 +3,8 @@ import { encode } from '../../primitives/codec.ts'
 import { evidenceSchema } from '../../primitives/evidence.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { believedHeight, certificateQuorum, commitQuorum } from '../../primitives/member-set.ts'
-import type { Caller, ClusterPort, NodeReadings, ReadingsPort } from '../../rpc/ports.ts'
+import type { Caller, NodeReadings, ReadingsPort } from '../../rpc/ports.ts'
+import type { ClusterPort } from '../../rpc/methods/cluster.ts'
 import type { ReleaseCheck as ReleaseCheckJson } from '../../rpc/shapes/access.ts'
 import { membershipOf } from './membership.ts'
 import type { ClusterStatus, EvidenceList, Membership, NodeInfo } from '../../rpc/shapes/cluster.ts'
@@ -17,6 +18,7 @@ import type { SteleNode } from '../runtime/stele-node.ts'
 import { STELE_VERSION, VERSIONS } from '../../host/version.ts'
 import { isCustodian } from './caller-rights.ts'
 import type { Head } from './head.ts'
+import type { ReleaseChecker } from '../../rpc/methods/access.ts'
 
 const METHOD = 'status'
 const STATUS_TIMEOUT_MS = 1_500
@@ -25,7 +27,7 @@ const STATUS_TIMEOUT_MS = 1_500
 interface OwnStatus { readonly role: 'leader' | 'follower' | 'candidate'; readonly term: number; readonly height: number; readonly finalHeight: number; readonly version: string; readonly uptimeMs: number; readonly problems: string[]; readonly refuses: readonly Refusal[] }
 
 /** State of this node and of the whole cluster, asked from every member. */
-export class NodeCluster implements ClusterPort, ReadingsPort {
+export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
   readonly #node: SteleNode
   readonly #release: ReleaseCheck
   readonly #head: Head

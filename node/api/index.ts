@@ -1,5 +1,5 @@
 import type { Logger } from '../../primitives/ports.ts'
-import type { RpcPorts } from '../../rpc/ports.ts'
+import type { RpcPorts } from '../../rpc/methods/index.ts'
 import type { ReleaseCheck } from '../records/release-check.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import type { VaultService } from '../records/vault-service.ts'

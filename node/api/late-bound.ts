@@ -1,7 +1,7 @@
 import { builtInRegistry } from '../../contracts/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { RpcPorts } from '../../rpc/ports.ts'
+import type { RpcPorts } from '../../rpc/methods/index.ts'
 import type { NodeInfo } from '../../rpc/shapes/cluster.ts'
 import { headerRules } from '../chain/chain-rules.ts'
 import type { NodeSettings } from '../runtime/node-parts.ts'

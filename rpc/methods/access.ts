@@ -1,10 +1,35 @@
 import { Type } from 'typebox'
 import { toPageQuery, toProvenPage } from '../cursor.ts'
-import { defineMethod } from '../registry.ts'
+import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF, SAMPLE_TIME_MS } from '../samples.ts'
 import { accountId, auth, cursor, hash, height, limit, order, provenPage, transactionId } from '../schema.ts'
 import { auditEntry, permits, releaseCheck } from '../shapes/access.ts'
 import { callerOf } from '../signed.ts'
+import type { AuditEntry, Permits, ReleaseCheck } from '../shapes/access.ts'
+import type { Caller, PageQuery, ProvenPageOf } from '../ports.ts'
+
+export interface AuditReader {
+  /** Decisions about a subject, permits and denials alike, with proofs where final. */
+  audit(subject: string, page: PageQuery, caller: Caller): Promise<ProvenPageOf<AuditEntry>>
+  /**
+   * Final permits over records this caller is custodian of, in block order, strictly after `after`. Waits up to `waitMs` for the first when there is none.
+   * `next` may stand beyond the last item when the blocks between hold no permit for the caller.
+   */
+  permits(query: { readonly after: { readonly height: number; readonly position: number }; readonly limit: number; readonly waitMs: number }, caller: Caller, signal: AbortSignal): Promise<Permits>
+}
+
+export interface ReleaseChecker {
+  /** Asks the members for their newest appended heads under `nonce` and checks the permit again at the highest. */
+  releaseCheck(check: { readonly request: string; readonly nonce: string }, caller: Caller, signal: AbortSignal): Promise<ReleaseCheck>
+}
+
+/** What the methods of this namespace need from the node. */
+export interface AccessPorts {
+  readonly audit: AuditReader
+  readonly cluster: ReleaseChecker
+}
+
+const defineMethod = methodDefiner<AccessPorts>()
 
 /** Longest wait for a new permit, in ms. */
 const PERMIT_WAIT_MS_MAX = 25_000
@@ -13,7 +38,7 @@ const decision = {
   decision: 'permit', basis: SAMPLE.consent, until: SAMPLE_TIME_MS + 300_000, readerKey: SAMPLE.sealKey, detailsHash: SAMPLE.hash,
 }
 
-export const accessAudit = defineMethod({
+const accessAudit = defineMethod({
   name: 'access_audit',
   summary: 'Lists who asked for the records of a subject, and what was decided.',
   description: 'Permits and denials alike, with the sealed details and a proof of each final one. A node that has pruned a block lists its decisions without time and proof, and names its first block as `firstHeight`. `atHeight` shows the list as it stood at that block, without what came after. For the subject and for auditors of its institution.',
@@ -32,7 +57,7 @@ export const accessAudit = defineMethod({
   },
 })
 
-export const accessReleaseCheck = defineMethod({
+const accessReleaseCheck = defineMethod({
   name: 'access_releaseCheck',
   summary: 'Checks a permit once more before a key is released.',
   description: 'For custodians. The node asks the members for their newest appended heads under the nonce and checks consent, attributes and suspension again at the highest. Without answers from more than two thirds of the members `release` is false. The custodian verifies the signatures itself.',
@@ -51,7 +76,7 @@ export const accessReleaseCheck = defineMethod({
   handle: (ports, { request, nonce }, context) => ports.cluster.releaseCheck({ request, nonce }, callerOf(context), context.signal),
 })
 
-export const accessPermits = defineMethod({
+const accessPermits = defineMethod({
   name: 'access_permits',
   summary: 'Follows the final permits over records in the care of the caller.',
   description: 'For custodians. Answers in block order, strictly after the given place, and waits up to `waitMs` when there is nothing yet. Go on with `next`.',
@@ -72,3 +97,5 @@ export const accessPermits = defineMethod({
     // A height alone means after the whole block.
     ports.audit.permits({ after: { height: afterHeight, position: afterPosition ?? 0xffff_ffff }, limit: items, waitMs }, callerOf(context), context.signal),
 })
+
+export const accessMethods = [accessAudit, accessReleaseCheck, accessPermits] as const

@@ -1,19 +1,49 @@
 import { Type } from 'typebox'
 import { rpcError } from '../refuse.ts'
-import { defineMethod } from '../registry.ts'
+import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF, SAMPLE_TIME_MS } from '../samples.ts'
 import { callerOf } from '../signed.ts'
 import { accountId, auth, consentId, hash, height, hexUpTo, oneOf, recordId, transactionId } from '../schema.ts'
 import { STATE_KEYS_MAX } from '../../primitives/state-bundle.ts'
-import type { RpcPorts } from '../ports.ts'
 import { block, chainHead, chainInfo, memberLinks, proofBundle, stateProof, stateProofs } from '../shapes/chain.ts'
+import type { Block, ChainHead, ChainInfo, MemberLinks, ProofBundleText, StateProof, StateProofs } from '../shapes/chain.ts'
+import type { Caller } from '../ports.ts'
+
+export type BlockSelector = { readonly height: number } | { readonly hash: string } | 'committed' | 'final'
+
+export interface ChainReader {
+  info(): Promise<ChainInfo>
+  head(): Promise<ChainHead> | ChainHead
+  /** With `bodies` transactions and receipts too; the caller has been checked for a member role by then. */
+  block(selector: BlockSelector, bodies: boolean): Promise<Block>
+  /** Inclusion or absence proof of a state key at the newest final height or at `atHeight`. */
+  proof(query: { readonly key: string; readonly atHeight: number | null }, caller: Caller): Promise<StateProof>
+  /** Of the first keys as many as fit into an answer. */
+  proofs(keys: readonly string[], caller: Caller): Promise<StateProofs>
+  /**
+   * One file with the receipt of a transaction, the proof of a state key, or both, and all that leads from genesis (or the block with the hash `checkpoint`) to the certificate.
+   * Throws `RPC_NOT_FOUND`, or `RPC_UNAVAILABLE` while the blocks are not final.
+   */
+  bundle(query: { readonly transaction: string | null; readonly key: string | null; readonly checkpoint: string | null }, caller: Caller | undefined): Promise<ProofBundleText>
+  /** The steps from the genesis set of voters to the newest that is final. */
+  memberLinks(): Promise<MemberLinks>
+  /** State key of a thing a caller can name without knowing the key layout. */
+  keyOf(thing: { readonly kind: 'account' | 'consent' | 'record' | 'member'; readonly id: string }): string
+}
+
+/** What the methods of this namespace need from the node. */
+export interface ChainPorts {
+  readonly chain: ChainReader
+}
+
+const defineMethod = methodDefiner<ChainPorts>()
 
 const summary = {
   height: 1042, hash: SAMPLE.block, parent: SAMPLE.parent, term: 7, epoch: 0, timeMs: SAMPLE_TIME_MS, proposer: 2, transactions: 12,
   stateRoot: SAMPLE.root, txRoot: SAMPLE.hash, eventRoot: SAMPLE.hash, final: true,
 }
 
-export const chainInfoMethod = defineMethod({
+const chainInfoMethod = defineMethod({
   name: 'chain_info',
   summary: 'Names the chain: its id, genesis, versions and size.',
   params: {},
@@ -25,7 +55,7 @@ export const chainInfoMethod = defineMethod({
   handle: (ports) => ports.chain.info(),
 })
 
-export const chainHeadMethod = defineMethod({
+const chainHeadMethod = defineMethod({
   name: 'chain_head',
   summary: 'Gives the newest committed block and the newest final one.',
   params: {},
@@ -37,7 +67,7 @@ export const chainHeadMethod = defineMethod({
   handle: (ports) => ports.chain.head(),
 })
 
-export const chainBlock = defineMethod({
+const chainBlock = defineMethod({
   name: 'chain_block',
   summary: 'Gives a committed block: its header and certificate, and its body to accounts of a member.',
   description: 'Name a height, a hash, or the newest committed (as without any) or final block. `bodies` needs a request signed by an account of kind institution.',
@@ -60,7 +90,7 @@ export const chainBlock = defineMethod({
   },
 })
 
-export const chainProof = defineMethod({
+const chainProof = defineMethod({
   name: 'chain_proof',
   summary: 'Proves what the state holds, or does not hold, under a key.',
   description: 'Name the key itself, or the account, consent or record it belongs to. The proof verifies offline against the members of genesis. Members and accounts are proven to any account; a record or a consent to its patient and the patient\'s institution, a consent to its grantee too, a section of a record to whoever holds a permit for it; what is kept under an account to that account; everything to institutions.',
@@ -78,7 +108,7 @@ export const chainProof = defineMethod({
   },
 })
 
-export const chainProofs = defineMethod({
+const chainProofs = defineMethod({
   name: 'chain_proofs',
   summary: 'Proves what the state holds, or does not hold, under several keys at one height.',
   description: 'For institutions, who check many consents at once, and for readers about the sections that a permit names. One certificate proves all; the answer covers the first keys, as many as fit.',
@@ -94,7 +124,7 @@ export const chainProofs = defineMethod({
 interface Subject { readonly key?: string; readonly account?: string; readonly consent?: string; readonly record?: string }
 
 /** State keys of the things a caller named. */
-function keysOf(ports: RpcPorts, { key, account, consent, record }: Subject): string[] {
+function keysOf(ports: ChainPorts, { key, account, consent, record }: Subject): string[] {
   return [
     ...(key === undefined ? [] : [key]),
     ...(account === undefined ? [] : [ports.chain.keyOf({ kind: 'account', id: account })]),
@@ -103,7 +133,7 @@ function keysOf(ports: RpcPorts, { key, account, consent, record }: Subject): st
   ]
 }
 
-export const chainBundle = defineMethod({
+const chainBundle = defineMethod({
   name: 'chain_bundle',
   summary: 'Gives one file that proves a transaction, a state key, or both, with no node.',
   description: 'The receipt of `transaction`, the presence or absence of one of `key`, `account`, `consent` and `record` (as `chain_proof`, which says who may), the certificate, and every change of members from genesis to it. `checkpoint` names a final block the verifier pins: the proof then begins there. Save the text byte for byte; `stele verify proof` checks it.',
@@ -124,7 +154,7 @@ export const chainBundle = defineMethod({
   },
 })
 
-export const chainMembers = defineMethod({
+const chainMembers = defineMethod({
   name: 'chain_members',
   summary: 'Leads from the voters of genesis to those of now: every change of members with the certificate of the voters before it.',
   params: {},
@@ -135,3 +165,5 @@ export const chainMembers = defineMethod({
   rateClass: 'heavy',
   handle: (ports) => ports.chain.memberLinks(),
 })
+
+export const chainMethods = [chainInfoMethod, chainHeadMethod, chainBlock, chainProof, chainProofs, chainBundle, chainMembers] as const

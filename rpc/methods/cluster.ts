@@ -1,8 +1,23 @@
-import { defineMethod } from '../registry.ts'
+import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF, SAMPLE_TIME_MS } from '../samples.ts'
 import { clusterStatus, evidenceList, membership, nodeInfo } from '../shapes/cluster.ts'
+import type { ClusterStatus, EvidenceList, Membership, NodeInfo } from '../shapes/cluster.ts'
 
-export const clusterStatusMethod = defineMethod({
+export interface ClusterPort {
+  status(signal: AbortSignal): Promise<ClusterStatus>
+  nodeInfo(): NodeInfo
+  membership(): Membership
+  evidence(): EvidenceList
+}
+
+/** What the methods of this namespace need from the node. */
+export interface ClusterPorts {
+  readonly cluster: ClusterPort
+}
+
+const defineMethod = methodDefiner<ClusterPorts>()
+
+const clusterStatusMethod = defineMethod({
   name: 'cluster_status',
   summary: 'Shows every node as this one sees it: role, term, height, lag, and how many more may fail.',
   params: {},
@@ -21,7 +36,7 @@ export const clusterStatusMethod = defineMethod({
   handle: (ports, _params, context) => ports.cluster.status(context.signal),
 })
 
-export const clusterEvidence = defineMethod({
+const clusterEvidence = defineMethod({
   name: 'cluster_evidence',
   summary: 'Lists what proves that members signed two different things.',
   description: 'What this node found or was told, oldest first; empty when all is well. One item per misdeed, at most 100 per node. Kept in evidence.ndjson of the data folder.',
@@ -34,7 +49,7 @@ export const clusterEvidence = defineMethod({
   handle: (ports) => ports.cluster.evidence(),
 })
 
-export const nodeInfoMethod = defineMethod({
+const nodeInfoMethod = defineMethod({
   name: 'node_info',
   summary: 'Describes the node that answers.',
   params: {},
@@ -52,7 +67,7 @@ export const nodeInfoMethod = defineMethod({
   handle: (ports) => ports.cluster.nodeInfo(),
 })
 
-export const clusterMembership = defineMethod({
+const clusterMembership = defineMethod({
   name: 'cluster_membership',
   summary: 'Shows who takes part by the ledger, which numbers come next, the proposals and votes, and how far each node is, as the answering node sees it.',
   params: {},
@@ -73,3 +88,5 @@ export const clusterMembership = defineMethod({
   rateClass: 'read',
   handle: (ports) => ports.cluster.membership(),
 })
+
+export const clusterMethods = [clusterStatusMethod, clusterMembership, clusterEvidence, nodeInfoMethod] as const

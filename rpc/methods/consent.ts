@@ -1,13 +1,27 @@
 import { Type } from 'typebox'
 import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import { toPage, toPageQuery } from '../cursor.ts'
-import { defineMethod } from '../registry.ts'
+import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF, SAMPLE_TIME_MS } from '../samples.ts'
 import { accountId, auth, cursor, limit, order, page } from '../schema.ts'
 import { consent } from '../shapes/consent.ts'
 import { callerOf } from '../signed.ts'
+import type { Consent } from '../shapes/consent.ts'
+import type { Caller, PageOf, PageQuery, ReadBarrier } from '../ports.ts'
 
-export const consentList = defineMethod({
+export interface ConsentReader {
+  list(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Consent>>
+}
+
+/** What the methods of this namespace need from the node. */
+export interface ConsentPorts {
+  readonly consents: ConsentReader
+  readonly reads: ReadBarrier
+}
+
+const defineMethod = methodDefiner<ConsentPorts>()
+
+const consentList = defineMethod({
   name: 'consent_list',
   summary: 'Lists the consents of a patient account.',
   params: { patient: accountId, limit: Type.Optional(limit), cursor: Type.Optional(cursor), order: Type.Optional(order), auth, consistency },
@@ -31,3 +45,5 @@ export const consentList = defineMethod({
     return toPage(key, await ports.consents.list(params.patient, toPageQuery(key, params), callerOf(context)))
   },
 })
+
+export const consentMethods = [consentList] as const

@@ -1,11 +1,26 @@
 import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
-import { defineMethod } from '../registry.ts'
+import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF, SAMPLE_TIME_MS } from '../samples.ts'
 import { accountId, auth } from '../schema.ts'
 import { account, members } from '../shapes/identity.ts'
 import { callerOf } from '../signed.ts'
+import type { Account, Members } from '../shapes/identity.ts'
+import type { Caller, ReadBarrier } from '../ports.ts'
 
-export const identityAccount = defineMethod({
+export interface IdentityReader {
+  account(id: string, caller: Caller): Promise<Account>
+  members(): Promise<Members>
+}
+
+/** What the methods of this namespace need from the node. */
+export interface IdentityPorts {
+  readonly identity: IdentityReader
+  readonly reads: ReadBarrier
+}
+
+const defineMethod = methodDefiner<IdentityPorts>()
+
+const identityAccount = defineMethod({
   name: 'identity_account',
   summary: 'Gives an account: its kind, keys and certified attributes.',
   params: { account: accountId, auth, consistency },
@@ -26,7 +41,7 @@ export const identityAccount = defineMethod({
   },
 })
 
-export const identityMembers = defineMethod({
+const identityMembers = defineMethod({
   name: 'identity_members',
   summary: 'Lists the member institutions with their nodes and public keys.',
   params: {},
@@ -40,3 +55,5 @@ export const identityMembers = defineMethod({
   rateClass: 'read',
   handle: (ports) => ports.identity.members(),
 })
+
+export const identityMethods = [identityAccount, identityMembers] as const

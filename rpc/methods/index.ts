@@ -1,27 +1,48 @@
+/** Collects the namespaces. A new namespace adds its methods to `methods` and its ports to `RpcPorts`. */
 import type { Static } from 'typebox'
-import { accessAudit, accessPermits, accessReleaseCheck } from './access.ts'
-import { chainBlock, chainBundle, chainHeadMethod, chainInfoMethod, chainMembers, chainProof, chainProofs } from './chain.ts'
-import { clusterEvidence, clusterMembership, clusterStatusMethod, nodeInfoMethod } from './cluster.ts'
-import { consentList } from './consent.ts'
-import { identityAccount, identityMembers } from './identity.ts'
-import { recordHistory, recordList } from './record.ts'
-import { nodeSubscribe, nodeUnsubscribe } from './subscription.ts'
-import { txCancel, txReceiptMethod, txSend, txStatusMethod, txWait } from './tx.ts'
-import { mailboxDelete, mailboxGet, mailboxList, mailboxPut, vaultBegin, vaultCommit, vaultHashes, vaultStatus } from './vault.ts'
+import type { RequestVerifier } from '../ports.ts'
 import type { AnyMethod } from '../registry.ts'
+import { accessMethods, type AccessPorts } from './access.ts'
+import { chainMethods, type ChainPorts } from './chain.ts'
+import { clusterMethods, type ClusterPorts } from './cluster.ts'
+import { consentMethods, type ConsentPorts } from './consent.ts'
+import { identityMethods, type IdentityPorts } from './identity.ts'
+import { recordMethods, type RecordPorts } from './record.ts'
+import { subscriptionMethods, type SubscriptionPorts } from './subscription.ts'
+import { txMethods, type TxPorts } from './tx.ts'
+import { vaultMethods, type VaultPorts } from './vault.ts'
 
-/** Every method by its name: the one table behind validation, OpenRPC, the docs page and the types of clients. */
-export const METHODS = {
-  tx_send: txSend, tx_status: txStatusMethod, tx_wait: txWait, tx_cancel: txCancel, tx_receipt: txReceiptMethod,
-  chain_info: chainInfoMethod, chain_head: chainHeadMethod, chain_block: chainBlock, chain_proof: chainProof, chain_proofs: chainProofs, chain_bundle: chainBundle, chain_members: chainMembers,
-  identity_account: identityAccount, identity_members: identityMembers,
-  consent_list: consentList, record_list: recordList, record_history: recordHistory,
-  access_audit: accessAudit, access_releaseCheck: accessReleaseCheck, access_permits: accessPermits,
-  vault_begin: vaultBegin, vault_status: vaultStatus, vault_hashes: vaultHashes, vault_commit: vaultCommit,
-  vault_mailbox_put: mailboxPut, vault_mailbox_get: mailboxGet, vault_mailbox_delete: mailboxDelete, vault_mailbox_list: mailboxList,
-  cluster_status: clusterStatusMethod, cluster_membership: clusterMembership, cluster_evidence: clusterEvidence, node_info: nodeInfoMethod, node_subscribe: nodeSubscribe, node_unsubscribe: nodeUnsubscribe,
-}
-export const methodList: readonly AnyMethod[] = Object.values(METHODS)
+/** Everything the RPC server needs from the node. */
+export type RpcPorts = { readonly requests: RequestVerifier }
+  & TxPorts
+  & ChainPorts
+  & IdentityPorts
+  & ConsentPorts
+  & RecordPorts
+  & AccessPorts
+  & VaultPorts
+  & ClusterPorts
+  & SubscriptionPorts
 
-/** Parameter and result types of every method, for clients: `MethodMap['tx_send']['params']`. */
-export type MethodMap = { [Name in keyof typeof METHODS]: { params: Static<(typeof METHODS)[Name]['params']>; result: Static<(typeof METHODS)[Name]['result']> } }
+const methods = [
+  ...txMethods,
+  ...chainMethods,
+  ...identityMethods,
+  ...consentMethods,
+  ...recordMethods,
+  ...accessMethods,
+  ...vaultMethods,
+  ...clusterMethods,
+  ...subscriptionMethods,
+] as const
+
+/** Every method: the one list behind validation, OpenRPC, docs/rpc.md and the types of clients. */
+export const methodList: readonly AnyMethod<RpcPorts>[] = methods
+
+type Methods = { readonly [Method in (typeof methods)[number] as Method['name']]: Method }
+
+/** The same methods by name. */
+export const METHODS = Object.fromEntries(methods.map((method) => [method.name, method])) as Methods
+
+/** Parameter and result types of every method: `MethodMap['tx_send']['params']`. */
+export type MethodMap = { [Name in keyof Methods]: { params: Static<Methods[Name]['params']>; result: Static<Methods[Name]['result']> } }

@@ -1,11 +1,28 @@
 import { Type } from 'typebox'
 import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import { toPageQuery, toProvenPage } from '../cursor.ts'
-import { defineMethod } from '../registry.ts'
+import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF, SAMPLE_TIME_MS } from '../samples.ts'
 import { accountId, auth, cursor, limit, order, provenPage, recordId } from '../schema.ts'
 import { recordVersion } from '../shapes/record.ts'
 import { callerOf } from '../signed.ts'
+import type { RecordVersion } from '../shapes/record.ts'
+import type { Caller, PageQuery, ProvenPageOf, ReadBarrier } from '../ports.ts'
+
+export interface RecordReader {
+  /** Newest version of each record of a subject. */
+  list(subject: string, page: PageQuery, caller: Caller): Promise<ProvenPageOf<RecordVersion>>
+  /** All versions of one record. */
+  history(record: string, page: PageQuery, caller: Caller): Promise<ProvenPageOf<RecordVersion>>
+}
+
+/** What the methods of this namespace need from the node. */
+export interface RecordPorts {
+  readonly records: RecordReader
+  readonly reads: ReadBarrier
+}
+
+const defineMethod = methodDefiner<RecordPorts>()
 
 const paging = { limit: Type.Optional(limit), cursor: Type.Optional(cursor), order: Type.Optional(order), auth, consistency }
 const errors = ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', 'RPC_CURSOR_INVALID', ...FRESHNESS_ERRORS]
@@ -16,7 +33,7 @@ const sample = {
   receipts: [{ node: 2, signature: SAMPLE.signature }], registrar: SAMPLE.account, registeredBy: SAMPLE.transaction, registeredAt: 950, bundle: SAMPLE.bytes,
 }
 
-export const recordList = defineMethod({
+const recordList = defineMethod({
   name: 'record_list',
   summary: 'Lists the records of a subject, each with its newest version.',
   description: 'The newest is that by the subject\'s institution or, where it may write what it replaces, the one that began the record; `record_history` lists all. Commitments and opaque tags only; what a record says is off the ledger. A node that has pruned the block of a registration lists the version without its transaction, storage receipts and proof, and names its first block as `firstHeight`.',
@@ -33,7 +50,7 @@ export const recordList = defineMethod({
   },
 })
 
-export const recordHistory = defineMethod({
+const recordHistory = defineMethod({
   name: 'record_history',
   summary: 'Lists all versions of one record.',
   params: { record: recordId, ...paging },
@@ -48,3 +65,5 @@ export const recordHistory = defineMethod({
     return toProvenPage(key, await ports.records.history(params.record, toPageQuery(key, params), callerOf(context)))
   },
 })
+
+export const recordMethods = [recordList, recordHistory] as const

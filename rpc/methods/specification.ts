@@ -1,6 +1,8 @@
 import { Type } from 'typebox'
-import { defineMethod } from '../registry.ts'
+import { methodDefiner } from '../registry.ts'
 import type { AnyMethod } from '../registry.ts'
+
+const defineMethod = methodDefiner<unknown>()
 
 /*
  * The methods that the examples of the JSON-RPC 2.0 specification (§7) call, so that a running node can be checked against them word by
@@ -31,4 +33,4 @@ const notification = (name: string) => defineMethod({
   handle: () => null,
 })
 
-export const specificationMethods: readonly AnyMethod[] = [subtract, sum, getData, notification('update'), notification('notify_hello'), notification('notify_sum')]
+export const specificationMethods: readonly AnyMethod<unknown>[] = [subtract, sum, getData, notification('update'), notification('notify_hello'), notification('notify_sum')]

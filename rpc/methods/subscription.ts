@@ -1,9 +1,39 @@
 import { Type } from 'typebox'
 import { rpcError } from '../refuse.ts'
-import { defineMethod } from '../registry.ts'
+import { methodDefiner } from '../registry.ts'
 import type { CallContext, SubscriptionHost } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'
 import { accountId, auth, oneOf, record, transactionId } from '../schema.ts'
+import type { AuditEntry } from '../shapes/access.ts'
+import type { BlockSummary } from '../shapes/chain.ts'
+import type { TxStatus } from '../shapes/transaction.ts'
+import type { Caller } from '../ports.ts'
+
+/** One thing that happened. `cursor` is the feed's own (printable, ≤ 128 characters); going on after it neither skips nor repeats. */
+export interface FeedItem<T> {
+  readonly cursor: string
+  /** Absent in the first item of `headers` and `audit` from now on: it says where that is, for a reader who loses the connection before anything happens. */
+  readonly value?: T
+}
+
+/**
+ * Endless streams in order. They are pulled: a feed reads older items from the store, and holds nothing for a reader that does not ask.
+ * `after` null: from now on. `RPC_CURSOR_INVALID` for a cursor that is none of this feed, thrown at once rather than
+ * by the iterable, so that it answers the call. The iterable ends when `signal` aborts.
+ */
+export interface EventFeed {
+  headers(after: string | null, signal: AbortSignal): AsyncIterable<FeedItem<BlockSummary>>
+  /** Present status of each id first, then every change, until all are final, failed and final, or expired. */
+  txStatus(ids: readonly string[], after: string | null, signal: AbortSignal): AsyncIterable<FeedItem<TxStatus>>
+  audit(subject: string, caller: Caller, after: string | null, signal: AbortSignal): AsyncIterable<FeedItem<AuditEntry>>
+}
+
+/** What the methods of this namespace need from the node. */
+export interface SubscriptionPorts {
+  readonly events: EventFeed
+}
+
+const defineMethod = methodDefiner<SubscriptionPorts>()
 
 const subscriptionId = Type.String({ pattern: '^[0-9a-f]{16}$', description: 'id of the subscription on this connection' })
 const IDS_MAX = 256
@@ -18,7 +48,7 @@ function hostOf(context: CallContext): SubscriptionHost {
 }
 const wants = (path: string, message: string) => rpcError('RPC_PARAMS_INVALID', 'the filter does not fit the topic', { issues: [{ path: `/params/filter${path}`, message }] })
 
-export const nodeSubscribe = defineMethod({
+const nodeSubscribe = defineMethod({
   name: 'node_subscribe',
   summary: 'Subscribes this WebSocket to headers, to the status of transactions, or to the audit trail of an account.',
   description: 'Pushes are notifications `node_subscription` with `subscription`, `result` and `cursor`. Give the last cursor seen as `options.after` to go on without gap or repeat; `headers` and `audit` without it begin with a push that has a cursor and no `result`. `audit` needs a signed request.',
@@ -48,7 +78,7 @@ export const nodeSubscribe = defineMethod({
   },
 })
 
-export const nodeUnsubscribe = defineMethod({
+const nodeUnsubscribe = defineMethod({
   name: 'node_unsubscribe',
   summary: 'Ends a subscription of this WebSocket.',
   params: { subscription: subscriptionId },
@@ -62,3 +92,5 @@ export const nodeUnsubscribe = defineMethod({
     return true
   },
 })
+
+export const subscriptionMethods = [nodeSubscribe, nodeUnsubscribe] as const

@@ -1,12 +1,40 @@
 import { Type } from 'typebox'
-import type { RpcPorts } from '../ports.ts'
 import { rpcError } from '../refuse.ts'
-import { defineMethod } from '../registry.ts'
+import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF } from '../samples.ts'
 import { auth, hexUpTo, oneOf, transactionId } from '../schema.ts'
 import { callerOf } from '../signed.ts'
 import { txCancellation, txReceipt, txStatus } from '../shapes/transaction.ts'
-import type { TxStatus } from '../shapes/transaction.ts'
+import type { TxCancellation, TxReceipt, TxStatus } from '../shapes/transaction.ts'
+import type { Caller } from '../ports.ts'
+
+/** Takes transactions and tells what became of them. */
+export interface TransactionGate {
+  /**
+   * Decodes strictly, verifies once, admits to the mempool; a follower passes it on. Resolves when the node holds it (`pending` or further);
+   * the same bytes again give the present status. Throws CODEC_*, TX_*, CONSENSUS_* when refused at the door.
+   */
+  send(transaction: Uint8Array): Promise<TxStatus>
+  status(id: string): Promise<TxStatus>
+  /** Resolves at `until` or beyond, at `failed` or `expired`, after `timeoutMs`, or when `signal` aborts; with the status then. Never throws for a timeout. */
+  wait(id: string, until: 'committed' | 'final', timeoutMs: number, signal: AbortSignal): Promise<TxStatus>
+  /** Throws `RPC_NOT_FOUND` when no block holds the transaction. */
+  receipt(id: string): Promise<TxReceipt>
+}
+
+/** Takes waiting transactions back. */
+export interface TransactionCanceller {
+  /** `auth`: the signed request itself, which every member verifies. Throws `RPC_FORBIDDEN` for another account's transaction, `CONSENSUS_BUSY`. */
+  cancel(id: string, auth: string, caller: Caller, signal: AbortSignal): Promise<TxCancellation>
+}
+
+/** What the methods of this namespace need from the node. */
+export interface TxPorts {
+  readonly transactions: TransactionGate
+  readonly cancellations: TransactionCanceller
+}
+
+const defineMethod = methodDefiner<TxPorts>()
 
 /** Longest wait for an outcome, in ms, and the wait when none is named. */
 export const WAIT_MS_MAX = 60_000
@@ -25,13 +53,13 @@ const toBytes = (hex: string): Uint8Array => {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
 }
 
-async function send(ports: RpcPorts, transaction: string, wait: 'none' | 'accepted' | 'committed' | 'final', waitMs: number, signal: () => AbortSignal): Promise<TxStatus> {
+async function send(ports: TxPorts, transaction: string, wait: 'none' | 'accepted' | 'committed' | 'final', waitMs: number, signal: () => AbortSignal): Promise<TxStatus> {
   const status = await ports.transactions.send(toBytes(transaction))
   if (wait === 'none' || wait === 'accepted') return status
   return ports.transactions.wait(status.id, wait, waitMs, signal())
 }
 
-export const txSend = defineMethod({
+const txSend = defineMethod({
   name: 'tx_send',
   summary: 'Submits a signed transaction.',
   description: 'The signature inside authorises it; nothing else does. Sending the same bytes again is harmless and tells the present status. `wait`: `none` and `accepted` return once the node holds it, `committed` and `final` once it is so or `timeoutMs` is over; the answer then says `pending` and carries the id. A timeout is never a failure.',
@@ -45,7 +73,7 @@ export const txSend = defineMethod({
   handle: (ports, { transaction, wait = 'accepted', timeoutMs: waitMs = WAIT_MS }, context) => send(ports, transaction, wait, waitMs, () => context.signal),
 })
 
-export const txStatusMethod = defineMethod({
+const txStatusMethod = defineMethod({
   name: 'tx_status',
   summary: 'Tells what became of a transaction.',
   description: '`unknown` means that this node does not know it, not that it failed.',
@@ -58,7 +86,7 @@ export const txStatusMethod = defineMethod({
   handle: (ports, { id }) => ports.transactions.status(id),
 })
 
-export const txWait = defineMethod({
+const txWait = defineMethod({
   name: 'tx_wait',
   summary: 'Waits until a transaction is committed or final.',
   description: 'Returns earlier when it fails or expires, and at the end of `timeoutMs` with the status it has then.',
@@ -72,7 +100,7 @@ export const txWait = defineMethod({
   handle: (ports, { id, until = 'committed', timeoutMs: waitMs = WAIT_MS }, context) => ports.transactions.wait(id, until, waitMs, context.signal),
 })
 
-export const txCancel = defineMethod({
+const txCancel = defineMethod({
   name: 'tx_cancel',
   summary: 'Takes back a transaction that still waits.',
   description: 'For the account that signed it. The node and every voter that can be reached take it out of their queues and refuse it from then on. `withdrawn`: all voters have done so. `partly`: some did not answer and may still include it until its `validUntil`. `tooLate`: it stands in a block; `included` is not committed yet, and if that block is dropped it does not wait for another. `unknown`: no voter held it. Nothing on the ledger forbids the transaction, so certainty comes only with its expiry.',
@@ -85,7 +113,7 @@ export const txCancel = defineMethod({
   handle: (ports, params, context) => ports.cancellations.cancel(params.id, params.auth, callerOf(context), context.signal),
 })
 
-export const txReceiptMethod = defineMethod({
+const txReceiptMethod = defineMethod({
   name: 'tx_receipt',
   summary: 'Gives the receipt of a transaction, with the proof that stands without any node.',
   params: { id: transactionId },
@@ -103,3 +131,5 @@ export const txReceiptMethod = defineMethod({
     return receipt
   },
 })
+
+export const txMethods = [txSend, txStatusMethod, txWait, txCancel, txReceiptMethod] as const

@@ -1,10 +1,39 @@
 import { Type } from 'typebox'
 import { RECORD_LIMITS } from '../../primitives/calls/records.ts'
-import { defineMethod } from '../registry.ts'
+import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF, SAMPLE_TIME_MS } from '../samples.ts'
 import { auth, blobId, hash, hexUpTo, memberNumber, record, recordId, transactionId, u64 } from '../schema.ts'
 import { blobHashes, blobStatus, mailboxEntry, mailboxItem, mailboxKind, storageReceipts } from '../shapes/vault.ts'
 import { callerOf } from '../signed.ts'
+import type { BlobHashes, BlobStatus, MailboxEntry, MailboxItem, StorageReceipts } from '../shapes/vault.ts'
+import type { Caller } from '../ports.ts'
+
+/** Ciphertext off the ledger. Blob and record ids are hex. Every call says who asks; the port decides whether that account may. */
+export interface VaultPort {
+  begin(blob: { readonly blob: string; readonly size: string; readonly chunkRoot: string }, caller: Caller): Promise<BlobStatus>
+  status(blob: string, caller: Caller): Promise<BlobStatus>
+  putChunk(blob: string, index: number, bytes: Uint8Array, caller: Caller): Promise<void>
+  getChunk(blob: string, index: number, caller: Caller): Promise<Uint8Array>
+  hashes(blob: string, caller: Caller): Promise<BlobHashes>
+  /** Checks the blobs, replicates them and gathers storage receipts for one record version. A blob that brings its `bytes` (one chunk, hex) is stored first. */
+  commit(version: { readonly record: string; readonly version: number; readonly custodians: readonly number[]; readonly blobs: readonly { readonly blob: string; readonly size: string; readonly bytes?: string }[] }, caller: Caller, signal: AbortSignal): Promise<StorageReceipts>
+}
+
+export interface MailboxPort {
+  /** False when the entry stays here alone: the other members take none such from this one. */
+  put(entry: Omit<MailboxEntry, 'storedAt'>, caller: Caller): Promise<boolean>
+  get(request: string, section: number, kind: MailboxItem['kind'], caller: Caller): Promise<MailboxEntry>
+  delete(request: string, section: number, kind: MailboxItem['kind'], caller: Caller): Promise<boolean>
+  list(request: string, caller: Caller): Promise<MailboxItem[]>
+}
+
+/** What the methods of this namespace need from the node. */
+export interface VaultPorts {
+  readonly vault: VaultPort
+  readonly mailbox: MailboxPort
+}
+
+const defineMethod = methodDefiner<VaultPorts>()
 
 /** Replication talks to other nodes about up to 100 MB. */
 const COMMIT_MS_MAX = 120_000
@@ -15,7 +44,7 @@ const status = { blob: SAMPLE.blob, size: '2097184', chunks: 2, missing: [[1, 1]
 const entry = { request: SAMPLE.transaction, section: 1, kind: 'key', sealed: SAMPLE.bytes, storedAt: SAMPLE_TIME_MS } as const
 const refusals = ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED']
 
-export const vaultBegin = defineMethod({
+const vaultBegin = defineMethod({
   name: 'vault_begin',
   summary: 'Begins or resumes the upload of a ciphertext blob.',
   description: 'Chunks then go to PUT /vault/<blob>/<index> as octets. The answer lists those still missing; beginning again is harmless.',
@@ -28,7 +57,7 @@ export const vaultBegin = defineMethod({
   handle: (ports, { blob, size, chunkRoot }, context) => ports.vault.begin({ blob, size, chunkRoot }, callerOf(context)),
 })
 
-export const vaultStatus = defineMethod({
+const vaultStatus = defineMethod({
   name: 'vault_status',
   summary: 'Tells which chunks of a blob the node still lacks.',
   params: { blob: blobId, auth },
@@ -40,7 +69,7 @@ export const vaultStatus = defineMethod({
   handle: (ports, { blob }, context) => ports.vault.status(blob, callerOf(context)),
 })
 
-export const vaultHashes = defineMethod({
+const vaultHashes = defineMethod({
   name: 'vault_hashes',
   summary: 'Gives the hashes of a blob\'s chunks, so that each can be checked as it comes.',
   description: 'The hashes give the blob id, so nobody has to be trusted for them.',
@@ -53,7 +82,7 @@ export const vaultHashes = defineMethod({
   handle: (ports, { blob }, context) => ports.vault.hashes(blob, callerOf(context)),
 })
 
-export const vaultCommit = defineMethod({
+const vaultCommit = defineMethod({
   name: 'vault_commit',
   summary: 'Replicates the blobs of a record version and gathers the storage receipts that its registration demands.',
   description: 'Blobs are uploaded before; one of a single chunk may come along as `bytes` instead, so that a small record takes one request.',
@@ -70,7 +99,7 @@ export const vaultCommit = defineMethod({
   handle: (ports, { record: id, version, custodians, blobs }, context) => ports.vault.commit({ record: id, version, custodians, blobs }, callerOf(context), context.signal),
 })
 
-export const mailboxPut = defineMethod({
+const mailboxPut = defineMethod({
   name: 'vault_mailbox_put',
   summary: 'Leaves a sealed key or sealed audit details for those who may open it, masked counts for the other contributors of a joint release, or a part of an aggregate.',
   description: 'For an aggregate `request` is the transaction that paid for it: the asker leaves the question (section 0), each institution its sealed share (section: its member number), the owner of the data set the sealed answer (section 0). Institutions that link persons say so under the id of the answer, whichever payment it was. Masked counts and parts of aggregates go through the node of the caller\'s own institution.',
@@ -86,7 +115,7 @@ export const mailboxPut = defineMethod({
   },
 })
 
-export const mailboxGet = defineMethod({
+const mailboxGet = defineMethod({
   name: 'vault_mailbox_get',
   summary: 'Fetches a sealed key or sealed audit details.',
   params: { request: transactionId, section, kind: mailboxKind, auth },
@@ -98,7 +127,7 @@ export const mailboxGet = defineMethod({
   handle: (ports, { request, section: of, kind }, context) => ports.mailbox.get(request, of, kind, callerOf(context)),
 })
 
-export const mailboxDelete = defineMethod({
+const mailboxDelete = defineMethod({
   name: 'vault_mailbox_delete',
   summary: 'Erases a mailbox entry. Erasing what is not there is harmless.',
   description: 'Details of accesses go at all members, so a node of the patient\'s institution must be asked, or any once that has left.',
@@ -111,7 +140,7 @@ export const mailboxDelete = defineMethod({
   handle: async (ports, { request, section: of, kind }, context) => ({ deleted: await ports.mailbox.delete(request, of, kind, callerOf(context)) }),
 })
 
-export const mailboxList = defineMethod({
+const mailboxList = defineMethod({
   name: 'vault_mailbox_list',
   summary: 'Lists what lies in the mailbox for a request.',
   params: { request: transactionId, auth },
@@ -122,3 +151,5 @@ export const mailboxList = defineMethod({
   rateClass: 'read',
   handle: async (ports, { request }, context) => ({ items: await ports.mailbox.list(request, callerOf(context)) }),
 })
+
+export const vaultMethods = [vaultBegin, vaultStatus, vaultHashes, vaultCommit, mailboxPut, mailboxGet, mailboxDelete, mailboxList] as const

@@ -26,8 +26,10 @@ export const evidenceItem = record({
 export const evidenceList = record({ items: Type.Array(evidenceItem, { maxItems: 6400 }), asOf })
 export type EvidenceList = Static<typeof evidenceList>
 
+export const nodeRole = oneOf(['leader', 'follower', 'candidate', 'learner'])
+
 export const nodeInfo = record({
-  node: nodeNumber, member: memberNumber, name: Type.String({ maxLength: 64 }), chain: hash('chain id'), role: oneOf(['leader', 'follower', 'candidate', 'learner']),
+  node: nodeNumber, member: memberNumber, name: Type.String({ maxLength: 64 }), chain: hash('chain id'), role: nodeRole,
   mode: oneOf(['normal', 'repair', 'fenced', 'stopping']), leader: nullable(nodeNumber), term: count,
   versions: record({ software: text, rpc: count, wire: count, storage: count }), startedAt: timeMs, peers: count, mempool: count,
   peer: text, listen: Type.Array(text, { maxItems: 16 }),
@@ -40,22 +42,26 @@ export type NodeInfo = Static<typeof nodeInfo>
 const change = Type.Unknown()
 const key = (description: string) => hexBytes(32, description)
 
+export const membershipNode = record({
+  node: nodeNumber, member: memberNumber, role: oneOf(['voter', 'learner']), transportKey: key('transport key'), attestationKey: key('attestation key'), addresses: Type.Array(text),
+  connected: Type.Boolean(), lag: nullable(count), refused: nullable(text),
+})
+
+export const proposal = record({
+  proposal: transactionId, member: memberNumber, state: oneOf(['open', 'passed', 'rejected', 'withdrawn', 'expired']), until: timeMs, height, change,
+  ballots: Type.Array(record({ member: memberNumber, vote: oneOf(['yes', 'no']), reason: Type.String(), text: nullable(hash('hash of a text kept elsewhere')), height })),
+})
+
 export const membership = record({
   epoch: count, voters: Type.Array(nodeNumber), learners: Type.Array(nodeNumber), outgoing: Type.Array(nodeNumber), needed: count,
   nextMember: memberNumber, nextNode: nodeNumber,
   members: Type.Array(record({ member: memberNumber, name: Type.String({ maxLength: 64 }), active: Type.Boolean(), node: nullable(nodeNumber), governanceKey: key('governance key') })),
-  nodes: Type.Array(record({
-    node: nodeNumber, member: memberNumber, role: oneOf(['voter', 'learner']), transportKey: key('transport key'), attestationKey: key('attestation key'), addresses: Type.Array(text),
-    connected: Type.Boolean(), lag: nullable(count), refused: nullable(text),
-  })),
+  nodes: Type.Array(membershipNode),
   activations: Type.Array(record({ contract: text, version: count, height }), { description: 'contract versions that the members have activated, with the height of their first block' }),
   parameters: Type.Unknown({ description: 'chain parameters in force, as in a genesis file' }),
   open: nullable(transactionId),
   underWay: nullable(record({ proposal: transactionId, stage: Type.String(), node: Type.Integer({ minimum: 0 }), since: height, change })),
-  proposals: Type.Array(record({
-    proposal: transactionId, member: memberNumber, state: oneOf(['open', 'passed', 'rejected', 'withdrawn', 'expired']), until: timeMs, height, change,
-    ballots: Type.Array(record({ member: memberNumber, vote: oneOf(['yes', 'no']), reason: Type.String(), text: nullable(hash('hash of a text kept elsewhere')), height })),
-  })),
+  proposals: Type.Array(proposal),
   asOf,
 })
 export type Membership = Static<typeof membership>

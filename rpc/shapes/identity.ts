@@ -17,14 +17,16 @@ export const account = record({
 })
 export type Account = Static<typeof account>
 
+export const member = record({
+  member: memberNumber, name: Type.String({ maxLength: 64 }), account: accountId, operatorKey: keyId,
+  nodes: Type.Array(record({ node: nodeNumber, attestationKey: keyId, peer: nullable(Type.String({ maxLength: 128 })), voter: Type.Boolean() })),
+  sealKey: nullable(hexBytes(32, 'X25519 public key that seals to this institution')),
+  status: oneOf(['active', 'pending', 'removed']),
+  attributes: Type.Array(slug),
+})
+
 export const members = record({
-  items: Type.Array(record({
-    member: memberNumber, name: Type.String({ maxLength: 64 }), account: accountId, operatorKey: keyId,
-    nodes: Type.Array(record({ node: nodeNumber, attestationKey: keyId, peer: nullable(Type.String({ maxLength: 128 })), voter: Type.Boolean() })),
-    sealKey: nullable(hexBytes(32, 'X25519 public key that seals to this institution')),
-    status: oneOf(['active', 'pending', 'removed']),
-    attributes: Type.Array(slug),
-  })),
+  items: Type.Array(member),
   asOf,
 })
 export type Members = Static<typeof members>

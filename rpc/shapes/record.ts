@@ -2,7 +2,7 @@ import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { accountId, blobId, hash, height, hexBytes, hexUpTo, memberNumber, nodeNumber, nullable, oneOf, record, recordId, timeMs, transactionId, u64 } from '../schema.ts'
 
-const section = record({
+export const section = record({
   commitment: hash('commitment to the section'), blob: blobId, size: u64('ciphertext bytes'),
   class: oneOf(['clinical', 'summary', 'imaging', 'device', 'claim', 'research', 'genomic']),
   confidentiality: oneOf(['U', 'L', 'M', 'N', 'R', 'V']),

@@ -1,21 +1,17 @@
 import { SteleError } from '../../primitives/error.ts'
 import { noMetrics, silentLogger } from '../../primitives/ports.ts'
 import type { Clock, Logger } from '../../primitives/ports.ts'
-import type { Caller, EventFeed, FeedItem, RpcPorts } from '../../rpc/ports.ts'
+import type { EventFeed, FeedItem } from '../../rpc/methods/subscription.ts'
+import type { RpcPorts } from '../../rpc/methods/index.ts'
 import type { RpcOptions } from '../../rpc/options.ts'
-import { METHODS } from '../../rpc/methods/index.ts'
-import { SAMPLE } from '../../rpc/samples.ts'
 import { RpcServer } from '../../rpc/server.ts'
 import type { TxStatus } from '../../rpc/shapes/transaction.ts'
-import type { Block, BlockSummary, ChainHead } from '../../rpc/shapes/chain.ts'
+import type { BlockSummary } from '../../rpc/shapes/chain.ts'
 import type { AuditEntry } from '../../rpc/shapes/access.ts'
-import type { ClusterStatus, NodeInfo } from '../../rpc/shapes/cluster.ts'
+import { examplePorts, sampleOf } from './example-ports.ts'
 
 export const clock: Clock = { nowMs: () => Date.now(), monotonicMs: () => performance.now() }
-export const PATIENT: Caller = { account: SAMPLE.patient, kind: 'patient', member: 1 }
-
-/** Result of the first example of a method, as the fakes answer. */
-export const sampleOf = <T>(name: keyof typeof METHODS): T => METHODS[name].examples[0]!.result as T
+export { PATIENT, sampleOf } from './example-ports.ts'
 
 /** An endless feed over a list in memory: `append` wakes readers; cursors are the numbers of items. */
 export class MemoryFeed<T> {
@@ -57,36 +53,17 @@ export class MemoryFeed<T> {
 
 export const notFound = (): never => { throw new SteleError({ code: 'RPC_NOT_FOUND', message: 'there is no such thing' }) }
 
-/** Ports that answer with the registry's own examples; `requests` accepts only `auth` = SAMPLE.auth and answers as a patient. */
+/** `examplePorts` with event feeds that a test can append to. */
 export function fakePorts(overrides: Partial<RpcPorts> = {}): RpcPorts & { readonly headers: MemoryFeed<BlockSummary>; readonly trail: MemoryFeed<AuditEntry> } {
   const headers = new MemoryFeed<BlockSummary>()
   const trail = new MemoryFeed<AuditEntry>()
   const pending = sampleOf<TxStatus>('tx_send')
-  const list = (name: keyof typeof METHODS) => async () => {
-    const { items, asOf } = sampleOf<{ items: never[]; asOf: { height: number; hash: string; term: number } }>(name)
-    return { items, next: null, asOf }
-  }
   const events: EventFeed = {
     headers: (after, signal) => headers.follow(after, signal),
     async *txStatus(ids) { for (const [i, id] of ids.entries()) yield { cursor: String(i), value: { ...pending, id } } },
     audit: (_subject, _caller, after, signal) => trail.follow(after, signal),
   }
-  return {
-    headers, trail, events,
-    requests: { verify: async ({ auth }) => { if (auth !== SAMPLE.auth) throw new SteleError({ code: 'REQUEST_SIGNATURE_INVALID', message: 'the signature does not hold' }); return PATIENT } },
-    reads: { linearizable: async () => undefined },
-    transactions: { send: async () => pending, status: async () => sampleOf('tx_status'), wait: async () => sampleOf('tx_status'), receipt: async () => sampleOf('tx_receipt') },
-    cancellations: { cancel: async () => sampleOf('tx_cancel') },
-    chain: { info: async () => sampleOf('chain_info'), head: () => sampleOf<ChainHead>('chain_head'), block: async () => sampleOf<Block>('chain_block'), proof: async () => sampleOf('chain_proof'), proofs: async () => sampleOf('chain_proofs'), bundle: async () => sampleOf('chain_bundle'), memberLinks: async () => sampleOf('chain_members'), keyOf: ({ id }) => id },
-    identity: { account: async () => sampleOf('identity_account'), members: async () => sampleOf('identity_members') },
-    consents: { list: list('consent_list') },
-    records: { list: list('record_list'), history: list('record_history') },
-    audit: { audit: list('access_audit'), permits: async () => sampleOf('access_permits') },
-    vault: { begin: async () => sampleOf('vault_begin'), status: async () => sampleOf('vault_status'), putChunk: async () => undefined, getChunk: async () => new Uint8Array([1, 2, 3]), hashes: async () => sampleOf('vault_hashes'), commit: async () => sampleOf('vault_commit') },
-    mailbox: { put: async () => true, get: async () => sampleOf('vault_mailbox_get'), delete: async () => true, list: async () => sampleOf<{ items: never[] }>('vault_mailbox_list').items },
-    cluster: { status: async () => sampleOf<ClusterStatus>('cluster_status'), nodeInfo: () => sampleOf<NodeInfo>('node_info'), membership: () => sampleOf('cluster_membership'), evidence: () => sampleOf('cluster_evidence'), releaseCheck: async () => sampleOf('access_releaseCheck') },
-    ...overrides,
-  }
+  return { ...examplePorts(), headers, trail, events, ...overrides }
 }
 
 export interface LogLine { readonly level: string; readonly fields: object; readonly phrase: string }
