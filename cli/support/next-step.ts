@@ -1,11 +1,5 @@
-import { ACCESS_CODES } from '../../contracts/access/codes.ts'
-import { ANONYMIZATION_CODES } from '../../contracts/anonymization/codes.ts'
 import { ANONYMIZATION_ERRORS } from '../../contracts/anonymization/errors.ts'
-import { CONSENT_CODES } from '../../contracts/consent/codes.ts'
-import { IDENTITY_CODES } from '../../contracts/identity/codes.ts'
-import { MEMBERSHIP_CODES } from '../../contracts/membership/codes.ts'
-import { RECORDS_CODES } from '../../contracts/records/codes.ts'
-import { AUTHORISATION_CODES, RUNTIME_CODES } from '../../contracts/runtime/codes.ts'
+import { AUTHORISATION_CODES, builtInRegistry, RUNTIME_CODES } from '../../contracts/index.ts'
 import { INTEROP_ERRORS } from '../../interop/errors.ts'
 import { STEWARD_ERRORS } from '../../datasets/anonymize/errors.ts'
 import { ARCHIVE_ERRORS } from '../../node/archive/errors.ts'
@@ -29,7 +23,9 @@ const ERRORS: readonly Table[] = [
   COMMAND_ERRORS, STEWARD_ERRORS, INTEROP_ERRORS, ANONYMIZATION_ERRORS, VERIFY_ERRORS, NODE_ERRORS, HOLD_ERRORS, KEYSTORE_ERRORS, CUSTODIAN_ERRORS, ARCHIVE_ERRORS, SNAPSHOT_ERRORS, REPAIR_ERRORS,
   LEDGER_ERRORS, WORLD_ERRORS, VAULT_ERRORS, RPC_ERRORS, PRIMITIVES_ERRORS,
 ]
-const RESULTS: readonly Table[] = [AUTHORISATION_CODES, RUNTIME_CODES, ACCESS_CODES, ANONYMIZATION_CODES, CONSENT_CODES, IDENTITY_CODES, MEMBERSHIP_CODES, RECORDS_CODES]
+/** Where contracts share a code, the text is that of the first by name. */
+const CONTRACTS = builtInRegistry().contracts().toSorted((a, b) => a.name.localeCompare(b.name, 'en'))
+const RESULTS: readonly Table[] = [AUTHORISATION_CODES, RUNTIME_CODES, ...CONTRACTS.map(({ codes }) => codes)]
 
 const textOf = (tables: readonly Table[], code: string): string | undefined => tables.find((table) => Object.hasOwn(table, code))?.[code]
 

@@ -6,6 +6,7 @@ import { call, defineContract, pass, refuserOf } from '../runtime/contract.ts'
 import { ACCESS_CODES } from './codes.ts'
 import { decide } from './decision.ts'
 import { gatherFacts } from './facts.ts'
+import { indexRows } from './queries.ts'
 
 const refuse = refuserOf(ACCESS_CODES)
 
@@ -36,7 +37,7 @@ const request = call({
 
 /** Who may open what. */
 export const access = defineContract({
-  name: 'access', version: 1, codes: ACCESS_CODES, calls: { request },
+  name: 'access', version: 1, codes: ACCESS_CODES, calls: { request }, indexRows,
   // A reader key serves one live permit of its requester. Others reserve it for themselves alone: whoever sees a request on its way could use the key first, and have it denied.
   // Denied requests reserve nothing, so nobody spoils a key by being refused with it.
   claims(event, data) {

@@ -8,6 +8,7 @@ import type { CheckContext } from '../runtime/contract.ts'
 import { CONSENT_CODES } from './codes.ts'
 import { consentCounts, consentLists, consents, earlierTerms, LIVE_CONSENTS_MAX, pairKey, pairs, tombstones } from './tables.ts'
 import type { Consent } from './tables.ts'
+import { indexRows, proofRights } from './queries.ts'
 
 const refuse = refuserOf(CONSENT_CODES)
 
@@ -134,4 +135,4 @@ const revoke = call({
 })
 
 /** What patients allow. */
-export const consent = defineContract({ name: 'consent', version: 1, codes: CONSENT_CODES, calls: { grant, amend, revoke } })
+export const consent = defineContract({ name: 'consent', version: 1, codes: CONSENT_CODES, calls: { grant, amend, revoke }, indexRows, proofRights })

@@ -1,3 +1,4 @@
+import { equalBytes } from '../../primitives/bytes.ts'
 import { identityCalls, identityEvents } from '../../primitives/calls/identity.ts'
 import { keyIdToPublicKey } from '../../primitives/signature.ts'
 import { takesPart } from '../membership/members.ts'
@@ -83,4 +84,8 @@ const resume = call({
 })
 
 /** Accounts, keys, certified attributes, suspension. */
-export const identity = defineContract({ name: 'identity', version: 1, codes: IDENTITY_CODES, calls: { enroll, certify, decertify, addKey, removeKey, suspend, resume } })
+export const identity = defineContract({
+  name: 'identity', version: 1, codes: IDENTITY_CODES, calls: { enroll, certify, decertify, addKey, removeKey, suspend, resume },
+  // Accounts hold public keys only. A suspended patient needs its own to revoke from a copy of the wallet.
+  proofRights: [{ table: accounts, allows: 'anyAccount', whileSuspended: (key, caller) => equalBytes(key, accounts.keyOf(caller.account)) }],
+})

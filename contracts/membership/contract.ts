@@ -118,4 +118,4 @@ const withdraw = call({
 })
 
 /** Proposals and ballots of the members about themselves: who takes part, with which keys, under which parameters and contract versions. */
-export const membership = defineContract({ name: 'membership', version: 1, codes: MEMBERSHIP_CODES, calls: { propose, vote, withdraw } })
+export const membership = defineContract({ name: 'membership', version: 1, codes: MEMBERSHIP_CODES, calls: { propose, vote, withdraw }, proofRights: [{ table: members, allows: 'anyAccount' }] })

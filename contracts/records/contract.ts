@@ -9,6 +9,7 @@ import { putCorrection } from './corrections.ts'
 import { mayRegister, speaksFor } from './permission.ts'
 import { receiptFault, receiptProofs } from './receipts.ts'
 import { recordCounts, recordLists, records, sections, versions } from './tables.ts'
+import { indexRows, proofRights } from './queries.ts'
 
 const refuse = refuserOf(RECORDS_CODES)
 
@@ -63,4 +64,4 @@ const register = call({
 })
 
 /** What exists, where it is kept, and how to recognise it. */
-export const recordsContract = defineContract({ name: 'records', version: 1, codes: RECORDS_CODES, calls: { register } })
+export const recordsContract = defineContract({ name: 'records', version: 1, codes: RECORDS_CODES, calls: { register }, indexRows, proofRights })

@@ -3,6 +3,7 @@ import type { ChainParameters } from '../../primitives/genesis.ts'
 import type { AccountKind } from '../../primitives/ids.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
 import type { Reader, Writer } from './table.ts'
+import type { EventIndex } from '../../primitives/event-indexes.ts'
 
 /** The block a call runs in. Block time is the only time there is (u64 ms). */
 export interface BlockContext {
@@ -57,6 +58,29 @@ export interface Call<A, P> {
 /** A key that an event reserves until a block time (exclusive, ms). */
 export interface Claim { readonly key: Uint8Array; readonly untilMs: bigint }
 
+/** An event of a committed block, as its contract sees it for indexing. */
+export interface IndexedEvent {
+  readonly name: string
+  readonly data: Uint8Array
+  readonly transactionId: Uint8Array
+}
+
+/** One row for the list of `owner`. The node adds the event's place in the chain to the key. */
+export interface IndexRow {
+  readonly index: EventIndex
+  readonly owner: Uint8Array
+  readonly value: Uint8Array
+}
+
+/** Who may get a proof that a row of a table is present or absent. Institutions always may. */
+export interface ProofRight {
+  readonly table: { readonly id: number }
+  /** `id`: the 32 bytes that follow the table's number in the key. Return false for an absent row, so that absent and forbidden look alike. */
+  readonly allows: 'anyAccount' | ((reader: Reader, id: Uint8Array, caller: Caller) => boolean)
+  /** Keys for which `allows` also applies to a suspended account. Default: none, because its signing key may be stolen. */
+  whileSuspended?(key: Uint8Array, caller: Caller): boolean
+}
+
 export interface Contract {
   readonly name: string
   readonly version: number
@@ -65,6 +89,10 @@ export interface Contract {
   readonly calls: Readonly<Record<string, Call<unknown, unknown>>>
   /** Keys that an event of this contract reserves; pure, so that a restarted node rebuilds them from recent receipts. */
   claims?(event: string, data: Uint8Array): readonly Claim[]
+  /** Index rows for an event of this contract, at most one per index and owner. `reader` shows the state after the block. Snapshots hold the rows, so a change needs a new version. */
+  indexRows?(event: IndexedEvent, reader: Reader): readonly IndexRow[]
+  /** Read rights for state proofs. A row of a table that is not listed is proven only to the account that its key starts with. */
+  readonly proofRights?: readonly ProofRight[]
 }
 
 export function defineContract(contract: Contract): Contract {

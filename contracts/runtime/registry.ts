@@ -79,10 +79,15 @@ export class Registry {
     return [...this.#lines.values()].flat().flatMap(({ contract, fromHeight }) => (contract === undefined ? [] : [{ contract, fromHeight }]))
   }
 
+  /** Every version that this build holds, in force or not. */
+  contracts(): readonly Contract[] {
+    return [...this.#builtIn.map(({ contract }) => contract), ...this.#dormant]
+  }
+
   /** The newest version of each contract that this build holds, in force or not. */
   newest(): readonly { readonly name: string; readonly version: number }[] {
     const versions = new Map<string, number>()
-    for (const { name, version } of [...this.#builtIn.map(({ contract }) => contract), ...this.#dormant]) versions.set(name, Math.max(version, versions.get(name) ?? 0))
+    for (const { name, version } of this.contracts()) versions.set(name, Math.max(version, versions.get(name) ?? 0))
     return Array.from(versions, ([name, version]) => ({ name, version }))
   }
 }

@@ -1,3 +1,4 @@
+import { builtInRegistry } from '../../contracts/index.ts'
 import { numberOf } from '../../rpc/error-map.ts'
 import { readCodeTables } from './tables.ts'
 import type { CodeTable } from './tables.ts'
@@ -9,11 +10,8 @@ const MEANING: Readonly<Record<string, string>> = {
   'BLOCK_CODES': 'A follower refuses a whole block for these.',
   'DENY_REASONS': 'Why a decision was a denial. For explanation and re-checks inside a node; no receipt, event or answer to the requester carries it.',
   'GONE_CODES': 'Why a permit no longer releases a key. The custodian logs it.',
-  'IDENTITY_CODES': 'Agreed results of the contract `identity`, in receipts.',
-  'CONSENT_CODES': 'Agreed results of the contract `consent`, in receipts.',
-  'RECORDS_CODES': 'Agreed results of the contract `records`, in receipts.',
-  'ANONYMIZATION_CODES': 'Agreed results of the contract `anonymization`, in receipts. A denied request is not among them: it is a decision, and its receipt says `OK`.',
-  'ACCESS_CODES': 'Agreed results of the contract `access`, in receipts. A denial is not among them: it is a decision, and its receipt says `OK` like a permit\'s.',
+  'ANONYMIZATION_CODES': 'A denied request is not among them: it is a decision, and its receipt says `OK`.',
+  'ACCESS_CODES': 'A denial is not among them: it is a decision, and its receipt says `OK` like a permit\'s.',
   'AGREEMENT_REFUSALS': 'Only in logs.',
   'VERIFY_ERRORS': 'The first group is thrown, the second stands in the findings of `stele verify`.',
 }
@@ -40,8 +38,9 @@ function renderTable({ path, name, codes }: CodeTable, anchored: Set<string>): s
     anchored.add(code)
     return `| ${anchor}\`${code}\` | ${numberOf(code) ?? '–'} | ${cell(text)} |`
   })
-  const meaning = MEANING[name]
-  return [`\n## ${name} (${path})\n`, ...(meaning === undefined ? [] : [`${meaning}\n`]), '| code | JSON-RPC | meaning; what to do |', '|---|---|---|', ...rows, ''].join('\n')
+  const contract = builtInRegistry().contracts().find((each) => each.codes === codes)
+  const meaning = [contract && `Result codes of the contract \`${contract.name}\`, in receipts.`, MEANING[name]].filter(Boolean).join(' ')
+  return [`\n## ${name} (${path})\n`, ...(meaning === '' ? [] : [`${meaning}\n`]), '| code | JSON-RPC | meaning; what to do |', '|---|---|---|', ...rows, ''].join('\n')
 }
 
 /** docs/errors.md. The same tables give the same text. */

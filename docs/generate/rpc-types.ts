@@ -19,7 +19,7 @@ interface Schema {
   readonly anyOf?: readonly Schema[]
   readonly items?: Schema | readonly Schema[]
   readonly properties?: Readonly<Record<string, Schema>>
-  readonly required?: readonly string[]
+  readonly required?: readonly string[] | undefined
 }
 
 /** Type names by the JSON text of their schema. TypeBox copies schemas, so identity is no key. */
@@ -177,7 +177,9 @@ export async function renderRpcTypes(): Promise<string> {
   const pageParams = Type.Partial(record({ cursor, limit, order }))
   return [
     HEADER,
-    ...Object.entries(PAGES).map(([name, of]) => declaration(`${name}<T>`, of(ITEM), names)),
+    ...Object.entries(PAGES).map(([name, of]) =>
+      declaration(`${name}<T>`, of(ITEM) as Schema, names),
+    ),
     declaration('PageParams', pageParams, names),
     ...shapes.map(([name, schema]) => declaration(name, schema, names)),
     ...methodTables(names),

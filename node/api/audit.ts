@@ -6,16 +6,18 @@ import { decode, encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { receiptBundle } from '../../primitives/receipt.ts'
-import { readAccount, readerOf } from '../../contracts/index.ts'
+import { isOfItsInstitution, readAccount, readerOf } from '../../contracts/index.ts'
 import { isPageCursor, PAGE_LIMITS, readPage } from '../../state/db/indexes.ts'
 import type { AuditReader } from '../../rpc/methods/access.ts'
 import type { Caller, PageQuery, ProvenPageOf } from '../../rpc/ports.ts'
 import type { AuditEntry, Decision, Permit, Permits } from '../../rpc/shapes/access.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
 import type { VaultService } from '../records/vault-service.ts'
-import { isCustodian, isOfItsInstitution } from './caller-rights.ts'
+import { isCustodian } from './caller-rights.ts'
 import type { Head } from './head.ts'
 import { Turns } from './turns.ts'
+import type { NodeView } from './node-view.ts'
+
+type AuditNode = NodeView<'clock' | 'finality' | 'store' | 'world', 'onFinal'>
 
 /** A certificate may come some milliseconds before the block it certifies is on disk here. */
 const FLUSH_POLL_MS = 10
@@ -25,13 +27,13 @@ const PASSED_OVER_MAX = 100
 
 /** Decisions as the audit trail shows them, and the feed of permits that custodians follow. */
 export class NodeAudit implements AuditReader {
-  readonly #node: SteleNode
+  readonly #node: AuditNode
   readonly #vault: VaultService
   readonly #head: Head
   readonly #logger: Logger
   readonly #turns = new Turns()
 
-  constructor(node: SteleNode, vault: VaultService, head: Head, logger: Logger) {
+  constructor(node: AuditNode, vault: VaultService, head: Head, logger: Logger) {
     this.#node = node
     this.#vault = vault
     this.#head = head

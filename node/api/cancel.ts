@@ -3,9 +3,11 @@ import { bytes, decode, encode, fixedBytes, oneOf, struct } from '../../primitiv
 import { SteleError } from '../../primitives/error.ts'
 import type { Caller, RequestVerifier } from '../../rpc/ports.ts'
 import type { TxCancellation } from '../../rpc/shapes/transaction.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
 import type { Head } from './head.ts'
 import type { NodeTransactions } from './transactions.ts'
+import type { NodeView } from './node-view.ts'
+
+type CancelNode = NodeView<'book' | 'cancellations' | 'clock' | 'config' | 'mempool' | 'network' | 'rules'>
 
 const METHOD = 'cancel'
 /** How long the other members are waited for, in ms. */
@@ -20,12 +22,12 @@ type Answer = TxCancellation['nodes'][number]['answer']
  * restarts and is sent the bytes again, may still include it, so the answer names what each member said.
  */
 export class NodeCancel {
-  readonly #node: SteleNode
+  readonly #node: CancelNode
   readonly #requests: RequestVerifier
   readonly #transactions: NodeTransactions
   readonly #head: Head
 
-  constructor(node: SteleNode, requests: RequestVerifier, transactions: NodeTransactions, head: Head) {
+  constructor(node: CancelNode, requests: RequestVerifier, transactions: NodeTransactions, head: Head) {
     this.#node = node
     this.#requests = requests
     this.#transactions = transactions

@@ -17,12 +17,14 @@ import { consents } from '../../contracts/consent/tables.ts'
 import { members } from '../../contracts/membership/tables.ts'
 import { records } from '../../contracts/records/tables.ts'
 import type { StoredBlock } from '../chain/chain-store.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
 import { VERSIONS } from '../../host/version.ts'
 import type { Head } from './head.ts'
 import { bundleOf, certifiedAt } from './proof-bundle.ts'
 import type { BundleQuery } from './proof-bundle.ts'
 import { isSectionKey, mayProveAll } from './proof-rights.ts'
+import type { NodeView } from './node-view.ts'
+
+type ChainNode = NodeView<'applier' | 'book' | 'clock' | 'genesis' | 'maker' | 'rules' | 'store' | 'world'>
 
 /** Bytes of values and paths in a proof of several keys, and what a path takes at most in a tree of practical size. */
 const PROOFS_BYTES = 768 * 1024
@@ -30,10 +32,10 @@ const PATH_BYTES = 2 * 1024
 
 /** Reads blocks, heads and state proofs. */
 export class NodeChain implements ChainReader {
-  readonly #node: SteleNode
+  readonly #node: ChainNode
   readonly #head: Head
 
-  constructor(node: SteleNode, head: Head) {
+  constructor(node: ChainNode, head: Head) {
     this.#node = node
     this.#head = head
   }

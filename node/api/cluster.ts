@@ -14,11 +14,13 @@ import { memberOfNode } from '../membership/roster.ts'
 import { RefusedBy, refusalsIn } from '../membership/refused-by.ts'
 import type { Refusal } from '../membership/refused-by.ts'
 import type { ReleaseCheck } from '../records/release-check.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
 import { STELE_VERSION, VERSIONS } from '../../host/version.ts'
 import { isCustodian } from './caller-rights.ts'
 import type { Head } from './head.ts'
 import type { ReleaseChecker } from '../../rpc/methods/access.ts'
+import type { NodeView } from './node-view.ts'
+
+type ClusterNode = NodeView<'clock' | 'clocks' | 'config' | 'contradictions' | 'driver' | 'evidence' | 'executor' | 'finality' | 'ledger' | 'maker' | 'mempool' | 'network' | 'ownKeys' | 'presence' | 'registry' | 'rules' | 'store' | 'versions' | 'world', 'databaseBytes' | 'finalityLagMs' | 'freeBytes' | 'isHeld' | 'leaderChanges' | 'ledgerBytes' | 'mode' | 'repairReason' | 'startedAtMs'>
 
 const METHOD = 'status'
 const STATUS_TIMEOUT_MS = 1_500
@@ -28,12 +30,12 @@ interface OwnStatus { readonly role: 'leader' | 'follower' | 'candidate'; readon
 
 /** State of this node and of the whole cluster, asked from every member. */
 export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
-  readonly #node: SteleNode
+  readonly #node: ClusterNode
   readonly #release: ReleaseCheck
   readonly #head: Head
   readonly #refusedBy: RefusedBy
 
-  constructor(node: SteleNode, release: ReleaseCheck, head: Head, logger: Logger) {
+  constructor(node: ClusterNode, release: ReleaseCheck, head: Head, logger: Logger) {
     this.#node = node
     this.#release = release
     this.#head = head

@@ -8,11 +8,13 @@ import type { EventFeed, FeedItem } from '../../rpc/methods/subscription.ts'
 import type { AuditEntry } from '../../rpc/shapes/access.ts'
 import type { BlockSummary } from '../../rpc/shapes/chain.ts'
 import type { TxStatus } from '../../rpc/shapes/transaction.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
 import type { NodeAudit } from './audit.ts'
 import type { NodeChain } from './chain.ts'
 import type { NodeTransactions } from './transactions.ts'
 import { Turns } from './turns.ts'
+import type { NodeView } from './node-view.ts'
+
+type EventsNode = NodeView<'applier' | 'book' | 'store' | 'world'>
 
 const invalidCursor = (): SteleError => new SteleError({ code: 'RPC_CURSOR_INVALID', message: 'the cursor is none of this feed' })
 
@@ -21,13 +23,13 @@ const invalidCursor = (): SteleError => new SteleError({ code: 'RPC_CURSOR_INVAL
  * once: by the first item the reader would have been told that it is subscribed.
  */
 export class NodeEvents implements EventFeed {
-  readonly #node: SteleNode
+  readonly #node: EventsNode
   readonly #chain: NodeChain
   readonly #transactions: NodeTransactions
   readonly #audit: NodeAudit
   readonly #turns = new Turns()
 
-  constructor(node: SteleNode, ports: { readonly chain: NodeChain; readonly transactions: NodeTransactions; readonly audit: NodeAudit }) {
+  constructor(node: EventsNode, ports: { readonly chain: NodeChain; readonly transactions: NodeTransactions; readonly audit: NodeAudit }) {
     this.#node = node
     this.#chain = ports.chain
     this.#transactions = ports.transactions

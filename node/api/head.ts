@@ -1,17 +1,19 @@
 import { toHex } from '../../primitives/bytes.ts'
 import type { AsOf } from '../../rpc/schema.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
+import type { NodeView } from './node-view.ts'
+
+type HeadNode = NodeView<'driver' | 'rules' | 'store'>
 
 /**
  * The block whose state the indexes show, as every answer names it. Kept ready, because every answer carries it. Without a leader it is marked as stale: a node that lost its
  * quorum goes on answering and says so. A leader that lost its quorum knows it after an election timeout at most (check-quorum).
  */
 export class Head {
-  readonly #node: SteleNode
+  readonly #node: HeadNode
   #asOf: AsOf | undefined
   #stale: AsOf | undefined
 
-  constructor(node: SteleNode) {
+  constructor(node: HeadNode) {
     this.#node = node
   }
 

@@ -9,13 +9,14 @@ import { genesisNodes, newestRoster } from '../membership/roster.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import { STELE_VERSION, VERSIONS } from '../../host/version.ts'
 
+type NodeCondition = Pick<SteleNode, 'isHeld' | 'mode' | 'repairReason' | 'startedAtMs'>
 type AnyPort = Readonly<Record<string, (...args: readonly unknown[]) => unknown>>
 
 /**
  * The ports of a node that comes and goes while its listener stays: each call goes to what `current` gives. While that is nothing, `node_info`
  * says how the node is, and everything else is refused with `NODE_REPAIR`, `NODE_STOPPING` or `NODE_NOT_STARTED`, all to be tried again, better elsewhere.
  */
-export function lateBoundPorts(current: () => RpcPorts | undefined, node: () => SteleNode, settings: NodeSettings): RpcPorts {
+export function lateBoundPorts(current: () => RpcPorts | undefined, node: () => NodeCondition, settings: NodeSettings): RpcPorts {
   const portOf = (port: keyof RpcPorts): AnyPort => new Proxy<AnyPort>({}, {
     get: (_target, method) => (...args: readonly unknown[]): unknown => {
       const ports = current()
@@ -34,7 +35,7 @@ export function lateBoundPorts(current: () => RpcPorts | undefined, node: () => 
   })
 }
 
-function refusal({ mode, repairReason, isHeld }: SteleNode): SteleError {
+function refusal({ mode, repairReason, isHeld }: NodeCondition): SteleError {
   if (isHeld) return new SteleError({ code: 'NODE_REPAIR', message: 'the node differs from the others and serves nothing until its operator acts', details: { reason: repairReason }, retryable: true })
   if (mode === 'repair') return new SteleError({ code: 'NODE_REPAIR', message: 'the node repairs what it stores and serves nothing meanwhile', details: { reason: repairReason }, retryable: true })
   if (mode === 'stopping') return new SteleError({ code: 'NODE_STOPPING', message: 'the node is stopping', retryable: true })
@@ -42,7 +43,7 @@ function refusal({ mode, repairReason, isHeld }: SteleNode): SteleError {
 }
 
 /** What a node knows of itself without its stores: genesis does not name one that was voted in later, and the nodes that it knew last come without names. The rest is empty. */
-function bareInfo({ mode, repairReason, startedAtMs }: SteleNode, { config, genesis }: NodeSettings): NodeInfo {
+function bareInfo({ mode, repairReason, startedAtMs }: NodeCondition, { config, genesis }: NodeSettings): NodeInfo {
   const { member = 0 } = newestRoster(config.dataDir, { height: 0, nodes: genesisNodes(genesis) }).nodes.find(({ node }) => node === config.node) ?? {}
   const name = genesis.members.find((each) => each.member === member)?.name ?? 'unknown'
   const chain = toHex(headerRules(genesis).chain)

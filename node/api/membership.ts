@@ -12,7 +12,7 @@ import type { NodeParts } from '../runtime/node-parts.ts'
 const PROPOSALS_SHOWN = 20
 
 /** Who takes part by the newest durable state, with what this node sees of each. `refusedBy`: the nodes that refuse this one. */
-export function membershipOf({ world, driver, network, config, executor, presence, clock }: NodeParts, asOf: AsOf, refusedBy: readonly number[]): Membership {
+export function membershipOf({ world, driver, network, config, executor, presence, clock }: Pick<NodeParts, 'clock' | 'config' | 'driver' | 'executor' | 'network' | 'presence' | 'world'>, asOf: AsOf, refusedBy: readonly number[]): Membership {
   const reader = readerOf(world.view())
   const roster = readRoster(reader)
   const { nextMember, nextNode, open: newest, change } = readGovernance(reader)

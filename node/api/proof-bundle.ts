@@ -7,8 +7,10 @@ import type { Caller } from '../../rpc/ports.ts'
 import { findHeight } from '../../state/db/indexes.ts'
 import type { Location } from '../../state/db/keyspace.ts'
 import type { ChainStore, StoredBlock } from '../chain/chain-store.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
 import { mayProveAll } from './proof-rights.ts'
+import type { NodeView } from './node-view.ts'
+
+type ProofBundleNode = NodeView<'applier' | 'book' | 'clock' | 'maker' | 'rules' | 'store' | 'world'>
 
 /** How long a proof waits for the block it shows to become final, in ms. */
 const FINAL_WAIT_MS = 5_000
@@ -23,7 +25,7 @@ export async function certifiedAt(store: ChainStore, height: number): Promise<No
 }
 
 /** Puts together everything that proves a transaction or a state key offline. Throws `RPC_NOT_FOUND` or `RPC_UNAVAILABLE`. */
-export async function bundleOf(node: SteleNode, query: BundleQuery, caller: Caller | undefined): Promise<{ readonly text: string; readonly certified: number }> {
+export async function bundleOf(node: ProofBundleNode, query: BundleQuery, caller: Caller | undefined): Promise<{ readonly text: string; readonly certified: number }> {
   const { store, rules } = node.parts
   const location = query.transaction === null ? null : await locate(node, query.transaction)
   if (query.key !== null && (caller === undefined || !(await mayProveAll(node, [fromHex(query.key)], caller)))) notFound('there is no such thing, or it is not for the caller to know')
@@ -43,7 +45,7 @@ export async function bundleOf(node: SteleNode, query: BundleQuery, caller: Call
 }
 
 /** The changes of members above a pinned block, or since genesis. */
-async function linksFrom({ parts: { maker } }: SteleNode, pinned = 0, height: number): Promise<ProofBundle['links']> {
+async function linksFrom({ parts: { maker } }: ProofBundleNode, pinned = 0, height: number): Promise<ProofBundle['links']> {
   return (await maker.memberSetLinks(height)).filter((link) => startOf(link) > pinned)
 }
 
@@ -51,13 +53,13 @@ function notFound(what: string): never {
   throw new SteleError({ code: 'RPC_NOT_FOUND', message: what })
 }
 
-async function locate({ parts: { store, book, applier } }: SteleNode, id: string): Promise<Location> {
+async function locate({ parts: { store, book, applier } }: ProofBundleNode, id: string): Promise<Location> {
   const seen = book.get(id)
   if (seen !== undefined && 'height' in seen && seen.status !== 'included') await applier.reached(seen.height)
   return store.locate(fromHex(id)) ?? notFound('no committed block holds this transaction')
 }
 
-function stateAt({ parts: { world, store } }: SteleNode, hex: string): { readonly height: number; readonly key: Uint8Array; readonly value: Uint8Array | null; readonly proof: NonNullable<ProofBundle['state']>['proof'] } {
+function stateAt({ parts: { world, store } }: ProofBundleNode, hex: string): { readonly height: number; readonly key: Uint8Array; readonly value: Uint8Array | null; readonly proof: NonNullable<ProofBundle['state']>['proof'] } {
   const key = fromHex(hex)
   const view = world.view()
   if (store.height === 0) throw new SteleError({ code: 'RPC_UNAVAILABLE', message: 'no block has been committed yet', retryable: true })
@@ -65,7 +67,7 @@ function stateAt({ parts: { world, store } }: SteleNode, hex: string): { readonl
   return { height: store.height, key, value: value ?? null, proof }
 }
 
-function blockWithHash({ parts: { world, store } }: SteleNode, hash: string): StoredBlock {
+function blockWithHash({ parts: { world, store } }: ProofBundleNode, hash: string): StoredBlock {
   const height = findHeight(world.rows(), fromHex(hash))
   const block = height === undefined ? undefined : store.block(height)
   return block !== undefined && toHex(block.hash) === hash ? block : notFound('there is no committed block with the hash of the checkpoint')

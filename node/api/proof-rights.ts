@@ -1,55 +1,46 @@
+/**
+ * Decides who may get a state row proven, from the rights that the contracts declare. A proof is a read like any other:
+ * without this check, any account could walk a patient's consents and records by their keys.
+ */
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { readAccount, readerOf, readRecord } from '../../contracts/index.ts'
-import { consents } from '../../contracts/consent/tables.ts'
-import { accounts } from '../../contracts/identity/accounts.ts'
-import { members } from '../../contracts/membership/tables.ts'
-import { corrections, records, sections, versions } from '../../contracts/records/tables.ts'
+import { builtInRegistry, readAccount, readerOf } from '../../contracts/index.ts'
+import type { Caller as ContractCaller, ProofRight, Reader } from '../../contracts/index.ts'
+import { sections } from '../../contracts/records/tables.ts'
 import type { Caller } from '../../rpc/ports.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
-import { isOfItsInstitution } from './caller-rights.ts'
 import { holdsPermit } from './permits.ts'
+import type { NodeView } from './node-view.ts'
 
-type Reader = ReturnType<typeof readerOf>
+type ProofRightsNode = NodeView<'clock' | 'world'>
 
 const TABLE_BYTES = 2
 const ID_BYTES = 32
-const NO_ID = new Uint8Array(ID_BYTES)
-const tableOf = (key: Uint8Array): string => toHex(key.subarray(0, TABLE_BYTES))
-const MEMBERS = tableOf(members.keyOf(0))
-const ACCOUNTS = tableOf(accounts.keyOf(NO_ID))
-const CONSENTS = tableOf(consents.keyOf(NO_ID))
-const OF_RECORDS: ReadonlySet<string> = new Set([records.keyOf(NO_ID), versions.keyOf(NO_ID, 0), sections.keyOf(NO_ID, 0, 0), corrections.keyOf(NO_ID, 0)].map(tableOf))
-const SECTIONS = tableOf(sections.keyOf(NO_ID, 0, 0))
+
+/** By table id. Rows outlive the version that wrote them, so every version counts; the later one wins. */
+const RIGHTS: ReadonlyMap<number, ProofRight> = new Map(builtInRegistry().contracts().flatMap(({ proofRights = [] }) => proofRights.map((right) => [right.table.id, right] as const)))
+
+const tableOf = (key: Uint8Array): number => (key.length < TABLE_BYTES ? -1 : key[0]! * 256 + key[1]!)
+const decoded = ({ account, kind, member }: Caller): ContractCaller => ({ account: fromHex(account), kind, member })
 
 /**
- * Whether a caller may have the row under `key` proven, present or absent. A proof is a read like any other: without this, anybody with an account could walk
- * a patient's consents and records by their keys (DESIGN §5.13). Institutions hold all block bodies; members and the public keys of accounts are for everybody;
- * a record or a consent for its patient and the patient's own institution, a consent for its grantee too; what is kept under an account, for that account.
- * What is not there is not for the caller either, so that the two look alike.
+ * Whether a caller may have the row under `key` proven, present or absent. Institutions may, because they hold all block bodies. Where the contract declares no right,
+ * a row that is kept under an account is proven to that account.
  */
 export function mayProve(reader: Reader, key: Uint8Array, caller: Caller): boolean {
-  const table = tableOf(key)
-  if (caller.kind === 'institution' || table === MEMBERS || table === ACCOUNTS) return true
+  const allows = RIGHTS.get(tableOf(key))?.allows
+  if (caller.kind === 'institution' || allows === 'anyAccount') return true
   const id = key.subarray(TABLE_BYTES, TABLE_BYTES + ID_BYTES)
   if (id.length < ID_BYTES) return false
-  if (OF_RECORDS.has(table)) return maySee(reader, readRecord(reader, id)?.subject, caller)
-  if (table === CONSENTS) {
-    const consent = reader.get(consents, id)
-    const grantee = consent?.terms.grantee
-    return maySee(reader, consent?.patient, caller) || (grantee?.kind === 'account' && toHex(grantee.value) === caller.account)
-  }
-  return equalBytes(id, fromHex(caller.account))
+  return allows === undefined ? equalBytes(id, fromHex(caller.account)) : allows(reader, id, decoded(caller))
 }
 
 /**
- * As `mayProve`, for several keys, and besides the sections that a permit of the caller names, as long as it lasts: who decrypts them has to know the commitments from the ledger,
- * not from a node. A suspended account (`NodeRequests` lets patients alone ask) has consents and the own account proven, which
- * revoking from a copy of the wallet needs, and nothing else: its key may be stolen.
+ * As `mayProve`, for several keys. It also allows the sections that a live permit of the caller names: a reader must learn their commitments from the ledger, not from a node.
+ * A suspended account (`NodeRequests` lets only patients ask) gets only what a contract allows `whileSuspended`.
  */
-export async function mayProveAll(node: SteleNode, keys: readonly Uint8Array[], caller: Caller): Promise<boolean> {
+export async function mayProveAll(node: ProofRightsNode, keys: readonly Uint8Array[], caller: Caller): Promise<boolean> {
   const reader = readerOf(node.parts.world.view())
-  const own = fromHex(caller.account)
-  if (readAccount(reader, own)?.suspended === true && keys.some((key) => tableOf(key) !== CONSENTS && !equalBytes(key, accounts.keyOf(own)))) return false
+  const asker = decoded(caller)
+  if (readAccount(reader, asker.account)?.suspended === true && !keys.every((key) => RIGHTS.get(tableOf(key))?.whileSuspended?.(key, asker))) return false
   const others = keys.filter((key) => !mayProve(reader, key, caller))
   if (others.length === 0) return true
   return others.every(isSectionKey) && holdsPermit(node, caller, ({ record, version, sections: named }) => {
@@ -60,11 +51,5 @@ export async function mayProveAll(node: SteleNode, keys: readonly Uint8Array[], 
 
 /** Whether a row says what is stored of one section of a record. */
 export function isSectionKey(key: Uint8Array): boolean {
-  return tableOf(key) === SECTIONS
-}
-
-function maySee(reader: Reader, subject: Uint8Array | undefined, caller: Caller): boolean {
-  if (subject === undefined) return false
-  if (toHex(subject) === caller.account) return true
-  return (caller.kind === 'auditor' || caller.kind === 'service') && isOfItsInstitution(reader, subject, caller)
+  return tableOf(key) === sections.id
 }

@@ -6,7 +6,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { receiptBundle } from '../../primitives/receipt.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { decodeTransaction } from '../../primitives/transaction.ts'
-import { consentCount, listConsents, listRecords, readAccount, readerOf, readVersion, recordCount } from '../../contracts/index.ts'
+import { consentCount, isOfItsInstitution, listConsents, listRecords, readAccount, readerOf, readVersion, recordCount } from '../../contracts/index.ts'
 import type { ListedConsent, ReadVersion } from '../../contracts/index.ts'
 import { attributes, sequences } from '../../contracts/identity/accounts.ts'
 import { readMember, readNode, readRoster, readRecord } from '../../contracts/index.ts'
@@ -18,22 +18,23 @@ import type { RecordReader } from '../../rpc/methods/record.ts'
 import type { Consent } from '../../rpc/shapes/consent.ts'
 import type { Account, Members } from '../../rpc/shapes/identity.ts'
 import type { RecordVersion } from '../../rpc/shapes/record.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
-import { isOfItsInstitution } from './caller-rights.ts'
 import type { Head } from './head.ts'
 import { holdsPermit } from './permits.ts'
 import { Turns } from './turns.ts'
+import type { NodeView } from './node-view.ts'
+
+type ReadersNode = NodeView<'clock' | 'rules' | 'store' | 'world'>
 
 const notFound = (): SteleError => new SteleError({ code: 'RPC_NOT_FOUND', message: 'there is no such thing, or it is not for the caller to know' })
 
 /** Reads accounts, members, consents and records of the committed state. Who may not see a thing is told that there is none. */
 export class NodeReaders implements IdentityReader, RecordReader {
-  readonly #node: SteleNode
+  readonly #node: ReadersNode
   readonly #head: Head
   /** A version with all its sections takes milliseconds. */
   readonly #turns = new Turns(1)
 
-  constructor(node: SteleNode, head: Head) {
+  constructor(node: ReadersNode, head: Head) {
     this.#node = node
     this.#head = head
   }

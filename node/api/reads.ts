@@ -1,12 +1,14 @@
 import { SteleError } from '../../primitives/error.ts'
 import type { ReadBarrier } from '../../rpc/ports.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
+import type { NodeView } from './node-view.ts'
+
+type ReadsNode = NodeView<'applier' | 'config' | 'driver'>
 
 /** Read index of Raft (thesis §6.4), then waiting until the state that readers see has come that far. */
 export class NodeReads implements ReadBarrier {
-  readonly #node: SteleNode
+  readonly #node: ReadsNode
 
-  constructor(node: SteleNode) {
+  constructor(node: ReadsNode) {
     this.#node = node
   }
 

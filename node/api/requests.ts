@@ -5,18 +5,20 @@ import { keyIdToPublicKey } from '../../primitives/signature.ts'
 import { readAccount, readerOf } from '../../contracts/index.ts'
 import { isActiveSignKey } from '../../contracts/identity/accounts.ts'
 import type { Caller, RequestVerifier } from '../../rpc/ports.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
 import { UsedNonces } from './used-nonces.ts'
+import type { NodeView } from './node-view.ts'
+
+type RequestsNode = NodeView<'clock' | 'executor' | 'rules' | 'verifier' | 'world'>
 
 /** Reads that stay open to a suspended patient, since revoking does: they tell the consents, and with them the sequence number that the next revocation needs. `mayProveAll` proves nothing to them but these and their own account. */
 const OPEN_WHILE_SUSPENDED: ReadonlySet<string> = new Set(['consent_list', 'chain_proof'])
 
 /** Checks signed private reads: key of the account, fresh, used once. */
 export class NodeRequests implements RequestVerifier {
-  readonly #node: SteleNode
+  readonly #node: RequestsNode
   readonly #nonces = new UsedNonces()
 
-  constructor(node: SteleNode) {
+  constructor(node: RequestsNode) {
     this.#node = node
   }
 

@@ -4,7 +4,7 @@ import type { NodeSettings } from '../runtime/node-parts.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 
 /** What probes see of a node that does not take part yet: starting, or in repair mode or held, with its reason. */
-export function bareReadings(node: SteleNode, { genesis }: NodeSettings): NodeReadings {
+export function bareReadings(node: Pick<SteleNode, 'databaseBytes' | 'freeBytes' | 'isHeld' | 'leaderChanges' | 'ledgerBytes' | 'mode' | 'repairReason'>, { genesis }: NodeSettings): NodeReadings {
   const voters = genesis.members.reduce((sum, { nodes }) => sum + nodes.length, 0)
   return {
     mode: node.mode, ...(node.repairReason === undefined ? {} : { modeReason: node.repairReason }), leader: null, isLeader: false, term: 0, leaderChanges: node.leaderChanges, commitIndex: 0, appliedIndex: 0, height: 0, finalHeight: 0, finalityLagMs: 0,

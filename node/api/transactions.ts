@@ -5,15 +5,17 @@ import { receiptBundle } from '../../primitives/receipt.ts'
 import type { TransactionGate } from '../../rpc/methods/tx.ts'
 import type { TxReceipt, TxStatus } from '../../rpc/shapes/transaction.ts'
 import { committedReceipt } from '../chain/chain-store.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
 import type { Head } from './head.ts'
+import type { NodeView } from './node-view.ts'
+
+type TransactionsNode = NodeView<'admission' | 'applier' | 'book' | 'driver' | 'finality' | 'mempool' | 'relay' | 'store'>
 
 /** Takes transactions at the door and tells what became of them. */
 export class NodeTransactions implements TransactionGate {
-  readonly #node: SteleNode
+  readonly #node: TransactionsNode
   readonly #head: Head
 
-  constructor(node: SteleNode, head: Head) {
+  constructor(node: TransactionsNode, head: Head) {
     this.#node = node
     this.#head = head
   }

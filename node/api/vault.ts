@@ -1,7 +1,7 @@
 import { concatBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { blobId, chunkHash } from '../../privacy/blob.ts'
-import { readerOf, takesPart } from '../../contracts/index.ts'
+import { isOfItsInstitution, readerOf, takesPart } from '../../contracts/index.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { MailboxPort, VaultPort } from '../../rpc/methods/vault.ts'
 import type { BlobHashes, BlobStatus, MailboxEntry, MailboxItem, StorageReceipts } from '../../rpc/shapes/vault.ts'
@@ -14,10 +14,12 @@ import { findSpent, isAggregateKind, isParty, mayFetch, mayLeave } from '../reco
 import { mustBeReleasable } from '../records/release-check.ts'
 import type { ReleaseCheck } from '../records/release-check.ts'
 import { systemRandom } from '../../host/system.ts'
-import type { SteleNode } from '../runtime/stele-node.ts'
 import type { VaultService } from '../records/vault-service.ts'
-import { isOfItsInstitution } from './caller-rights.ts'
 import type { Head } from './head.ts'
+import type { NodeView } from './node-view.ts'
+
+type VaultNode = NodeView<'config' | 'rules'>
+type MailboxNode = NodeView<'config' | 'rules' | 'store' | 'world'>
 
 const MISSING_RANGES_MAX = 1024
 const forbidden = (): SteleError => new SteleError({ code: 'RPC_FORBIDDEN', message: 'the account that signed may not do this' })
@@ -25,11 +27,11 @@ const notFound = (): SteleError => new SteleError({ code: 'RPC_NOT_FOUND', messa
 
 /** Ciphertext in and out. Writing is for this node's own institution, which alone registers what lies here; ciphertext may be read by any account in good standing. */
 export class NodeVault implements VaultPort {
-  readonly #node: SteleNode
+  readonly #node: VaultNode
   readonly #vault: VaultService
   readonly #head: Head
 
-  constructor(node: SteleNode, vault: VaultService, head: Head) {
+  constructor(node: VaultNode, vault: VaultService, head: Head) {
     this.#node = node
     this.#vault = vault
     this.#head = head
@@ -89,11 +91,11 @@ function statusJson({ blob, size, chunkCount, complete, missing }: BlobStat): Bl
 
 /** Sealed keys, sealed audit details, parts of aggregates. Who is not concerned by a request is told that there is nothing. */
 export class NodeMailbox implements MailboxPort {
-  readonly #node: SteleNode
+  readonly #node: MailboxNode
   readonly #vault: VaultService
   readonly #release: ReleaseCheck
 
-  constructor(node: SteleNode, vault: VaultService, release: ReleaseCheck) {
+  constructor(node: MailboxNode, vault: VaultService, release: ReleaseCheck) {
     this.#node = node
     this.#vault = vault
     this.#release = release

@@ -1,58 +1,25 @@
-import { concatBytes, u32Bytes, u64Bytes } from '../../primitives/bytes.ts'
-import { decisionEvent } from '../../primitives/calls/access.ts'
-import type { DecisionEvent } from '../../primitives/calls/access.ts'
-import { consentEvents } from '../../primitives/calls/consent.ts'
-import { recordsEvents } from '../../primitives/calls/records.ts'
-import { decode } from '../../primitives/codec.ts'
-import type { Schema } from '../../primitives/codec.ts'
+import { concatBytes, u64Bytes } from '../../primitives/bytes.ts'
 import type { SubtreeHash } from '../../primitives/merkle.ts'
-import { readVersion } from '../../contracts/index.ts'
 import { readerOf } from '../../contracts/index.ts'
 import { rowKey } from '../../state/db/keyspace.ts'
 import { blockWrites, orderedWrite, receiptWrites, transactionWrites } from '../../state/db/indexes.ts'
-import type { IndexWrite, Place } from '../../state/db/indexes.ts'
+import type { IndexWrite } from '../../state/db/indexes.ts'
 import type { RowReader } from '../../state/db/database.ts'
 import { worldError } from '../../state/db/errors.ts'
 import type { ExecutedBlock, HistoryNode } from './executed-block.ts'
 
-/** The rows a committed block adds beside the state: found again by id, height, account and record. */
+/** The rows a committed block adds beside the state: found again by id and height, and in the indexes that the block's contract versions declare. */
 export function indexRows(block: ExecutedBlock): IndexWrite[] {
-  const { height, hash, index, transactions, receipts, receiptBytes, historyNodes } = block
+  const { height, hash, index, transactions, receipts, receiptBytes, historyNodes, registry, layer } = block
   const rows = [...blockWrites(height, hash, index), ...historyRows(historyNodes), ...receiptWrites(height, receiptBytes), ...transactionWrites(height, transactions.map(({ id }) => id))]
+  const reader = readerOf(layer)
   transactions.forEach(({ id }, position) => {
     receipts[position]!.events.forEach(({ contract, name, data }, ordinal) => {
-      const place = { height, position, ordinal }
-      if (contract === 'access' && name === 'decision') rows.push(...decisionRows(block, place, data))
-      if (contract === 'records' && name === 'registered') rows.push(registrationRow(place, data))
-      if (contract === 'consent') rows.push(consentRow(place, id, name, data))
+      const declared = registry.contract(contract, block.header.height)?.indexRows?.({ name, data, transactionId: id }, reader) ?? []
+      for (const row of declared) rows.push(orderedWrite(row.index, row.owner, { height, position, ordinal }, row.value))
     })
   })
   return rows
-}
-
-function registrationRow(place: Place, data: Uint8Array): IndexWrite {
-  const { record, version } = decode(recordsEvents.registered, data)
-  return orderedWrite('recordVersion', record, place, u32Bytes(version))
-}
-
-function consentRow(place: Place, transaction: Uint8Array, name: string, data: Uint8Array): IndexWrite {
-  const { consent } = decode((name === 'granted' ? consentEvents.granted : name === 'amended' ? consentEvents.amended : consentEvents.revoked) as Schema<{ consent: Uint8Array }>, data)
-  return orderedWrite('consentChange', consent, place, transaction)
-}
-
-function decisionRows(block: ExecutedBlock, place: Place, data: Uint8Array): IndexWrite[] {
-  const decision = decode(decisionEvent, data)
-  const rows = [orderedWrite('auditBySubject', decision.subject, place, data), orderedWrite('auditByRequester', decision.requester, place, data)]
-  if (decision.decision === 'permit') {
-    for (const member of custodiansOf(block, decision)) rows.push(orderedWrite('permitByCustodian', u32Bytes(member), place, data))
-  }
-  return rows
-}
-
-/** The institutions that hold the keys of the permitted version, as the state after the block names them. */
-function custodiansOf({ layer }: ExecutedBlock, { record, version }: DecisionEvent): readonly number[] {
-  const reader = readerOf(layer)
-  return readVersion(reader, record, version)?.custodians ?? []
 }
 
 export function historyRows(nodes: readonly HistoryNode[]): IndexWrite[] {

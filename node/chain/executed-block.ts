@@ -2,7 +2,7 @@ import type { BlockHeader } from '../../primitives/block.ts'
 import type { MerkleAccumulator } from '../../primitives/merkle.ts'
 import type { Receipt } from '../../primitives/receipt.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
-import type { VoterChange } from '../../contracts/index.ts'
+import type { Registry, VoterChange } from '../../contracts/index.ts'
 import type { WindowLayer } from '../../contracts/runtime/replay-window.ts'
 import type { Layer } from '../../state/world/overlay.ts'
 import type { NextRules } from './chain-rules.ts'
@@ -21,6 +21,8 @@ export interface ExecutedBlock {
   readonly transactions: readonly Transaction[]
   readonly receipts: readonly Receipt[]
   readonly receiptBytes: readonly Uint8Array[]
+  /** The contract versions under which the block ran. */
+  readonly registry: Registry
   readonly layer: Layer
   readonly window: WindowLayer
   /** The history tree with this block as its last leaf. */

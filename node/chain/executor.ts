@@ -382,7 +382,8 @@ export class Executor {
     const history = this.tip.history.clone()
     const historyNodes = history.appendHash(leafHash(hash))
     const rules = nextRules(header.chain, readerOf(layer), this.tip.rules, changes.length > 0)
-    return { index, term, height: Number(header.height), hash, header, headerBytes, transactions, receipts, receiptBytes, layer, window, history, historyNodes, rules, changes }
+    const registry = this.#ports.registry.under(this.tip.rules.activations)
+    return { index, term, height: Number(header.height), hash, header, headerBytes, transactions, receipts, receiptBytes, registry, layer, window, history, historyNodes, rules, changes }
   }
 }
 

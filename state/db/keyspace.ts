@@ -1,4 +1,5 @@
 import { concatBytes, u32Bytes, u64Bytes } from '../../primitives/bytes.ts'
+import { EVENT_INDEXES, type EventIndex } from '../../primitives/event-indexes.ts'
 
 /**
  * Every row of the database begins with one of these bytes. A number is never used again for another layout; a changed layout takes a new number and a
@@ -20,16 +21,7 @@ export const KEYSPACE = {
   blockHash: 0x12,
   /** height (8) ‖ position (4) → encoded receipt; of schema 1 alone, see upgrade.ts. */
   receipt: 0x13,
-  /** subject account (32), ordered → encoded decision event. */
-  auditBySubject: 0x14,
-  /** requester account (32), ordered → encoded decision event. */
-  auditByRequester: 0x15,
-  /** record id (32), ordered → version (4). */
-  recordVersion: 0x16,
-  /** consent id (32), ordered → transaction id (32) of each change. */
-  consentChange: 0x18,
-  /** custodian member (4), ordered: permits on records it keeps → encoded decision event. */
-  permitByCustodian: 0x1a,
+  ...EVENT_INDEXES,
   /** level (1) ‖ index (8) → hash of a complete subtree of the block history, leaf i = block i. */
   history: 0x1b,
   /** height (8) ‖ position of the first (4), a multiple of 16 → up to 16 encoded receipts, each behind its length (4). */
@@ -39,10 +31,10 @@ export const KEYSPACE = {
 export type Keyspace = keyof typeof KEYSPACE
 
 /** Keyspaces whose keys are owner ‖ height ‖ position ‖ ordinal; the owner has one fixed length in each. */
-export type OrderedKeyspace = 'auditBySubject' | 'auditByRequester' | 'recordVersion' | 'consentChange' | 'permitByCustodian'
+export type OrderedKeyspace = EventIndex
 
 /** Lists beside the state that travel with it: they cannot be made from the state alone. */
-export const SNAPSHOT_INDEXES: readonly OrderedKeyspace[] = ['auditBySubject', 'auditByRequester', 'recordVersion', 'consentChange', 'permitByCustodian']
+export const SNAPSHOT_INDEXES = Object.keys(EVENT_INDEXES) as readonly OrderedKeyspace[]
 
 /** Where in the chain something happened. */
 export interface Location { readonly height: number; readonly position: number }

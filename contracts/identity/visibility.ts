@@ -1,0 +1,26 @@
+/** Decides which accounts may see what the ledger holds about a subject. */
+import { equalBytes } from '../../primitives/bytes.ts'
+import { takesPart } from '../membership/members.ts'
+import type { Caller } from '../runtime/contract.ts'
+import type { Reader } from '../runtime/table.ts'
+import { readAccount } from './accounts.ts'
+
+/**
+ * Whether the caller belongs to the institution that enrolled this account. Auditors and services
+ * act on their institution's right, which ends when it leaves the chain. Leaving suspends only the
+ * institution's own account, so membership is checked here.
+ */
+export function isOfItsInstitution(
+  reader: Reader,
+  account: Uint8Array,
+  { member }: Pick<Caller, 'member'>,
+): boolean {
+  return readAccount(reader, account)?.member === member && takesPart(reader, member)
+}
+
+/** Whether the caller is the subject, or an auditor or service of the subject's institution. */
+export function maySeeSubject(reader: Reader, subject: Uint8Array, caller: Caller): boolean {
+  if (equalBytes(subject, caller.account)) return true
+  const actsForInstitution = caller.kind === 'auditor' || caller.kind === 'service'
+  return actsForInstitution && isOfItsInstitution(reader, subject, caller)
+}

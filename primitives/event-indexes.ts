@@ -1,0 +1,22 @@
+/**
+ * The indexes that contracts fill from their events, with the first byte of their database keys.
+ *
+ * A row's key is owner ‖ height ‖ position ‖ ordinal, and the owner has one fixed length in each
+ * index. Snapshots carry these rows in the order of this table, because the state alone cannot
+ * rebuild them. Add a new index at the end, with a byte above all those in `KEYSPACE`
+ * (state/db/keyspace.ts). A byte is never reused.
+ */
+export const EVENT_INDEXES = {
+  /** subject account (32) → encoded decision event. */
+  auditBySubject: 0x14,
+  /** requester account (32) → encoded decision event. */
+  auditByRequester: 0x15,
+  /** record id (32) → version (4). */
+  recordVersion: 0x16,
+  /** consent id (32) → transaction id (32) of each change. */
+  consentChange: 0x18,
+  /** custodian member (4) → encoded decision event of each permit on a record that it keeps. */
+  permitByCustodian: 0x1a,
+} as const
+
+export type EventIndex = keyof typeof EVENT_INDEXES
