@@ -1,0 +1,190 @@
+/** Opens a network that the released code created, and reads all of it with today's code. */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import * as sdk from '../../client/index.ts'
+import { readGenesis } from '../../node/genesis-file.ts'
+import { readKeys, signPublicKey } from '../../node/keys.ts'
+import { openWallet } from '../../node/wallet-store.ts'
+import {
+  ANONYMIZED_FILES,
+  ANONYMIZE_OPTIONS,
+  WALLET_PASSPHRASE,
+  bytes,
+  hex,
+  readPatientView,
+  servedMetrics,
+  sha256,
+  texts,
+} from './fixture.ts'
+import type { Expected } from './fixture.ts'
+import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil } from './network.ts'
+import { RELEASE, RELEASE_FOLDER, THIS_CHECKOUT } from './release.ts'
+
+const TIMEOUT = { timeout: 290_000 }
+const GENESIS = ['--genesis', 'genesis.json']
+
+const expected = JSON.parse(readFileSync(join(RELEASE_FOLDER, 'expected.json'), 'utf8')) as Expected
+
+t.setTimeout(TIMEOUT.timeout)
+
+t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
+  // Not tap's test directory: that path can be too long for the custodian's Unix socket.
+  const folder = mkdtempSync(join(tmpdir(), 'stele-compat-'))
+  const stele = new Stele(THIS_CHECKOUT, folder)
+  t.teardown(() => stele.stop().finally(() => rmSync(folder, { recursive: true })))
+  // Key files must keep mode 0600 under any umask, and must belong to the current user.
+  const archive = join(RELEASE_FOLDER, 'network.tar.gz')
+  execFileSync('tar', ['-xzpf', archive, '--no-same-owner', '-C', folder])
+
+  const genesis = readGenesis(join(folder, 'genesis.json'))
+  const chain = sdk.chainFromGenesis(genesis)
+  t.equal(hex(chain.id), expected.chain, 'the genesis file gives the same chain id')
+
+  await t.test('the key files hold the keys that genesis lists', TIMEOUT, async (t) => {
+    for (const member of genesis.members) {
+      const file = (name: string) => join(folder, member.name, name)
+      const passphrase = readFileSync(file('passphrase'), 'utf8').trim()
+      const { governance } = await readKeys(file('governance.json'), 'governance', passphrase)
+      const { sign } = await readKeys(file('operator.json'), 'operator', passphrase)
+      const { attestation } = await readKeys(file('node.json'), 'node', passphrase)
+      t.strictSame(
+        [governance, sign, attestation].map((seed) => hex(signPublicKey(seed))),
+        [member.governanceKey, member.operatorKey, member.nodes[0]!.attestationKey].map(hex),
+        member.name,
+      )
+    }
+  })
+
+  await t.test('every data folder verifies', TIMEOUT, async (t) => {
+    const reports = await Promise.all(MEMBERS.map((name) => stele.json('verify', '--data', name)))
+    const { height } = expected
+    for (const [i, report] of reports.entries()) {
+      const complete = {
+        blocks: { executedHeight: height },
+        certificates: { finalHeight: height },
+        state: { height },
+      }
+      t.has(report, { sound: true, ...complete }, MEMBERS[i]!)
+    }
+  })
+
+  await t.test('the snapshots, archive, receipt and proof verify', TIMEOUT, async (t) => {
+    const [{ snapshots }, blocks, receipt, proof] = await Promise.all([
+      stele.json<{ snapshots: { height: number }[] }>('snapshot', 'verify', '--data', MEMBERS[0]),
+      stele.json('archive', 'verify', 'blocks.archive', ...GENESIS),
+      stele.json('verify', 'receipt', 'receipt.json', ...GENESIS),
+      stele.json('verify', 'proof', 'proof.json', ...GENESIS),
+    ])
+    const transaction = expected.provenTransaction
+    t.strictSame(
+      snapshots.map(({ height }) => height),
+      expected.snapshotHeights,
+      'snapshots',
+    )
+    t.has(blocks, { valid: true, from: 1, to: expected.height }, 'archive')
+    t.has(receipt, { valid: true, transaction }, 'receipt')
+    t.has(
+      proof,
+      { valid: true, receipt: { transaction }, state: { height: expected.height } },
+      'proof',
+    )
+  })
+
+  await t.test('the anonymized releases match their manifests and table', TIMEOUT, async (t) => {
+    await Promise.all(
+      ANONYMIZED_FILES.map((file) =>
+        t.resolves(
+          stele.run('anonymize', 'table.csv', ...ANONYMIZE_OPTIONS, '--check', file),
+          file,
+        ),
+      ),
+    )
+  })
+
+  const nodes = await stele.startNetwork()
+  const transport = sdk.fallback(nodes.map(({ rpc }) => sdk.http(rpc)))
+  t.teardown(() => transport.close())
+  async function clientOf(walletFile: string): Promise<sdk.Client> {
+    const wallet = await openWallet(join(folder, walletFile), WALLET_PASSPHRASE)
+    return sdk.createClient({ transport, chain, account: wallet.account(0) })
+  }
+  const patient = await clientOf('patient.json')
+  const clinician = await clientOf('clinician.json')
+  const request = (record: string, version = 0): Parameters<typeof sdk.readRecord>[1] => ({
+    subject: bytes(expected.patient),
+    record: bytes(record),
+    version,
+    sections: [0, 1],
+    action: 'read',
+    purpose: 'TREAT',
+    details: { who: 'Dr Example', device: 'ward 3', reason: 'after the upgrade' },
+  })
+
+  await t.test('the patient sees the old consents, records and audit trail', TIMEOUT, async (t) => {
+    t.equal(hex(patient.signer().id), expected.patient)
+    t.strictSame(
+      JSON.parse(JSON.stringify(await readPatientView(sdk, patient))),
+      expected.patientView,
+    )
+  })
+
+  await t.test('the clinician reads the old records under the old consent', TIMEOUT, async (t) => {
+    const { observation, scan } = expected
+    t.equal(hex(clinician.signer().id), expected.clinician)
+    const [first, newest, image] = await Promise.all([
+      sdk.readRecord(clinician, request(observation.record, 1)),
+      sdk.readRecord(clinician, request(observation.record)),
+      sdk.readRecord(clinician, request(scan.record)),
+    ])
+    t.strictSame([texts(first.sections), texts(newest.sections)], observation.versions)
+    t.equal(sha256(image.sections[1]!.plaintext), scan.sha256)
+  })
+
+  await t.test('the revoked consent stays revoked', TIMEOUT, async (t) => {
+    const { decision } = await sdk.requestAccess(clinician, request(expected.condition.record))
+    t.equal(decision.decision, 'deny')
+  })
+
+  await t.test('the custodian recognizes the old card and the old import', TIMEOUT, async (t) => {
+    const institution = ['--config', CUSTODIAN_CONFIG]
+    const bundle = ['--subject', expected.patient, '--fhir', 'observation.json']
+    const [enrolled, imported] = await Promise.all([
+      stele.json(
+        'identity',
+        'enrol',
+        ...institution,
+        '--kind',
+        'patient',
+        '--card',
+        'patient.card',
+      ),
+      stele.run('record', 'put', ...institution, ...bundle, '--json'),
+    ])
+    t.equal(enrolled['account'], expected.patient, 'the card keeps its account')
+    t.equal(imported, '', 'the same bundle stores no new version')
+  })
+
+  await t.test('the patient revokes the old consent in a new block', TIMEOUT, async (t) => {
+    const { height } = await sdk.revokeConsent(patient, bytes(expected.consents.active))
+    t.ok(height > expected.height)
+    const { decision } = await sdk.requestAccess(clinician, request(expected.observation.record))
+    t.equal(decision.decision, 'deny')
+    for (const node of transport.nodes()) {
+      const client = sdk.createClient({ transport: node, chain })
+      await waitUntil(`block ${height} to be final on every node`, async () => {
+        return ((await sdk.getHead(client)).final?.height ?? 0) >= height
+      })
+    }
+  })
+
+  await t.test('a node serves every metric that it served before', TIMEOUT, async (t) => {
+    const served = await servedMetrics(nodes[0]!.metrics)
+    t.strictSame(
+      expected.metrics.filter((name) => !served.includes(name)),
+      [],
+    )
+  })
+})

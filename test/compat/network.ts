@@ -1,0 +1,129 @@
+/**
+ * Runs the fixture's network through the `node/stele` launcher of a checkout. The generator uses
+ * the released checkout, and the test uses this one.
+ */
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseDocument } from 'yaml'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
+
+export const MEMBERS = ['city-hospital', 'lake-clinic', 'north-lab', 'research-institute'] as const
+/** The first member stores the records and runs the only custodian. */
+export const CUSTODIAN_CONFIG = `${MEMBERS[0]}/custodian.yaml`
+
+/** Ends a hang. A healthy network needs a small fraction of this. */
+const WAIT_MS_MAX = 120_000
+
+/** Runs the commands of one checkout in one folder. */
+export class Stele {
+  readonly #launcher: string
+  readonly #folder: string
+  readonly #stops: (() => Promise<void>)[] = []
+
+  constructor(checkout: string, folder: string) {
+    this.#launcher = join(checkout, 'node/stele')
+    this.#folder = folder
+  }
+
+  /** Runs a command and returns its standard output. Throws unless it exits with 0. */
+  run(...args: string[]): Promise<string> {
+    return new Promise((resolve, reject) => {
+      const options = { cwd: this.#folder, timeout: WAIT_MS_MAX }
+      execFile(this.#launcher, args, options, (error, stdout, stderr) => {
+        if (error === null) resolve(stdout)
+        else
+          reject(new Error(`stele ${args.join(' ')} failed:\n${stdout}${stderr}`, { cause: error }))
+      })
+    })
+  }
+
+  /** Runs a command with `--json` and parses its output. */
+  async json<T = Record<string, unknown>>(...args: string[]): Promise<T> {
+    return JSON.parse(await this.run(...args, '--json')) as T
+  }
+
+  /** Starts the four nodes and the custodian on free ports, and waits until all are ready. */
+  async startNetwork(): Promise<{ rpc: string; metrics: string }[]> {
+    // Genesis fixes the peer addresses, so each node gets a route to every peer's real port.
+    const addresses = (await freePorts(MEMBERS.length)).map((port) => `/ip4/127.0.0.1/tcp/${port}`)
+    const routes = addresses.map((address, i) => `${i + 1}=${address}`)
+    const nodes = await Promise.all(
+      MEMBERS.map((member, i) => {
+        const config = `${member}/config.yaml`
+        this.configure(config, {
+          'p2p.listen': [addresses[i]],
+          'p2p.routes': routes,
+          'rpc.port': 0,
+          'admin.port': 0,
+        })
+        return this.#start<{ rpc: string; metrics: string }>('start', config)
+      }),
+    )
+    this.configure(CUSTODIAN_CONFIG, { rpc: nodes[0]!.rpc })
+    await Promise.all([
+      this.#start('custodian', CUSTODIAN_CONFIG),
+      ...nodes.map(({ metrics }) =>
+        waitUntil(`${metrics}/readyz to return 200`, async () => {
+          const response = await fetch(`${metrics}/readyz`)
+          await response.text()
+          return response.ok
+        }),
+      ),
+    ])
+    return nodes
+  }
+
+  /** Stops every process that this object started. Throws unless all exit with 0. */
+  async stop(): Promise<void> {
+    const results = await Promise.allSettled(this.#stops.splice(0).map((stop) => stop()))
+    for (const result of results) if (result.status === 'rejected') throw result.reason
+  }
+
+  /** Sets keys such as `rpc.port` in a YAML file and leaves the other keys as they are. */
+  configure(file: string, values: Readonly<Record<string, unknown>>): void {
+    const path = join(this.#folder, file)
+    const document = parseDocument(readFileSync(path, 'utf8'))
+    for (const [key, value] of Object.entries(values)) document.setIn(key.split('.'), value)
+    writeFileSync(path, document.toString())
+  }
+
+  /** Starts a server and returns the line of JSON that it prints once it listens. */
+  async #start<T>(command: string, config: string): Promise<T> {
+    const child = spawn(this.#launcher, [command, '--config', config, '--json'], {
+      cwd: this.#folder,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
+    const closed = once(child, 'close')
+    let log = ''
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (log += text))
+    const failure = (what: string) => new Error(`stele ${command} (${config}) ${what}\n${log}`)
+
+    this.#stops.push(async () => {
+      child.kill('SIGTERM')
+      const timer = setTimeout(() => child.kill('SIGKILL'), WAIT_MS_MAX)
+      const [code, signal] = await closed.finally(() => clearTimeout(timer))
+      if (code !== 0) throw failure(`exited with ${code ?? signal}`)
+    })
+
+    const signal = AbortSignal.timeout(WAIT_MS_MAX)
+    for await (const line of createInterface({ input: child.stdout, signal })) {
+      const ready = JSON.parse(line) as T & { error?: unknown; held?: unknown }
+      if (ready.error !== undefined || ready.held !== undefined) throw failure(`reported ${line}`)
+      return ready
+    }
+    throw failure('did not start')
+  }
+}
+
+/** Polls until `check` returns true. An error in `check` ends the wait. */
+export async function waitUntil(what: string, check: () => Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + WAIT_MS_MAX
+  while (!(await check())) {
+    if (performance.now() > deadline) throw new Error(`timed out waiting for ${what}`)
+    await sleep(50)
+  }
+}
