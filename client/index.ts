@@ -1,4 +1,4 @@
-/** The client SDK: browser-safe, no Node built-ins. See docs and `examples/demo` for how the parts fit. */
+/** The client SDK: browser-safe, no Node built-ins. See docs and `cli/demo` for how the parts fit. */
 export { institutionAccount, keysFromSeeds, type Account, type AccountKeys } from './account.ts'
 export * from './actions/index.ts'
 export { chainFromGenesis, chainFromGenesisBytes, fetchChain, type Chain } from './chain.ts'

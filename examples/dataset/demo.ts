@@ -1,4 +1,4 @@
-import { perform } from '../demo/perform.ts'
+import { perform } from '../../cli/demo/perform.ts'
 import { Story } from './story.ts'
 
 const HELP = `A researcher asks for a table; patients' consent decides who is in it; three of four institutions make it together without showing each other a row.

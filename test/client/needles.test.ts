@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { planFromGenerator } from '../../examples/demo/import-plan.ts'
+import { planFromGenerator } from '../../cli/demo/import-plan.ts'
 import { memorySpool } from '../../client/cipher-spool.ts'
 import { webRandom } from '../../client/platform.ts'
 import { prepareRecord } from '../../client/record-input.ts'

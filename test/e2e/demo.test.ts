@@ -1,7 +1,8 @@
 // Goal: the demo tells its whole story, ends by itself and leaves nothing behind; interrupted, it does so too.
 // Method: the command that `npm run demo` runs, with one generated patient; processes are looked for by the demo's own folder in their command lines.
 import { spawn } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import t from 'tap'
@@ -15,7 +16,7 @@ interface Run { readonly code: number | null; readonly output: string }
 /** Runs the demo with its temporary folder inside `folder`; `onOutput` may interrupt it. */
 function runDemo(folder: string, args: readonly string[], onOutput: (output: string, interrupt: () => void) => void = () => {}): Promise<Run> {
   const { NODE_OPTIONS: _preloads, ...env } = process.env
-  const child = spawn(process.execPath, [join(ROOT, 'examples/demo/demo.ts'), ...args], { cwd: ROOT, env: { ...env, TMPDIR: folder }, stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(join(ROOT, 'node/stele'), ['demo', ...args], { cwd: folder, env: { ...env, TMPDIR: folder }, stdio: ['ignore', 'pipe', 'pipe'] })
   let output = ''
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding('utf8').on('data', (text: string) => {
@@ -50,8 +51,8 @@ t.test('the demo shows refusal, grant, reading, loss of the leader, revocation, 
   t.equal(code, 0, output.slice(-2_000))
   for (const shown of [
     /asks for a test result without consent \(.*\): refused/, /✓ the patient lets Dr Rao read/, /decrypted from \d+ bytes/, /asks for a diagnosis, which the consent does not cover \(.*\): refused/,
-    /kill -9 of the leader.*: decided and final/, /Dr Rao asks for the same test result again \(.*\): refused/, /earlier, still running permit is asked for again \(.*\): not served any more/,
-    /UTC: somebody at Lakeside Clinic, who gives the name "Dr Rao, Lakeside Clinic", asked to read a test result for treatment: allowed/, /each attested by at least 3 of 4 institutions/, /the whole demo took/,
+    /killing the leader node.*: the other nodes refused the request/, /Dr Rao asks for the same test result again \(.*\): refused/, /reuse an approval from before the revocation \(.*\): refused/,
+    /UTC: somebody at Lakeside Clinic, who gives the name "Dr Rao, Lakeside Clinic", asked to read a test result for treatment: allowed/, /each signed by at least 3 of 4 institutions/, /the whole demo took/,
   ]) t.match(output, shown)
   t.notMatch(output, /✗|failed/)
   t.same(processesOf(folder), [], 'no process is left')
@@ -70,5 +71,35 @@ t.test('a wrong option prints how to use the demo and starts nothing', async (t)
   const missing = await runDemo(folder, ['--fhir', join(folder, 'nowhere')])
   t.equal(missing.code, 1)
   t.match(missing.output, /ENOENT/)
+  t.same(leftIn(folder), [])
+})
+
+t.test('bundles that the demo cannot use are refused in one line, before anything starts', async (t) => {
+  const bundle = (...resources: object[]): string => JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry: resources.map((resource) => ({ resource })) })
+  const patient = (id: string): object => ({ resourceType: 'Patient', id })
+  const cases: [string, string | undefined, RegExp][] = [
+    ['empty', undefined, /the folder has no FHIR bundles/],
+    ['text', 'hello', /FHIR_NOT_JSON.*file=a\.json/],
+    ['other', '{"name":"x"}', /FHIR_NOT_A_BUNDLE.*file=a\.json/],
+    ['two', bundle(patient('a'), patient('b')), /FHIR_SEVERAL_PATIENTS.*file=a\.json/],
+    ['bare', bundle(patient('a')), /needs a bundle with a Patient and at least one Observation/],
+  ]
+  for (const [name, text, said] of cases) {
+    mkdirSync(join(folder, name))
+    if (text !== undefined) writeFileSync(join(folder, name, 'a.json'), text)
+    const { code, output } = await runDemo(folder, ['--fhir', name])
+    t.equal(code, 1, name)
+    t.match(output, said)
+    t.notMatch(output, /starting|\n +at /)
+  }
+  t.match(await runDemo(folder, ['--fhir', 'text/a.json']), { code: 1, output: /takes a folder of bundles, not a file/ })
+  t.same(leftIn(folder), [])
+})
+
+t.test('closing the output, as `| head` does, stops everything too', async (t) => {
+  const child = spawn(join(ROOT, 'node/stele'), ['demo', '--patients', '1'], { env: { ...process.env, TMPDIR: folder }, stdio: ['ignore', 'pipe', 'ignore'] })
+  child.stdout.on('data', (text: Buffer) => { if (text.includes('starting 4 institutions')) child.stdout.destroy() })
+  t.same(await once(child, 'exit'), [130, null])
+  t.same(processesOf(folder), [])
   t.same(leftIn(folder), [])
 })

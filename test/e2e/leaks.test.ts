@@ -10,7 +10,7 @@ import { certifyAttribute, enrolAccount, getBlock, getHead, grantConsent, listAu
 import type { Client } from '../../client/create-client.ts'
 import { createWallet } from '../../client/wallet.ts'
 import type { Wallet } from '../../client/wallet.ts'
-import { planFromGenerator } from '../../examples/demo/import-plan.ts'
+import { planFromGenerator } from '../../cli/demo/import-plan.ts'
 import type { FhirResource } from '../../interop/fhir/bundle.ts'
 import { concatBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { decode } from '../../primitives/codec.ts'

@@ -1,5 +1,6 @@
 import { verifyReceipt } from '../../client/verify-receipt.ts'
 import type { Attribute } from '../../primitives/calls/attributes.ts'
+import { SteleError } from '../../primitives/error.ts'
 import type { AuditDetails } from '../../privacy/audit-details.ts'
 import type { Actor } from './actor-process.ts'
 import type { AskResult, Card, OwnRecord, TrailResult } from './actor-person.ts'
@@ -33,9 +34,10 @@ export class Story {
     this.#stage = stage
     this.#progress = progress
     this.#plan = plan
-    const told = plan.find(({ kind, resources }) => kind === 'patient' && ['Observation', 'Condition'].every((type) => resources.filter(({ resourceType, confidentiality }) => resourceType === type && confidentiality === 'N').length >= 2))
-      ?? plan.find(({ kind }) => kind === 'patient')
-    if (told === undefined) throw new RangeError('there is no patient to tell the story of')
+    const count = ({ resources }: Subject, type: string): number => resources.filter(({ resourceType, confidentiality }) => resourceType === type && confidentiality === 'N').length
+    const suitable = plan.filter((subject) => subject.kind === 'patient' && count(subject, 'Observation') > 0)
+    const told = suitable.find((subject) => count(subject, 'Observation') >= 2 && count(subject, 'Condition') >= 2) ?? suitable[0]
+    if (told === undefined) throw new SteleError({ code: 'DEMO_INPUT', message: 'the demo needs a bundle with a Patient and at least one Observation that is not sensitive' })
     this.#heroine = told
   }
 
@@ -48,10 +50,10 @@ export class Story {
       let done = 0
       const tick = (): void => update(++done, total)
       await Promise.all([
-        ...this.#plan.map(async (subject) => {
+        ...this.#plan.map(async (subject, i) => {
           if (subject.kind === 'patient') {
             const isTold = subject === this.#heroine
-            const { account } = await this.#enrol(isTold ? own : others, isTold ? PATIENT : subject.label, 'patient', subject.member)
+            const { account } = await this.#enrol(isTold ? own : others, isTold ? PATIENT : `${PATIENT} ${i + 1}`, 'patient', subject.member)
             this.#subjects.set(subject, account)
           } else this.#subjects.set(subject, ((await this.#desk(subject.member).ask('enrolDirectory', {})) as { account: Uint8Array }).account)
           tick()
@@ -63,13 +65,13 @@ export class Story {
         this.#enrol(this.#stage.startPerson(AUDITOR, this.#heroine.member), AUDITOR, 'auditor', this.#heroine.member).then(tick),
       ])
       return total
-    }, (count) => `${count} accounts, each with keys made in its owner's own process`)
+    }, (count) => `${count} accounts; private keys stay with their owners`)
   }
 
   async importRecords(): Promise<void> {
     const total = this.#plan.reduce((sum, { resources }) => sum + resources.length, 0)
     const start = performance.now()
-    await this.#progress.step('importing records, encrypted, three copies each', async (update) => {
+    await this.#progress.step('encrypting the records and storing three copies of each', async (update) => {
       let stored = 0
       update(0, total)
       await Promise.all(INSTITUTIONS.map(async ({ name }, i) => {
@@ -82,7 +84,7 @@ export class Story {
           })
         }
       }))
-    }, () => `${total} records, ${Math.round(total / ((performance.now() - start) / 1000))} a second; on the ledger only commitments and opaque tags`)
+    }, () => `${total} records, ${Math.round(total / ((performance.now() - start) / 1000))} per second; the ledger holds their hashes, not their content`)
     this.#records = (await this.#person(PATIENT).actor.ask('records', { name: PATIENT })) as OwnRecord[]
   }
 
@@ -95,7 +97,7 @@ export class Story {
       const { consent, bundle } = (await this.#person(PATIENT).actor.ask('grant', { name: PATIENT, to: this.#person(CLINICIAN.name).account, types: ['Observation'], days: 30, purposes: ['TREAT'] })) as { consent: Uint8Array; bundle: Uint8Array }
       this.#consent = consent
       this.#bundles.push(bundle)
-    }, () => 'signed with the patient\'s key alone')
+    }, () => 'only the patient\'s key can sign this consent')
   }
 
   async readOne(): Promise<void> {
@@ -106,7 +108,7 @@ export class Story {
     const other = this.#records.find(({ type, confidentiality }) => type === 'Condition' && confidentiality === 'N') ?? this.#records.find(({ type }) => type !== 'Observation')
     must(other !== undefined, 'the patient has nothing but test results')
     await this.#refused(`${CLINICIAN.name} asks for ${wordFor(TYPE_WORDS, other.type)}, which the consent does not cover`, CLINICIAN, other, 'curious')
-    await this.#refused(`${STRANGER.name} asks for a test result`, STRANGER, this.#pick('Observation'), '')
+    await this.#refused(`${STRANGER.name}, who has no consent, asks for a test result`, STRANGER, this.#pick('Observation'), '')
     await this.#refused(`${RESEARCHER.name} asks for a test result for research`, RESEARCHER, this.#pick('Observation'), 'cohort study', 'HRESCH')
   }
 
@@ -114,48 +116,48 @@ export class Story {
   async loseLeader(): Promise<void> {
     const leader = await this.#stage.leader()
     const isCustodian = leader.id === this.#heroine.member
-    await this.#progress.step(`kill -9 of the leader, ${this.#institution(leader.id)}; ${RESEARCHER.name} asks again meanwhile`, async () => {
+    await this.#progress.step(`killing the leader node (${this.#institution(leader.id)}) while ${RESEARCHER.name} asks again`, async () => {
       await this.#stage.kill(leader)
       const since = performance.now()
       const { decision } = await this.#ask(RESEARCHER, this.#pick('Observation'), 'cohort study', 'HRESCH')
       must(decision === 'deny', 'a request without consent was permitted after the leader was lost')
       return performance.now() - since
-    }, (ms) => `decided and final ${sayDuration(ms)} after the kill`)
+    }, (ms) => `the other nodes refused the request ${sayDuration(ms)} later`)
     if (isCustodian) await this.#restart(leader.id)
     await this.#read(isCustodian ? `${CLINICIAN.name} reads another test result` : `${CLINICIAN.name} reads another test result while that node is down`, this.#pick('Observation', 1))
     if (!isCustodian) await this.#restart(leader.id)
   }
 
   async revoke(): Promise<void> {
-    await this.#progress.step('the patient revokes', async () => {
+    await this.#progress.step('the patient revokes the consent', async () => {
       const { bundle } = (await this.#person(PATIENT).actor.ask('revoke', { name: PATIENT, consent: this.#consent })) as { bundle: Uint8Array }
       this.#bundles.push(bundle)
     })
     await this.#refused(`${CLINICIAN.name} asks for the same test result again`, CLINICIAN, this.#pick('Observation'), 'follow-up')
-    await this.#progress.step(`the key of ${CLINICIAN.name}'s earlier, still running permit is asked for again`, async () => {
+    await this.#progress.step(`${CLINICIAN.name} tries to reuse an approval from before the revocation`, async () => {
       const { code } = (await this.#person(CLINICIAN.name).actor.ask('again', { name: CLINICIAN.name })) as { code: string }
       must(code === 'RELEASE_REFUSED', `a key was served after the consent was revoked (${code})`)
-    }, () => 'not served any more')
+    }, () => 'refused')
   }
 
   async audit(): Promise<void> {
     const { account } = this.#person(PATIENT)
-    const trail = await this.#progress.step('the patient reads the audit trail', async () => (await this.#person(PATIENT).actor.ask('trail', { name: PATIENT, of: PATIENT })) as TrailResult, ({ sentences }) => `${sentences.length} entries, every proof checked`)
+    const trail = await this.#progress.step('the patient reads the audit trail', async () => (await this.#person(PATIENT).actor.ask('trail', { name: PATIENT, of: PATIENT })) as TrailResult, ({ sentences }) => `${sentences.length} entries, each verified against the ledger`)
     for (const sentence of trail.sentences) this.#progress.say(`    ${sentence}`)
     must(trail.opened === trail.sentences.length, 'not every entry of the trail says who asked')
-    const same = await this.#progress.step('an auditor of the patient\'s institution reads it too', async () => (await this.#person(AUDITOR).actor.ask('trail', { name: AUDITOR, subject: account, of: PATIENT })) as TrailResult, ({ opened }) => `${opened} entries opened, without learning what they are about`)
+    const same = await this.#progress.step('an auditor of the patient\'s institution reads it too', async () => (await this.#person(AUDITOR).actor.ask('trail', { name: AUDITOR, subject: account, of: PATIENT })) as TrailResult, ({ opened }) => `${opened} entries; the auditor sees who asked and why, but no medical data`)
     must(same.sentences.length === trail.sentences.length && same.opened === trail.opened, 'the auditor does not see what the patient sees')
     this.#bundles.push(...trail.bundles)
   }
 
   /** After every node is gone: genesis and the receipts are all there is. */
   async verifyOffline(): Promise<void> {
-    await this.#progress.step('verifying all receipts, with every node stopped', async () => {
+    await this.#progress.step('verifying all receipts offline, with every node stopped', async () => {
       const { genesis } = this.#stage.chain
       const reports = this.#bundles.map((bundle) => verifyReceipt(bundle, { genesis }))
       must(reports.every(({ attestedBy, needed }) => attestedBy.length >= needed), 'a receipt carries too few attestations')
       return Promise.resolve(reports)
-    }, (reports) => `${reports.length} receipts, each attested by at least ${reports[0]!.needed} of ${reports[0]!.voters} institutions`)
+    }, (reports) => `${reports.length} receipts, each signed by at least ${reports[0]!.needed} of ${reports[0]!.voters} institutions`)
   }
 
   async #read(step: string, record: OwnRecord): Promise<void> {
@@ -164,7 +166,7 @@ export class Story {
       must(result.decision === 'permit' && result.plaintext !== undefined, 'the clinician could not read what the patient had granted')
       this.#progress.say(`    ${describeObservation(result.plaintext)}`)
       return result
-    }, ({ decidedMs, readMs }) => `decided in ${sayDuration(decidedMs)}, key and decrypted bytes in ${sayDuration(readMs - decidedMs)} more`)
+    }, ({ decidedMs, readMs }) => `allowed in ${sayDuration(decidedMs)}, fetched and decrypted in ${sayDuration(readMs - decidedMs)}`)
   }
 
   async #refused(step: string, who: Professional, record: OwnRecord, reason: string, purpose = 'TREAT'): Promise<void> {
@@ -184,7 +186,7 @@ export class Story {
 
   async #restart(id: number): Promise<void> {
     const node = this.#stage.nodes.find((candidate) => candidate.id === id)!
-    await this.#progress.step(`${this.#institution(id)} starts its node again`, () => this.#stage.restart(node), () => 'it has caught up')
+    await this.#progress.step(`${this.#institution(id)} restarts its node`, () => this.#stage.restart(node), () => 'it has caught up')
   }
 
   async #enrolProfessional(professional: Professional): Promise<void> {
@@ -224,7 +226,7 @@ export class Story {
 
 /** Every promise of the demo is checked: one that does not hold ends it with exit code 1. */
 function must(holds: boolean, otherwise: string): asserts holds {
-  if (!holds) throw new Error(`the demo did not show what it must: ${otherwise}`)
+  if (!holds) throw new Error(`a check of the demo failed: ${otherwise}`)
 }
 
 /** "Body Height: 172.5 cm, 4 May 2018": what the clinician now sees. */

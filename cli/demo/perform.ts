@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { explain } from '../../cli/support/output.ts'
+import { explain } from '../support/output.ts'
 import { Progress } from './progress.ts'
 import { Stage } from './stage.ts'
 import { sayDuration } from './words.ts'
@@ -24,6 +24,8 @@ export async function perform({ tell, awaitsInterruption = () => false, end = ()
   const stage = new Stage()
   const interruption = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => interruption.abort()) // A second signal changes nothing: leaving at once would leave processes behind.
+  // The launcher exits at once when the output is closed (`stele demo | head`), which would leave the nodes running.
+  process.stdout.removeAllListeners('error').on('error', () => interruption.abort())
   const interrupted = new Promise<void>((resolve) => interruption.signal.addEventListener('abort', () => resolve()))
   const told = tell(stage, progress, interrupted).then(() => 'told' as const)
   try {

@@ -1,8 +1,9 @@
 import { readFileSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
-import { SteleError } from '../../primitives/error.ts'
+import { join, resolve } from 'node:path'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { readBundle, type FhirResource } from '../../interop/fhir/bundle.ts'
 import { generateBundles } from '../../interop/fhir/generator.ts'
+import { requireOnePatient } from '../../interop/fhir/record.ts'
 import { INSTITUTIONS } from './people.ts'
 
 /** One subject of the demo with the resources to store: a patient, or a file of hospitals or practitioners that belongs to no patient. */
@@ -17,15 +18,28 @@ export interface Subject {
 
 export const GENERATED = { seed: 20_261_121, patients: 4 } as const
 
-/** Reads every `*.json` bundle of a directory, by name. Throws FHIR_* with the file's name in the details. */
+/** Reads every `*.json` bundle of a directory, by name. Throws `DEMO_INPUT`, or FHIR_* with the file's name in the details. */
 export function planFromDirectory(directory: string): Subject[] {
-  const files = readdirSync(directory).filter((name) => name.endsWith('.json')).sort()
+  const files = listFolder(directory).filter((name) => name.endsWith('.json')).sort()
+  if (files.length === 0) throw new SteleError({ code: 'DEMO_INPUT', message: 'the folder has no FHIR bundles (*.json files)', details: { folder: resolve(directory) } })
   return assign(files.map((name) => ({ label: name.replace(/\.json$/, ''), resources: readNamed(directory, name) })))
+}
+
+function listFolder(directory: string): string[] {
+  try {
+    return readdirSync(directory)
+  } catch (cause) {
+    const reason = errorCode(cause)
+    const message = reason === 'ENOENT' ? 'there is no such folder' : reason === 'ENOTDIR' ? '--fhir takes a folder of bundles, not a file' : 'the folder cannot be read'
+    throw new SteleError({ code: 'DEMO_INPUT', message, details: { folder: resolve(directory), reason }, cause })
+  }
 }
 
 function readNamed(directory: string, name: string): FhirResource[] {
   try {
-    return readBundle(readFileSync(join(directory, name)))
+    const resources = readBundle(readFileSync(join(directory, name)))
+    requireOnePatient(resources)
+    return resources
   } catch (error) {
     if (!(error instanceof SteleError)) throw error
     throw new SteleError({ code: error.code, message: error.message, details: { ...error.details, file: name }, cause: error })

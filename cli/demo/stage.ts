@@ -8,12 +8,12 @@ import { createClient } from '../../client/create-client.ts'
 import type { Client } from '../../client/create-client.ts'
 import { fallback } from '../../client/transports/fallback.ts'
 import { http } from '../../client/transports/http.ts'
-import { startChild } from '../../cli/devnet/children.ts'
-import type { Child } from '../../cli/devnet/children.ts'
+import { startChild } from '../devnet/children.ts'
+import type { Child } from '../devnet/children.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { masterKeyOf } from '../../custodian/master-key.ts'
-import { startDevNetwork, startNode } from '../../cli/devnet/dev-network.ts'
-import type { DevNode } from '../../cli/devnet/dev-network.ts'
+import { startDevNetwork, startNode } from '../devnet/dev-network.ts'
+import type { DevNode } from '../devnet/dev-network.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { startActor } from './actor-process.ts'
@@ -58,7 +58,7 @@ export class Stage {
   /** A custodian and a desk per institution. */
   async startInstitutions(): Promise<void> {
     this.custodians.push(...(await Promise.all(this.#nodes.map((node) => this.#startCustodian(node)))))
-    for (const { folder, rpc } of this.#nodes) this.desks.push(this.#actor('actor-desk.ts', folder, [join(folder, 'custodian.yaml'), rpc, ...this.urls.filter((url) => url !== rpc)]))
+    for (const { folder, rpc } of this.#nodes) this.desks.push(this.#actor('actor-desk', folder, [join(folder, 'custodian.yaml'), rpc, ...this.urls.filter((url) => url !== rpc)]))
   }
 
   /** A process for one person, or for several who only need to exist. They ask their own institution's node first. */
@@ -66,7 +66,7 @@ export class Stage {
     const folder = join(this.folder, `people-${name}`)
     mkdirSync(folder, { mode: 0o700 })
     const own = this.#nodes[member - 1]!.rpc
-    return this.#actor('actor-person.ts', folder, [join(this.folder, 'genesis.json'), own, ...this.urls.filter((url) => url !== own)])
+    return this.#actor('actor-person', folder, [join(this.folder, 'genesis.json'), own, ...this.urls.filter((url) => url !== own)])
   }
 
   /** The node that leads, as one of the others sees it. */
