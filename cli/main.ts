@@ -13,7 +13,7 @@ export async function runCli(argv: readonly string[]): Promise<number> {
   const program = new Command('stele')
   program
     .description('Permissioned ledger node for sharing medical data between institutions')
-    .version(STELE_VERSION)
+    .version(argv[2] === '--version' || argv[2] === '-V' ? (await import('../host/build-version.ts')).buildVersion() : STELE_VERSION)
     .exitOverride()
     // Else `--version` of a command would print the program's own.
     .enablePositionalOptions()

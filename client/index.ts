@@ -1,4 +1,4 @@
-/** The client SDK: browser-safe, no Node built-ins. See docs and `cli/demo` for how the parts fit. */
+/** The client SDK: browser-safe, no Node built-ins. See docs/sdk.md for how the parts fit. */
 export { institutionAccount, keysFromSeeds, type Account, type AccountKeys } from './account.ts'
 export * from './actions/index.ts'
 export { chainFromGenesis, chainFromGenesisBytes, fetchChain, type Chain } from './chain.ts'
@@ -18,3 +18,7 @@ export { verifyCheckpoint, verifyConsistency, type Checkpoint } from './verify-c
 export { verifyState, type StateReport } from './verify-state.ts'
 export { createWallet, type Relation, type Wallet } from './wallet.ts'
 export { exportBackup, exportWallet, importWallet, type WalletFile } from './wallet-file.ts'
+export { fromHex, toHex } from '../primitives/bytes.ts'
+export { SteleError } from '../primitives/error.ts'
+export type { Genesis } from '../primitives/genesis.ts'
+export { createTagDictionary, type TagDictionary } from '../privacy/tags.ts'

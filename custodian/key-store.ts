@@ -6,6 +6,7 @@ import { sectionKeySchema } from '../privacy/section-format.ts'
 import type { SectionKey } from '../privacy/section-format.ts'
 import type { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import type { VaultErrorCode } from '../vault/errors.ts'
+import { groupBy } from '../primitives/group-by.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
 
 /** Keys of one record version at most, those of failed attempts to register it among them. */
@@ -103,7 +104,7 @@ function idOf(record: Uint8Array, version: number): Uint8Array { return concatBy
 
 /** Of each section: keys stand by section, and those of one in the order in which they came. */
 function newerHalf(keys: readonly SectionKeyEntry[]): SectionKeyEntry[] {
-  return [...Map.groupBy(keys, ({ section }) => section).values()].flatMap((attempts) => attempts.slice(Math.ceil(attempts.length / 2)))
+  return [...groupBy(keys, ({ section }) => section).values()].flatMap((attempts) => attempts.slice(Math.ceil(attempts.length / 2)))
 }
 
 function problem(code: VaultErrorCode, message: string, record: Uint8Array, version: number, section?: number): SteleError {

@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { DatabaseSync } from 'node:sqlite'
+import type { DatabaseSync } from 'node:sqlite'
 import { errorCode, SteleError } from '../primitives/error.ts'
 
 const SQLITE_BUSY = 5
@@ -37,8 +37,11 @@ export async function takeLock(path: string): Promise<() => Promise<void>> {
 }
 
 function open(path: string): DatabaseSync {
+  // Loaded here, so that the rest of `stele/node` works on Node 20, which has no SQLite.
+  const sqlite = process.getBuiltinModule('node:sqlite') as { DatabaseSync: typeof DatabaseSync } | undefined
+  if (sqlite === undefined) throw unusable(path, `file locks need Node 24; this is Node ${process.versions.node}`)
   try {
-    return new DatabaseSync(path, { timeout: 0 })
+    return new sqlite.DatabaseSync(path, { timeout: 0 })
   } catch (error) {
     throw unusable(path, error)
   }

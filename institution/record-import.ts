@@ -16,6 +16,7 @@ import { toHex, utf8Bytes } from '../primitives/bytes.ts'
 import { isWithinConfidentiality } from '../primitives/calls/labels.ts'
 import type { Confidentiality } from '../primitives/calls/labels.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
+import { groupBy } from '../primitives/group-by.ts'
 import { sha256 } from '../primitives/hash.ts'
 import type { RpcRecordVersion } from '../primitives/rpc-types.ts'
 import type { Transaction } from '../primitives/transaction.ts'
@@ -88,7 +89,7 @@ export interface ResourceImport {
  */
 export async function importResources(parts: ResourceImportParts, given: ResourceImport, onStored: (resource: FhirResource, stored: StoredRecord) => void, atOnce: number = IMPORT_DEFAULTS.atOnce): Promise<void> {
   requireOnePatient(given.resources)
-  await forEachBounded([...Map.groupBy(recognise(given.resources), ({ name }) => name).values()], atOnce, async (versions) => {
+  await forEachBounded([...groupBy(recognise(given.resources), ({ name }) => name).values()], atOnce, async (versions) => {
     for (const [at, known] of oldestFirst(versions).entries()) {
       const stored = await storeOnce(parts, given, known, at === versions.length - 1)
       if (stored !== undefined) onStored(known.resource, stored)

@@ -1,14 +1,13 @@
-import { argon2, createCipheriv, createDecipheriv, randomBytes, timingSafeEqual } from 'node:crypto'
+import { createCipheriv, createDecipheriv, randomBytes, timingSafeEqual } from 'node:crypto'
 import { link, open, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { promisify } from 'node:util'
 import { concatBytes, maybeFromHex, toHex, utf8Bytes } from '../primitives/bytes.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
+import { argon2id } from './argon2.ts'
 import type { KeystoreErrorCode } from './errors.ts'
 import { parseKeystore } from './format.ts'
 import type { KeystoreFile, KdfParameters, PublicData } from './format.ts'
 
-const argon2Async = promisify(argon2)
 const SALT_BYTES = 16
 const NONCE_BYTES = 12
 const TAG_BYTES = 16
@@ -124,9 +123,7 @@ export async function openKeystoreFile(path: string, kind: string, passphrase: s
 
 /** 32 bytes of key and 16 of check: the check tells a wrong passphrase from a damaged file, and tells a guesser nothing the tag would not. */
 async function deriveKey(passphrase: string, kdf: KdfParameters & { readonly salt: string }): Promise<{ readonly key: Uint8Array; readonly check: Uint8Array }> {
-  const derived = await argon2Async('argon2id', {
-    message: passphrase, nonce: Buffer.from(kdf.salt, 'hex'), parallelism: kdf.parallelism, tagLength: 48, memory: kdf.memoryKiB, passes: kdf.passes,
-  })
+  const derived = await argon2id(passphrase, Buffer.from(kdf.salt, 'hex'), kdf, 48)
   return { key: derived.subarray(0, 32), check: derived.subarray(32) }
 }
 

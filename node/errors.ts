@@ -26,6 +26,9 @@ export const NODE_ERRORS = {
   NODE_STOPPING: 'The node is shutting down. Ask another node.',
   VERIFIER_FAILED: 'A signature verification thread exited, so the node stops. Check the cause, then start the node again.',
   DEV_FOLDER_TAKEN: 'The folder holds part of a local network but no genesis.json. Choose another `--data`, or delete the folder if an interrupted run left it.',
+  DEMO_INPUT: 'The demo cannot use the folder given with `--fhir`. It needs FHIR R4 bundles as `*.json` files, and one of them must have a Patient and an Observation that is not sensitive.',
+  DEMO_ACTOR_ENDED: 'A process of the demo ended early. Check that the machine has enough free memory, then run the demo again.',
+  DEMO_METHOD_UNKNOWN: 'A process of the demo got a request it does not know. This is a bug; please report it.',
   CHILD_FAILED: 'A process of the local network did not start. Check its last output and its log, both in the details. On a busy machine, try again.',
   DEV_PORT_IN_USE: 'A port of the local network is in use. Choose another `--port-base`, or omit the option.',
 

@@ -74,11 +74,12 @@ const ALLOWED_TYPES: Record<string, string> = {
 /** Any folder that stores files may use the durable writes. */
 const DURABLE_WRITES = 'host/durable-file.ts'
 
-/** Paths that programs written against release 0.1.0 import. They only re-export. */
+/** The entry `stele/node` and the paths that programs for 0.1.0 import. They only re-export. */
 export const PUBLIC_PATHS = [
   'custodian-config',
   'custodian-keys',
   'genesis-file',
+  'index',
   'institution',
   'keys',
   'record-import',

@@ -2,7 +2,7 @@ import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { openSync } from 'node:fs'
 import { extname, join } from 'node:path'
-import { compileCacheFolder } from '../compile-cache.js'
+import { compileCacheFolder } from '../../host/compile-cache.js'
 import { SteleError } from '../../primitives/error.ts'
 
 /** One line between the demo and a process of a person or an institution: a question, its answer, or how far it is. */

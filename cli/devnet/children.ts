@@ -4,7 +4,8 @@ import { openSync, readFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { SteleError } from '../../primitives/error.ts'
 
-const LAUNCHER = resolve(import.meta.dirname, '../../node/stele')
+/** Compiled code lies one folder deeper, in dist/. */
+const LAUNCHER = resolve(import.meta.dirname, import.meta.filename.endsWith('.ts') ? '../..' : '../../..', 'node/stele')
 /** A node on a busy machine takes its time; one that fails says so at once. */
 const START_MS_MAX = 120_000
 /** Characters of a log's last line that an error shows. */

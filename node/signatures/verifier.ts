@@ -1,3 +1,4 @@
+import { extname } from 'node:path'
 import { MessageChannel, Worker } from 'node:worker_threads'
 import type { MessagePort } from 'node:worker_threads'
 import { borrowJoined } from '../../primitives/bytes.ts'
@@ -44,7 +45,7 @@ export class VerifierPool {
   #startThreads(): void {
     while (this.#workers.length < this.#options.threads) {
       const { port1: urgent, port2 } = new MessageChannel()
-      const worker = new Worker(new URL('./worker.ts', import.meta.url), { execArgv: [], env: { ...process.env, NODE_OPTIONS: '' }, workerData: port2, transferList: [port2] })
+      const worker = new Worker(new URL(`./worker${extname(import.meta.filename)}`, import.meta.url), { execArgv: [], env: { ...process.env, NODE_OPTIONS: '' }, workerData: port2, transferList: [port2] })
       worker.on('message', ({ id, verdicts }: { id: number; verdicts: Uint8Array }) => {
         this.#waiting.get(id)?.resolve(verdicts)
         this.#waiting.delete(id)

@@ -4,7 +4,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { Uniform } from '../dp/uniform.ts'
 
 /** Points of ristretto255 (RFC 9496): a group of prime order, with one encoding of 32 bytes for each element. */
-export const { Point } = ristretto255
+export const Point: typeof ristretto255.Point = ristretto255.Point
 export type GroupPoint = InstanceType<typeof Point>
 export const ORDER = Point.Fn.ORDER
 export const POINT_BYTES = 32

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import t from 'tap'
 import type { Test } from 'tap'
-import { compileCacheFolder } from '../../cli/compile-cache.js'
+import { compileCacheFolder } from '../../host/compile-cache.js'
 
 const STELE = resolve(import.meta.dirname, '../../node/stele')
 const uid = process.getuid!()
@@ -71,4 +71,32 @@ t.test('the launcher takes the Node that lies beside it, or the one on the PATH 
   rmSync(own)
   symlinkSync(process.execPath, own)
   t.equal(started(), own)
+})
+
+t.test('an installed launcher finds a hoisted Node, takes none from other parent folders, and prefers sources to dist/', async (t) => {
+  const outer = home(t)
+  const nested = join(outer, 'my app/node_modules/other/node_modules/stele')
+  const write = (path: string, text: string): void => {
+    mkdirSync(dirname(join(nested, path)), { recursive: true })
+    writeFileSync(join(nested, path), text)
+  }
+  const nodeIn = (folder: string): string => {
+    const node = join(folder, `node_modules/node-linux-${process.arch}/bin/node`)
+    mkdirSync(dirname(node), { recursive: true })
+    symlinkSync(process.execPath, node)
+    return node
+  }
+  write('dist/cli/launch.js', 'console.log(process.argv0)')
+  mkdirSync(join(nested, 'node'))
+  copyFileSync(STELE, join(nested, 'node/stele'))
+  symlinkSync(join(nested, 'node/stele'), join(outer, 'link'))
+  const started = (): string => execFileSync(join(outer, 'link'), { encoding: 'utf8', env: { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` } }).trim()
+  nodeIn(outer)
+  t.equal(started(), 'node')
+  for (const folder of [join(outer, 'my app'), join(outer, 'my app/node_modules/other'), nested]) {
+    const nearest = nodeIn(folder)
+    t.equal(started(), nearest)
+  }
+  write('cli/launch.js', 'console.log("sources")')
+  t.equal(started(), 'sources')
 })

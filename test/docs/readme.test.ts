@@ -9,6 +9,8 @@ import { ROOT } from '../../docs/generate/sources.ts'
 import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
+t.setTimeout(290_000)
+
 const run = promisify(execFile)
 const readme = await readFile(new URL('README.md', ROOT), 'utf8')
 
@@ -19,14 +21,14 @@ t.test('the two commands stand in it, word for word', async (t) => {
 
 t.test('its code is docs/examples/first-consent.ts', async (t) => {
   const code = await readFile(new URL('docs/examples/first-consent.ts', ROOT), 'utf8')
-  t.ok(readme.includes(`\`\`\`ts\n${code.slice(code.indexOf('const [url'))}\`\`\``), 'the block is the file without its head')
+  t.ok(readme.includes(`\`\`\`ts\n${code}\`\`\``), 'the block is the whole file')
 })
 
 t.test('that code runs on a network of one node and prints a verified receipt', { timeout: 290_000 }, async (t) => {
   const network = await startDevNetwork({ nodes: 1, directory: join(testDirectory(t), 'net') })
   t.teardown(network.stop)
   const { NODE_OPTIONS: _preloads, ...env } = process.env
-  const { stdout } = await run(process.execPath, [fileURLToPath(new URL('docs/examples/first-consent.ts', ROOT)), network.nodes[0]!.rpc, network.keys], { env })
+  const { stdout } = await run(process.execPath, ['--conditions=stele-source', fileURLToPath(new URL('docs/examples/first-consent.ts', ROOT)), network.nodes[0]!.rpc, network.keys], { env })
   t.match(stdout, /^receipt valid$/m)
   t.match(stdout, /event +consent\.granted/)
 })
@@ -40,4 +42,4 @@ t.test('every command of stele that papers name exists', async (t) => {
   t.strictSame([...named].filter((name) => !commands.has(name)), [])
 })
 /** What follows the program's name in prose without being a command. */
-const WORDS = new Set(['is', 'was', 'are', 'and', 'ledger', 'node', 'stele'])
+const WORDS = new Set(['from', 'is', 'was', 'are', 'and', 'ledger', 'node', 'stele'])

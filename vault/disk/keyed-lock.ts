@@ -4,14 +4,15 @@ export class KeyedLock {
 
   async run<T>(key: string, task: () => Promise<T>): Promise<T> {
     const before = this.#tails.get(key)
-    const turn = Promise.withResolvers<void>()
-    this.#tails.set(key, turn.promise)
+    let release!: () => void
+    const turn = new Promise<void>((resolve) => { release = resolve })
+    this.#tails.set(key, turn)
     try {
       await before
       return await task()
     } finally {
-      if (this.#tails.get(key) === turn.promise) this.#tails.delete(key)
-      turn.resolve()
+      if (this.#tails.get(key) === turn) this.#tails.delete(key)
+      release()
     }
   }
 }

@@ -1,0 +1,56 @@
+// What `stele --version` prints: the release, and after a `+` the sources it was built from.
+// Nodes tell each other the release alone (version.ts).
+import { spawnSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { STELE_VERSION } from './version.ts'
+
+/** What the program is made of. Changes to tests and docs do not make another build. */
+export const SOURCES: readonly string[] =
+  'package.json cli client consensus contracts custodian datasets host institution interop keystore node p2p primitives privacy rpc state vault'.split(
+    ' ',
+  )
+
+/** The version of the running code. The build writes it to dist/VERSION. */
+export function buildVersion(): string {
+  const root = join(import.meta.dirname, '..')
+  if (import.meta.filename.endsWith('.ts')) return versionOfSources(root)
+  return readFileSync(join(root, 'VERSION'), 'utf8').trim()
+}
+
+/**
+ * `0.1.0+g<commit>` for a clean checkout, `0.1.0+g<commit>.modified.<hash>` for a changed one,
+ * and `0.1.0+src.<hash>` where git cannot tell, as in the container image.
+ */
+export function versionOfSources(root: string): string {
+  const git = gitState(root)
+  if (git === undefined) return `${STELE_VERSION}+src.${hashSources(root)}`
+  return `${STELE_VERSION}+g${git.commit}${git.modified ? `.modified.${hashSources(root)}` : ''}`
+}
+
+function gitState(root: string): { commit: string; modified: boolean } | undefined {
+  // Without this check git would answer for a repository that merely contains the folder.
+  if (!existsSync(join(root, '.git'))) return undefined
+  const args = ['--no-optional-locks', 'status', '--porcelain=v2', '--branch', '-unormal']
+  const { status, stdout } = spawnSync('git', [...args, '--', ...SOURCES], {
+    cwd: root,
+    encoding: 'utf8',
+  })
+  const commit = status === 0 ? /^# branch\.oid ([0-9a-f]{10})/m.exec(stdout)?.[1] : undefined
+  return commit === undefined ? undefined : { commit, modified: /^[^#\n]/m.test(stdout) }
+}
+
+function hashSources(root: string): string {
+  const hash = createHash('sha256')
+  const add = (path: string): void => {
+    const found = statSync(join(root, path), { throwIfNoEntry: false })
+    if (found?.isDirectory()) {
+      for (const name of readdirSync(join(root, path)).sort()) add(`${path}/${name}`)
+    } else if (found !== undefined && /\.(?:ts|js|json|wasm)$|\/stele$/.test(path)) {
+      hash.update(`${path}\0${found.size}\0`).update(readFileSync(join(root, path)))
+    }
+  }
+  SOURCES.forEach(add)
+  return hash.digest('hex').slice(0, 10)
+}

@@ -1,0 +1,93 @@
+// Goal: the entry points export what they promise, and what stands in on Node 20 equals Node 24's own.
+import { argon2Sync } from 'node:crypto'
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { promisify } from 'node:util'
+import fc from 'fast-check'
+import t from 'tap'
+import { startChild } from '../../cli/devnet/children.ts'
+import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
+import { portableArgon2id } from '../../keystore/argon2.ts'
+import * as entry from '../../node/index.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+
+t.setTimeout(290_000)
+
+const ROOT = resolve(import.meta.dirname, '../..')
+// A short path: that of the custodian's socket has at most 103 bytes.
+const directory = mkdtempSync(join(tmpdir(), 'st-'))
+t.teardown(() => rmSync(directory, { recursive: true, force: true }))
+
+t.test('stele/node has every name of the seven public paths', async (t) => {
+  const paths =
+    'genesis-file keys custodian-keys record-import institution wallet-store custodian-config'
+  for (const path of paths.split(' ')) {
+    const exported = Object.entries(await import(`../../node/${path}.ts`))
+    t.ok(exported.length > 0 && exported.every(([name, value]) => entry[name] === value), path)
+  }
+})
+
+t.test('Argon2id in JavaScript gives the bytes of the native one', async (t) => {
+  const cost = fc.record({
+    memoryKiB: fc.integer({ min: 64, max: 300 }),
+    passes: fc.integer({ min: 1, max: 3 }),
+    parallelism: fc.integer({ min: 1, max: 8 }),
+  })
+  const salt = fc.uint8Array({ minLength: 16, maxLength: 16 })
+  const same = fc.asyncProperty(
+    fc.string({ unit: 'binary' }),
+    salt,
+    cost,
+    async (message, nonce, cost) => {
+      const native = argon2Sync('argon2id', {
+        ...cost,
+        message,
+        nonce,
+        memory: cost.memoryKiB,
+        tagLength: 48,
+      })
+      return native.equals(await portableArgon2id(message, nonce, cost, 48))
+    },
+  )
+  await t.resolves(fc.assert(same, { seed: 1, numRuns: 25 }))
+})
+
+t.test('groupBy equals Map.groupBy, order included', async (t) => {
+  for (const items of fc.sample(fc.array(fc.nat(50)), { seed: 1, numRuns: 25 })) {
+    t.strictSame([...groupBy(items, (n) => n % 5)], [...Map.groupBy(items, (n) => n % 5)])
+  }
+})
+
+t.test(
+  'the example of docs/sdk.md stores the sample bundle and reads a record',
+  { timeout: 290_000 },
+  async (t) => {
+    const example = join(ROOT, 'docs/examples/first-record.ts')
+    const page = readFileSync(join(ROOT, 'docs/sdk.md'), 'utf8')
+    t.ok(
+      page.includes(`\`\`\`ts\n${readFileSync(example, 'utf8')}\`\`\``),
+      'the page shows the file',
+    )
+    const network = await startDevNetwork({ nodes: 1, directory: join(directory, 'net') })
+    t.teardown(network.stop)
+    const [{ folder }] = network.nodes
+    const config = join(folder, 'custodian.yaml')
+    t.teardown(
+      (await startChild('custodian', ['custodian', '--config', config, '--json'], folder)).stop,
+    )
+    const bundle = join(ROOT, 'examples/patient.json')
+    const args = ['--conditions=stele-source', example, config, bundle]
+    const { stdout } = await promisify(execFile)(process.execPath, args, {
+      env: { ...process.env, NODE_OPTIONS: '' },
+    })
+    const read = JSON.parse(stdout)
+    t.equal(read.resourceType, 'Observation')
+    t.strictSame(
+      read,
+      JSON.parse(readFileSync(bundle, 'utf8')).entry.find(({ resource }) => resource.id === read.id)
+        .resource,
+    )
+  },
+)

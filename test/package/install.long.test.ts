@@ -1,0 +1,152 @@
+// Goal: the package works for someone who installs it into an empty project outside the checkout.
+// Method: the real npm, with the machine's own Node on the PATH. Needs the npm registry or cache.
+import { execFile } from 'node:child_process'
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { promisify } from 'node:util'
+import { build } from 'esbuild'
+import t from 'tap'
+import { startChild } from '../../cli/devnet/children.ts'
+import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
+import { SOURCES, versionOfSources } from '../../host/build-version.ts'
+
+t.setTimeout(900_000)
+
+const ROOT = resolve(import.meta.dirname, '../..')
+const folder = mkdtempSync(join(tmpdir(), 'st-package-'))
+t.teardown(() => rmSync(folder, { recursive: true, force: true }))
+
+// Without what `npm run` and tap add: the checkout's Node 24 must not stand in for the user's.
+const env = Object.fromEntries(
+  Object.entries(process.env).filter(
+    ([name]) => !/^(?:NODE_OPTIONS|npm_config_(?:local_)?prefix)$/.test(name),
+  ),
+)
+env.PATH = env.PATH.split(':')
+  .filter((path) => !path.includes('node_modules'))
+  .join(':')
+
+async function run(cwd, command, ...args) {
+  const done = promisify(execFile)(command, args, { cwd, env, maxBuffer: 2 ** 26 })
+  const { stdout } = await done.catch((error) => {
+    throw new Error(`${error.message}\n${error.stdout}`, { cause: error })
+  })
+  return stdout
+}
+
+async function install(name, source) {
+  const project = join(folder, name)
+  mkdirSync(project)
+  writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }')
+  await run(project, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', source)
+  return project
+}
+
+const stele = (project, ...args) => run(project, join(project, 'node_modules/.bin/stele'), ...args)
+const tsc = (project, ...args) =>
+  run(
+    project,
+    process.execPath,
+    join(ROOT, 'node_modules/typescript/bin/tsc'),
+    '--strict',
+    '--target',
+    'es2022',
+    ...args,
+  )
+
+t.test('installed from a tarball', async (t) => {
+  const [packed] = Object.values(
+    JSON.parse(await run(ROOT, 'npm', 'pack', '--json', '--pack-destination', folder)),
+  )
+  const paths = packed.files.map(({ path }) => path)
+  t.strictSame(paths.filter((path) => !path.startsWith('dist/')).sort(), [
+    'LICENSE',
+    'README.md',
+    'examples/patient.json',
+    'node/stele',
+    'package.json',
+  ])
+  const compiled = new Set(paths.flatMap((path) => /^dist\/([^/]+)\//.exec(path)?.[1] ?? []))
+  t.strictSame(
+    [...compiled].filter((name) => !SOURCES.includes(name)),
+    [],
+    'the version covers every folder',
+  )
+
+  const project = await install('tarball', join(folder, packed.filename))
+  t.equal(await stele(project, '--version'), `${versionOfSources(ROOT)}\n`)
+  t.match(await stele(project, '--help'), /^ +demo\b/m)
+
+  await t.test('the demo runs on the bundle that is shipped', async (t) => {
+    const output = await stele(project, 'demo', '--fhir', 'node_modules/stele/examples')
+    t.match(output, /^1 patient, 7 FHIR resources/)
+    t.match(output, /the whole demo took/)
+  })
+
+  await t.test('the signature worker and its WebAssembly are shipped', async (t) => {
+    const signatures = join(project, 'node_modules/stele/dist/node/signatures')
+    t.ok(existsSync(join(signatures, 'worker.js')))
+    t.ok(existsSync(join(signatures, 'ed25519-batch/ed25519-batch.wasm')))
+  })
+
+  await t.test('the examples type-check and run on the system Node and on Node 24', async (t) => {
+    const examples = ['first-consent.ts', 'first-record.ts']
+    for (const name of examples)
+      copyFileSync(join(ROOT, 'docs/examples', name), join(project, name))
+    await tsc(
+      project,
+      '--module',
+      'preserve',
+      '--moduleResolution',
+      'bundler',
+      '--noEmit',
+      ...examples,
+    )
+    await tsc(project, '--module', 'nodenext', ...examples)
+
+    const network = await startDevNetwork({ nodes: 1, directory: join(project, 'net') })
+    t.teardown(network.stop)
+    const [{ rpc, folder: home }] = network.nodes
+    const config = join(home, 'custodian.yaml')
+    const custodian = await startChild(
+      'custodian',
+      ['custodian', '--config', config, '--json'],
+      home,
+    )
+    t.teardown(custodian.stop)
+    for (const node of ['node', join(project, 'node_modules/.bin/node')]) {
+      const version = (await run(project, node, '--version')).trim()
+      t.match(await run(project, node, 'first-consent.js', rpc, 'net'), /^receipt valid$/m, version)
+      t.match(
+        JSON.parse(await run(project, node, 'first-record.js', config)),
+        { resourceType: 'Observation' },
+        version,
+      )
+    }
+  })
+
+  await t.test('a browser bundle takes the portable halves', async (t) => {
+    const stdin = { contents: "export * from 'stele'", resolveDir: project }
+    const { metafile } = await build({
+      stdin,
+      bundle: true,
+      write: false,
+      metafile: true,
+      format: 'esm',
+      platform: 'browser',
+      logLevel: 'silent',
+    })
+    const inputs = Object.keys(metafile.inputs).join('\n')
+    t.match(inputs, 'stele/dist/primitives/signature-browser.js')
+    t.notMatch(inputs, /-native/)
+  })
+})
+
+const skip = existsSync(join(ROOT, '.git')) ? false : 'this copy is not a git checkout'
+t.test('installed from a git URL, which takes the last commit', { skip }, async (t) => {
+  const commit = (await run(ROOT, 'git', 'rev-parse', 'HEAD')).trim()
+  const project = await install('git', `git+file://${ROOT}#${commit}`)
+  t.match(await stele(project, '--version'), new RegExp(`\\+g${commit.slice(0, 10)}\\n$`))
+  t.match(await stele(project, 'demo', '--patients', '1'), /the whole demo took/)
+})
