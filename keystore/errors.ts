@@ -1,15 +1,15 @@
 /** Codes of the keystore: what each means and what to do next. docs/errors.md is generated from these tables. */
 export const KEYSTORE_ERRORS = {
-  KEYSTORE_NOT_FOUND: 'There is no keystore file at this path; make one with `stele keygen`.',
-  KEYSTORE_EXISTS: 'A keystore file is at this path already; it is never overwritten. Choose another path or move it away.',
-  KEYSTORE_MODE: 'The keystore file can be read or written by others; run `chmod 600` on it, and change the keys if others may have read it.',
-  KEYSTORE_MALFORMED: 'The file is not a keystore of a version this program knows; the field is in the details.',
-  KEYSTORE_WRONG_PASSPHRASE: 'The passphrase is not the one of this keystore, which the details name. Nobody can restore a lost one.',
-  KEYSTORE_DAMAGED: 'The passphrase is right, but the keystore was altered or damaged; restore it from a backup.',
-  KEYSTORE_BUSY: 'Another command has been changing this wallet for half a minute. Wait until it has ended, or end it (its pid is in the details), and try again.',
-  KEYSTORE_KIND: 'The keystore holds keys of another kind than needed here.',
-  PASSPHRASE_MISSING: 'No passphrase was given: name a file (`--passphrase-file`, or `passphraseFile` in the configuration), set STELE_PASSPHRASE, or run in a terminal to be asked.',
-  PASSPHRASE_INVALID: 'The passphrase is empty, longer than 1,024 bytes, or not text, or its file (`path` in the details) has more than one line.',
+  KEYSTORE_NOT_FOUND: 'There is no wallet or key file at this path. Check the path, or create a wallet with `stele wallet new` or an institution\'s keys with `stele keygen`.',
+  KEYSTORE_EXISTS: 'A wallet or key file already exists at this path and is never overwritten. Choose another path, or move the file away.',
+  KEYSTORE_MODE: 'Other users can read or write this wallet or key file. Run `chmod 600` on it, and replace the keys if someone may have read it.',
+  KEYSTORE_MALFORMED: 'The file is not a wallet or key file that this version can read. Check the path; the details give the invalid field.',
+  KEYSTORE_WRONG_PASSPHRASE: 'The passphrase is wrong for this wallet or key file. Check the passphrase file or STELE_PASSPHRASE. A lost passphrase cannot be recovered.',
+  KEYSTORE_DAMAGED: 'The passphrase is correct, but the file was altered or damaged. Restore it from a backup.',
+  KEYSTORE_BUSY: 'Another command has had this wallet locked for 30 seconds. Wait for it or stop it (its pid is in the details), then try again.',
+  KEYSTORE_KIND: 'The file contains the wrong kind of keys. The details give the kind found and the kind expected.',
+  PASSPHRASE_MISSING: 'A passphrase is needed. Give a file (`--passphrase-file`, or `passphraseFile` in the configuration), set STELE_PASSPHRASE, or run in a terminal to be prompted.',
+  PASSPHRASE_INVALID: 'The passphrase must be text of 1 to 1,024 bytes, and a passphrase file must have only one line.',
 } as const
 
 export type KeystoreErrorCode = keyof typeof KEYSTORE_ERRORS

@@ -28,12 +28,12 @@ export interface DecisionFacts {
 /** Why a request was denied. For explanation and for `recheck` only: no receipt, event or answer to the requester ever carries it. */
 export const DENY_REASONS = {
   REQUESTER_SUSPENDED: 'the requester is suspended',
-  SUBJECT_SUSPENDED: 'the subject is suspended, so its consents do not count meanwhile',
-  READER_KEY_IN_USE: 'the reader key already stands in a permit of the requester that has not ended',
-  ACTION_OPENS_NOTHING: 'write and append are exercised by registering, export by data sets, and query opens section 0 alone',
-  NOT_FOUND: 'the subject, its record, the version or a section does not exist',
-  POLICY: 'the consortium\'s policy does not allow this purpose to what is certified about the requester',
-  CONSENT: 'no consent in force covers everything that was asked',
+  SUBJECT_SUSPENDED: 'the patient is suspended, so their consents do not apply',
+  READER_KEY_IN_USE: 'the reader key is already used by an unexpired permit of the requester',
+  ACTION_OPENS_NOTHING: 'the action gives no access to these sections: write and append are for registering records, export is for data sets, and query covers only section 0 (the description)',
+  NOT_FOUND: 'the patient, record, version or section does not exist',
+  POLICY: 'the network\'s policy does not allow this purpose for the requester\'s certified role and licence',
+  CONSENT: 'no current consent covers the whole request',
 } as const
 export type DenyReason = keyof typeof DENY_REASONS
 

@@ -9,9 +9,9 @@ import { gatherFacts } from './facts.ts'
 
 /** Why a key may no longer be released on a permit. */
 export const GONE_CODES = {
-  PERMIT_NONE: 'the event is a denial',
-  PERMIT_ENDED: 'the permit has ended',
-  BASIS_GONE: 'the consent that the permit rests on was revoked or amended so that it no longer covers it',
+  PERMIT_NONE: 'the decision was a denial, not a permit',
+  PERMIT_ENDED: 'the permit has expired',
+  BASIS_GONE: 'the consent behind the permit was revoked, or was amended and no longer covers it',
 } as const
 export type GoneCode = keyof typeof GONE_CODES | DenyReason
 

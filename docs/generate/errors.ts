@@ -5,29 +5,29 @@ import type { CodeTable } from './tables.ts'
 
 /** What a group of codes is, by the file its table stands in. A table without an entry here is shown under its path alone. */
 const MEANING: Readonly<Record<string, string>> = {
-  'AUTHORISATION_CODES': 'The transaction may not stand in a block. At the door: refused, not final, another node or a later try may take it. A block that holds one is refused as a whole.',
-  'RUNTIME_CODES': 'In receipts: `OK`, or the transaction is in a block and had no effect.',
-  'BLOCK_CODES': 'A follower refuses a whole block for these.',
-  'DENY_REASONS': 'Why a decision was a denial. For explanation and re-checks inside a node; no receipt, event or answer to the requester carries it.',
-  'GONE_CODES': 'Why a permit no longer releases a key. The custodian logs it.',
-  'ANONYMIZATION_CODES': 'A denied request is not among them: it is a decision, and its receipt says `OK`.',
-  'ACCESS_CODES': 'A denial is not among them: it is a decision, and its receipt says `OK` like a permit\'s.',
-  'AGREEMENT_REFUSALS': 'Only in logs.',
-  'VERIFY_ERRORS': 'The first group is thrown, the second stands in the findings of `stele verify`.',
+  'AUTHORISATION_CODES': 'The transaction cannot be included in a block. A rejection at admission is not final: another node, or a later attempt, may accept it. Followers reject any block that contains such a transaction.',
+  'RUNTIME_CODES': 'Receipt codes. Any code other than `OK` means that the transaction is in a block but had no effect.',
+  'BLOCK_CODES': 'Reasons for which a follower rejects a whole block.',
+  'DENY_REASONS': 'Why access was denied. Nodes use these internally; they never appear in a receipt, an event or a response to the requester.',
+  'GONE_CODES': 'Why the custodian no longer releases a key for a permit. These appear in its log.',
+  'ANONYMIZATION_CODES': 'A denied request is a recorded decision, not an error, so its receipt says `OK`.',
+  'ACCESS_CODES': 'A denial is a recorded decision, not an error, so its receipt says `OK`, as a permit\'s does.',
+  'AGREEMENT_REFUSALS': 'These appear only in logs.',
+  'VERIFY_ERRORS': 'The first group is thrown as errors. The second appears in the findings of `stele verify`.',
 }
 
 const INTRODUCTION = `# Error codes
 
 <!-- Made by \`node docs/generate.ts\` from the tables of codes in the sources. Do not edit. -->
 
-Every error has a **code** to match on, a constant text, and details that name field, rule and values. Match on the code, never on the text or the number.
-Codes are never reused for another meaning. A test compares this page with the sources, and the tables with what is thrown, in both directions.
+Every error has a **code**, a message, and details such as the field and the rule it breaks. In programs, match on the code, not on the message or the JSON-RPC number.
+A code never changes its meaning. A test checks that this page lists exactly the codes that the source uses.
 
-- **In a JSON-RPC answer** the code stands in \`error.data.code\`; the number groups codes as the specification, EIP-1474 and EIP-1193 do. A code without a number
-  never reaches a caller: the caller gets \`RPC_INTERNAL\` and a trace id, the node's log has the rest.
-- **In a receipt** a code is an agreed result: every node computed the same one, and it can be proved. \`OK\` took effect; any other code had no effect.
-- **On the command line** the line \`stele: CODE: text (details)\` goes to stderr. Exit codes: 0 ok, 1 failure, 2 usage, 3 not ready or no quorum, 4 verification failed.
-- A **timeout is "unknown"**, never "failed". The same bytes again give the same answer.
+- **In a JSON-RPC response**, the code is in \`error.data.code\`. The numbers group codes as in JSON-RPC 2.0, EIP-1474 and EIP-1193. Errors without a number
+  are not returned to RPC callers: the caller gets \`RPC_INTERNAL\` and a trace id, and the node logs the cause.
+- **In a receipt**, the code is the transaction's result, which every node computed and which can be proved. \`OK\` means that it took effect; any other code means that it had no effect.
+- **On the command line**, \`stele: CODE: message (details)\` goes to stderr. Exit codes: 0 ok, 1 failure, 2 usage, 3 not ready or no quorum, 4 verification failed.
+- **A timeout means that the outcome is unknown**, not that the transaction failed. It is safe to send the same bytes again.
 `
 
 const cell = (text: string): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
