@@ -3,8 +3,20 @@ import { errorCode, SteleError } from '../primitives/error.ts'
 import { EXIT, explain, printJson, say } from './support/output.ts'
 import { STELE_VERSION } from '../host/version.ts'
 
-/** Every command registers itself here; heavy modules are loaded when a command runs, so that `--help` and `--version` stay quick. */
-const COMMANDS = ['start', 'dev', 'demo', 'custodian', 'verify', 'snapshot', 'archive', 'keygen', 'init', 'status', 'member', 'recovery', 'hold', 'tx', 'wallet', 'identity', 'consent', 'record', 'access', 'audit', 'deidentify', 'anonymize', 'dataset', 'proof'] as const
+/**
+ * Every command, under its heading in `stele --help`. Each name is a module in `commands/` that
+ * registers itself and loads heavy modules only when it runs, so that `--help` stays quick.
+ */
+const GROUPS: Readonly<Record<string, readonly string[]>> = {
+  'Getting started:': ['demo', 'dev'],
+  'Patients:': ['wallet', 'consent', 'audit'],
+  'Clinicians:': ['record', 'access'],
+  'Hospital staff:': ['identity', 'custodian'],
+  'Researchers and data stewards:': ['dataset', 'deidentify', 'anonymize'],
+  'Node operators:': ['keygen', 'init', 'start', 'status', 'member', 'snapshot', 'archive', 'hold', 'recovery'],
+  'Auditors and developers:': ['verify', 'proof', 'tx'],
+}
+const COMMANDS = Object.entries(GROUPS).flatMap(([group, names]) => names.map((name) => ({ name, group })))
 
 type CommandModule = { readonly register: (program: Command) => void }
 
@@ -20,17 +32,21 @@ export async function runCli(argv: readonly string[]): Promise<number> {
     .showSuggestionAfterError()
     .addHelpText('after', `
 Examples:
-  stele dev --nodes 4                     four local nodes in one command; Ctrl-C stops all
-  stele status --cluster                  leader, term, height and lag of every node
-  stele verify --data DIR                 re-hash a data folder from genesis
+  stele dev --nodes 4                     start four local nodes; Ctrl-C stops them
+  stele status --cluster                  show the status of every node
+  stele consent grant --help              show the options and examples of a command
+  stele verify --data DIR                 check a node's data for damage
   stele anonymize table.csv --k 10 --qi age,zip --out release.csv
   stele verify receipt receipt.json --genesis genesis.json
   stele verify proof proof.json --genesis genesis.json
 
+New to Stele? Run \`stele demo\`, then follow docs/quick-start.md in the repository.
+
 Exit codes: 0 ok, 1 failure, 2 usage, 3 not ready or no quorum, 4 verification failed`)
-  for (const name of modulesFor(argv[2])) {
+  program.commandsGroup('Help:').helpCommand(true)
+  for (const { name, group } of modulesFor(argv[2])) {
     const { register } = (await import(`./commands/${name}.ts`)) as CommandModule
-    register(program)
+    register(program.commandsGroup(group))
   }
   try {
     refuseEmpty(argv.slice(2))
@@ -42,9 +58,9 @@ Exit codes: 0 ok, 1 failure, 2 usage, 3 not ready or no quorum, 4 verification f
 }
 
 /** One command needs one module and the version none; help and suggestions need them all. */
-function modulesFor(first: string | undefined): readonly string[] {
+function modulesFor(first: string | undefined): typeof COMMANDS {
   if (first === '--version' || first === '-V') return []
-  const named = COMMANDS.filter((known) => known === first)
+  const named = COMMANDS.filter(({ name }) => name === first)
   return named.length > 0 ? named : COMMANDS
 }
 
@@ -71,7 +87,7 @@ async function report(thrown: unknown, json: boolean): Promise<number> {
 function fromSystem(error: unknown): unknown {
   if (error instanceof SteleError || !(error instanceof Error) || !('syscall' in error)) return error
   const { syscall, path, dest } = error as NodeJS.ErrnoException & { readonly dest?: string }
-  return new SteleError({ code: 'SYSTEM_REFUSED', message: 'the operating system refused', details: { reason: errorCode(error), call: syscall, path, to: dest }, cause: error })
+  return new SteleError({ code: 'SYSTEM_REFUSED', message: 'the operating system rejected an operation', details: { reason: errorCode(error), call: syscall, path, to: dest }, cause: error })
 }
 
 function exitCodeOf(error: unknown): number {

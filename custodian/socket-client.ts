@@ -67,7 +67,7 @@ export class CustodianDoorClient implements SectionKeyStore {
 
   #post(body: Uint8Array): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      const fail = (cause: unknown): void => reject(new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'the custodian does not answer', details: { socket: this.#socket, reason: errorCode(cause) }, cause, retryable: true }))
+      const fail = (cause: unknown): void => reject(new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'the custodian is not responding', details: { socket: this.#socket, reason: errorCode(cause) }, cause, retryable: true }))
       const call = request({ socketPath: this.#socket, agent: this.#agent, method: 'POST', path: '/', timeout: TIMEOUT_MS, headers: { 'content-length': body.length } }, (response) => {
         const pieces: Buffer[] = []
         response.on('data', (piece: Buffer) => pieces.push(piece)).on('error', fail).on('end', () => resolve(new Uint8Array(Buffer.concat(pieces))))

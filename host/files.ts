@@ -18,12 +18,12 @@ export async function readWhole(path: string): Promise<Uint8Array> {
 /** Refuses an output path before anything is asked or done: `OUTPUT_EXISTS` for what is there already (with `replace` only a folder), `OUTPUT_UNWRITABLE` for a folder that is absent or not ours. */
 export function mustBeWritable(path: string, { replace = false }: { readonly replace?: boolean } = {}): void {
   const there = statSync(path, { throwIfNoEntry: false })
-  if (there !== undefined && (!replace || there.isDirectory())) throw new SteleError({ code: 'OUTPUT_EXISTS', message: 'nothing is overwritten; choose another path', details: { path: resolve(path) } })
+  if (there !== undefined && (!replace || there.isDirectory())) throw new SteleError({ code: 'OUTPUT_EXISTS', message: 'the output file already exists', details: { path: resolve(path) } })
   const folder = dirname(resolve(path))
   try {
     accessSync(folder, constants.W_OK | constants.X_OK)
   } catch (cause) {
-    throw new SteleError({ code: 'OUTPUT_UNWRITABLE', message: 'nothing can be written there', details: { folder, reason: errorCode(cause) ?? 'unknown' }, cause })
+    throw new SteleError({ code: 'OUTPUT_UNWRITABLE', message: 'the output file cannot be written', details: { folder, reason: errorCode(cause) ?? 'unknown' }, cause })
   }
 }
 

@@ -32,7 +32,7 @@ export function cardOf(wallet: Wallet, index: number): string {
 
 /** Reads a card that `stele wallet new` or `wallet card` wrote. `CARD_INVALID` names file and rule, and no value: a card holds a tag key. */
 export async function readCard(path: string): Promise<Card> {
-  const refuse = (rule: string): SteleError => new SteleError({ code: 'CARD_INVALID', message: 'this is no card', details: { path, rule } })
+  const refuse = (rule: string): SteleError => new SteleError({ code: 'CARD_INVALID', message: 'the file is not an enrolment card', details: { path, rule } })
   const input = await readInput(path, FILE_BYTES_MAX)
   if ('rule' in input) throw refuse(input.rule)
   const card = parse(new TextDecoder().decode(input.bytes))

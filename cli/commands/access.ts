@@ -27,14 +27,14 @@ export interface AskOptions extends PersonOptions {
 /** What every request names. */
 export function askOptions(command: Command): Command {
   return personOptions(command)
-    .requiredOption('--subject <hex>', 'account of the patient', hexBytes(32))
-    .requiredOption('--record <hex>', 'the record', hexBytes(32))
-    .option('--record-version <n>', '0 is the newest by the patient\'s institution or the one that began the record', integer(0, 0xffffffff), 0)
-    .addOption(new Option('--section <n>', 'section, repeatable; 0 is the descriptor, all that query opens (default: 0 for query, else 1)').argParser(collect(integer(0, 63))))
-    .addOption(new Option('--action <verb>', 'what is asked').choices(OPENING_ACTIONS).default('read'))
-    .addOption(new Option('--purpose <code>', 'HL7 purpose of use').choices(PURPOSES).default('TREAT'))
-    .requiredOption('--details <file>', 'JSON {"who", "device", "reason"}, sealed to patient and auditors')
-    .addOption(new Option('--auditor <hex>', 'seal key of an auditor, repeatable').argParser(collect(hexBytes(32))))
+    .requiredOption('--subject <hex>', 'the patient\'s account id', hexBytes(32))
+    .requiredOption('--record <hex>', 'record id, from `stele record list`', hexBytes(32))
+    .option('--record-version <n>', 'record version; 0 means the latest one written by the patient\'s institution or by the institution that created the record', integer(0, 0xffffffff), 0)
+    .addOption(new Option('--section <n>', 'part of the record to request, repeatable: 0 is a short description (type and codes), 1 is the content; --action query can request only 0 (default: 0 for query, otherwise 1)').argParser(collect(integer(0, 63))))
+    .addOption(new Option('--action <verb>', 'kind of access: query for the description only, read for the content').choices(OPENING_ACTIONS).default('read'))
+    .addOption(new Option('--purpose <code>', 'why you need the record, as an HL7 purpose-of-use code; TREAT is treatment').choices(PURPOSES).default('TREAT'))
+    .requiredOption('--details <file>', 'JSON file {"who", "device", "reason"} for the audit trail; it is encrypted for the patient and the auditors')
+    .addOption(new Option('--auditor <hex>', 'public encryption key of an auditor who may read --details, repeatable').argParser(collect(hexBytes(32))))
 }
 
 export function accessInput({ subject, record, recordVersion, action, section = [action === 'query' ? 0 : 1], purpose, details, auditor = [] }: AskOptions): AccessInput {
@@ -42,20 +42,20 @@ export function accessInput({ subject, record, recordVersion, action, section = 
 }
 
 export function register(program: Command): void {
-  const access = program.command('access').description('ask for access; every decision stands in the patient\'s audit trail').addHelpText('after', `
+  const access = program.command('access').description('request access to a record without downloading it').addHelpText('after', `
 Examples:
   stele access request --wallet rao.json --subject HEX --record HEX --details asking.json --rpc http://127.0.0.1:8500`)
-  askOptions(access.command('request').description('ask and print the final decision; exit code 1 when it is a denial'))
+  askOptions(access.command('request').description('request access and print the decision, which is recorded in the patient\'s audit trail; exits with 1 if denied'))
     .addHelpText('after', `
 Examples:
   stele access request --wallet rao.json --subject HEX --record HEX --details asking.json
-  stele record get …                       asks and reads in one`)
+  stele record get …                       request access and download in one step`)
     .action(async (options: AskOptions) => {
       const { client } = await openPerson(options)
       const { decision, receipt } = await requestAccess(client, accessInput(options))
       await client.transport.close()
       if (options.json === true) printJson({ height: receipt.height, ...(toJson(decisionEvent, decision) as object) })
-      else print(decision.decision === 'permit' ? `permitted until ${new Date(Number(decision.until)).toISOString()}` : 'denied, or there is nothing there: the two look alike')
+      else print(decision.decision === 'permit' ? `permitted until ${new Date(Number(decision.until)).toISOString()}` : 'access denied, or the record does not exist')
       if (decision.decision === 'deny') process.exitCode = EXIT.failure
     })
 }

@@ -19,37 +19,37 @@ interface Options extends SpecOptions {
 const names = (value: string): string[] => value.split(',').map((name) => name.trim()).filter((name) => name !== '')
 
 function fraction(value: string): string {
-  if (!/^\d{1,9}(?:\.\d{1,9}|\/\d{1,9})?$/.test(value)) throw new InvalidArgumentError('a number such as 3, 0.05 or 1/20')
+  if (!/^\d{1,9}(?:\.\d{1,9}|\/\d{1,9})?$/.test(value)) throw new InvalidArgumentError('Expected a number such as 3, 0.05 or 1/20.')
   return value
 }
 
 export function register(program: Command): void {
   program.command('anonymize')
-    .description('make a k-anonymous release of a CSV table on this machine, check it, and report on it; needs no node')
-    .argument('<table>', 'CSV file; - for standard input. It is read and never changed')
-    .option('--k <n>', 'how many rows look alike at least', integer(1, 1_000_000))
-    .option('--qi <columns>', 'quasi-identifiers: what others may know of a person, separated by commas', names)
-    .option('--sensitive <columns>', 'columns published as they are, and protected by --l, --t, --beta', names)
-    .option('--keep <columns>', 'further columns published as they are', names)
-    .option('--identifier <columns>', 'columns that are left out; so is every column that is not named', names)
-    .option('--person <column>', 'column that names the person: two rows of one person are refused; left out of the release')
-    .option('--l <n>', 'distinct l-diversity of every sensitive column', fraction)
-    .option('--t <share>', 't-closeness of every sensitive column, equal distance', fraction)
-    .option('--beta <n>', 'β-likeness of every sensitive column', fraction)
-    .option('--suppression <share>', 'share of rows that may be left out, such as 0.02 (default: none)', fraction)
-    .addOption(new Option('--algorithm <name>', 'hierarchy: Mondrian along hierarchies; strict, relaxed: Mondrian; full-domain: one code book, optimal loss').choices(['hierarchy', 'strict', 'relaxed', 'datafly', 'full-domain']))
-    .option('--definition <file>', 'all of this as YAML or JSON; options replace its parts')
-    .option('--hierarchies <dir>', 'folder of <column>.csv or …_hierarchy_<column>.csv (value;level 1;…;*); other columns get automatic ones')
-    .addOption(new Option('--missing <policy>', 'rows with missing cells').choices(['refuse', 'drop-row']))
-    .option('--missing-markers <texts>', 'cells that mean missing, separated by commas (default: empty and ?)', (value: string) => value.split(','))
-    .option('--statistics <columns>', 'numeric columns whose count, sum and sum of squares each class keeps exact', names)
-    .option('--columns <names>', 'names of the columns of a file without a header', names)
-    .option('--delimiter <char>', 'separator; guessed from the first line unless told')
-    .option('--out <file>', 'the release: CSV, or Parquet when it ends in .parquet; its manifest lies beside it')
-    .option('--report <file>', 'report with pictures, one HTML file')
+    .description('make a CSV table k-anonymous, or check such a release; needs no node')
+    .argument('<table>', 'CSV file, which is only read; - for standard input')
+    .option('--k <n>', 'minimum number of rows that share the same quasi-identifiers', integer(1, 1_000_000))
+    .option('--qi <columns>', 'quasi-identifiers, separated by commas: columns that others may know about a person, such as age or postcode', names)
+    .option('--sensitive <columns>', 'columns to publish unchanged and protect with --l, --t or --beta', names)
+    .option('--keep <columns>', 'other columns to publish unchanged', names)
+    .option('--identifier <columns>', 'columns to remove; columns that no option names are removed too', names)
+    .option('--person <column>', 'column that identifies the person; it is removed, and two rows for one person are an error')
+    .option('--l <n>', 'required distinct l-diversity of each sensitive column', fraction)
+    .option('--t <share>', 'required t-closeness (equal distance) of each sensitive column', fraction)
+    .option('--beta <n>', 'required β-likeness of each sensitive column', fraction)
+    .option('--suppression <share>', 'maximum fraction of rows to suppress, such as 0.02 (default: none)', fraction)
+    .addOption(new Option('--algorithm <name>', 'hierarchy: Mondrian along the hierarchies; strict, relaxed: classic Mondrian; datafly: greedy full-domain generalisation; full-domain: one level per column, with minimal loss').choices(['hierarchy', 'strict', 'relaxed', 'datafly', 'full-domain']))
+    .option('--definition <file>', 'YAML or JSON file with these settings; command-line options override it')
+    .option('--hierarchies <dir>', 'folder of generalisation hierarchies, named <column>.csv or …_hierarchy_<column>.csv, with lines value;level 1;…;* (default: automatic hierarchies)')
+    .addOption(new Option('--missing <policy>', 'what to do with rows that have missing cells').choices(['refuse', 'drop-row']))
+    .option('--missing-markers <texts>', 'values that mean "missing", separated by commas (default: empty and ?)', (value: string) => value.split(','))
+    .option('--statistics <columns>', 'numeric columns whose exact count, sum and sum of squares are published for each class', names)
+    .option('--columns <names>', 'column names, for a file without a header', names)
+    .option('--delimiter <char>', 'field separator (default: detected from the first line)')
+    .option('--out <file>', 'release to write: CSV, or Parquet if the name ends in .parquet; a manifest is written next to it')
+    .option('--report <file>', 'HTML report to write, with charts')
     .option('--no-utility', 'do not measure query error and classifier accuracy for the report')
-    .option('--check <file>', 'make nothing: read this release and its manifest again and check them against the table')
-    .option('--manifest <file>', 'manifest of --out or --check (default: beside it, .manifest.json)')
+    .option('--check <file>', 'check this existing release and its manifest against the table, instead of making one')
+    .option('--manifest <file>', 'manifest file for --out or --check (default: next to the release, ending in .manifest.json)')
     .option('--json', 'print the summary as one line of JSON')
     .addHelpText('after', `
 Examples:
@@ -58,8 +58,9 @@ Examples:
   stele anonymize table.csv --definition table.yaml --k 10 --out release.parquet --json
   stele anonymize visits.csv --check release.csv --k 10 --qi age,sex,zip --sensitive diagnosis
 
-Columns that are not named are left out. Cells of a CSV release that a spreadsheet would run as a formula get an apostrophe in front. Nothing is
-overwritten. Exit 0 when every rule is met, 4 when a check finds otherwise.`)
+Columns that you do not name are removed. In a CSV release, cells that a spreadsheet would run as a
+formula are prefixed with an apostrophe. Existing files are never overwritten.
+Exits with 0 if every rule is met, and with 4 if a check fails.`)
     .action(run)
 }
 

@@ -9,18 +9,18 @@ interface VerifyFlags { readonly genesis?: string; readonly json?: boolean }
 interface ImportFlags { readonly data: string; readonly genesis?: string; readonly json?: boolean }
 
 export function register(program: Command): void {
-  const archive = program.command('archive').description('blocks and receipts in one file that proves itself: export before pruning, verify anywhere, import where they are asked for').addHelpText('after', `
+  const archive = program.command('archive').description('export, verify and import self-verifying archives of blocks and receipts').addHelpText('after', `
 Examples:
   stele archive export 2026.archive --data hospital-a
   stele archive verify 2026.archive --genesis genesis.json
   stele archive import 2026.archive --data clinic-b`)
   archive.command('export')
-    .description('write final blocks of a stopped node, or of a copy of its folder, into a file')
-    .argument('<file>', 'where to; an interrupted export goes on from FILE.partial')
+    .description('write the final blocks of a stopped node, or of a copy of its data folder, to a file; do this before pruning')
+    .argument('<file>', 'archive to write; an interrupted export resumes from FILE.partial')
     .requiredOption('--data <dir>', 'a node\'s data folder, or the folder with its config.yaml')
-    .option('--from <height>', 'first block (default: the first one kept)', heightOf)
-    .option('--to <height>', 'last block (default: the newest final one)', heightOf)
-    .option('--genesis <file>', 'genesis file (default: the one its configuration names)')
+    .option('--from <height>', 'first block (default: the oldest stored block)', heightOf)
+    .option('--to <height>', 'last block (default: the latest final block)', heightOf)
+    .option('--genesis <file>', 'genesis file (default: the one in the node\'s configuration)')
     .option('--json', 'print one line of JSON')
     .addHelpText('after', `
 Examples:
@@ -28,22 +28,23 @@ Examples:
   stele archive export first.archive --data hospital-a/data --from 1 --to 100000`)
     .action(runExport)
   archive.command('verify')
-    .description('check an archive with no node and no network')
-    .argument('<file>')
+    .description('verify an archive offline')
+    .argument('<file>', 'archive file')
     .option('--genesis <file>', 'genesis file, from a source you trust')
     .option('--json', 'print the report as one line of JSON')
     .addHelpText('after', `
 Examples:
   stele archive verify 2026.archive --genesis genesis.json
 
-Checks every block's transactions and receipts against its header, every header against the one before, and the last by a certificate, through every change of members since genesis.
-Exit 0 when it holds, 4 when not.`)
+Checks each block's transactions and receipts against its header, each header against the previous
+one, and the last header against a certificate, following every membership change since genesis.
+Exits with 0 if the archive is valid, otherwise with 4.`)
     .action(runVerify)
   archive.command('import')
-    .description('verify an archive and put it where a node serves it from: blocks that it no longer keeps itself')
-    .argument('<file>')
-    .requiredOption('--data <dir>', 'a node\'s data folder, or the folder with its config.yaml; the node serves the archive from its next start on')
-    .option('--genesis <file>', 'genesis file (default: the one its configuration names)')
+    .description('verify an archive and add it to a node, so that the node can serve blocks it has pruned')
+    .argument('<file>', 'archive file')
+    .requiredOption('--data <dir>', 'a node\'s data folder, or the folder with its config.yaml; the node serves the archive after its next start')
+    .option('--genesis <file>', 'genesis file (default: the one in the node\'s configuration)')
     .option('--json', 'print the report as one line of JSON')
     .addHelpText('after', `
 Examples:
@@ -72,11 +73,11 @@ async function runExport(path: string, { data, genesis, from, to, json }: Export
   const { from: first, to: last, bytes, resumedAt } = await exportOffline({ dataDir: place.dataDir, rules: headerRules(readGenesis(place.genesis)), path, from, to, onProgress: progress.show })
   progress.clear()
   if (json === true) return printJson({ path, from: first, to: last, bytes, resumedAt })
-  print(`${good('✓')} blocks ${first} to ${last}, ${(bytes / 1024 / 1024).toFixed(1)} MiB, in ${path}${resumedAt > first ? ` (gone on at block ${resumedAt})` : ''}`)
+  print(`${good('✓')} blocks ${first} to ${last}, ${(bytes / 1024 / 1024).toFixed(1)} MiB, in ${path}${resumedAt > first ? ` (resumed at block ${resumedAt})` : ''}`)
 }
 
 async function runVerify(path: string, { genesis, json }: VerifyFlags): Promise<void> {
-  if (genesis === undefined) throw new SteleError({ code: 'USAGE_GENESIS_MISSING', message: 'name the genesis file to judge by: --genesis FILE, from a source you trust' })
+  if (genesis === undefined) throw new SteleError({ code: 'USAGE_GENESIS_MISSING', message: 'give the genesis file to verify against: --genesis FILE, from a source you trust' })
   const [{ readGenesis }, { headerRules }, { verifyArchive }] = await Promise.all([import('../../host/genesis-file.ts'), import('../../node/chain/chain-rules.ts'), import('../../node/archive/verify.ts')])
   const rules = headerRules(readGenesis(genesis))
   const progress = progressOf(json)
@@ -102,5 +103,5 @@ async function runImport(path: string, { data, genesis, json }: ImportFlags): Pr
   const report = await importArchive(path, place.dataDir, { chain: rules.chain, trusted: rules.periods[0]! }, { onProgress: progress.show })
   progress.clear()
   if (json === true) return printJson(report)
-  print(`${good('✓')} blocks ${report.from} to ${report.to} stand in ${report.path}; the node serves them from its next start on`)
+  print(`${good('✓')} blocks ${report.from} to ${report.to} are stored in ${report.path}; the node serves them after its next start`)
 }

@@ -14,27 +14,29 @@ import { explain, print, printJson, say, table } from '../support/output.ts'
 
 interface AuditOptions extends PersonOptions { readonly subject?: Uint8Array; readonly limit?: number; readonly to?: number; readonly receipts?: string }
 
-const NAMELESS = { open: '', absent: '(left no name)', 'not-for-us': '(sealed to others)', invalid: '(false name)' } as const
+const NAMELESS = { open: '', absent: '(no name given)', 'not-for-us': '(encrypted for others)', invalid: '(invalid details)' } as const
 
 const WARNINGS: Readonly<Record<AuditWarning['kind'], (count: number) => string>> = {
-  withheld: (count) => `left out ${count} of these entries, which other nodes prove: ask the institution that runs it why`,
-  unproven: (count) => `showed ${count} entries whose proofs do not hold or could not be checked: do not trust it if that stays so`,
-  silent: () => 'gave no list: what only it would show is missing',
-  differs: () => 'gave a list that does not fit those of the others, and some of it may be missing here: read it alone, with --rpc and this URL only',
+  withheld: (count) => `omitted ${count} of these entries, which other nodes prove: ask the institution that runs it why`,
+  unproven: (count) => `returned ${count} entries whose proofs are invalid or could not be checked: do not trust it if this persists`,
+  silent: () => 'returned no list: entries that only this node reports are missing',
+  differs: () => 'returned a list that does not line up with the others, so some of its entries may be missing here: query it separately, with only its URL in --rpc',
 }
 
 export function register(program: Command): void {
   personOptions(program.command('audit')
-    .description('who asked for what: permits and denials alike, every proof verified here')
-    .option('--subject <hex>', 'whose trail, for auditors; one\'s own unless told', hexBytes(32))
-    .option('--limit <n>', 'about how many entries to show, the newest first (default: 200)', integer(1, 10_000))
-    .option('--to <height>', 'last block looked at, for older entries (default: the newest)', integer(1, Number.MAX_SAFE_INTEGER))
-    .option('--receipts <dir>', 'write each entry\'s proof there, for `stele verify receipt`'))
+    .description('show who requested your records, and whether access was allowed')
+    .option('--subject <hex>', 'the patient\'s account id, for auditors (default: your own account)', hexBytes(32))
+    .option('--limit <n>', 'approximate number of entries to show, newest first (default: 200)', integer(1, 10_000))
+    .option('--to <height>', 'show entries up to this block, to page back (default: the latest block)', integer(1, Number.MAX_SAFE_INTEGER))
+    .option('--receipts <dir>', 'save each entry\'s receipt in this folder, for `stele verify receipt`'))
     .addHelpText('after', `
-Institution and account of whoever asked stand on the ledger; name and reason are what they say themselves.
+This command verifies the proof of each entry. The requester's institution and account come from
+the ledger. The name and reason are the requester's own statement, and nobody has checked them.
+
 Examples:
   stele audit --wallet ana.json
-  stele audit --wallet ana.json --to 1041          entries before those of block 1042
+  stele audit --wallet ana.json --to 1041          entries up to block 1041
   stele audit --wallet auditor.json --subject HEX --receipts proofs/`)
     .action(run)
 }
@@ -46,7 +48,7 @@ async function run(options: AuditOptions): Promise<void> {
   // The accounts alone say enough where their institutions cannot be proven, as to a patient who is suspended.
   const institutions = await findInstitutions(client, entries.map(({ decision }) => decision.requester)).catch((error: unknown) => {
     if (!(error instanceof SteleError)) throw error
-    say(`warning: the institutions of those who asked are not shown: ${explain(error)}`)
+    say(`warning: the requesters' institutions are not shown: ${explain(error)}`)
     return new Map<string, string>()
   })
   await client.transport.close()

@@ -13,7 +13,7 @@ import { decode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { hexBytes, integer, openPerson, personOptions } from '../support/command-options.ts'
 import type { PersonOptions } from '../support/command-options.ts'
-import { print, printJson, table } from '../support/output.ts'
+import { print, printJson, suggest, table } from '../support/output.ts'
 
 interface GrantOptions extends PersonOptions {
   readonly account?: Uint8Array
@@ -30,31 +30,31 @@ interface GrantOptions extends PersonOptions {
 }
 
 export function register(program: Command): void {
-  const consent = program.command('consent').description('what the patient allows: grant, revoke, list; signed with the patient\'s key alone').addHelpText('after', `
+  const consent = program.command('consent').description('grant, revoke and list consents; only the patient\'s key can sign them').addHelpText('after', `
 Examples:
   stele consent grant --wallet ana.json --account HEX --type Observation --purpose TREAT --days 30
   stele consent list --wallet ana.json
-  stele consent revoke --wallet ana.json HEX`)
+  stele consent revoke HEX --wallet ana.json`)
   personOptions(consent.command('grant')
-    .description('let somebody read; whatever is not limited is open, but purposes are always named')
-    .option('--account <hex>', 'to one account', hexBytes(32))
-    .option('--member <n>', 'or to everybody whom an institution has enrolled', integer(1, 0xffffffff))
-    .option('--type <name...>', 'FHIR resource types, any of them')
-    .option('--code <system|code...>', 'codes, any of them, for example http://loinc.org|718-7')
-    .addOption(new Option('--class <name...>', 'coarse classes').choices(COARSE_CLASSES))
-    .addOption(new Option('--purpose <code...>', 'HL7 purposes of use').choices(PURPOSES).makeOptionMandatory())
-    .addOption(new Option('--action <verb...>', 'query and read unless told; write and append serve institutions alone').choices(ACTIONS))
-    .addOption(new Option('--confidentiality-max <level>', 'highest level shown; N unless told').choices(CONFIDENTIALITIES))
-    .option('--from <day>', 'first day, YYYY-MM-DD, UTC; today unless told')
-    .option('--until <day>', 'last day, included')
-    .option('--days <n>', 'or so many whole days', integer(1, 36_525)))
+    .description('allow access to your records and print the consent id; without --type, --code or --class, the consent covers every kind of record')
+    .option('--account <hex>', 'grant access to this account', hexBytes(32))
+    .option('--member <n>', 'grant access to everyone enrolled by this institution (instead of --account)', integer(1, 0xffffffff))
+    .option('--type <name...>', 'only records of these FHIR resource types')
+    .option('--code <system|code...>', 'only records with one of these codes, for example \'http://loinc.org|718-7\'')
+    .addOption(new Option('--class <name...>', 'only records of these broad classes').choices(COARSE_CLASSES))
+    .addOption(new Option('--purpose <code...>', 'allowed purposes, as HL7 purpose-of-use codes; TREAT is treatment, HRESCH is research').choices(PURPOSES).makeOptionMandatory())
+    .addOption(new Option('--action <verb...>', 'allowed actions; write and append apply only to institutions (default: query and read)').choices(ACTIONS))
+    .addOption(new Option('--confidentiality-max <level>', 'highest HL7 confidentiality level covered, from U (unrestricted) to V (very restricted) (default: N, normal)').choices(CONFIDENTIALITIES))
+    .option('--from <day>', 'first day, as YYYY-MM-DD in UTC (default: today)')
+    .option('--until <day>', 'last day, inclusive; give either this or --days')
+    .option('--days <n>', 'duration in whole days; give either this or --until', integer(1, 36_525)))
     .addHelpText('after', `
 Examples:
   stele consent grant --wallet ana.json --account HEX --type Observation --purpose TREAT --days 30
   stele consent grant --wallet ana.json --member 2 --class imaging --purpose TREAT --until 2027-03-31`)
     .action(grant)
-  personOptions(consent.command('revoke').description('end a consent: once this is final no key is released or served again under it').argument('<consent>', 'id of the consent', hexBytes(32)))
-    .addHelpText('after', '\nExample:\n  stele consent revoke --wallet ana.json HEX')
+  personOptions(consent.command('revoke').description('revoke a consent; once the revocation is final, no record key is released or delivered again under it').argument('<consent>', 'consent id, from `stele consent list`', hexBytes(32)))
+    .addHelpText('after', '\nExample:\n  stele consent revoke HEX --wallet ana.json\n\nPut the consent id before --rpc, which takes every word that follows it as a URL.')
     .action(async (id: Uint8Array, options: PersonOptions) => {
       const { client } = await openPerson(options)
       const { height } = await revokeConsent(client, id)
@@ -63,10 +63,10 @@ Examples:
       // The ledger takes a revocation of any id, so that a delayed grant finds it closed; a person who mistyped must not think that something has ended.
       const isOwn = await isProven(client, id)
       await client.transport.close()
-      if (!isOwn) throw new SteleError({ code: 'CONSENT_NOT_FOUND', message: 'no node proves that this account has a consent of this id', details: { consent: toHex(id), height } })
+      if (!isOwn) throw new SteleError({ code: 'CONSENT_NOT_FOUND', message: 'no node can prove that this account has a consent with this id', details: { consent: toHex(id), height } })
       if (options.json === true) printJson({ consent: toHex(id), status: 'revoked', height })
     })
-  personOptions(consent.command('list').description('list the patient\'s consents, newest first')).addHelpText('after', `
+  personOptions(consent.command('list').description('list your consents, newest first')).addHelpText('after', `
 Examples:
   stele consent list --wallet ana.json --genesis genesis.json`).action(list)
 }
@@ -85,10 +85,10 @@ async function isProven(client: Client, id: Uint8Array): Promise<boolean> {
 
 async function grant(options: GrantOptions): Promise<void> {
   const { account, member, type, code, purpose, action, confidentialityMax, from, until, days } = options
-  if ((account === undefined) === (member === undefined)) throw new SteleError({ code: 'USAGE_GRANTEE', message: 'name either --account or --member' })
+  if ((account === undefined) === (member === undefined)) throw new SteleError({ code: 'USAGE_GRANTEE', message: 'give either --account or --member' })
   const codes = code?.map((each) => {
     const at = each.lastIndexOf('|')
-    if (at < 1 || at === each.length - 1) throw new SteleError({ code: 'USAGE_CODE', message: 'a code is written system|code', details: { code: each } })
+    if (at < 1 || at === each.length - 1) throw new SteleError({ code: 'USAGE_CODE', message: 'write a code as system|code', details: { code: each } })
     return { system: each.slice(0, at), code: each.slice(at + 1) }
   })
   const person = await openPerson(options)
@@ -102,7 +102,10 @@ async function grant(options: GrantOptions): Promise<void> {
   await person.remember(tags.meanings().slice(known))
   await person.client.transport.close()
   if (options.json === true) printJson({ consent: toHex(consent), height: receipt.height })
-  else print(toHex(consent))
+  else {
+    print(toHex(consent))
+    suggest(`the consent is in force; to end it early: stele consent revoke ${toHex(consent)} --wallet ${options.wallet}`)
+  }
 }
 
 async function list(options: PersonOptions): Promise<void> {

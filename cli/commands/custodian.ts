@@ -3,16 +3,19 @@ import { print, printJson } from '../support/output.ts'
 
 export function register(program: Command): void {
   program.command('custodian')
-    .description('hold an institution\'s data keys and release them on final permits; runs in the foreground beside the node')
-    .requiredOption('--config <file>', 'configuration file of the custodian')
-    .option('--json', 'print one line of JSON once it is ready')
+    .description('run the service that stores the institution\'s record keys and releases them to permitted readers')
+    .requiredOption('--config <file>', 'custodian configuration file (custodian.yaml)')
+    .option('--json', 'print one line of JSON when the custodian is ready')
     .addHelpText('after', `
 Examples:
   stele custodian --config hospital-a/custodian.yaml
 
-The file names member, genesis, rpc (the institution's own node), operator (keystore), dataDir and, if need be, passphraseFile.
-In production give the master key a passphrase of its own (masterPassphraseFile): who imports records needs the operator's.
-Stopped, nobody can read what this institution alone keeps: no custodian, no key.`)
+The custodian runs in the foreground, next to the institution's node. While it is stopped, nobody
+can read records whose keys only this institution has.
+
+The file sets member, genesis, rpc (the institution's own node), operator (key file), dataDir and
+optionally passphraseFile. In production, give the master key its own passphrase
+(masterPassphraseFile), because staff who import records know the operator's passphrase.`)
     .action(async ({ config: path, json }: { config: string; json?: boolean }) => {
       const [{ loadCustodianConfig }, { createLogger }, { readGenesis }, { readKeys }, { readPassphrase }, { Custodian }, { masterKeyOf }, { createFatal, stopOnSignal }] = await Promise.all([
         import('../../custodian/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/passphrase.ts'), import('../../custodian/custodian.ts'), import('../../custodian/master-key.ts'), import('../support/lifecycle.ts'),
@@ -30,6 +33,6 @@ Stopped, nobody can read what this institution alone keeps: no custodian, no key
       const { socket } = await custodian.start()
       stopOnSignal(custodian, logger)
       if (json === true) printJson({ member: config.member, socket, rpc: config.rpc, pid: process.pid })
-      else print(`custodian of member ${config.member} follows ${config.rpc}, takes keys at ${socket}`)
+      else print(`custodian of member ${config.member} is ready: node ${config.rpc}, socket ${socket}`)
     })
 }

@@ -11,17 +11,17 @@ interface CompareOptions extends Desk { readonly document: string; readonly earl
 const path = collect((text: string) => text)
 /** What members need besides the document of a release to hold it against earlier ones. */
 export const comparing = (command: Command): Command => command
-  .option('--earlier <file>', 'document of an earlier release of the same persons, repeatable', path, [])
-  .option('--part <file>', 'overlap parts of a contributor, from `dataset overlap`, repeatable', path, [])
+  .option('--earlier <file>', 'document of an earlier release about the same people, repeatable', path, [])
+  .option('--part <file>', 'a contributor\'s file from `stele dataset overlap`, repeatable', path, [])
 
 /** Holding releases of the same persons against one another. */
 export function registerOverlap(dataset: Command): void {
-  institutionOptions(dataset.command('overlap').description('as a contributor: commit to how your persons lie in a claimed release and in earlier ones')
-    .argument('<release>', 'id of the claimed release', hexBytes(32)).requiredOption('--document <file>', 'documents of it and of the earlier releases, repeatable', path)
-    .requiredOption('--kept <file>', 'what you kept when you selected for them (`dataset select --kept-out`), repeatable', path)
-    .requiredOption('--out <file>', 'your parts, for all members')).action(giveParts)
-  comparing(institutionOptions(dataset.command('compare').description('as the author: claim how a release lies beside earlier ones; the recipient\'s budget pays when they single somebody out')
-    .argument('<release>', 'id of the claimed release', hexBytes(32)).requiredOption('--document <file>', 'its document'))).action(compare)
+  institutionOptions(dataset.command('overlap').description('as a contributor: record a commitment to how your people are grouped in a submitted release and in earlier ones')
+    .argument('<release>', 'id of the submitted release', hexBytes(32)).requiredOption('--document <file>', 'document of this release and of each earlier one, repeatable', path)
+    .requiredOption('--kept <file>', 'your file from `stele dataset select --kept-out` for each of these releases, repeatable', path)
+    .requiredOption('--out <file>', 'file to write and send to all members')).action(giveParts)
+  comparing(institutionOptions(dataset.command('compare').description('as the author: record how a release overlaps earlier ones; if together they single someone out, the recipient\'s budget is charged')
+    .argument('<release>', 'id of the submitted release', hexBytes(32)).requiredOption('--document <file>', 'the release document'))).action(compare)
 }
 
 async function giveParts(release: Uint8Array, options: OverlapOptions): Promise<void> {

@@ -23,22 +23,22 @@ interface Options {
 
 function day(value: string): Day {
   const found = /^\d{4}-\d{2}-\d{2}$/.test(value) ? dayOf(value) : undefined
-  if (found === undefined) throw new InvalidArgumentError('a day such as 2026-01-31')
+  if (found === undefined) throw new InvalidArgumentError('Expected a date such as 2026-01-31.')
   return found
 }
 
 export function register(program: Command): void {
   program.command('deidentify')
-    .description('make a table without identifiers from FHIR bundles or a flat table (Safe Harbor); needs no node')
-    .argument('<source...>', 'FHIR R4 bundles, folders of them, or a CSV file when the mapping says rows: Row')
-    .requiredOption('--mapping <file>', 'which columns, from where, by which rule (YAML or JSON)')
-    .requiredOption('--out <file>', 'the table as CSV; - for standard output')
-    .option('--report <file>', 'what was removed, as JSON; it is also printed')
-    .option('--definition <file>', 'write the roles of the columns as the beginning of a definition for `stele anonymize`')
-    .option('--as-of <day>', 'the day that ages are reckoned to (default: the mapping\'s asOf, else today)', day)
-    .option('--shift-key-file <file>', '32 bytes in hex that move dates, for a mapping with dates: shift; keep it secret, and one for each project')
+    .description('remove HIPAA Safe Harbor identifiers from FHIR bundles or a CSV table; needs no node')
+    .argument('<source...>', 'FHIR R4 bundles or folders of bundles; or a CSV file if the mapping has `rows: Row`')
+    .requiredOption('--mapping <file>', 'YAML or JSON file that gives each output column\'s source and rule')
+    .requiredOption('--out <file>', 'CSV file to write; - for standard output')
+    .option('--report <file>', 'also write the report of what was removed to this JSON file')
+    .option('--definition <file>', 'write the column roles to this file, as a starting definition for `stele anonymize`')
+    .option('--as-of <day>', 'date on which ages are calculated (default: the mapping\'s asOf, or today)', day)
+    .option('--shift-key-file <file>', 'file with the date-shifting key (32 bytes in hex), for a mapping with `dates: shift`; keep it secret and use one key per project')
     .addOption(new Option('--duplicates <policy>', 'what to do with a person who appears twice').choices(['refuse', 'first']).default('refuse'))
-    .option('--delimiter <char>', 'separator of a flat table; guessed unless told')
+    .option('--delimiter <char>', 'field separator of a CSV source (default: detected)')
     .option('--json', 'print the report as one line of JSON')
     .addHelpText('after', `
 Examples:
@@ -47,7 +47,8 @@ Examples:
   stele deidentify flat.csv --mapping docs/examples/flat-table.yaml --out table.csv --definition table.yaml
   stele anonymize table.csv --definition table.yaml --k 5 --out release.csv
 
-A column that would carry one of the eighteen identifiers out is refused before anything is read. Nothing is overwritten.`)
+A mapping that would output one of the 18 Safe Harbor identifiers is rejected before any data is
+read. Existing files are never overwritten.`)
     .action(run)
 }
 

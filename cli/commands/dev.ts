@@ -9,30 +9,30 @@ import { STELE_VERSION } from '../../host/version.ts'
 
 function count(value: string): number {
   const number = Number(value)
-  if (!Number.isInteger(number) || number < 1 || number > 16) throw new InvalidArgumentError('an integer from 1 to 16')
+  if (!Number.isInteger(number) || number < 1 || number > 16) throw new InvalidArgumentError('Expected an integer from 1 to 16.')
   return number
 }
 
 function port(value: string): number {
   const number = Number(value)
-  if (!Number.isInteger(number) || number < 1024 || number > 65_000) throw new InvalidArgumentError('a port from 1024 to 65000')
+  if (!Number.isInteger(number) || number < 1024 || number > 65_000) throw new InvalidArgumentError('Expected a port from 1024 to 65000.')
   return number
 }
 
 export function register(program: Command): void {
   program.command('dev')
-    .description('run a whole network of local nodes, each in its own process; Ctrl-C or SIGTERM stops all')
-    .option('--nodes <n>', 'number of institutions, one node each', count, 4)
-    .option('--data <dir>', 'where keys and data go; kept, and started again by the next run (default: a temporary folder, deleted on exit)')
-    .option('--port-base <n>', 'node i, counted from 0, uses n + 10 i (RPC), + 1 (health), + 2 (peers); default: free ports', port)
-    .option('--json', 'print one line of JSON once all are ready')
+    .description('run a development network on this machine; Ctrl-C stops it')
+    .option('--nodes <n>', 'number of institutions, each with one node process', count, 4)
+    .option('--data <dir>', 'folder for keys and data, reused by the next run (default: a temporary folder, deleted on exit)')
+    .option('--port-base <n>', 'first port; each node uses three (RPC, health, peers), and the next node starts 10 higher (default: free ports)', port)
+    .option('--json', 'print one line of JSON when all nodes are ready')
     .addHelpText('after', `
 Examples:
   stele dev
   stele dev --nodes 3 --data ./net --port-base 8500
   stele dev --json | jq -r '.nodes[0].rpc'
 
-The keys of a development network open with a passphrase that lies beside them. Never use them elsewhere.`)
+The passphrase of these keys is stored next to them. Never use them outside development.`)
     .action(run)
 }
 
@@ -70,7 +70,7 @@ async function run({ nodes, data, portBase, json }: { nodes: number; data?: stri
       say(`stele: ${name} ${how}; its log is in ${join(directory, name, 'node.log')}; start it again with: stele start --config ${join(directory, name, 'config.yaml')}`)
     })
   }
-  if (!await allReady(network.nodes)) say('stele: not every node is ready yet; `stele status --cluster` says what is missing')
+  if (!await allReady(network.nodes)) say('stele: not every node is ready yet; `stele status --cluster` shows what is missing')
   const shown = network.nodes.map(({ id, rpc, metrics, p2p, pid, data: dataDir }) => ({ id, rpc, metrics, p2p, pid, data: dataDir }))
   if (json === true) return printJson({ nodes: shown, keys: network.keys, genesis: network.genesis })
   print(`stele ${STELE_VERSION} · ${network.nodes.length} nodes · ${directory}${data === undefined ? ' (deleted on exit)' : ''}\n`)

@@ -4,17 +4,20 @@ import { EXIT, print, printJson } from '../support/output.ts'
 interface Options { readonly config: string; readonly json?: boolean }
 
 export function register(program: Command): void {
-  const hold = program.command('hold').description('a node that came to another result than the cluster serves nothing, over restarts too: see why, and let it try again')
+  const hold = program.command('hold').description('inspect or release a node that is quarantined because its results differ from the cluster\'s')
     .addHelpText('after', `
 Examples:
   stele hold show --config node.yaml
-  stele hold release --config node.yaml      after the cause is mended: another program version, other memory`)
-  const common = (command: Command): Command => command.requiredOption('--config <file>', 'configuration of the node').option('--json', 'print one line of JSON')
-  common(hold.command('show').description('the first block, transaction and key in which the node differs'))
-    .addHelpText('after', '\nExamples:\n  stele hold show --config node.yaml --json\n\nExit 0 when there is none, 3 when the node is held.')
+  stele hold release --config node.yaml      after you have fixed the cause
+
+A quarantined ("held") node serves no requests, even after a restart. Typical causes are a wrong
+software version and faulty memory.`)
+  const common = (command: Command): Command => command.requiredOption('--config <file>', 'node configuration file').option('--json', 'print one line of JSON')
+  common(hold.command('show').description('show the first block, transaction and state key where the node differs'))
+    .addHelpText('after', '\nExamples:\n  stele hold show --config node.yaml --json\n\nExits with 3 if the node is quarantined, otherwise with 0.')
     .action(show)
-  common(hold.command('release').description('let the next start execute again what the node refused; it is held again if it still differs'))
-    .addHelpText('after', '\nExamples:\n  stele hold release --config node.yaml && stele start --config node.yaml\n\nRefused for a node that has committed what the cluster did not (HOLD_FORKED): replace it under a new id.')
+  common(hold.command('release').description('lift the quarantine; at its next start the node executes the block again, and is quarantined again if it still differs'))
+    .addHelpText('after', '\nExamples:\n  stele hold release --config node.yaml && stele start --config node.yaml\n\nA node that committed a block which the cluster did not cannot be released (HOLD_FORKED).\nReplace it with a node that has a new id.')
     .action(release)
 }
 
@@ -35,5 +38,5 @@ async function release({ config, json }: Options): Promise<void> {
   const { releaseHold } = await import('../../node/divergence/quarantine.ts')
   const hold = releaseHold(await dataDirOf(config))
   if (json === true) printJson({ released: hold })
-  else print(`released; start the node again: it executes block ${hold.height} anew, and is held again if it still differs`)
+  else print(`released; start the node again: it executes block ${hold.height} again, and is held again if its result still differs`)
 }

@@ -17,34 +17,38 @@ import { readCard } from '../../institution/card-file.ts'
 import { collect, hexBytes, institutionOptions, integer, openDesk } from '../support/command-options.ts'
 import { enrol as enrolOnce } from '../../institution/enrolment.ts'
 import type { EnrolledKind } from '../../institution/enrolment.ts'
-import { print, printJson, say, table } from '../support/output.ts'
+import { print, printJson, say, suggest, table } from '../support/output.ts'
 
 const DAY_MS = 86_400_000
 interface DeskOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean }
 
 export function register(program: Command): void {
-  const identity = program.command('identity').description('what an institution does for its accounts: enrol, certify, suspend when a key is stolen').addHelpText('after', `
+  const identity = program.command('identity').description('enrol, certify and suspend the accounts of patients and staff').addHelpText('after', `
 Examples:
   stele identity enrol --config city-hospital/custodian.yaml --kind patient --card ana.card
   stele identity certify --config city-hospital/custodian.yaml --account HEX --attribute role --value physician
   stele identity suspend --config city-hospital/custodian.yaml --account HEX`)
   institutionOptions(identity.command('enrol')
-    .description('enrol an account with the keys on a card')
+    .description('create an account from a person\'s enrolment card and print the account id')
     .addOption(new Option('--kind <kind>', 'kind of account').choices(ENROLLED_KINDS).makeOptionMandatory())
-    .requiredOption('--card <file>', 'card made by `stele wallet new`, or by `stele wallet card` for an account that is enrolled'))
+    .requiredOption('--card <file>', 'enrolment card from `stele wallet new`, or from `stele wallet card` for an existing account'))
     .addHelpText('after', `
 Examples:
   stele identity enrol --config city-hospital/custodian.yaml --kind patient --card ana.card
 
-The custodian keeps the tag key of a patient and must be running; it remembers which account a card became, so the same card again gives the same account,
-also after a failure half-way. After the custodian was restored from an older copy, a card that \`stele wallet card\` wrote gives back the tag key of its account.`)
+To enrol a patient, the custodian must be running: it stores the patient's tag key, which hides
+record types and codes on the ledger. It also remembers each card, so enrolling the same card again
+returns the same account, even after an interrupted attempt.
+
+If the custodian was restored from an older backup and lost a tag key, enrol a card from
+\`stele wallet card\` to restore the key.`)
     .action(enrol)
   institutionOptions(identity.command('certify')
-    .description('certify an attribute of an account')
-    .requiredOption('--account <hex>', 'the account', hexBytes(32))
-    .addOption(new Option('--attribute <name>', 'what is certified').choices(ATTRIBUTES).makeOptionMandatory())
-    .requiredOption('--value <word>', 'for example physician, cardiology, active')
-    .option('--days <n>', 'how long it holds', integer(1, 3650), 365))
+    .description('certify an account\'s role, specialty, organisation or licence')
+    .requiredOption('--account <hex>', 'account id', hexBytes(32))
+    .addOption(new Option('--attribute <name>', 'attribute to certify').choices(ATTRIBUTES).makeOptionMandatory())
+    .requiredOption('--value <word>', 'its value, for example physician (role), cardiology (specialty) or active (licence)')
+    .option('--days <n>', 'number of days the certification is valid', integer(1, 3650), 365))
     .addHelpText('after', `
 Examples:
   stele identity certify --config city-hospital/custodian.yaml --account HEX --attribute role --value physician
@@ -53,13 +57,13 @@ Examples:
       certifyAttribute(client, { account, attribute, value: attribute === 'organisation' ? Number(value) : value, untilMs: Date.now() + days * DAY_MS }), `${attribute} ${value} certified for ${days} days`))
   registerSuspension(identity)
   institutionOptions(identity.command('history')
-    .description('list what the institution\'s operator key did to accounts since a block: after a theft, what the thief did with it')
-    .requiredOption('--since <height>', 'first block looked at', integer(1, Number.MAX_SAFE_INTEGER)))
+    .description('list the account changes signed with the institution\'s operator key, for example after the key was stolen')
+    .requiredOption('--since <height>', 'first block to search', integer(1, Number.MAX_SAFE_INTEGER)))
     .addHelpText('after', `
 Examples:
   stele identity history --config city-hospital/custodian.yaml --since 1042
 
-Suspend every account that you do not know, or whose certificate or resumption is not yours.`)
+Suspend every account that you do not recognise, or that someone else certified or resumed.`)
     .action(history)
 }
 
@@ -90,31 +94,36 @@ interface AccountOptions extends DeskOptions { readonly account: Uint8Array }
 
 /** What an institution does at once when a key of an account is stolen, and afterwards. */
 function registerSuspension(identity: Command): void {
-  const command = (name: string, description: string): Command => institutionOptions(identity.command(name).description(description).requiredOption('--account <hex>', 'the account', hexBytes(32)))
-  command('suspend', 'stop an account at once: it decides nothing, and its consents do not count')
+  const command = (name: string, description: string): Command => institutionOptions(identity.command(name).description(description).requiredOption('--account <hex>', 'account id', hexBytes(32)))
+  command('suspend', 'suspend an account immediately, for example after its key was stolen')
     .addHelpText('after', `
 Examples:
   stele identity suspend --config city-hospital/custodian.yaml --account HEX
 
-A wallet file holds the keys of every relation: when it is stolen, every institution in it suspends its account, and the person begins a new wallet file.
-For an institution that has left the chain any other does it, each once.
-Revoking stays possible. \`stele identity resume\` lets the account act again.`)
+A suspended account cannot request access or grant consent, and its consents do not apply. It can
+still revoke consents. \`stele identity resume\` ends the suspension.
+
+A wallet contains the keys of all of a person's accounts. If it is stolen, each institution must
+suspend its account, and the person must create a new wallet.
+
+If the enrolling institution has left the network, each other one can suspend the account once.`)
     .action(({ account, ...options }: AccountOptions) => carryOut(options, (client) =>
-      sendAndWait(client, { contract: 'identity', call: 'suspend', args: { account } }), 'suspended; it decides nothing until it is resumed'))
-  command('resume', 'let a suspended account act again, without the keys that a thief has or added')
-    .option('--without <hex...>', 'keys that the account shall have no longer, as `identity keys` lists them', collect(accountKey))
+      sendAndWait(client, { contract: 'identity', call: 'suspend', args: { account } }), 'suspended; the account cannot request access or grant consent until it is resumed'))
+  command('resume', 'reactivate a suspended account, optionally removing keys that a thief stole or added')
+    .option('--without <hex...>', 'keys to remove, as listed by `stele identity keys`', collect(accountKey))
     .addHelpText('after', `
 Examples:
   stele identity keys --config city-hospital/custodian.yaml --account HEX
   stele identity resume --config city-hospital/custodian.yaml --account HEX --without KEY`)
     .action(({ account, without = [], ...options }: AccountOptions & { readonly without?: AccountKey[] }) => carryOut(options, (client) =>
       sendAndWait(client, { contract: 'identity', call: 'resume', args: { account, without } }), 'resumed'))
-  command('keys', 'list the keys of an account, each with the height from which it counts')
+  command('keys', 'list an account\'s keys and the block from which each is valid')
     .addHelpText('after', `
 Examples:
   stele identity keys --config city-hospital/custodian.yaml --account HEX
 
-Suspend the account first, and take no list of an earlier block than that: until then a thief can add further keys.`)
+After a theft, suspend the account first, and check that the list is from that block or a later one.
+Until the suspension, a thief can add more keys.`)
     .action(async ({ account, ...options }: AccountOptions) => {
       const desk = await openDesk(options)
       // Proven: a node could leave out the key that a thief added, and the account be resumed with it.
@@ -139,16 +148,19 @@ async function carryOut(options: DeskOptions, send: (client: Client) => Promise<
 
 /** Signing keys have an algorithm byte before them, keys to which others seal have none. */
 function accountKey(value: string): AccountKey {
-  if (!/^(?:[0-9a-f]{2})?[0-9a-f]{64}$/.test(value)) throw new InvalidArgumentError('a key as `stele identity keys` lists it')
+  if (!/^(?:[0-9a-f]{2})?[0-9a-f]{64}$/.test(value)) throw new InvalidArgumentError('Expected a key as listed by `stele identity keys`.')
   return { kind: value.length === 64 ? 'seal' : 'sign', value: fromHex(value) }
 }
 
 async function enrol({ kind, card: path, ...options }: DeskOptions & { kind: EnrolledKind; card: string }): Promise<void> {
   const card = await readCard(path)
   const desk = await openDesk(options)
-  const forgetful = (): void => say('note: the custodian does not answer, so nobody remembers which account this card becomes')
+  const forgetful = (): void => say('note: the custodian is not responding, so enrolling this card again would create a second account')
   const { account, height, isNew } = await enrolOnce(desk, kind, card, forgetful).finally(() => desk.close())
-  if (!isNew) say('note: this card had been enrolled before; it keeps its account')
+  if (!isNew) say('note: this card was already enrolled; it keeps its account')
   if (options.json === true) printJson({ account: toHex(account), height })
-  else print(toHex(account))
+  else {
+    print(toHex(account))
+    suggest(`delete ${path} and give the person this account id; they save it with: stele wallet enrolled --wallet FILE --account ${toHex(account)}`)
+  }
 }

@@ -11,37 +11,38 @@ interface Options { readonly network: string; readonly member: readonly string[]
 
 function count(value: string): number {
   const number = Number(value)
-  if (!Number.isInteger(number) || number < 1 || number > 16) throw new InvalidArgumentError('an integer from 1 to 16')
+  if (!Number.isInteger(number) || number < 1 || number > 16) throw new InvalidArgumentError('Expected an integer from 1 to 16.')
   return number
 }
 
 function port(value: string): number {
   const number = Number(value)
-  if (!Number.isInteger(number) || number < 1024 || number > 65_000) throw new InvalidArgumentError('a port from 1024 to 65000')
+  if (!Number.isInteger(number) || number < 1024 || number > 65_000) throw new InvalidArgumentError('Expected a port from 1024 to 65000.')
   return number
 }
 
 function name(value: string): string {
-  if (!/^[a-z0-9][a-z0-9-]{0,63}$/.test(value)) throw new InvalidArgumentError('lower-case letters, digits and hyphens, 64 at most')
+  if (!/^[a-z0-9][a-z0-9-]{0,63}$/.test(value)) throw new InvalidArgumentError('Expected at most 64 lower-case letters, digits and hyphens.')
   return value
 }
 
 export function register(program: Command): void {
   program.command('init')
-    .description('compose the genesis of a new network from its members\' public files; or make a trial network in one place')
+    .description('create the genesis file of a new network, or a complete trial network')
     .option('--network <name>', 'name of the network', name, 'stele')
-    .option('--member <files...>', 'member.json of every member, as stele keygen wrote them')
-    .option('--members <n>', 'instead: a trial network of n members, all keys in one folder', count)
-    .requiredOption('--out <path>', 'genesis file to write; with --members, the folder')
+    .option('--member <files...>', 'every member\'s member.json, from `stele keygen`')
+    .option('--members <n>', 'create a trial network of n members, with all keys in one folder (instead of --member)', count)
+    .requiredOption('--out <path>', 'genesis file to write; with --members, the folder to create')
     .option('--host <ip>', 'with --members: address of all nodes', '127.0.0.1')
-    .option('--port-base <n>', 'with --members: node i uses n + 10 i (RPC), + 1 (health), + 2 (peers)', port, 8500)
+    .option('--port-base <n>', 'with --members: first port; each node uses three (RPC, health, peers), and the next node starts 10 higher', port, 8500)
     .option('--json', 'print one line of JSON')
     .addHelpText('after', `
 Examples:
   stele init --network region-north --member city-hospital/member.json lake-clinic/member.json north-lab/member.json --out genesis.json
   stele init --members 4 --out trial
 
-The chain id is the hash of the genesis file: every member compares it with the others (by telephone, say) before it starts its node.`)
+The chain id is the hash of the genesis file. Before starting its node, each member should compare
+it with the others over a separate channel, such as the telephone.`)
     .action(({ member = [], ...options }: Partial<Options> & Omit<Options, 'member'>) => run({ ...options, member }))
 }
 

@@ -11,38 +11,41 @@ const ADDRESS = /^\/(?:ip4\/[0-9.]+|ip6\/[0-9a-f:]+|dns[46]?\/[a-z0-9.-]+)\/tcp\
 
 const joinSteps = (card: string): string => `next    a member of the chain proposes it, the others vote: stele member propose add --card member.json --config custodian.yaml --governance governance.json
         and writes the file of peers: stele member peers --out peers.json
-        tell each voter by voice or on paper what \`stele member list\` has to show there: card ${card}`
+        tell each voter, by telephone or on paper, the hash that \`stele member list\` must show: card ${card}`
 
 function whole(value: string): number {
   const number = Number(value)
-  if (!Number.isInteger(number) || number < 1 || number > 65_000) throw new InvalidArgumentError('an integer from 1')
+  if (!Number.isInteger(number) || number < 1 || number > 65_000) throw new InvalidArgumentError('Expected an integer from 1 to 65000.')
   return number
 }
 
 function name(value: string): string {
-  if (!/^[a-z0-9][a-z0-9-]{0,63}$/.test(value)) throw new InvalidArgumentError('lower-case letters, digits and hyphens, 64 at most')
+  if (!/^[a-z0-9][a-z0-9-]{0,63}$/.test(value)) throw new InvalidArgumentError('Expected at most 64 lower-case letters, digits and hyphens.')
   return value
 }
 
 export function register(program: Command): void {
   program.command('keygen')
-    .description('make the keys of one institution and its node, and the public file it hands to the others')
-    .requiredOption('--member <name>', 'name of the institution in genesis: lower-case letters, digits, hyphens', name)
-    .requiredOption('--number <n>', 'its place among the members, 1, 2, …, agreed with the others beforehand', whole)
-    .requiredOption('--out <dir>', 'folder for the keys and configuration; made when absent')
-    .option('--address <multiaddr>', 'where the other nodes dial this one; may be given more than once', (value: string, before: readonly string[]) => [...before, value], [])
-    .option('--node <id>', 'id of its node, never reused (default: the member\'s number)', whole)
-    .option('--rpc-port <n>', 'RPC port of the node\'s configuration; health gets the next one', whole, 8545)
-    .option('--join', 'for a chain that runs already: the node connects by peers.json, which `stele member peers` writes')
-    .option('--passphrase-file <file>', 'file of one line, which encrypts the keys; else STELE_PASSPHRASE, else a prompt')
+    .description('generate the keys and configuration of an institution and its node')
+    .requiredOption('--member <name>', 'name of the institution: lower-case letters, digits and hyphens', name)
+    .requiredOption('--number <n>', 'member number (1, 2, …), agreed with the other members in advance', whole)
+    .requiredOption('--out <dir>', 'folder for the keys and configuration; created if it does not exist')
+    .option('--address <multiaddr>', 'address at which other nodes reach this node, repeatable', (value: string, before: readonly string[]) => [...before, value], [])
+    .option('--node <id>', 'node id, which must never be reused (default: the member number)', whole)
+    .option('--rpc-port <n>', 'RPC port to configure; health checks use the next port', whole, 8545)
+    .option('--join', 'join a running network; the node finds its peers in peers.json, from `stele member peers`')
+    .option('--passphrase-file <file>', 'file containing the passphrase that encrypts the keys (default: STELE_PASSPHRASE, or a prompt)')
     .option('--json', 'print one line of JSON')
     .addHelpText('after', `
 Examples:
   stele keygen --member city-hospital --number 1 --address /ip4/203.0.113.5/tcp/9000 --out city-hospital
   stele keygen --member lake-clinic --number 2 --address /dns4/stele.lake-clinic.example/tcp/9000 --out keys --passphrase-file pass.txt
 
-Writes governance.json (keep it offline), operator.json, node.json, all encrypted; member.json (public: hand it to whoever runs
-\`stele init\`); config.yaml and custodian.yaml. Each member runs this on its own machine; nobody ever sees another's keys.`)
+Each member runs this on its own machine, so nobody sees another member's private keys. It writes:
+  governance.json               encrypted key for votes; keep it offline
+  operator.json, node.json      encrypted keys of the institution and its node
+  member.json                   public; send it to the member that runs \`stele init\`
+  config.yaml, custodian.yaml   configuration of the node and the custodian`)
     .action(run)
 }
 
@@ -69,10 +72,10 @@ async function run({ member: memberName, number, node = number, out, address: ad
   if (json === true) return printJson({ member: number, node, name: memberName, folder, memberFile: join(folder, 'member.json'), cardHash: card, config: join(folder, 'config.yaml') })
   print(`keys of ${memberName} (member ${number}, node ${node}) are in ${folder}
 
-  member.json       public: hand it to ${joins === true ? 'a member of the chain, which proposes it' : 'whoever composes genesis'}
+  member.json       public: send it to ${joins === true ? 'an existing member, which proposes it' : 'the member that creates the genesis file'}
   governance.json   certifies this member's keys; move it offline, with its passphrase elsewhere
   operator.json     signs the institution's own transactions
-  node.json         of the node: transport and attestation
+  node.json         the node's transport and attestation keys
 
 ${joins === true ? joinSteps(card) : 'next    stele init --network NAME --member */member.json --out genesis.json     (one member, once all files are there)'}
 then    put genesis.json${joins === true ? ' and peers.json' : ''} into ${folder}, compare its chain id with the others, and: stele start --config ${join(folder, 'config.yaml')}`)

@@ -35,79 +35,79 @@ const FINALITY_MS = 10_000
 type Kind = (typeof KINDS)[number]
 
 function governanceOption(command: Command): Command {
-  return command.option('--governance <file>', 'governance keystore of this member: votes with it at once').option('--governance-passphrase-file <file>', 'opens it; else the passphrase of the institution')
+  return command.option('--governance <file>', 'this member\'s governance key file, to sign its vote; with propose or remove, also votes yes').option('--governance-passphrase-file <file>', 'file containing the governance key\'s passphrase (default: the institution\'s passphrase)')
 }
 
 function changeOptions(command: Command): Command {
   return command
-    .option('--card <file>', 'for add, replace, rotate: the public card (member.json) of the institution')
-    .option('--member <n>', 'for remove: number of the member', integer(1, 0xffff_ffff))
-    .option('--parameters <file>', 'for parameters: JSON of all chain parameters, as stele member parameters prints it')
-    .option('--contract <name>', 'for activate, deactivate')
-    .option('--version <n>', 'for activate, deactivate', integer(2, 0xffff_ffff))
-    .option('--height <n>', 'for activate: first block, at least 100 after the last vote', integer(1, Number.MAX_SAFE_INTEGER))
+    .option('--card <file>', 'for add, replace, rotate: the institution\'s public member.json')
+    .option('--member <n>', 'for remove: the member number', integer(1, 0xffff_ffff))
+    .option('--parameters <file>', 'for parameters: JSON file with all chain parameters, as printed by `stele member parameters`')
+    .option('--contract <name>', 'for activate, deactivate: the contract name')
+    .option('--version <n>', 'for activate, deactivate: the contract version', integer(2, 0xffff_ffff))
+    .option('--height <n>', 'for activate: first block that uses the version, at least 100 blocks after the last vote', integer(1, Number.MAX_SAFE_INTEGER))
 }
 
 export function register(program: Command): void {
-  const member = program.command('member').description('who takes part in the chain: look, propose, vote, withdraw').addHelpText('after', `
+  const member = program.command('member').description('list the member institutions, and propose or vote on changes').addHelpText('after', `
 Examples:
   stele member list --rpc http://127.0.0.1:8500
   stele member preflight --kind remove --member 3 --config city-hospital/custodian.yaml
   stele member propose add --card east-clinic/member.json --config city-hospital/custodian.yaml --governance governance.json
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json`)
-  withRpcOption(member.command('list').description('members, nodes, next free numbers, proposals and what is under way')).option('--json', 'print JSON').addHelpText('after', `
+  withRpcOption(member.command('list').description('list members, nodes, the next free numbers, proposals and changes in progress')).option('--json', 'print JSON').addHelpText('after', `
 Examples:
   stele member list --rpc http://127.0.0.1:8500`).action(list)
-  withRpcOption(member.command('parameters').description('the chain parameters in force, as JSON to change and propose')).addHelpText('after', `
+  withRpcOption(member.command('parameters').description('print the current chain parameters as JSON, which you can edit and propose')).addHelpText('after', `
 Examples:
   stele member parameters --rpc http://127.0.0.1:8500 > parameters.json
   stele member propose parameters --parameters parameters.json --config city-hospital/custodian.yaml`).action(parametersInForce)
-  withRpcOption(member.command('peers').description('write the file by which a node that joins finds the others').requiredOption('--out <file>', 'the file; an old one is replaced')).addHelpText('after', `
+  withRpcOption(member.command('peers').description('write the peers file that a joining node uses to find the others').requiredOption('--out <file>', 'file to write; replaces an existing file')).addHelpText('after', `
 Examples:
   stele member peers --rpc http://127.0.0.1:8500 --out peers.json`).action(peers)
-  changeOptions(institutionOptions(member.command('preflight').description('what a change would do to the quorums; exit 3 when it is unsafe').addOption(kindOption()))).addHelpText('after', `
+  changeOptions(institutionOptions(member.command('preflight').description('check how a change would affect the quorums; exits with 3 if it is unsafe').addOption(kindOption()))).addHelpText('after', `
 Examples:
   stele member preflight --kind add --card east-clinic/member.json --config city-hospital/custodian.yaml
   stele member preflight --kind remove --member 3 --config city-hospital/custodian.yaml`).action(runPreflight)
-  governanceOption(changeOptions(institutionOptions(member.command('propose').description('propose a change to the members; refused when the preflight finds it unsafe').argument('<kind>', KINDS.join(', '), oneKind)))
-    .option('--days <n>', 'how long the proposal stays open', integer(1, 30), 7))
+  governanceOption(changeOptions(institutionOptions(member.command('propose').description('propose a change to the members; fails if the preflight check finds it unsafe').argument('<kind>', KINDS.join(', '), oneKind)))
+    .option('--days <n>', 'number of days the proposal stays open', integer(1, 30), 7))
     .addHelpText('after', EXAMPLES)
     .action(propose)
-  governanceOption(institutionOptions(member.command('vote').description('vote on a proposal with the governance key').argument('<proposal>', 'its id', hexBytes(32))))
+  governanceOption(institutionOptions(member.command('vote').description('vote on a proposal with the governance key').argument('<proposal>', 'proposal id', hexBytes(32))))
     .option('--against', 'vote no')
-    .addOption(new Option('--reason <word>', 'why').choices(VOTE_REASONS).default('agreed'))
-    .option('--text-hash <hex>', 'SHA-256 of a text kept elsewhere', hexBytes(32))
+    .addOption(new Option('--reason <word>', 'reason to record with the vote').choices(VOTE_REASONS).default('agreed'))
+    .option('--text-hash <hex>', 'SHA-256 hash of an explanation that is stored off the ledger', hexBytes(32))
     .addHelpText('after', `
 Examples:
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json --against --reason security`)
     .action(vote)
-  institutionOptions(member.command('withdraw').description('take back an own proposal, or give up a new node that never catches up').argument('<proposal>', 'its id', hexBytes(32))).addHelpText('after', `
+  institutionOptions(member.command('withdraw').description('withdraw your own proposal, or cancel the addition of a node that does not catch up').argument('<proposal>', 'proposal id', hexBytes(32))).addHelpText('after', `
 Examples:
   stele member withdraw 6b1f… --config city-hospital/custodian.yaml`).action(withdraw)
-  governanceOption(institutionOptions(member.command('remove').description('propose to remove a member, and wait until its node may be stopped').requiredOption('--member <n>', 'number of the member', integer(1, 0xffff_ffff))))
-    .option('--days <n>', 'how long the proposal stays open', integer(1, 30), 7)
+  governanceOption(institutionOptions(member.command('remove').description('propose removing a member, and wait until it is safe to stop its node').requiredOption('--member <n>', 'the member number', integer(1, 0xffff_ffff))))
+    .option('--days <n>', 'number of days the proposal stays open', integer(1, 30), 7)
     .addHelpText('after', `
 Examples:
   stele member remove --member 3 --config city-hospital/custodian.yaml --governance governance.json`)
     .action(remove)
   member.command('card')
-    .description('make new keys of an institution that takes part, and the card by which the change is proposed')
-    .requiredOption('--from <dir>', 'folder with its present key files')
-    .requiredOption('--out <dir>', 'folder for the new key files and member.json; made when absent')
-    .addOption(new Option('--renew <what>', 'keys of its node, or of the institution itself').choices(['node', 'member']).makeOptionMandatory())
-    .requiredOption('--member <n>', 'its number', integer(1, 0xffff_ffff))
-    .requiredOption('--name <name>', 'its name')
-    .requiredOption('--node <n>', 'number of its node: the present one to rotate keys, the next free one for another node', integer(1, 0xffff_ffff))
-    .option('--address <multiaddr...>', 'where the others dial the node; may be left out when it only gets new keys', [])
-    .option('--passphrase-file <file>', 'opens the old and encrypts the new key files; else STELE_PASSPHRASE, else a prompt')
+    .description('generate new keys for an existing member, and the member.json needed to propose them')
+    .requiredOption('--from <dir>', 'folder with the current key files')
+    .requiredOption('--out <dir>', 'folder for the new key files and member.json; created if it does not exist')
+    .addOption(new Option('--renew <what>', 'which keys to replace: the node\'s or the institution\'s').choices(['node', 'member']).makeOptionMandatory())
+    .requiredOption('--member <n>', 'the member number', integer(1, 0xffff_ffff))
+    .requiredOption('--name <name>', 'the member name')
+    .requiredOption('--node <n>', 'node id: the current one to rotate keys, or the next free one to replace the node', integer(1, 0xffff_ffff))
+    .option('--address <multiaddr...>', 'addresses at which other nodes reach the node; optional when only its keys change', [])
+    .option('--passphrase-file <file>', 'file containing the passphrase of both the old and the new key files (default: STELE_PASSPHRASE, or a prompt)')
     .option('--json', 'print JSON')
     .addHelpText('after', `
 Examples:
   stele member card --renew node --from /etc/stele --out new-keys --member 1 --name city-hospital --node 1
   stele member card --renew member --from /etc/stele --out new-keys --member 1 --name city-hospital --node 1`)
     .action(card)
-  withRpcOption(member.command('wait').description('wait until no change of members is under way')).option('--seconds <n>', 'longest wait', integer(1, 86_400), 600).option('--json', 'print JSON').addHelpText('after', `
+  withRpcOption(member.command('wait').description('wait until no membership change is in progress')).option('--seconds <n>', 'timeout in seconds', integer(1, 86_400), 600).option('--json', 'print JSON').addHelpText('after', `
 Examples:
   stele member wait --rpc http://127.0.0.1:8500 --seconds 60`).action(waitSettled)
 }
@@ -120,9 +120,9 @@ Examples:
   stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json --reason agreed
   stele member remove --member 3 --config city-hospital/custodian.yaml --governance governance.json
 
-A change is accepted by as many members as finality needs nodes: 2 of 3, 3 of 4, 4 of 5.`
+A change needs as many yes votes as finality needs nodes: 2 of 3, 3 of 4, 4 of 5.`
 
-const kindOption = (): Option => new Option('--kind <kind>', 'what is changed').choices(KINDS).makeOptionMandatory()
+const kindOption = (): Option => new Option('--kind <kind>', 'kind of change').choices(KINDS).makeOptionMandatory()
 
 function oneKind(value: string): Kind {
   const kind = KINDS.find((each) => each === value)
@@ -264,7 +264,7 @@ async function stateOf(desk: Institution, id: Uint8Array): Promise<string> {
 }
 
 async function governanceSigner({ config, governance, governancePassphraseFile }: DeskOptions): Promise<ReturnType<typeof createSigner>> {
-  if (governance === undefined) throw new SteleError({ code: 'USAGE_MEMBERSHIP', message: 'a vote needs --governance, the keystore of the governance key', details: {} })
+  if (governance === undefined) throw new SteleError({ code: 'USAGE_MEMBERSHIP', message: 'a vote needs --governance, the governance key file', details: {} })
   const [{ readKeys }, { loadCustodianConfig }] = await Promise.all([import('../../keystore/keys.ts'), import('../../custodian/config.ts')])
   return createSigner((await readKeys(governance, 'governance', await passphraseOf(governancePassphraseFile ?? loadCustodianConfig(config).passphraseFile))).governance)
 }

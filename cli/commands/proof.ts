@@ -20,23 +20,23 @@ interface ProofOptions extends NodeOptions {
 
 export function register(program: Command): void {
   nodeOptions(program.command('proof')
-    .description('fetch one file that proves a transaction, a state key, or both, to anybody, offline')
-    .option('--transaction <hex>', 'what this transaction did', hexBytes(32))
-    .option('--account <hex>', 'what the state holds about an account, or that it holds nothing', hexBytes(32))
-    .option('--consent <hex>', 'the same about a consent', hexBytes(32))
-    .option('--record <hex>', 'the same about a record', hexBytes(32))
-    .option('--key <hex>', 'the same under any state key')
-    .option('--checkpoint <hex>', 'hash of a final block the verifier pins; the proof then begins there instead of at genesis', hexBytes(32))
-    .option('--wallet <file>', 'encrypted wallet that signs the question: state is proven to those who may read it')
-    .option('--passphrase-file <file>', 'file that opens the wallet; else STELE_PASSPHRASE, else a prompt')
-    .option('--out <file>', 'write the proof there instead of printing it'))
+    .description('download a proof of a transaction or of ledger state, which anyone can verify offline')
+    .option('--transaction <hex>', 'prove the result of this transaction', hexBytes(32))
+    .option('--account <hex>', 'prove the state of this account, or that it does not exist', hexBytes(32))
+    .option('--consent <hex>', 'prove the state of this consent, or that it does not exist', hexBytes(32))
+    .option('--record <hex>', 'prove the state of this record, or that it does not exist', hexBytes(32))
+    .option('--key <hex>', 'prove the value of this raw state key, or that it has none')
+    .option('--checkpoint <hex>', 'start the proof at this final block, which the verifier already trusts, instead of at genesis', hexBytes(32))
+    .option('--wallet <file>', 'wallet that signs the request; required for state, which only authorised accounts may read')
+    .option('--passphrase-file <file>', 'file containing the wallet\'s passphrase (default: STELE_PASSPHRASE, or a prompt)')
+    .option('--out <file>', 'file to write (default: standard output)'))
     .addHelpText('after', `
 Examples:
   stele proof --transaction 3f…9a --genesis genesis.json --out proof.json
   stele proof --consent 81…c2 --wallet ana.json --genesis genesis.json --out consent.json
   stele verify proof proof.json --genesis genesis.json
 
-The proof is verified before it is written. Its text is exact: a changed byte, white space included, makes it void.`)
+The proof is verified before it is written. Changing any byte, even white space, invalidates it.`)
     .action(run)
 }
 
@@ -45,7 +45,7 @@ async function run(options: ProofOptions): Promise<void> {
   if (out !== undefined && existsSync(out)) throw new SteleError({ code: 'OUTPUT_EXISTS', message: 'nothing is overwritten; choose another --out', details: { path: resolve(out) } })
   const state = stateOf(options)
   if (transaction === undefined && state === undefined) throw new SteleError({ code: 'USAGE_CHOICE', message: 'name what to prove: --transaction, or one of --account, --consent, --record and --key' })
-  if (state !== undefined && options.wallet === undefined) throw new SteleError({ code: 'USAGE_CHOICE', message: 'state is proven to those who may read it: name a wallet with --wallet' })
+  if (state !== undefined && options.wallet === undefined) throw new SteleError({ code: 'USAGE_CHOICE', message: 'only authorised accounts can get a proof of state: give a wallet with --wallet' })
   const [{ getProof }, { formatProofReport }] = await Promise.all([import('../../client/actions/get-proof.ts'), import('../../client/verify-proof.ts')])
   const { wallet, passphraseFile } = options
   const client = wallet === undefined ? await openNodes(options) : (await openPerson({ ...options, wallet, relation: 0, ...(passphraseFile !== undefined && { passphraseFile }) })).client

@@ -43,30 +43,33 @@ interface PutOptions {
 }
 
 export function register(program: Command): void {
-  const record = program.command('record').description('records: an institution puts them, people list and read them').addHelpText('after', `
+  const record = program.command('record').description('read and list patient records, or store them (hospital staff)').addHelpText('after', `
 Examples:
   stele record put --config city-hospital/custodian.yaml --subject HEX --fhir bundle.json
   stele record list --wallet ana.json
   stele record get --wallet rao.json --subject HEX --record HEX --details asking.json --out result.json`)
   institutionOptions(record.command('put')
-    .description('store a file, or every resource of a FHIR bundle, as encrypted records; the keys go to the custodian first')
-    .requiredOption('--subject <hex>', 'account of the patient', hexBytes(32))
-    .option('--fhir <file>', 'FHIR R4 bundle (JSON) of one patient; labels come from the tables of interop/, what an earlier run has stored is passed over, and what has changed since becomes a new version; import exports without meta.lastUpdated in the order in which they were made')
-    .option('--source <name>', 'system that --fhir comes from, the same name each time; needed where several number their resources alike')
-    .option('--file <file>', 'or any file as one record')
+    .description('encrypt and store a file, or each resource of a FHIR bundle; the custodian must be running, because it stores the keys')
+    .requiredOption('--subject <hex>', 'the patient\'s account id', hexBytes(32))
+    .option('--fhir <file>', 'FHIR R4 bundle (JSON) of one patient; each resource becomes a record and is labelled automatically')
+    .option('--source <name>', 'name of the system that exported the bundle; needed if several systems use the same resource ids, and must be the same on every import')
+    .option('--file <file>', 'store any file as one record (instead of --fhir)')
     .option('--type <name>', 'FHIR resource type of --file', 'DocumentReference')
-    .option('--code <system|code...>', 'codes of --file')
-    .addOption(new Option('--class <name>', 'coarse class of --file, in clear on the ledger').choices(COARSE_CLASSES).default('clinical'))
-    .addOption(new Option('--confidentiality <level>', 'level of --file, in clear on the ledger').choices(CONFIDENTIALITIES).default('N')))
+    .option('--code <system|code...>', 'codes that describe --file')
+    .addOption(new Option('--class <name>', 'broad class of --file; visible on the ledger').choices(COARSE_CLASSES).default('clinical'))
+    .addOption(new Option('--confidentiality <level>', 'HL7 confidentiality level of --file; visible on the ledger').choices(CONFIDENTIALITIES).default('N')))
     .addHelpText('after', `
 Examples:
   stele record put --config city-hospital/custodian.yaml --subject HEX --fhir bundle.json
-  stele record put --config city-hospital/custodian.yaml --subject HEX --file scan.dcm --class imaging`)
+  stele record put --config city-hospital/custodian.yaml --subject HEX --file scan.dcm --class imaging
+
+Importing again skips unchanged resources and stores changed ones as new versions. If resources have
+no meta.lastUpdated, import the bundles in the order in which they were exported.`)
     .action(put)
-  askOptions(record.command('get').description('ask for access, fetch and decrypt; every byte is checked against the ledger').option('--out <file>', 'where the bytes go; stdout unless told').option('--wait <s>', 'longest wait for the custodian to hand out the key', integer(1, 600), 30))
+  askOptions(record.command('get').description('request access to a record, then download it, verify it against the ledger and decrypt it').option('--out <file>', 'file to write (default: standard output)').option('--wait <s>', 'seconds to wait for the custodian to release the key', integer(1, 600), 30))
     .addHelpText('after', '\nExample:\n  stele record get --wallet rao.json --subject HEX --record HEX --details asking.json --out result.json')
     .action(get)
-  personOptions(record.command('list').description('list the records of a patient').option('--subject <hex>', 'whose, for the institution and its auditors; one\'s own unless told', hexBytes(32)))
+  personOptions(record.command('list').description('list a patient\'s records').option('--subject <hex>', 'the patient\'s account id, for the institution and its auditors (default: your own account)', hexBytes(32)))
     .addHelpText('after', `
 Examples:
   stele record list --wallet ana.json
@@ -75,11 +78,11 @@ Examples:
 }
 
 async function put(options: PutOptions): Promise<void> {
-  if ((options.file === undefined) === (options.fhir === undefined)) throw new SteleError({ code: 'USAGE_INPUT', message: 'name either --fhir or --file' })
+  if ((options.file === undefined) === (options.fhir === undefined)) throw new SteleError({ code: 'USAGE_INPUT', message: 'give either --fhir or --file' })
   const desk = await openDesk(options)
   try {
     const tagKey = await desk.door.tagKey(options.subject)
-    if (tagKey === undefined) throw new SteleError({ code: 'USAGE_SUBJECT', message: 'the custodian has no tag key of this account; was the patient enrolled here, or the custodian restored from a copy since?', details: { subject: toHex(options.subject) } })
+    if (tagKey === undefined) throw new SteleError({ code: 'USAGE_SUBJECT', message: 'the custodian does not know this account as a patient: it has no tag key for it', details: { subject: toHex(options.subject) } })
     const tags = createTagDictionary(tagKey)
     if (options.fhir === undefined) await putFile(desk, options, tags)
     else await putBundle(desk, options, options.fhir, tags)
@@ -98,17 +101,17 @@ async function putBundle(desk: Institution, { subject, json, source: value = SOU
     if (json === true) printJson({ record: toHex(record), version, height, type: resourceType, confidentiality })
     else if (done % 100 === 0) say(`${done} of ${resources.length}`)
   }).catch((error: unknown) => {
-    if (done > 0) say(`${done} records stored before this failed; the same command stores the rest`)
+    if (done > 0) say(`${done} records stored before the failure; run the same command again to store the rest`)
     throw error
   })
-  if (json !== true) print(`${done} records stored${changed > 0 ? `, ${changed} of them new versions of known ones` : ''}${done < resources.length ? `; ${resources.length - done} were there already` : ''}`)
+  if (json !== true) print(`${done} record${done === 1 ? '' : 's'} stored${changed > 0 ? `, ${changed} as new versions of existing records` : ''}${done < resources.length ? `; ${resources.length - done} already stored` : ''}`)
 }
 
 async function putFile(desk: Institution, { subject, file, type, code = [], class: coarse, confidentiality, json }: PutOptions, tags: TagDictionary): Promise<void> {
   if (type === '') throw new SteleError({ code: 'USAGE_INPUT', message: '--type is empty' })
   const codes = code.map((each) => {
     const at = each.lastIndexOf('|')
-    if (at < 1 || at === each.length - 1) throw new SteleError({ code: 'USAGE_CODE', message: 'a code is written system|code', details: { code: each } })
+    if (at < 1 || at === each.length - 1) throw new SteleError({ code: 'USAGE_CODE', message: 'write a code as system|code', details: { code: each } })
     return { kind: 'code', system: each.slice(0, at), value: each.slice(at + 1) } as const
   })
   const section: SectionInput = { plaintext: await readWhole(file!), class: coarse, confidentiality, meanings: [{ kind: 'type', system: RESOURCE_TYPE_SYSTEM, value: type }, ...codes] }

@@ -15,30 +15,34 @@ import type { Holding } from '../../node/recovery/recovery.ts'
 interface NodeData { readonly config: string; readonly certificates?: readonly string[]; readonly json?: boolean }
 
 const nodeOptions = (command: Command): Command => command
-  .requiredOption('--config <file>', 'configuration of the node, which must be stopped')
-  .option('--certificates <file...>', 'what every other node exported: all of it is looked at first', [])
+  .requiredOption('--config <file>', 'node configuration file; the node must be stopped')
+  .option('--certificates <file...>', 'files from `stele recovery export` on all other surviving nodes; they are checked first', [])
   .option('--json', 'print one line of JSON')
 
 export function register(program: Command): void {
-  const recovery = program.command('recovery').description('go on after a majority of the voters is lost for good, by a statement of the members\' governance keys')
+  const recovery = program.command('recovery').description('restart the network after a majority of its nodes is permanently lost')
     .addHelpText('after', `
 Examples:
-  stele recovery export --config node.yaml --out certificate-1.json        each surviving node, stopped
+  stele recovery export --config node.yaml --out certificate-1.json
   stele recovery propose --config node.yaml --members 1 5 --certificates certificate-*.json --out recovery.json
-  stele recovery sign --statement recovery.json --member 1 --governance governance.json     each member, offline
-  stele recovery open --config node.yaml --statement recovery.json --certificates certificate-*.json     each surviving node; then start it
+  stele recovery sign --statement recovery.json --member 1 --governance governance.json
+  stele recovery open --config node.yaml --statement recovery.json --certificates certificate-*.json
 
-Propose on the surviving node whose log is newest: the highest term, then the highest block (export tells both). A quorum of all members signs, those whose node is lost too.`)
-  nodeOptions(recovery.command('export').description('what this node holds: height, block, newest certificate').requiredOption('--out <file>', 'file for the others')).action(exportCertificate)
-  nodeOptions(recovery.command('propose').description('write the statement, unsigned').requiredOption('--members <n...>', 'members that go on', collect(integer(1, 0xffff_ffff))).option('--height <n>', 'go on from this block although this node or another survivor holds more; what stands above is lost', integer(0, Number.MAX_SAFE_INTEGER)).requiredOption('--out <file>', 'the statement')).action(propose)
-  recovery.command('sign').description('add a member\'s signature to a statement')
-    .requiredOption('--statement <file>', 'the statement; gets the signature')
-    .requiredOption('--member <n>', 'who signs', integer(1, 0xffff_ffff))
-    .requiredOption('--governance <file>', 'its governance keystore')
-    .option('--passphrase-file <file>', 'opens the keystore; else STELE_PASSPHRASE, else a prompt')
+1. Stop each surviving node and run export on it.
+2. Run propose on the node with the newest log: the highest term, then the highest block. Export
+   prints both.
+3. A quorum of all members signs the statement offline. Members whose node is lost can sign too.
+4. Run open on each surviving node, then start it.`)
+  nodeOptions(recovery.command('export').description('export this node\'s latest block height, block hash and certificate').requiredOption('--out <file>', 'file to write and send to the other members')).action(exportCertificate)
+  nodeOptions(recovery.command('propose').description('write an unsigned recovery statement').requiredOption('--members <n...>', 'numbers of the members that continue', collect(integer(1, 0xffff_ffff))).option('--height <n>', 'continue from this block even if a surviving node has later ones; those blocks are lost', integer(0, Number.MAX_SAFE_INTEGER)).requiredOption('--out <file>', 'statement file to write')).action(propose)
+  recovery.command('sign').description('add a member\'s signature to a recovery statement')
+    .requiredOption('--statement <file>', 'recovery statement; the signature is added to this file')
+    .requiredOption('--member <n>', 'number of the signing member', integer(1, 0xffff_ffff))
+    .requiredOption('--governance <file>', 'that member\'s governance key file')
+    .option('--passphrase-file <file>', 'file containing the key\'s passphrase (default: STELE_PASSPHRASE, or a prompt)')
     .option('--json', 'print one line of JSON')
     .action(sign)
-  nodeOptions(recovery.command('open').description('make a node go on by a signed statement when it is started').requiredOption('--statement <file>', 'the statement')).action(open)
+  nodeOptions(recovery.command('open').description('apply a signed recovery statement to a node; it takes effect at the next start').requiredOption('--statement <file>', 'the signed recovery statement')).action(open)
 }
 
 async function holding(path: string): Promise<{ readonly held: Holding; readonly dataDir: string; readonly node: number }> {
@@ -74,7 +78,7 @@ async function propose({ config, members, certificates = [], height, out, json }
     const signers = new Map(sets.flatMap(({ voters }) => voters).map(({ member, governanceKey }) => [toHex(governanceKey), { member, governanceKey }]))
     writeFileSync(out, recoveryText({ statement, signatures: [] }, [...signers.values()]), { flag: 'wx' })
     const quorums = sets.map(({ voters }) => ({ needed: certificateQuorum(voters.length), members: voters.map(({ member }) => member) }))
-    if (statement.lostTo > statement.height) say(`blocks ${statement.height + 1n} to ${statement.lostTo} are given up`)
+    if (statement.lostTo > statement.height) say(`blocks ${statement.height + 1n} to ${statement.lostTo} will be discarded`)
     if (json === true) printJson({ statement: out, epoch: statement.set.epoch, height: Number(statement.height), lostTo: Number(statement.lostTo), quorums })
     else print(`epoch ${statement.set.epoch} from block ${statement.height} with members ${members.join(', ')}: ${quorums.map((each) => `${each.needed} of the members ${each.members.join(', ')}`).join(' and ')} must sign ${out}`)
   } finally {
@@ -87,14 +91,14 @@ function remember(governance: string, { statement }: SignedRecovery, message: Ui
   const path = `${governance}.epoch-${statement.set.epoch}`
   const digest = toHex(sha256(message))
   if (!existsSync(path)) writeFileSync(path, `${digest}\n`, { flag: 'wx', mode: 0o600, flush: true })
-  else if (readFileSync(path, 'utf8').trim() !== digest) throw new SteleError({ code: 'RECOVERY_SIGNED_BEFORE', message: 'this key has signed another statement of the same epoch', details: { epoch: statement.set.epoch, record: path } })
+  else if (readFileSync(path, 'utf8').trim() !== digest) throw new SteleError({ code: 'RECOVERY_SIGNED_BEFORE', message: 'this key has already signed a different statement for the same epoch', details: { epoch: statement.set.epoch, record: path } })
 }
 
 async function sign({ statement: path, member, governance, passphraseFile, json }: { readonly statement: string; readonly member: number; readonly governance: string; readonly passphraseFile?: string; readonly json?: boolean }): Promise<void> {
   const [{ mustBeSigner, readUnsigned, recoveryText }, { readKeys }] = await Promise.all([import('../../node/membership/recovery-file.ts'), import('../../keystore/keys.ts')])
   const { recovery, signers } = readUnsigned(path)
   const { statement: { height, lostTo, set } } = recovery
-  say(`signing: epoch ${set.epoch} goes on from block ${height} with members ${set.voters.map((voter) => voter.member).join(', ')}${lostTo > height ? `; blocks ${height + 1n} to ${lostTo} are given up` : ''}`)
+  say(`signing: epoch ${set.epoch} continues from block ${height} with members ${set.voters.map((voter) => voter.member).join(', ')}${lostTo > height ? `; blocks ${height + 1n} to ${lostTo} will be discarded` : ''}`)
   const signer = createSigner((await readKeys(governance, 'governance', await passphraseOf(passphraseFile))).governance)
   mustBeSigner(signers, member, signer.publicKey)
   const message = recoveryBytes(recovery.statement.chain, recovery.statement)
@@ -116,10 +120,10 @@ async function open({ config, statement: path, certificates = [], json }: NodeDa
     // Kept before anything is decided: what was presented can be looked up whatever comes of it.
     const folder = await keepPresented(dataDir, held, presented)
     const { cutFrom } = await openRecovery({ dataDir }, held, recovery, presented)
-    say(`${presented.certificates.length} presented certificates are kept in ${folder}`)
-    if (cutFrom !== undefined) say(`blocks from ${cutFrom} on were cut`)
+    say(`${presented.certificates.length} supplied certificates are saved in ${folder}`)
+    if (cutFrom !== undefined) say(`blocks from ${cutFrom} onward were removed`)
     if (json === true) printJson({ epoch: recovery.statement.set.epoch, height: Number(recovery.statement.height), cutFrom: cutFrom ?? null })
-    else print(`epoch ${recovery.statement.set.epoch} opens from block ${recovery.statement.height} when the node starts`)
+    else print(`epoch ${recovery.statement.set.epoch} begins from block ${recovery.statement.height} when the node starts`)
   } finally {
     await held.close()
   }

@@ -13,46 +13,48 @@ interface Options { readonly data: string; readonly genesis?: string; readonly j
 
 export function heightOf(value: string): number {
   const height = Number(value)
-  if (!Number.isSafeInteger(height) || height < 1) throw new InvalidArgumentError('a block height, from 1')
+  if (!Number.isSafeInteger(height) || height < 1) throw new InvalidArgumentError('Expected a block height of 1 or more.')
   return height
 }
 
 export function register(program: Command): void {
   const snapshot = program.command('snapshot')
-    .description('the snapshots that a node keeps and serves: list them, verify them, make one').addHelpText('after', `
+    .description('list, verify and create snapshots of a node\'s state').addHelpText('after', `
 Examples:
   stele snapshot list --data hospital-a
   stele snapshot verify --data hospital-a
-  stele snapshot create --data hospital-a            of a stopped node`)
-  withPlace(snapshot.command('list').description('heights, sizes and whether a certificate proves them'))
+  stele snapshot create --data hospital-a            stop the node first`)
+  withPlace(snapshot.command('list').description('list snapshots with their height, size and whether they are certified'))
     .addHelpText('after', `
 Examples:
   stele snapshot list --data hospital-a
   stele snapshot list --data hospital-a/data --json`)
     .action(list)
-  withPlace(snapshot.command('verify').description('read every file back and prove it, from genesis on; with no node and no network').argument('[height]', 'one snapshot; all of them unless told', heightOf))
+  withPlace(snapshot.command('verify').description('verify snapshots against genesis, offline').argument('[height]', 'height of the snapshot to verify (default: all snapshots)', heightOf))
     .addHelpText('after', `
 Examples:
   stele snapshot verify --data hospital-a
   stele snapshot verify 120000 --data hospital-a/data --genesis genesis.json
 
-Checks every part's digest and proof, the whole state root, the block with its receipts, and the certificate through every change of members since genesis.
-Exit 0 when all hold, 4 when one does not.`)
+Checks the hash and proof of each part, the state root, the block and its receipts, and the
+certificate, following every membership change since genesis.
+Exits with 0 if all snapshots are valid, otherwise with 4.`)
     .action(verify)
-  withPlace(snapshot.command('create').description('make a snapshot of the newest final block of a stopped node'))
+  withPlace(snapshot.command('create').description('create a snapshot of a stopped node\'s latest final block'))
     .addHelpText('after', `
 Examples:
   stele snapshot create --data hospital-a
 
-A running node makes snapshots by itself, at the heights the chain says, and only those are interchangeable between members. One made here is for keeping:
-its folder below kept-snapshots/ is complete in itself, and the node leaves it alone. Needs the state to stand at a block that a certificate covers.`)
+A running node takes snapshots automatically, at heights set by the chain parameters. Members
+exchange only those. This command makes a backup instead: a self-contained folder under
+kept-snapshots/ that the node never changes. The node's state must be at a certified block.`)
     .action(create)
 }
 
 function withPlace(command: Command): Command {
   return command
     .requiredOption('--data <dir>', 'a node\'s data folder, or the folder with its config.yaml')
-    .option('--genesis <file>', 'genesis file, from a source you trust (default: the one its configuration names)')
+    .option('--genesis <file>', 'genesis file, from a source you trust (default: the one in the node\'s configuration)')
     .option('--json', 'print one line of JSON')
 }
 
@@ -84,7 +86,7 @@ async function verify(wanted: number | undefined, options: Options): Promise<voi
   const [{ there, folder: { path }, trust }, { verifySnapshot }] = await Promise.all([open(options), import('../../node/snapshot/verify.ts')])
   const chosen = there.filter(({ height }) => wanted === undefined || height === wanted)
   if (there.length === 0) throw new SteleError({ code: 'SNAPSHOT_NOT_FOUND', message: 'there is no snapshot in this folder', details: { path } })
-  if (chosen.length === 0) throw new SteleError({ code: 'SNAPSHOT_NOT_FOUND', message: 'there is no snapshot of this height in this folder', details: { height: wanted, path, there: there.map(({ height }) => height) } })
+  if (chosen.length === 0) throw new SteleError({ code: 'SNAPSHOT_NOT_FOUND', message: 'there is no snapshot at this height in this folder', details: { height: wanted, path, there: there.map(({ height }) => height) } })
   const results: unknown[] = []
   const progress = process.stderr.isTTY && options.json !== true
   for (const { folder, height } of chosen) {
@@ -97,7 +99,7 @@ async function verify(wanted: number | undefined, options: Options): Promise<voi
       if (progress) process.stderr.write('\r\u001b[K')
       if (!(error instanceof SteleError) || error.code === 'INVARIANT_BROKEN') throw error
       results.push({ valid: false, height, error: { code: error.code, message: error.message, details: error.details } })
-      if (options.json !== true) print(`${bad('✗')} snapshot ${height}: ${explain(error)}\n→ ${NO_DAMAGE.has(error.code) ? nextStep(error.code) : `delete ${folder.of(height)}; the node makes a new one, or takes one from the other members`}`)
+      if (options.json !== true) print(`${bad('✗')} snapshot ${height}: ${explain(error)}\n→ ${NO_DAMAGE.has(error.code) ? nextStep(error.code) : `delete ${folder.of(height)}; the node creates a new one or downloads one from another member`}`)
       process.exitCode = EXIT.verificationFailed
     }
   }

@@ -3,13 +3,15 @@ import { printJson, print } from '../support/output.ts'
 
 export function register(program: Command): void {
   program.command('start')
-    .description('run a node in the foreground; logs are JSON on stderr')
-    .requiredOption('--config <file>', 'configuration file')
-    .option('--json', 'print one line of JSON once the node serves')
+    .description('run a node in the foreground; it logs JSON to stderr')
+    .requiredOption('--config <file>', 'node configuration file (config.yaml)')
+    .option('--json', 'print one line of JSON when the node is serving')
     .addHelpText('after', `
 Examples:
   stele start --config hospital-a/config.yaml
-  STELE_PASSPHRASE=… stele start --config node.yaml     (or passphraseFile in the configuration, or a prompt)`)
+  STELE_PASSPHRASE=… stele start --config node.yaml
+
+The passphrase comes from passphraseFile in the configuration, from STELE_PASSPHRASE, or a prompt.`)
     .action(async ({ config: path, json }: { config: string; json?: boolean }) => {
       const [{ loadConfig }, { createLogger }, { readGenesis }, { readKeys }, { readPassphrase }, { NodeProcess }, { createFatal, stopOnSignal }, { settleAfterStart }] = await Promise.all([
         import('../../node/config/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/passphrase.ts'), import('../../node/node-process.ts'), import('../support/lifecycle.ts'), import('../../node/tune-v8.ts'),

@@ -14,17 +14,18 @@ const NOT_READY = ['CLIENT_UNREACHABLE', 'CLIENT_TIMED_OUT', 'NO_LEADER', 'NODE_
 
 export function register(program: Command): void {
   withRpcOption(program.command('status')
-    .description('what a node says of itself; with --cluster: leader, term, height and lag of every node')
-    .option('--cluster', 'ask every node, through the one at --rpc')
-    .option('-w, --watch', 'show it again every second until Ctrl-C'))
-    .option('--json', 'print one line of JSON each time')
+    .description('show the status of a node, or of every node with --cluster')
+    .option('--cluster', 'show role, term, height and lag of every node, as seen by the node at --rpc')
+    .option('-w, --watch', 'refresh every second until Ctrl-C'))
+    .option('--json', 'print each status as one line of JSON')
     .addHelpText('after', `
 Examples:
   stele status
   stele status --cluster --rpc http://127.0.0.1:8500
   stele status --cluster -w
 
-Exit 0 when the node answers and knows a leader (with --cluster: writes have their quorum), 3 when not.`)
+Exits with 0 if the node responds and knows a leader (with --cluster: and a write quorum is
+reachable), otherwise with 3.`)
     .action(run)
 }
 

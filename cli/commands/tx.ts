@@ -17,47 +17,51 @@ type Wait = 'accepted' | 'committed' | 'final'
 const POLL_MS_MAX = 30_000
 
 function idOf(value: string): string {
-  if (!/^[0-9a-f]{64}$/.test(value)) throw new InvalidArgumentError('64 digits of lower-case hex, as `stele tx send` printed it')
+  if (!/^[0-9a-f]{64}$/.test(value)) throw new InvalidArgumentError('Expected 64 digits of lower-case hex, as printed by `stele tx send`.')
   return value
 }
 
 function seconds(value: string): number {
   const number = Number(value)
-  if (!Number.isFinite(number) || number < 0 || number > 3600) throw new InvalidArgumentError('seconds, at most 3600')
+  if (!Number.isFinite(number) || number < 0 || number > 3600) throw new InvalidArgumentError('Expected a number of seconds, at most 3600.')
   return number
 }
 
 export function register(program: Command): void {
-  const tx = program.command('tx').description('send signed transactions, follow them, fetch their receipts').addHelpText('after', `
+  const tx = program.command('tx').description('send signed transactions, track them and fetch their receipts').addHelpText('after', `
 Examples:
   stele tx send grant.tx --wait final
   stele tx status 3f…9a
   stele tx wait 3f…9a --until final --timeout 30
   stele tx receipt 3f…9a --out receipt.json && stele verify receipt receipt.json --genesis genesis.json`)
-  const common = (command: Command): Command => withRpcOption(command).option('--json', 'print the node\'s answer as one line of JSON')
-  common(tx.command('send').argument('<file>', 'signed transaction: bytes, hex, or JSON with `transaction`; - for standard input').description('send a signed transaction; the same bytes again are harmless'))
-    .addOption(new Option('--wait <state>', 'return once it is so').choices(['accepted', 'committed', 'final']).default('accepted'))
-    .option('--timeout <s>', 'longest wait; its end means "unknown", never "failed"', seconds, 30)
+  const common = (command: Command): Command => withRpcOption(command).option('--json', 'print the node\'s response as one line of JSON')
+  common(tx.command('send').argument('<file>', 'signed transaction: binary, hex, or JSON with a `transaction` field; - for standard input').description('send a signed transaction; sending it again is safe'))
+    .addOption(new Option('--wait <state>', 'wait until the transaction reaches this state').choices(['accepted', 'committed', 'final']).default('accepted'))
+    .option('--timeout <s>', 'timeout in seconds; a timeout means that the outcome is unknown, not that the transaction failed', seconds, 30)
     .addHelpText('after', '\nExamples:\n  stele tx send grant.tx\n  cat grant.hex | stele tx send - --wait final --rpc http://127.0.0.1:8500')
     .action(send)
-  common(tx.command('status').argument('<id>', 'transaction id', idOf).description('what became of a transaction, as this node knows it'))
+  common(tx.command('status').argument('<id>', 'transaction id', idOf).description('show a transaction\'s status on this node'))
     .addHelpText('after', '\nExamples:\n  stele tx status 3f…9a --json')
     .action(status)
   common(tx.command('wait').argument('<id>', 'transaction id', idOf).description('wait until a transaction is committed or final'))
-    .addOption(new Option('--until <state>', 'what to wait for').choices(['committed', 'final']).default('final'))
-    .option('--timeout <s>', 'longest wait', seconds, 60)
-    .addHelpText('after', '\nExamples:\n  stele tx wait 3f…9a --until committed --timeout 10\n\nExit 0 when reached, 1 when the transaction failed or expired, 3 when the time is over.')
+    .addOption(new Option('--until <state>', 'state to wait for').choices(['committed', 'final']).default('final'))
+    .option('--timeout <s>', 'timeout in seconds', seconds, 60)
+    .addHelpText('after', '\nExamples:\n  stele tx wait 3f…9a --until committed --timeout 10\n\nExits with 0 when the state is reached, 1 if the transaction failed or expired, 3 on timeout.')
     .action(wait)
-  personOptions(tx.command('cancel').argument('<id>', 'transaction id', hexBytes(32)).description('take back a transaction that still waits; only the account that signed it can'))
+  personOptions(tx.command('cancel').argument('<id>', 'transaction id', hexBytes(32)).description('cancel a pending transaction; only the account that signed it can do this'))
     .addHelpText('after', `
 Examples:
   stele tx cancel 3f…9a --wallet ana.json
 
-Exit 0 when every voter has dropped it and takes it no more; 3 when some did not answer and may still include it; 1 when it stands in a block, or nobody held it.
-Certain is only what has expired: stele tx status ID`)
+Exit codes:
+  0  every voting node dropped the transaction and will not accept it again
+  1  it is already in a block, or no node had it
+  3  some nodes did not respond and may still include it
+
+Cancellation is certain only once the transaction has expired. Check with \`stele tx status ID\`.`)
     .action(cancel)
-  common(tx.command('receipt').argument('<id>', 'transaction id', idOf).description('fetch the receipt that proves what a transaction did'))
-    .option('--out <file>', 'write it to a file instead of printing it')
+  common(tx.command('receipt').argument('<id>', 'transaction id', idOf).description('fetch the receipt that proves a transaction\'s result'))
+    .option('--out <file>', 'file to write (default: standard output)')
     .addHelpText('after', '\nExamples:\n  stele tx receipt 3f…9a --out receipt.json\n  stele verify receipt receipt.json --genesis genesis.json')
     .action(receipt)
 }
@@ -107,14 +111,14 @@ function show(answer: RpcTxStatus, json: boolean): void {
   const where = height === null ? '' : ` · block ${height}${position === null ? '' : `, position ${position}`}`
   const result = code === null ? '' : ` · ${code === 'OK' ? good('OK') : `${bad(code)} (no effect)`}`
   print(`${id}\n${state}${where}${result}${final && state !== 'final' ? ' · final' : ''}`)
-  if (state === 'unknown') print('this node does not know it; that does not mean it failed: send the same bytes again, or ask another node')
+  if (state === 'unknown') print('this node does not know the transaction, which does not mean that it failed: send the same bytes again, or ask another node')
 }
 
 const OUTCOMES: Readonly<Record<RpcTxCancellation['outcome'], string>> = {
-  withdrawn: 'withdrawn: every voter has dropped it and takes it no more',
-  partly: 'withdrawn in part: those that are silent may still include it until it expires',
-  tooLate: 'too late: it stands in a block; ask for its status',
-  unknown: 'no voter held it; each refuses it from now on',
+  withdrawn: 'withdrawn: every voting node has dropped it and will not accept it again',
+  partly: 'withdrawn in part: nodes that did not respond may still include it until it expires',
+  tooLate: 'too late: it is already in a block; see `stele tx status`',
+  unknown: 'no voting node had it; they all reject it from now on',
 }
 
 async function cancel(id: Uint8Array, options: PersonOptions): Promise<void> {

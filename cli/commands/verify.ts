@@ -11,18 +11,18 @@ interface DataOptions { readonly data?: string; readonly genesis?: string; reado
 function partsOf(value: string): VerifyPart[] {
   return value.split(',').map((name) => {
     const part = VERIFY_PARTS.find((each) => each === name.trim())
-    if (part === undefined) throw new InvalidArgumentError(`a list of ${VERIFY_PARTS.join(', ')}`)
+    if (part === undefined) throw new InvalidArgumentError(`Expected a comma-separated list of ${VERIFY_PARTS.join(', ')}.`)
     return part
   })
 }
 
 export function register(program: Command): void {
   const verify = program.command('verify')
-    .description('re-hash a node\'s data folder from genesis; or a receipt or proof, offline')
-    .option('--data <dir>', 'a node\'s data folder, or the folder with its config.yaml; nothing in it is changed')
-    .option('--genesis <file>', 'genesis file, from a source you trust (default: the one its configuration names)')
-    .option('--only <parts>', `some of ${VERIFY_PARTS.join(',')}`, partsOf)
-    .option('--allow-torn-tail', 'an unfinished batch at the end of the ledger is no finding: for a copy of a running node')
+    .description('verify a node\'s data folder, a receipt or a proof, offline')
+    .option('--data <dir>', 'a node\'s data folder, or the folder with its config.yaml; it is only read')
+    .option('--genesis <file>', 'genesis file, from a source you trust (default: the one in the node\'s configuration)')
+    .option('--only <parts>', `check only these parts, separated by commas: ${VERIFY_PARTS.join(',')}`, partsOf)
+    .option('--allow-torn-tail', 'accept an incomplete write at the end of the ledger, as in a copy of a running node')
     .option('--json', 'print the report as one line of JSON')
     .addHelpText('after', `
 Examples:
@@ -32,15 +32,18 @@ Examples:
   stele verify receipt receipt.json --genesis genesis.json
   stele verify proof proof.json --genesis genesis.json
 
-Reads every byte of the ledger, checks the chain of blocks with all roots and signatures, executes every block again, checks certificates,
-attestations, state, indexes and stored blobs. Exit 0 when sound, 4 when not: then every finding names height, entry, segment, offset and rule.
-Works on the folder of a stopped node, on a copy, and beside a running node (without its state database).`)
+Reads the whole ledger, checks every block's hashes and signatures, and executes every block again.
+Also checks certificates, attestations, state, indexes and stored ciphertext. Works on a stopped
+node, on a copy, or on a running node (where it skips the state database).
+
+Exits with 0 if the data is intact, otherwise with 4. Each finding names the height, entry, segment,
+offset and rule.`)
     .action(verifyFolder)
   verify.command('receipt')
-    .argument('<file>', 'what `stele tx receipt` or tx_receipt gave: JSON with `bundle`, hex, or the bytes; - for standard input')
-    .description('verify a receipt with no node and no network')
+    .argument('<file>', 'receipt from `stele tx receipt` or tx_receipt: JSON with a `bundle` field, hex or binary; - for standard input')
+    .description('verify a receipt offline')
     .option('--genesis <file>', 'genesis file, from a source you trust')
-    .option('--history <file>', 'a later proof (`stele proof`): proves changes of members since genesis, and recoveries that gave blocks up')
+    .option('--history <file>', 'a later proof from `stele proof`, which shows membership changes and recoveries since genesis')
     .option('--json', 'print the report as one line of JSON')
     .addHelpText('after', `
 Examples:
@@ -48,24 +51,26 @@ Examples:
   stele verify receipt receipt.json --genesis genesis.json --history proof.json
   stele tx receipt 3f…9a --rpc http://127.0.0.1:8545 --json | stele verify receipt - --genesis genesis.json
 
-Checks leaf, Merkle path, header, and the attestations of a quorum of members. With a history it also says whether a recovery of the chain gave the block up
-(SUPERSEDED: it was final once and is no more). Exit 0 when it proves what it says, 4 when not, superseded ones included.`)
+Checks the leaf hash, the Merkle path, the block header and the attestations of a quorum of members.
+With --history, also reports a block that was final but was discarded by a recovery (SUPERSEDED).
+Exits with 0 if the receipt is valid, and with 4 if it is invalid or superseded.`)
     // The parent command has options of the same names and sees them first.
     .action((file: string, _options: object, command: Command) => verifyReceiptFile(file, command.optsWithGlobals()))
   verify.command('proof')
-    .argument('<file>', 'proof bundle as `stele proof` or chain_bundle gave it, byte for byte; - for standard input')
-    .description('verify a proof bundle with no node and no network')
+    .argument('<file>', 'unmodified proof from `stele proof` or chain_bundle; - for standard input')
+    .description('verify a proof offline')
     .option('--genesis <file>', 'genesis file, from a source you trust')
-    .option('--checkpoint <hex>', 'hash of a block you once saw final, for a bundle that begins there', hexBytes(32))
-    .option('--json', 'print the verdict as one line of JSON')
+    .option('--checkpoint <hex>', 'hash of a final block that you trust, for a proof that starts there', hexBytes(32))
+    .option('--json', 'print the result as one line of JSON')
     .addHelpText('after', `
 Examples:
   stele verify proof proof.json --genesis genesis.json
   stele verify proof proof.json --checkpoint 5c…01 --json
   stele proof --transaction 3f…9a | stele verify proof - --genesis genesis.json
 
-Checks every change of members, the certificate, the receipt and the state proof. Any changed byte is refused. Exit 0 when it proves what it says, 4 when not, or when a recovery
-of the chain gave it up (SUPERSEDED).`)
+Checks every membership change, the certificate, the receipt and the state proof. Any changed byte
+makes the proof invalid. Exits with 0 if the proof is valid, and with 4 if it is invalid or a
+recovery discarded its block (SUPERSEDED).`)
     .action((file: string, _options: object, command: Command) => verifyProofFile(file, command.optsWithGlobals()))
 }
 
@@ -90,7 +95,7 @@ async function verifyFolder({ data, genesis: genesisOption, only, allowTornTail,
 }
 
 async function verifyReceiptFile(path: string, { genesis: genesisPath, history: historyPath, json }: { readonly genesis?: string; readonly history?: string; readonly json?: boolean }): Promise<void> {
-  if (genesisPath === undefined) throw new SteleError({ code: 'USAGE_GENESIS_MISSING', message: 'name the genesis file to judge by: --genesis FILE, from a source you trust' })
+  if (genesisPath === undefined) throw new SteleError({ code: 'USAGE_GENESIS_MISSING', message: 'give the genesis file to verify against: --genesis FILE, from a source you trust' })
   const [{ checkSaid, readReceiptFile }, { readGenesis }, { formatReceiptReport, verifyReceipt }] = await Promise.all([import('../support/receipt-file.ts'), import('../../host/genesis-file.ts'), import('../../client/verify-receipt.ts')])
   const genesis = readGenesis(genesisPath)
   const history = historyPath === undefined ? undefined : await readProof(historyPath)
@@ -118,7 +123,7 @@ async function readProof(path: string): Promise<Uint8Array> {
 }
 
 async function verifyProofFile(path: string, { genesis, checkpoint, json }: { readonly genesis?: string; readonly checkpoint?: Uint8Array; readonly json?: boolean }): Promise<void> {
-  if ((genesis === undefined) === (checkpoint === undefined)) throw new SteleError({ code: 'USAGE_CHOICE', message: 'name what to judge by, and one only: --genesis FILE from a source you trust, or --checkpoint HASH' })
+  if ((genesis === undefined) === (checkpoint === undefined)) throw new SteleError({ code: 'USAGE_CHOICE', message: 'give exactly one of --genesis FILE, from a source you trust, and --checkpoint HASH' })
   const [{ readGenesis }, { formatProofReport, verifyProof }] = await Promise.all([import('../../host/genesis-file.ts'), import('../../client/verify-proof.ts')])
   const proof = await readProof(path)
   const trust = genesis === undefined ? { checkpoint: checkpoint! } : { genesis: readGenesis(genesis) }
@@ -127,11 +132,11 @@ async function verifyProofFile(path: string, { genesis, checkpoint, json }: { re
     const superseded = report.receipt?.superseded === true || report.state?.superseded === true
     if (superseded) process.exitCode = EXIT.verificationFailed
     if (json === true) return printJson({ valid: !superseded, ...report })
-    print(`${formatProofReport(report, good('✓'))}\n${superseded ? `${bad('superseded')}: what the proof shows was final once, and a recovery of the chain gave it up` : `${good('valid')}: the proof shows what it says`}`)
+    print(`${formatProofReport(report, good('✓'))}\n${superseded ? `${bad('superseded')}: the block was final, but a recovery of the chain discarded it` : `${good('valid')}: the proof is verified`}`)
   } catch (error) {
     if (!(error instanceof SteleError) || error.code === 'INVARIANT_BROKEN') throw error
     if (json === true) printJson({ valid: false, error: { code: error.code, message: error.message, details: error.details } })
-    else print(`${bad('✗')} ${bad('refused')}: the proof shows nothing: ${explain(error)}\n→ fetch it again from another node (stele proof … --out FILE); if that fails too, do not trust what it says`)
+    else print(`${bad('✗')} ${bad('refused')}: the proof is invalid: ${explain(error)}\n→ fetch it again from another node (stele proof … --out FILE); if that fails too, do not trust what it says`)
     process.exitCode = EXIT.verificationFailed
   }
 }

@@ -10,23 +10,26 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import { cardOf } from '../../institution/card-file.ts'
 import { hexBytes, integer, mustBeOf, nodeOptions, openNodes, openNodesIfNamed, optionalNodeOptions, passphraseOf, proveAccount, signingAs } from '../support/command-options.ts'
 import type { NodeOptions, OptionalNodeOptions } from '../support/command-options.ts'
-import { print, printJson, say, table } from '../support/output.ts'
+import { print, printJson, say, suggest, table } from '../support/output.ts'
 import { changeWallet, openWallet, saveWallet } from '../../keystore/wallet-store.ts'
 
 interface WalletOptions { readonly wallet: string; readonly passphraseFile?: string; readonly json?: boolean }
 
 export function register(program: Command): void {
-  const wallet = program.command('wallet').description('a person\'s keys: one account for each institution, so that no two institutions see a common one').addHelpText('after', `
+  const wallet = program.command('wallet').description('create and inspect the encrypted file that holds a person\'s keys (clinicians need one too)').addHelpText('after', `
 Examples:
   stele wallet new --wallet ana.json --member 1 --card ana.card --genesis genesis.json
   stele wallet enrolled --wallet ana.json --account HEX
-  stele wallet show --wallet ana.json`)
+  stele wallet show --wallet ana.json
+
+A wallet has a separate account for each institution, so that institutions share no identifier for
+the person. Each of these entries is called a relation. Relations are numbered from 0.`)
   nodeOptions(wallet.command('new')
-    .description('make a wallet, or begin a further relation in one, and write the card that the institution enrols')
-    .requiredOption('--wallet <file>', 'wallet file, made when it is not there')
-    .requiredOption('--member <n>', 'number of the institution', integer(1, 0xffffffff))
-    .requiredOption('--card <file>', 'where the card goes: public keys, and the tag key that only the two share')
-    .option('--passphrase-file <file>', 'file that opens the wallet; else STELE_PASSPHRASE, else a prompt'))
+    .description('create a wallet, or add an institution to one, and write an enrolment card for that institution')
+    .requiredOption('--wallet <file>', 'wallet file; created if it does not exist')
+    .requiredOption('--member <n>', 'the institution\'s member number, from `stele member list`', integer(1, 0xffffffff))
+    .requiredOption('--card <file>', 'enrolment card to write; it contains your public keys and a secret (the tag key) for that institution only')
+    .option('--passphrase-file <file>', 'file containing the wallet\'s passphrase (default: STELE_PASSPHRASE, or a prompt)'))
     .addHelpText('after', `
 Examples:
   stele wallet new --wallet ana.json --member 1 --card ana.card --genesis genesis.json
@@ -34,36 +37,38 @@ Examples:
   stele wallet enrolled --wallet ana.json --account HEX`)
     .action(create)
   wallet.command('card')
-    .description('write the card of a relation again, for an institution that has lost the tag key; it makes no new account')
+    .description('write an enrolment card again, for an institution that lost your tag key; this creates no new account')
     .requiredOption('--wallet <file>', 'wallet file')
-    .requiredOption('--card <file>', 'where the card goes')
-    .requiredOption('--relation <n>', 'which relation, as `stele wallet show` lists them', integer(0, 1023))
-    .option('--passphrase-file <file>', 'file that opens the wallet; else STELE_PASSPHRASE, else a prompt')
+    .requiredOption('--card <file>', 'enrolment card to write')
+    .requiredOption('--relation <n>', 'wallet entry, by its number in the RELATION column of `stele wallet show`', integer(0, 1023))
+    .option('--passphrase-file <file>', 'file containing the wallet\'s passphrase (default: STELE_PASSPHRASE, or a prompt)')
     .addHelpText('after', `
 Examples:
   stele wallet card --wallet ana.json --relation 0 --card ana.card
   stele identity enrol --config city-hospital/custodian.yaml --kind patient --card ana.card`)
     .action(writeAgain)
   optionalNodeOptions(wallet.command('enrolled')
-    .description('note the account that the institution has enrolled; the ledger must prove that it was enrolled with the keys of this wallet alone, now or at its first use')
+    .description('save the account id that the institution gave you; now or on first use, the ledger must prove that the account was enrolled with only this wallet\'s keys')
     .requiredOption('--wallet <file>', 'wallet file')
-    .requiredOption('--account <hex>', 'the account', hexBytes(32))
-    .option('--relation <n>', 'which relation; else the one that has no account', integer(0, 1023))
-    .option('--passphrase-file <file>', 'file that opens the wallet; else STELE_PASSPHRASE, else a prompt'), 'the account is checked now')
+    .requiredOption('--account <hex>', 'account id, as printed by `stele identity enrol`', hexBytes(32))
+    .option('--relation <n>', 'wallet entry to save it in, from `stele wallet show` (default: the one that has no account yet)', integer(0, 1023))
+    .option('--passphrase-file <file>', 'file containing the wallet\'s passphrase (default: STELE_PASSPHRASE, or a prompt)'), 'the account is verified now instead of on first use')
     .addHelpText('after', `
 Examples:
   stele wallet enrolled --wallet ana.json --account HEX
   stele wallet enrolled --wallet ana.json --account HEX --genesis genesis.json --rpc http://127.0.0.1:8500`)
     .action(enrolled)
   optionalNodeOptions(wallet.command('show')
-    .description('list relations and accounts; no secret is shown')
+    .description('list the wallet\'s institutions and accounts; shows no secrets')
     .requiredOption('--wallet <file>', 'wallet file')
-    .option('--passphrase-file <file>', 'file that opens the wallet; else STELE_PASSPHRASE, else a prompt')
-    .option('--json', 'print JSON'), 'the keys that the ledger has for each account are listed too')
+    .option('--passphrase-file <file>', 'file containing the wallet\'s passphrase (default: STELE_PASSPHRASE, or a prompt)')
+    .option('--json', 'print JSON'), 'each account\'s keys on the ledger are listed too')
     .addHelpText('after', `
 Examples:
   stele wallet show --wallet ana.json --passphrase-file ana.pass
-  stele wallet show --wallet ana.json --genesis genesis.json --rpc http://127.0.0.1:8500     has somebody added a key?`)
+  stele wallet show --wallet ana.json --genesis genesis.json --rpc http://127.0.0.1:8500
+
+Use the second form to check whether someone has added a key to one of your accounts.`)
     .action(show)
 }
 
@@ -78,7 +83,8 @@ async function enrolled({ wallet: path, account, relation: asked, passphraseFile
     await proveAccount(signingAs(nodes, copy, relation), copy, relation)
   }
   await changeWallet(path, passphrase, (opened) => opened.setAccount(relation, account, { checked: nodes !== undefined }))
-  print(`relation ${relation} acts as ${toHex(account)}`)
+  print(`wallet now has account ${toHex(account)}`)
+  if (relation > 0) say(`note: to use this account, add --relation ${relation} to your commands`)
 }
 
 /** The relation that has the account already, else the only one that has none. */
@@ -86,8 +92,8 @@ function relationOf({ relations }: Wallet, account: Uint8Array): number {
   const known = relations.find((each) => each.account !== undefined && equalBytes(each.account, account))
   const waiting = relations.filter((each) => each.account === undefined)
   const [found, another] = known === undefined ? waiting : [known]
-  if (found === undefined) throw new SteleError({ code: 'USAGE_CHOICE', message: 'every relation has an account; name the one to correct with --relation, or begin another with `stele wallet new`' })
-  if (another !== undefined) throw new SteleError({ code: 'USAGE_CHOICE', message: 'several relations have no account; name the one of the institution that told it with --relation', details: { waiting: waiting.map(({ index, member }) => ({ relation: index, member })) } })
+  if (found === undefined) throw new SteleError({ code: 'USAGE_CHOICE', message: 'every entry of this wallet already has an account; to correct one, give its number with --relation, or add an institution with `stele wallet new`' })
+  if (another !== undefined) throw new SteleError({ code: 'USAGE_CHOICE', message: 'several entries of this wallet have no account yet; choose the enrolling institution\'s entry with --relation', details: { waiting: waiting.map(({ index, member }) => ({ relation: index, member })) } })
   return found.index
 }
 
@@ -120,7 +126,7 @@ async function writeAgain({ wallet: path, relation, card, passphraseFile }: Wall
   const wallet = await openWallet(path, await passphraseOf(passphraseFile))
   writeFileSync(card, cardOf(wallet, relation), { mode: 0o600, flag: 'wx' })
   const { member, account } = wallet.relations[relation]!
-  if (account === undefined) say('note: the wallet knows no account of this relation, so the card can become a new one; note it first with `stele wallet enrolled`')
+  if (account === undefined) say('note: this wallet entry has no account id, so enrolling the card may create a new account; save the id first with `stele wallet enrolled`')
   print(`take ${card} to member ${member} and delete it afterwards`)
 }
 
@@ -146,7 +152,10 @@ async function create({ wallet: path, member, card, passphraseFile, ...nodes }: 
     throw error
   })
   writeFileSync(card, text, { mode: 0o600, flag: 'wx' })
-  if (index > 0) say(`copy ${path} again: earlier copies lack this relation, and nothing else brings its keys back`)
+  if (index > 0) say(`back up ${path} again: earlier copies lack the new keys (relation ${index}), and there is no other way to recover them`)
   if (nodes.json === true) printJson({ wallet: path, relation: index, card })
-  else print(`relation ${index} with member ${member}; take ${card} to the institution and delete it afterwards`)
+  else {
+    print(`created keys for member ${member} in ${path}; take the card ${card} to that institution, then delete it`)
+    suggest(`the institution enrols the card (stele identity enrol) and gives you an account id; save it with: stele wallet enrolled --wallet ${path} --account ID`)
+  }
 }

@@ -37,7 +37,7 @@ export interface DevOptions {
 export async function startDevNetwork({ nodes: count, directory, portBase, names = MEMBER_NAMES, parameters, onProgress = () => {}, signal }: DevOptions): Promise<DevNetwork> {
   const genesisPath = join(directory, 'genesis.json')
   if (!existsSync(genesisPath)) await createDevNetwork(count, directory, portBase, names, onProgress, parameters)
-  else if (portBase !== undefined) onProgress('the network is there already: it keeps its members and ports')
+  else if (portBase !== undefined) onProgress('reusing the existing network, with its members and ports')
   const genesis = readGenesis(genesisPath)
   signal?.throwIfAborted()
   onProgress(`starting ${genesis.members.length} nodes`)
@@ -55,8 +55,8 @@ export async function startDevNetwork({ nodes: count, directory, portBase, names
 
 async function createDevNetwork(count: number, directory: string, portBase: number | undefined, names: readonly string[], onProgress: (text: string) => void, parameters: Partial<ChainParameters> = {}): Promise<void> {
   const taken = Array.from({ length: count }, (_, i) => join(directory, nameOf(names, i))).find((path) => existsSync(path))
-  if (taken !== undefined) throw new SteleError({ code: 'DEV_FOLDER_TAKEN', message: 'a folder of the new network is there already, without a genesis', details: { path: taken } })
-  onProgress(`making keys and genesis of ${count} members`)
+  if (taken !== undefined) throw new SteleError({ code: 'DEV_FOLDER_TAKEN', message: 'a member\'s folder already exists, but there is no genesis file', details: { path: taken } })
+  onProgress(`creating keys and a genesis file for ${count} members`)
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   const ports = portBase === undefined ? await freePorts(3 * count) : Array.from({ length: 3 * count }, (_, i) => portBase + 10 * Math.floor(i / 3) + (i % 3))
   if (portBase !== undefined) for (const port of ports) await mustBeFree(port)

@@ -12,7 +12,7 @@ export function readDetails(path: string): AuditDetails {
   }
   const { who, device = '', reason = '' } = (typeof json === 'object' && json !== null ? json : {}) as Record<string, unknown>
   if (typeof who !== 'string' || who === '' || typeof device !== 'string' || typeof reason !== 'string') {
-    throw new SteleError({ code: 'USAGE_DETAILS', message: 'the details file holds {"who": …, "device": …, "reason": …}', details: { path } })
+    throw new SteleError({ code: 'USAGE_DETAILS', message: 'the details file must contain {"who": …, "device": …, "reason": …}', details: { path } })
   }
   return { who, device, reason }
 }

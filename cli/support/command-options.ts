@@ -27,8 +27,8 @@ export interface PersonOptions extends NodeOptions { readonly wallet: string; re
 
 export function nodeOptions(command: Command): Command {
   return command
-    .option('--rpc <url...>', 'nodes to ask, in this order; name some of several institutions, for one alone could hold back a revocation or leave out audit entries', [DEFAULT_RPC])
-    .option('--genesis <file>', 'genesis file to trust; without it the node\'s own is taken on first use')
+    .option('--rpc <url...>', 'node URLs, tried in order; name nodes of several institutions, because a single node could withhold a revocation or omit audit entries', [DEFAULT_RPC])
+    .option('--genesis <file>', 'the network\'s genesis file, from a source you trust (default: trust the node\'s copy)')
     .option('--json', 'print JSON')
 }
 
@@ -37,8 +37,8 @@ export interface OptionalNodeOptions { readonly rpc?: readonly string[]; readonl
 
 export function optionalNodeOptions(command: Command, what: string): Command {
   return command
-    .option('--rpc <url...>', `nodes to ask, in this order: ${what}`)
-    .option('--genesis <file>', 'genesis file to trust; without it the node\'s own is taken on first use')
+    .option('--rpc <url...>', `node URLs, tried in order; when given, ${what}`)
+    .option('--genesis <file>', 'the network\'s genesis file, from a source you trust (default: trust the node\'s copy)')
 }
 
 /** A client that signs nothing, when any of the options was given. */
@@ -49,21 +49,21 @@ export async function openNodesIfNamed({ rpc, genesis }: OptionalNodeOptions): P
 export function personOptions(command: Command): Command {
   return nodeOptions(command)
     .requiredOption('--wallet <file>', 'encrypted wallet file')
-    .option('--passphrase-file <file>', 'file that opens the wallet; else STELE_PASSPHRASE, else a prompt')
-    .addOption(new Option('--relation <n>', 'which relation of the wallet').argParser(integer(0, 1023)).default(0))
+    .option('--passphrase-file <file>', 'file containing the wallet\'s passphrase (default: STELE_PASSPHRASE, or a prompt)')
+    .addOption(new Option('--relation <n>', 'which of the wallet\'s accounts to use, by its number in the RELATION column of `stele wallet show`').argParser(integer(0, 1023)).default(0))
 }
 
 export function institutionOptions(command: Command): Command {
   return command
-    .requiredOption('--config <file>', 'configuration file of the institution\'s custodian')
-    .option('--rpc <url...>', 'further nodes, asked when the institution\'s own is down', [])
+    .requiredOption('--config <file>', 'the institution\'s custodian configuration (custodian.yaml)')
+    .option('--rpc <url...>', 'fallback node URLs, used when the institution\'s own node is down', [])
     .option('--json', 'print JSON')
 }
 
 export function integer(min: number, max: number): (value: string) => number {
   return (value) => {
     const number = Number(value)
-    if (!Number.isInteger(number) || number < min || number > max) throw new InvalidArgumentError(`an integer from ${min} to ${max}`)
+    if (!Number.isInteger(number) || number < min || number > max) throw new InvalidArgumentError(`Expected an integer from ${min} to ${max}.`)
     return number
   }
 }
@@ -72,7 +72,7 @@ export function integer(min: number, max: number): (value: string) => number {
 export function hexBytes(length: number): (value: string) => Uint8Array {
   return (value) => {
     const bytes = maybeFromHex(value)
-    if (bytes?.length !== length) throw new InvalidArgumentError(`${length} bytes in lower-case hex`)
+    if (bytes?.length !== length) throw new InvalidArgumentError(`Expected ${length} bytes in lower-case hex (${2 * length} digits).`)
     return bytes
   }
 }
@@ -84,7 +84,7 @@ export const collect = <T>(parse: (value: string) => T) => (value: string, befor
 export async function openNodes({ rpc, genesis }: NodeOptions): Promise<Client> {
   const transport = fallback(rpc.map((url) => http(url)))
   const chain: Chain = genesis === undefined ? await fetchChain(transport) : chainFromGenesis(readGenesis(genesis))
-  if (genesis === undefined) say('note: the chain is taken on trust from the node; --genesis pins it')
+  if (genesis === undefined) say('note: trusting the node\'s copy of the genesis file; give --genesis FILE to verify against your own')
   return createClient({ transport, chain })
 }
 
@@ -114,7 +114,7 @@ export function signingAs({ transport, chain }: Client, wallet: Wallet, relation
 /** Has the ledger prove the account of a relation, and says so when it has got further keys since: they may be a thief's. Throws as `checkAccount`. */
 export async function proveAccount(client: Client, wallet: Wallet, relation: number): Promise<void> {
   const { laterKeys } = await checkAccount(client, wallet, relation)
-  if (laterKeys > 0) say(`note: keys were added to this account since it was enrolled (${laterKeys}); \`stele wallet show --genesis FILE --rpc URL\` lists them. If one is not yours, it is a thief's: have the institution suspend the account`)
+  if (laterKeys > 0) say(`note: keys were added to this account after enrolment (${laterKeys}). List them with \`stele wallet show --genesis FILE --rpc URL\`. If one is not yours, ask the institution to suspend the account`)
 }
 
 /**
@@ -130,7 +130,7 @@ export async function openPerson(options: PersonOptions): Promise<Person> {
     await proveAccount(client, wallet, relation)
     const { id } = wallet.account(relation)
     await changeWallet(options.wallet, passphrase, (now) => { if (equalBytes(now.account(relation).id, id)) now.setAccount(relation, id, { checked: true }) })
-      .catch(() => say('note: the wallet file cannot be written; its account is checked again next time'))
+      .catch(() => say('note: the wallet file cannot be written, so its account will be verified again next time'))
   }
   return {
     client, wallet, relation,

@@ -30,7 +30,7 @@ export function mustBePossible(change: MembershipChange, membership: RpcMembersh
     case 'parameters': {
       parametersPossible(toJson(chainParameters, change.value) as JsonParameters, membership.parameters as JsonParameters)
       const rule = parametersFault(change.value)
-      if (rule !== undefined) throw new SteleError({ code: 'PARAMETERS_FILE_INVALID', message: 'these cannot be the parameters of a chain', details: { rule } })
+      if (rule !== undefined) throw new SteleError({ code: 'PARAMETERS_FILE_INVALID', message: 'the chain parameters are invalid', details: { rule } })
       return
     }
     case 'activate': return activationPossible(change.value, membership)
@@ -68,7 +68,7 @@ function activationPossible({ contract, version, height }: { readonly contract: 
 export function mustBeVotable(found: RpcProposal | undefined, member: number): asserts found is RpcProposal {
   if (found?.state !== 'open') throw notOpen(found)
   const cast = found.ballots.find((ballot) => ballot.member === member)
-  if (cast !== undefined) throw new SteleError({ code: 'PROPOSAL_NOT_OPEN', message: 'this member has voted on the proposal, and a vote stands', details: { proposal: found.proposal, vote: cast.vote, height: cast.height } })
+  if (cast !== undefined) throw new SteleError({ code: 'PROPOSAL_NOT_OPEN', message: 'this member has already voted on the proposal, and a vote cannot be changed', details: { proposal: found.proposal, vote: cast.vote, height: cast.height } })
 }
 
 /**
@@ -84,5 +84,5 @@ export function mustBeWithdrawable(found: RpcProposal | undefined, member: numbe
 }
 
 function notOpen(found: RpcProposal | undefined): SteleError {
-  return new SteleError({ code: 'PROPOSAL_NOT_OPEN', message: found === undefined ? 'no proposal of this id is among the newest that the node knows' : 'the proposal is not open any more', details: found === undefined ? {} : { proposal: found.proposal, state: found.state } })
+  return new SteleError({ code: 'PROPOSAL_NOT_OPEN', message: found === undefined ? 'no recent proposal on this node has this id' : 'the proposal is not open any more', details: found === undefined ? {} : { proposal: found.proposal, state: found.state } })
 }

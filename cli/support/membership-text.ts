@@ -15,7 +15,7 @@ export function formatMembership(membership: RpcMembership): string {
     return [String(member), name, active ? 'active' : found === undefined ? 'removed' : 'no vote', found === undefined ? '-' : String(found.node), found?.role ?? '-', found?.connected === true ? 'yes' : 'no', found?.lag === null || found === undefined ? '-' : String(found.lag)]
   })
   const lines = [table([['MEMBER', 'NAME', 'STATUS', 'NODE', 'ROLE', 'CONNECTED', 'LAG'], ...rows]), `epoch ${epoch} · a proposal needs ${needed} votes · next member ${nextMember}, next node ${nextNode}`]
-  if (underWay !== null) lines.push(`under way: ${underWay.stage}${underWay.node === 0 ? '' : ` node ${underWay.node}`}, since height ${underWay.since}`)
+  if (underWay !== null) lines.push(`in progress: ${underWay.stage}${underWay.node === 0 ? '' : ` node ${underWay.node}`}, since height ${underWay.since}`)
   for (const { contract, version, height } of activations) lines.push(`contract ${contract}: version ${version} from block ${height}`)
   for (const proposal of proposals.slice(0, 5)) lines.push(...formatProposal(proposal, membership))
   return lines.join('\n')
@@ -38,7 +38,7 @@ export function describeProposal({ change, state, member: proposer }: RpcProposa
   const known = fromJson(membershipChange, change as never)
   if (known.kind === 'parameters' && state !== 'open') return 'change parameters'
   const owner = known.kind === 'rotateMember' ? known.value.member : known.kind === 'rotateNode' ? membership.nodes.find(({ node }) => node === known.value.node)?.member : proposer
-  return `${describeChange(known, membership)}${owner === proposer ? '' : `, PROPOSED BY MEMBER ${proposer}, not by member ${owner ?? 'unknown'} itself: ask it before you agree`}`
+  return `${describeChange(known, membership)}${owner === proposer ? '' : `, PROPOSED BY MEMBER ${proposer}, not by member ${owner ?? 'unknown'} itself: check with that member before you vote yes`}`
 }
 
 export function describeChange({ kind, value }: MembershipChange, { members, nodes, parameters }: RpcMembership): string {
@@ -50,9 +50,9 @@ export function describeChange({ kind, value }: MembershipChange, { members, nod
     case 'replace': return `replace node ${value.old} of ${named(value.member)} by node ${value.node.node} ${at(value.node.addresses)}`
     case 'rotateNode': return `new keys or addresses of node ${value.node} of ${named(nodes.find(({ node }) => node === value.node)?.member)} ${at(value.addresses)}`
     case 'rotateMember': return `new governance key ${toHex(value.governanceKey)} and operator key ${toHex(value.operatorKey)} of ${named(value.member)}`
-    case 'parameters': return `change parameters: ${differences(parameters as Parameters, toJson(chainParameters, value) as Parameters).join(', ') || 'none differs from those in force'}`
+    case 'parameters': return `change parameters: ${differences(parameters as Parameters, toJson(chainParameters, value) as Parameters).join(', ') || 'none differs from the current values'}`
     case 'activate': return `activate version ${value.version} of contract ${value.contract} from block ${value.height}`
-    case 'deactivate': return `take version ${value.version} of contract ${value.contract} back`
+    case 'deactivate': return `cancel the activation of version ${value.version} of contract ${value.contract}`
   }
 }
 
@@ -66,7 +66,7 @@ function differences(now: Parameters, then: Parameters): string[] {
 export function formatPreflight({ safe, reasons, before, after, down, learners }: Preflight): string {
   const row = (label: string, { voters, reachable, commit, finality }: Preflight['before']): string[] => [label, voters.join(' '), `${reachable} of ${voters.length}`, String(commit), String(finality)]
   return [
-    table([['', 'VOTERS', 'ANSWER', 'COMMIT', 'FINALITY'], row('before', before), row('after', after)]),
+    table([['', 'VOTERS', 'REACHABLE', 'COMMIT', 'FINALITY'], row('before', before), row('after', after)]),
     `down: ${down.length === 0 ? 'none' : down.map((node) => `node ${node}`).join(', ')}`,
     ...learners.map(({ node, lag, connected }) => `learner ${node}: ${connected ? `${lag ?? 'unknown'} entries behind` : 'not connected'}`),
     safe ? good('safe') : bad(`unsafe: ${reasons.join('; ')}`),

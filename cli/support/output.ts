@@ -14,6 +14,11 @@ export function say(text: string): void {
   process.stderr.write(`${text}\n`)
 }
 
+/** Suggests the next step to a person at a terminal. Scripts that capture stderr do not get it. */
+export function suggest(text: string): void {
+  if (process.stderr.isTTY) say(`next: ${text}`)
+}
+
 /** One line of JSON: bytes as lower-case hex, big integers as decimal strings. */
 export function printJson(value: unknown): void {
   print(JSON.stringify(value, (_, inner: unknown) => (typeof inner === 'bigint' ? inner.toString() : inner instanceof Uint8Array ? toHex(inner) : inner)))
@@ -38,7 +43,10 @@ function paint(style: 'green' | 'red' | 'dim', text: string): string {
 export function explain(error: unknown): string {
   if (error instanceof SteleError) {
     const details = Object.entries(error.details).filter(([, value]) => value !== undefined).map(([name, value]) => `${name}=${typeof value === 'object' ? JSON.stringify(value) : String(value)}`).join(' ')
-    return `${error.code}: ${error.message}${details === '' ? '' : ` (${details})`}${error.code === 'INVARIANT_BROKEN' ? `\n${error.stack ?? ''}` : ''}`
+    // The client's errors have several lines; the details belong to the first.
+    const [first, ...rest] = error.message.split('\n')
+    const text = [details === '' ? first : `${first} (${details})`, ...rest].join('\n')
+    return `${error.code}: ${text}${error.code === 'INVARIANT_BROKEN' ? `\n${error.stack ?? ''}` : ''}`
   }
   if (error instanceof Error) {
     const { code } = error as NodeJS.ErrnoException

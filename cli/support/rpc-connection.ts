@@ -9,11 +9,11 @@ export const DEFAULT_RPC = 'http://127.0.0.1:8545'
 
 /** Adds `--rpc URL` to a command that talks to a node; `connect` takes its value. */
 export function withRpcOption(command: Command): Command {
-  return command.option('--rpc <url>', `base URL of a node's RPC (default: ${RPC_VARIABLE}, else ${DEFAULT_RPC})`, urlOf)
+  return command.option('--rpc <url>', `URL of a node (default: ${RPC_VARIABLE}, or ${DEFAULT_RPC})`, urlOf)
 }
 
 function urlOf(value: string): string {
-  if (!URL.canParse(value) || !/^https?:$/.test(new URL(value).protocol)) throw new InvalidArgumentError('a URL such as http://127.0.0.1:8545')
+  if (!URL.canParse(value) || !/^https?:$/.test(new URL(value).protocol)) throw new InvalidArgumentError('Expected a URL such as http://127.0.0.1:8545.')
   return value
 }
 

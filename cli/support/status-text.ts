@@ -12,7 +12,7 @@ export function formatClusterStatus({ nodes, quorum, leader, finalHeight }: RpcC
   if (leader === null) lines.push(bad('no leader: nothing is written until one is elected'))
   if (quorum.reachable < quorum.finality && quorum.reachable >= quorum.writes) lines.push(bad(`blocks are committed but do not become final above height ${finalHeight}: that needs ${quorum.finality} nodes`))
   const release = releaseQuorum(quorum.voters)
-  if (quorum.reachable < release && quorum.reachable >= quorum.writes) lines.push(bad(`custodians release no keys, so nobody reads: that needs ${release} nodes`))
+  if (quorum.reachable < release && quorum.reachable >= quorum.writes) lines.push(bad(`custodians release no keys, so no record can be read: that needs ${release} nodes`))
   return lines.join('\n')
 }
 
@@ -37,7 +37,7 @@ export function formatNodeInfo(info: RpcNodeInfo, nowMs: number): string {
     ['peers', `${peers} connected`], ['peer id', peer], ['listens', listen.join(' ')],
   ]
   const lines = [
-    ['node', member > 0 ? `${node} of ${name} (member ${member})` : isOpen ? `${node}, ${bad(name === 'removed' ? 'which the members removed by a vote: stop it for good' : 'which the ledger held here does not name: its members have not added it, or it has not come so far')}` : String(node)], ['chain', chain],
+    ['node', member > 0 ? `${node} of ${name} (member ${member})` : isOpen ? `${node}, ${bad(name === 'removed' ? 'which the members voted to remove: stop it permanently' : 'which is not in its own ledger: the members have not added it, or it has not caught up yet')}` : String(node)], ['chain', chain],
     ['role', mode === 'normal' ? ownRole : `${ownRole}, ${bad(modeReason ?? mode)}`], ['leader', leader === null ? bad('none') : `node ${leader}, term ${term}`], ...(isOpen ? stored : []),
     ['version', `${versions.software} (rpc ${versions.rpc}, wire ${versions.wire}, storage ${versions.storage})`], ['uptime', duration(nowMs - startedAt)],
   ]

@@ -26,7 +26,7 @@ export function formatVerifyReport(report: VerifyReport): string {
 function summaryOf({ ledger, blocks, certificates, state, vault }: VerifyReport, part: VerifyPart): string | undefined {
   switch (part) {
     case 'ledger': return ledger.segments === 0 ? undefined : `${count(ledger.segments, 'segment')}, ${mebibytes(ledger.bytes)}, ${count(ledger.records, 'record')} read byte by byte`
-    case 'chain': return ledger.segments === 0 ? undefined : `${count(blocks.checked, 'block')}, ${count(blocks.transactions, 'transaction')}, ${count(blocks.signatures, 'signature')}; executed again up to height ${blocks.executedHeight}`
+    case 'chain': return ledger.segments === 0 ? undefined : `${count(blocks.checked, 'block')}, ${count(blocks.transactions, 'transaction')}, ${count(blocks.signatures, 'signature')}; re-executed up to height ${blocks.executedHeight}`
     case 'certificates': return ledger.segments === 0 ? undefined : `${count(certificates.checked, 'certificate')}, ${count(certificates.attestations, 'own attestation')}; final up to height ${certificates.finalHeight}`
     case 'state': return state === undefined ? undefined : `height ${state.height}: ${count(state.values, 'value')}, ${count(state.treeNodes, 'tree node')}, ${count(state.indexRows, 'index row')}, ${count(state.files, 'file')}`
     case 'vault': return vault === undefined ? undefined : `${count(vault.blobs, 'blob')}, ${mebibytes(vault.bytes)}; ${vault.promised.toLocaleString('en')} promised by storage receipts`

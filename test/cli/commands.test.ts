@@ -188,7 +188,7 @@ t.test('the quorum is told in one sentence, and no leader is no success', async 
   t.notOk(isWritable({ ...status, quorum: quorum(2) }))
   t.match(formatClusterStatus({ ...status, leader: null }), /no leader/)
   t.match(formatClusterStatus({ ...status, quorum: { ...quorum(4), voters: 5, finality: 4, reachable: 3 } }), /do not become final above height 11/)
-  t.match(formatClusterStatus({ ...status, quorum: { voters: 3, reachable: 2, writes: 2, finality: 2, failuresLeft: 0 } }), /custodians release no keys, so nobody reads: that needs 3 nodes/)
+  t.match(formatClusterStatus({ ...status, quorum: { voters: 3, reachable: 2, writes: 2, finality: 2, failuresLeft: 0 } }), /custodians release no keys, so no record can be read: that needs 3 nodes/)
   t.same([14_000, 192_000, 7_860_000].map(duration), ['14s', '3m12s', '2h11m'])
 })
 
@@ -254,7 +254,7 @@ const report: VerifyReport = {
 
 t.test('a sound folder is told in a line a part, an unsound one with place, rule and what to do', async (t) => {
   t.equal(formatVerifyReport(report), [
-    '✓ ledger        1 segment, 16.0 MiB, 9 records read byte by byte', '✓ chain         3 blocks, 1,200 transactions, 1,203 signatures; executed again up to height 3',
+    '✓ ledger        1 segment, 16.0 MiB, 9 records read byte by byte', '✓ chain         3 blocks, 1,200 transactions, 1,203 signatures; re-executed up to height 3',
     '✓ certificates  1 certificate, 2 own attestations; final up to height 3', '✓ state         height 3: 7 values, 2 tree nodes, 20 index rows, 3 files', '✓ vault         1 blob, 100 bytes; 2 promised by storage receipts', '',
     `sound · chain ${'ab'.repeat(8)}… · 1.2 s`,
   ].join('\n'))
@@ -474,8 +474,8 @@ t.test('a transaction without effect is told with what its result means', async 
 t.test('the status of a node says of which member it is, or that the ledger held there does not name it', async (t) => {
   const info = METHODS.node_info.examples[0]!.result as RpcNodeInfo
   t.match(formatNodeInfo(info, info.startedAt), /^node {6}1 of hospital-a \(member 1\)$/m)
-  t.match(formatNodeInfo({ ...info, node: 5, member: 0, name: 'joining' }, info.startedAt), /^node {6}5, which the ledger held here does not name/m)
-  t.match(formatNodeInfo({ ...info, node: 5, member: 0, name: 'removed' }, info.startedAt), /^node {6}5, which the members removed/m)
+  t.match(formatNodeInfo({ ...info, node: 5, member: 0, name: 'joining' }, info.startedAt), /^node {6}5, which is not in its own ledger/m)
+  t.match(formatNodeInfo({ ...info, node: 5, member: 0, name: 'removed' }, info.startedAt), /^node {6}5, which the members voted to remove/m)
 })
 
 t.test('a node without its stores says who it is, also when it was voted in after genesis, and nothing that it does not know', async (t) => {

@@ -72,7 +72,7 @@ export async function useRecords(t: Test, network: ProcessCluster, directory: st
   t.match(await stele('access', 'request', ...asking), { code: 1, stdout: /denied/ })
 
   const nobodys = await stele('tx', 'cancel', '3f'.repeat(32), ...person('ana'))
-  t.match(nobodys, { code: 1, stdout: /no voter held it; each refuses it from now on\n/ })
+  t.match(nobodys, { code: 1, stdout: /no voting node had it; they all reject it from now on\n/ })
   t.same(nobodys.stdout.match(/^node \d/gm)?.sort(), ['node 1', 'node 2', 'node 3'], 'every voter answered')
   t.match(await stele('hold', 'show', '--config', join(home!.folder, 'config.yaml')), { code: 0, stdout: /the node is not held/ })
 

@@ -110,7 +110,7 @@ t.test('a running network: status, a transaction from the shell, its receipt, an
   const [proves, refuses, checkpoint, unanchored, missing] = await Promise.all([
     judge(proof, '--genesis', network.genesis), judge(bent, '--genesis', network.genesis, '--json'), judge(proof, '--checkpoint', '00'.repeat(32)), judge(proof), judge(join(directory, 'none'), '--genesis', network.genesis),
   ])
-  t.match(proves, { code: 0, out: /✓ members[^]*✓ certificate[^]*✓ receipt[^]*identity\.enrolled[^]*valid: the proof shows what it says/ })
+  t.match(proves, { code: 0, out: /✓ members[^]*✓ certificate[^]*✓ receipt[^]*identity\.enrolled[^]*valid: the proof is verified/ })
   t.equal(refuses.code, 4)
   t.match(json(refuses), { valid: false, error: { code: 'PROOF_DIGEST_MISMATCH' } })
   t.match(checkpoint, { code: 4, out: /refused[^]*PROOF_OTHER_ANCHOR[^]*→ / })

@@ -83,7 +83,7 @@ t.test('what the contract would refuse is refused before it costs a block, namin
 
 t.test('a vote on what is unknown, decided or voted on is not sent; nor is a withdrawal of another\'s proposal', async (t) => {
   const proposal = (state: RpcProposal['state']): RpcProposal => ({ proposal: 'ab', member: 1, state, until: 0, height: 5, change: {}, ballots: [{ member: 1, vote: 'yes', reason: 'agreed', text: null, height: 6 }] })
-  t.throws(() => mustBeVotable(undefined, 2), { code: 'PROPOSAL_NOT_OPEN', message: /no proposal of this id/ })
+  t.throws(() => mustBeVotable(undefined, 2), { code: 'PROPOSAL_NOT_OPEN', message: /no recent proposal on this node has this id/ })
   for (const state of ['passed', 'rejected', 'withdrawn', 'expired'] as const) t.throws(() => mustBeVotable(proposal(state), 2), { code: 'PROPOSAL_NOT_OPEN', details: { state } }, state)
   t.throws(() => mustBeVotable(proposal('open'), 1), { code: 'PROPOSAL_NOT_OPEN', details: { vote: 'yes', height: 6 } })
   t.doesNotThrow(() => mustBeVotable(proposal('open'), 2))
