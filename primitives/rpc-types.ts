@@ -5,48 +5,48 @@
 
 export interface Page<T> {
   readonly items: readonly T[]
-  /** where to go on, as given by the page before; opaque */
+  /** opaque cursor of the next page, from `nextCursor` */
   readonly nextCursor: string | null
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
 export interface ProvenPage<T> {
   readonly items: readonly T[]
-  /** where to go on, as given by the page before; opaque */
+  /** opaque cursor of the next page, from `nextCursor` */
   readonly nextCursor: string | null
-  /** lowest block this node keeps, when it is not the first: items below it come without what only their block tells; ask a member that keeps more */
+  /** lowest block that this node keeps, if it has pruned. Earlier items lack the fields that come from their block; ask a member that keeps more */
   readonly firstHeight?: number
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
 export interface PageParams {
-  /** where to go on, as given by the page before; opaque */
+  /** opaque cursor of the next page, from `nextCursor` */
   readonly cursor?: string
-  /** items per page, 50 unless told */
+  /** items per page; default: 50 */
   readonly limit?: number
-  /** newest first unless told */
+  /** default: `newest` first */
   readonly order?: 'newest' | 'oldest'
 }
 
-/** the block whose state the answer shows */
+/** the committed block whose state the response shows */
 export interface AsOf {
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number
   /** block hash; null when the node has pruned the block */
   readonly hash: string | null
-  /** Raft term of the block; null as its hash */
+  /** Raft term of the block; null when the node has pruned the block */
   readonly term: number | null
-  /** the node knows no leader now: the others may have committed more than it shows */
+  /** the node has no leader, so other nodes may have committed later blocks */
   readonly stale?: true
 }
 
 export interface RpcAuditEntry {
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number
   readonly position: number
-  /** ms since the epoch, UTC */
+  /** block time in ms; null when the node has pruned the block */
   readonly timeMs: number | null
   readonly decision: RpcDecision
   readonly final: boolean
@@ -81,7 +81,7 @@ export interface RpcDecision {
 }
 
 export interface RpcPermit {
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number
   readonly position: number
   /** ms since the epoch, UTC */
@@ -93,13 +93,13 @@ export interface RpcPermit {
 
 export interface RpcPermits {
   readonly items: readonly RpcPermit[]
-  /** go on from here; never skips and never repeats */
+  /** continue from here, with no gaps or duplicates */
   readonly next: {
-    /** block height; 0 stands for genesis */
+    /** block height; 0 is genesis */
     readonly height: number
     readonly position: number
   }
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -109,22 +109,22 @@ export interface RpcReleaseCheck {
   /** the nonce of the caller */
   readonly nonce: string
   readonly heads: readonly RpcSignedHead[]
-  /** members that must answer: more than two thirds */
+  /** members that must respond: more than two thirds */
   readonly needed: number
-  /** false also when too few members answered */
+  /** also false when too few members responded */
   readonly release: boolean
   /** OK, or why nothing may be released */
   readonly code: string
   /** the head at which consent, attributes and suspension were checked again */
   readonly checkedAt: {
-    /** block height; 0 stands for genesis */
+    /** block height; 0 is genesis */
     readonly height: number
     /** block hash */
     readonly hash: string
     /** ms since the epoch, UTC */
     readonly timeMs: number
   }
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -133,7 +133,7 @@ export interface RpcSignedHead {
   readonly member: number
   /** node, from 1; never reused */
   readonly node: number
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number
   /** hash of the newest appended block */
   readonly hash: string
@@ -155,13 +155,13 @@ export interface RpcBlock {
   readonly finality: string | null
   readonly transactions: readonly string[] | null
   readonly receipts: readonly string[] | null
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
 /** a committed block; decoded for reading, the bytes are in `header` */
 export interface RpcBlockSummary {
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number
   /** block hash */
   readonly hash: string
@@ -190,12 +190,12 @@ export interface RpcChainHead {
   readonly committed: RpcBlockSummary
   /** the newest block known to be final */
   readonly final: {
-    /** block height; 0 stands for genesis */
+    /** block height; 0 is genesis */
     readonly height: number
     /** block hash */
     readonly hash: string
   }
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -215,22 +215,22 @@ export interface RpcChainInfo {
   readonly nodes: number
   /** attestations that make a block final */
   readonly certificateQuorum: number
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
 export interface RpcMemberLinks {
   readonly links: readonly string[]
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
 export interface RpcProofBundle {
   /** text of the proof bundle: save it byte for byte; verifies offline */
   readonly bundle: string
-  /** height of the block whose certificate carries it */
+  /** height of the block whose certificate the bundle uses */
   readonly certified: number
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -240,22 +240,22 @@ export interface RpcStateProof {
   /** bytes under the key; null when absent */
   readonly value: string | null
   readonly presence: 'present' | 'absent'
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number
   /** state proof: path, header and finality; verifies offline */
   readonly proof: string
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
 export interface RpcStateProofs {
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number
-  /** how many of the keys, from the first on; ask again for the rest */
+  /** number of keys proven, starting with the first; ask again for the rest */
   readonly proven: number
   /** proof of all of them: header, finality, and for each key its value and path; verifies offline */
   readonly proof: string
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -268,9 +268,9 @@ export interface RpcClusterNode {
   readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | 'unreachable'
   readonly reachable: boolean
   readonly term: number | null
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number | null
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly finalHeight: number | null
   readonly lag: number | null
   readonly version: string | null
@@ -284,9 +284,9 @@ export interface RpcClusterStatus {
   /** node, from 1; never reused */
   readonly leader: number | null
   readonly term: number
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly finalHeight: number
   /** voters; reachable ones; how many writes and finality need; how many more may fail */
   readonly quorum: {
@@ -297,7 +297,7 @@ export interface RpcClusterStatus {
     readonly failuresLeft: number
   }
   readonly nodes: readonly RpcClusterNode[]
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -310,17 +310,17 @@ export interface RpcEvidence {
   readonly member: number
   readonly epoch: number
   readonly term: number
-  /** the height; of votes, the term */
+  /** the height, or the term for votes */
   readonly at: number
   /** ms since the epoch, UTC */
   readonly seenAt: number
-  /** both signed statements, canonical bytes: whoever has genesis can check them */
+  /** both signed statements, as canonical bytes of `evidenceSchema`; anyone with genesis can verify them */
   readonly evidence: string
 }
 
 export interface RpcEvidenceList {
   readonly items: readonly RpcEvidence[]
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -329,6 +329,7 @@ export interface RpcMembership {
   readonly voters: readonly number[]
   readonly learners: readonly number[]
   readonly outgoing: readonly number[]
+  /** votes needed to accept a proposal */
   readonly needed: number
   /** member institution, from 1 */
   readonly nextMember: number
@@ -349,7 +350,7 @@ export interface RpcMembership {
   readonly activations: readonly {
     readonly contract: string
     readonly version: number
-    /** block height; 0 stands for genesis */
+    /** block height; 0 is genesis */
     readonly height: number
   }[]
   /** chain parameters in force, as in a genesis file */
@@ -361,12 +362,13 @@ export interface RpcMembership {
     readonly proposal: string
     readonly stage: string
     readonly node: number
-    /** block height; 0 stands for genesis */
+    /** block height; 0 is genesis */
     readonly since: number
+    /** JSON form of `membershipChange` (primitives/calls/membership.ts) */
     readonly change: unknown
   } | null
   readonly proposals: readonly RpcProposal[]
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -382,7 +384,9 @@ export interface RpcMembershipNode {
   readonly attestationKey: string
   readonly addresses: readonly string[]
   readonly connected: boolean
+  /** log entries behind, if this node is the leader */
   readonly lag: number | null
+  /** why its votes are rejected */
   readonly refused: string | null
 }
 
@@ -415,13 +419,14 @@ export interface RpcNodeInfo {
   readonly firstHeight: number
   /** its newest certified snapshot; 0 when it has none */
   readonly snapshotHeight: number
+  /** what the node is repairing, or its progress with a snapshot; null in other modes */
   readonly modeReason: string | null
   /** the newest version of each contract that this node holds, in force or not */
   readonly contracts: readonly {
     readonly name: string
     readonly version: number
   }[]
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -435,8 +440,9 @@ export interface RpcProposal {
   readonly state: 'open' | 'passed' | 'rejected' | 'withdrawn' | 'expired'
   /** ms since the epoch, UTC */
   readonly until: number
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number
+  /** JSON form of `membershipChange` (primitives/calls/membership.ts) */
   readonly change: unknown
   readonly ballots: ReadonlyArray<{
     /** member institution, from 1 */
@@ -445,7 +451,7 @@ export interface RpcProposal {
     readonly reason: string
     /** hash of a text kept elsewhere */
     readonly text: string | null
-    /** block height; 0 stands for genesis */
+    /** block height; 0 is genesis */
     readonly height: number
   }>
 }
@@ -475,7 +481,7 @@ export interface RpcConsent {
   readonly seq: string
   /** transaction id */
   readonly changedBy: string
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly changedAt: number
 }
 
@@ -486,18 +492,18 @@ export interface RpcAccount {
   /** member institution, from 1 */
   readonly member: number
   readonly suspended: boolean
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly enrolledAt: number
   readonly signKeys: readonly {
     /** key id: algorithm byte (01 = Ed25519) and public key */
     readonly key: string
-    /** block height; 0 stands for genesis */
+    /** block height; 0 is genesis */
     readonly from: number
   }[]
   readonly sealKeys: readonly {
     /** X25519 public key */
     readonly key: string
-    /** block height; 0 stands for genesis */
+    /** block height; 0 is genesis */
     readonly from: number
   }[]
   readonly attributes: ReadonlyArray<{
@@ -506,7 +512,7 @@ export interface RpcAccount {
     /** ms since the epoch, UTC */
     readonly until: number
   }>
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -534,7 +540,7 @@ export interface RpcMember {
 
 export interface RpcMembers {
   readonly items: readonly RpcMember[]
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -561,11 +567,11 @@ export interface RpcRecordVersion {
     /** storage receipt */
     readonly signature: string
   }[]
-  /** account id */
+  /** the account that registered the version */
   readonly registrar: string
-  /** transaction id */
+  /** the registering transaction; null when the node has pruned the block */
   readonly registeredBy: string | null
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly registeredAt: number
   /** receipt bundle of the registration: verifies offline; null until final, and where this node has pruned the block */
   readonly bundle: string | null
@@ -587,13 +593,13 @@ export interface RpcTxCancellation {
   /** transaction id */
   readonly id: string
   readonly outcome: 'withdrawn' | 'partly' | 'tooLate' | 'unknown'
-  /** what each voter said */
+  /** each voter's response */
   readonly nodes: ReadonlyArray<{
     /** node, from 1; never reused */
     readonly node: number
     readonly answer: 'withdrawn' | 'absent' | 'included' | 'committed' | 'silent'
   }>
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -601,7 +607,7 @@ export interface RpcTxReceipt {
   /** transaction id */
   readonly id: string
   readonly status: 'included' | 'committed' | 'final' | 'failed'
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number
   readonly position: number
   readonly code: string
@@ -614,7 +620,7 @@ export interface RpcTxReceipt {
   }[]
   /** receipt bundle: verifies offline, with no node; null until the block is final */
   readonly bundle: string | null
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -623,14 +629,15 @@ export interface RpcTxStatus {
   /** transaction id */
   readonly id: string
   readonly status: 'unknown' | 'pending' | 'included' | 'committed' | 'final' | 'failed' | 'expired'
-  /** block height; 0 stands for genesis */
+  /** block height; 0 is genesis */
   readonly height: number | null
   /** place in the block, from 0 */
   readonly position: number | null
+  /** result code once the transaction is in a block: `OK`, or why it had no effect */
   readonly code: string | null
-  /** the block is certified by a quorum of members; true of failed ones too */
+  /** a quorum of members has certified the block; also applies to failed transactions */
   readonly final: boolean
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -639,7 +646,7 @@ export interface RpcBlobHashes {
   readonly blob: string
   /** ciphertext bytes (u64 as a decimal string) */
   readonly size: string
-  /** leaf hashes of the chunks, joined; they give the blob id */
+  /** concatenated leaf hashes of the chunks, from which the blob id is computed */
   readonly hashes: string
 }
 
@@ -690,9 +697,9 @@ export interface RpcStorageReceipts {
     /** storage receipt over record, version and blobs */
     readonly signature: string
   }[]
-  /** receipts that records.register demands */
+  /** receipts that records.register requires */
   readonly needed: number
-  /** the block whose state the answer shows */
+  /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
 
@@ -703,14 +710,14 @@ export interface PublicMethods {
     readonly params: {
       /** canonical bytes of the transaction with its signatures */
       readonly transaction: string
-      /** `accepted` unless told */
+      /** default: `accepted` */
       readonly wait?: 'none' | 'accepted' | 'committed' | 'final'
-      /** longest wait in ms, 10,000 unless told; its end is not a failure */
+      /** longest wait in ms; default: 10,000. A timeout is not a failure */
       readonly timeoutMs?: number
     }
     readonly result: RpcTxStatus
   }
-  /** Tells what became of a transaction. */
+  /** Returns the status of a transaction. */
   tx_status: {
     readonly params: {
       /** transaction id */
@@ -723,14 +730,14 @@ export interface PublicMethods {
     readonly params: {
       /** transaction id */
       readonly id: string
-      /** `committed` unless told */
+      /** default: `committed` */
       readonly until?: 'committed' | 'final'
-      /** longest wait in ms, 10,000 unless told; its end is not a failure */
+      /** longest wait in ms; default: 10,000. A timeout is not a failure */
       readonly timeoutMs?: number
     }
     readonly result: RpcTxStatus
   }
-  /** Gives the receipt of a transaction, with the proof that stands without any node. */
+  /** Returns the receipt of a transaction, with a proof that verifies offline. */
   tx_receipt: {
     readonly params: {
       /** transaction id */
@@ -738,17 +745,17 @@ export interface PublicMethods {
     }
     readonly result: RpcTxReceipt
   }
-  /** Names the chain: its id, genesis, versions and size. */
+  /** Returns the id, genesis, versions and size of the chain. */
   chain_info: {
     readonly params: Record<string, never>
     readonly result: RpcChainInfo
   }
-  /** Gives the newest committed block and the newest final one. */
+  /** Returns the latest committed block and the latest final block. */
   chain_head: {
     readonly params: Record<string, never>
     readonly result: RpcChainHead
   }
-  /** Leads from the voters of genesis to those of now: every change of members with the certificate of the voters before it. */
+  /** Returns every membership change since genesis, each certified by the previous voters. */
   chain_members: {
     readonly params: Record<string, never>
     readonly result: RpcMemberLinks
@@ -758,22 +765,22 @@ export interface PublicMethods {
     readonly params: Record<string, never>
     readonly result: RpcMembers
   }
-  /** Shows every node as this one sees it: role, term, height, lag, and how many more may fail. */
+  /** Returns the role, term, height and lag of every node as this node sees them, and how many more nodes may fail. */
   cluster_status: {
     readonly params: Record<string, never>
     readonly result: RpcClusterStatus
   }
-  /** Shows who takes part by the ledger, which numbers come next, the proposals and votes, and how far each node is, as the answering node sees it. */
+  /** Returns the members and nodes on the ledger, the next free numbers, the proposals and votes, and each node's progress as this node sees it. */
   cluster_membership: {
     readonly params: Record<string, never>
     readonly result: RpcMembership
   }
-  /** Lists what proves that members signed two different things. */
+  /** Lists evidence that a member signed two conflicting statements (equivocation). */
   cluster_evidence: {
     readonly params: Record<string, never>
     readonly result: RpcEvidenceList
   }
-  /** Describes the node that answers. */
+  /** Describes this node. */
   node_info: {
     readonly params: Record<string, never>
     readonly result: RpcNodeInfo
@@ -791,7 +798,7 @@ export interface PublicMethods {
 
 /** Methods that need `auth`, a signed request. The client adds it, so the types leave it out. */
 export interface SignedMethods {
-  /** Takes back a transaction that still waits. */
+  /** Cancels a pending transaction. */
   tx_cancel: {
     readonly params: {
       /** transaction id */
@@ -799,7 +806,7 @@ export interface SignedMethods {
     }
     readonly result: RpcTxCancellation
   }
-  /** Proves what the state holds, or does not hold, under a key. */
+  /** Proves the value of a state key, or its absence. */
   chain_proof: {
     readonly params: {
       /** state key */
@@ -810,24 +817,24 @@ export interface SignedMethods {
       readonly consent?: string
       /** record id */
       readonly record?: string
-      /** block height; 0 stands for genesis */
+      /** block height; 0 is genesis */
       readonly atHeight?: number
     }
     readonly result: RpcStateProof
   }
-  /** Proves what the state holds, or does not hold, under several keys at one height. */
+  /** Proves the values or absence of several state keys at one height. */
   chain_proofs: {
     readonly params: {
       readonly keys: readonly string[]
     }
     readonly result: RpcStateProofs
   }
-  /** Gives an account: its kind, keys and certified attributes. */
+  /** Returns the kind, keys and certified attributes of an account. */
   identity_account: {
     readonly params: {
       /** account id */
       readonly account: string
-      /** local (unless told): what this node has now, `asOf` says which block. linearizable: at least everything committed before the call; needs a quorum */
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: RpcAccount
@@ -837,29 +844,29 @@ export interface SignedMethods {
     readonly params: {
       /** account id */
       readonly patient: string
-      /** items per page, 50 unless told */
+      /** items per page; default: 50 */
       readonly limit?: number
-      /** where to go on, as given by the page before; opaque */
+      /** opaque cursor of the next page, from `nextCursor` */
       readonly cursor?: string
-      /** newest first unless told */
+      /** default: `newest` first */
       readonly order?: 'newest' | 'oldest'
-      /** local (unless told): what this node has now, `asOf` says which block. linearizable: at least everything committed before the call; needs a quorum */
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: Page<RpcConsent>
   }
-  /** Lists the records of a subject, each with its newest version. */
+  /** Lists the records of a subject, each with its current version. */
   record_list: {
     readonly params: {
       /** account id */
       readonly subject: string
-      /** items per page, 50 unless told */
+      /** items per page; default: 50 */
       readonly limit?: number
-      /** where to go on, as given by the page before; opaque */
+      /** opaque cursor of the next page, from `nextCursor` */
       readonly cursor?: string
-      /** newest first unless told */
+      /** default: `newest` first */
       readonly order?: 'newest' | 'oldest'
-      /** local (unless told): what this node has now, `asOf` says which block. linearizable: at least everything committed before the call; needs a quorum */
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: ProvenPage<RpcRecordVersion>
@@ -869,34 +876,34 @@ export interface SignedMethods {
     readonly params: {
       /** record id */
       readonly record: string
-      /** items per page, 50 unless told */
+      /** items per page; default: 50 */
       readonly limit?: number
-      /** where to go on, as given by the page before; opaque */
+      /** opaque cursor of the next page, from `nextCursor` */
       readonly cursor?: string
-      /** newest first unless told */
+      /** default: `newest` first */
       readonly order?: 'newest' | 'oldest'
-      /** local (unless told): what this node has now, `asOf` says which block. linearizable: at least everything committed before the call; needs a quorum */
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: ProvenPage<RpcRecordVersion>
   }
-  /** Lists who asked for the records of a subject, and what was decided. */
+  /** Lists the access requests for the records of a subject, with their decisions. */
   access_audit: {
     readonly params: {
       /** account id */
       readonly subject: string
-      /** items per page, 50 unless told */
+      /** items per page; default: 50 */
       readonly limit?: number
-      /** where to go on, as given by the page before; opaque */
+      /** opaque cursor of the next page, from `nextCursor` */
       readonly cursor?: string
-      /** newest first unless told */
+      /** default: `newest` first */
       readonly order?: 'newest' | 'oldest'
-      /** block height; 0 stands for genesis */
+      /** block height; 0 is genesis */
       readonly atHeight?: number
     }
     readonly result: ProvenPage<RpcAuditEntry>
   }
-  /** Checks a permit once more before a key is released. */
+  /** Checks a permit again before a key is released. */
   access_releaseCheck: {
     readonly params: {
       /** transaction id */
@@ -906,19 +913,19 @@ export interface SignedMethods {
     }
     readonly result: RpcReleaseCheck
   }
-  /** Follows the final permits over records in the care of the caller. */
+  /** Lists the final permits for the records that the caller is custodian of. */
   access_permits: {
     readonly params: {
-      /** block height; 0 stands for genesis */
+      /** block height; 0 is genesis */
       readonly afterHeight?: number
       readonly afterPosition?: number
-      /** items per page, 50 unless told */
+      /** items per page; default: 50 */
       readonly limit?: number
       readonly waitMs?: number
     }
     readonly result: RpcPermits
   }
-  /** Begins or resumes the upload of a ciphertext blob. */
+  /** Starts or resumes the upload of a ciphertext blob. */
   vault_begin: {
     readonly params: {
       /** blob id: hash over chunk root and size */
@@ -930,7 +937,7 @@ export interface SignedMethods {
     }
     readonly result: RpcBlobStatus
   }
-  /** Tells which chunks of a blob the node still lacks. */
+  /** Returns the chunks of a blob that the node is still missing. */
   vault_status: {
     readonly params: {
       /** blob id: hash over chunk root and size */
@@ -938,7 +945,7 @@ export interface SignedMethods {
     }
     readonly result: RpcBlobStatus
   }
-  /** Gives the hashes of a blob's chunks, so that each can be checked as it comes. */
+  /** Returns the chunk hashes of a blob, so that a reader can verify each chunk as it arrives. */
   vault_hashes: {
     readonly params: {
       /** blob id: hash over chunk root and size */
@@ -946,13 +953,13 @@ export interface SignedMethods {
     }
     readonly result: RpcBlobHashes
   }
-  /** Replicates the blobs of a record version and gathers the storage receipts that its registration demands. */
+  /** Replicates the blobs of a record version and collects the storage receipts needed to register it. */
   vault_commit: {
     readonly params: {
       /** record id */
       readonly record: string
       readonly version: number
-      /** as the registration is going to name them: each must sign */
+      /** the members that the registration will name; each must sign */
       readonly custodians: readonly number[]
       /** in the order of the sections */
       readonly blobs: readonly {
@@ -960,18 +967,18 @@ export interface SignedMethods {
         readonly blob: string
         /** ciphertext bytes (u64 as a decimal string) */
         readonly size: string
-        /** ciphertext of a blob of one chunk */
+        /** ciphertext of a one-chunk blob, which then needs no upload */
         readonly bytes?: string
       }[]
     }
     readonly result: RpcStorageReceipts
   }
-  /** Leaves a sealed key or sealed audit details for those who may open it, masked counts for the other contributors of a joint release, or a part of an aggregate. */
+  /** Stores a mailbox entry: a sealed key, sealed audit details, masked counts for the other contributors to a joint release, or part of an aggregate. */
   vault_mailbox_put: {
     readonly params: {
       /** transaction id */
       readonly request: string
-      /** section of the record; of kind `joint`: member × 4,096 + sequence */
+      /** section of the record; for kind `joint`: member × 4,096 + sequence */
       readonly section: number
       readonly kind: MailboxKind
       /** sealed bytes */
@@ -979,27 +986,27 @@ export interface SignedMethods {
     }
     readonly result: {
       readonly stored: boolean
-      /** whether the other members get copies. They take details and keys from a node of the caller's own institution only: leave these there too */
+      /** whether the other members get copies. They accept details and keys only from a node of the caller's own institution, so store those there too */
       readonly spread: boolean
     }
   }
-  /** Fetches a sealed key or sealed audit details. */
+  /** Returns a mailbox entry, such as a sealed key or sealed audit details. */
   vault_mailbox_get: {
     readonly params: {
       /** transaction id */
       readonly request: string
-      /** section of the record; of kind `joint`: member × 4,096 + sequence */
+      /** section of the record; for kind `joint`: member × 4,096 + sequence */
       readonly section: number
       readonly kind: MailboxKind
     }
     readonly result: RpcMailboxEntry
   }
-  /** Erases a mailbox entry. Erasing what is not there is harmless. */
+  /** Deletes a mailbox entry. Deleting an absent entry is harmless. */
   vault_mailbox_delete: {
     readonly params: {
       /** transaction id */
       readonly request: string
-      /** section of the record; of kind `joint`: member × 4,096 + sequence */
+      /** section of the record; for kind `joint`: member × 4,096 + sequence */
       readonly section: number
       readonly kind: MailboxKind
     }
@@ -1007,7 +1014,7 @@ export interface SignedMethods {
       readonly deleted: boolean
     }
   }
-  /** Lists what lies in the mailbox for a request. */
+  /** Lists the mailbox entries of a request. */
   vault_mailbox_list: {
     readonly params: {
       /** transaction id */
@@ -1021,20 +1028,20 @@ export interface SignedMethods {
 
 /** Methods that return more when the request is signed. */
 export interface OptionallySignedMethods {
-  /** Gives a committed block: its header and certificate, and its body to accounts of a member. */
+  /** Returns the header and certificate of a committed block, and optionally its body. */
   chain_block: {
     readonly params: {
-      /** block height; 0 stands for genesis */
+      /** block height; 0 is genesis */
       readonly height?: number
       /** block hash */
       readonly hash?: string
       readonly newest?: 'committed' | 'final'
-      /** transactions and receipts too */
+      /** include transactions and receipts */
       readonly bodies?: boolean
     }
     readonly result: RpcBlock
   }
-  /** Gives one file that proves a transaction, a state key, or both, with no node. */
+  /** Returns one file that proves a transaction, a state key or both offline. */
   chain_bundle: {
     readonly params: {
       /** transaction id */
@@ -1052,7 +1059,7 @@ export interface OptionallySignedMethods {
     }
     readonly result: RpcProofBundle
   }
-  /** Subscribes this WebSocket to headers, to the status of transactions, or to the audit trail of an account. */
+  /** Subscribes this WebSocket to block headers, transaction statuses or the audit trail of an account. */
   node_subscribe: {
     readonly params: {
       readonly topic: 'headers' | 'txStatus' | 'audit'
@@ -1063,7 +1070,7 @@ export interface OptionallySignedMethods {
         readonly subject?: string
       }
       readonly options?: {
-        /** cursor of the last push seen */
+        /** cursor of the last notification received */
         readonly after?: string
       }
     }

@@ -3,7 +3,7 @@ import type { ReadBarrier } from './ports.ts'
 import { oneOf } from './schema.ts'
 
 /** How fresh a read must be. */
-export const consistency = Type.Optional(oneOf(['local', 'linearizable'], 'local (unless told): what this node has now, `asOf` says which block. linearizable: at least everything committed before the call; needs a quorum'))
+export const consistency = Type.Optional(oneOf(['local', 'linearizable'], '`local` (default): this node\'s current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum'))
 export type Consistency = 'local' | 'linearizable' | undefined
 
 /** Waits until a read of this node's state is as fresh as was asked for. Codes to expect: `FRESHNESS_ERRORS`. */

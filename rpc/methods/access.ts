@@ -40,8 +40,8 @@ const decision = {
 
 const accessAudit = defineMethod({
   name: 'access_audit',
-  summary: 'Lists who asked for the records of a subject, and what was decided.',
-  description: 'Permits and denials alike, with the sealed details and a proof of each final one. A node that has pruned a block lists its decisions without time and proof, and names its first block as `firstHeight`. `atHeight` shows the list as it stood at that block, without what came after. For the subject and for auditors of its institution.',
+  summary: 'Lists the access requests for the records of a subject, with their decisions.',
+  description: 'The subject and the auditors of its institution may call this. The list includes permits and denials, with their sealed details and a proof for each final decision. If the node has pruned a block, it lists that block\'s decisions without time and proof, and returns its lowest block as `firstHeight`. `atHeight` leaves out the decisions after that block.',
   params: { subject: accountId, limit: Type.Optional(limit), cursor: Type.Optional(cursor), order: Type.Optional(order), atHeight: Type.Optional(height), auth },
   result: provenPage(auditEntry),
   errors: ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', 'RPC_CURSOR_INVALID'],
@@ -59,8 +59,8 @@ const accessAudit = defineMethod({
 
 const accessReleaseCheck = defineMethod({
   name: 'access_releaseCheck',
-  summary: 'Checks a permit once more before a key is released.',
-  description: 'For custodians. The node asks the members for their newest appended heads under the nonce and checks consent, attributes and suspension again at the highest. Without answers from more than two thirds of the members `release` is false. The custodian verifies the signatures itself.',
+  summary: 'Checks a permit again before a key is released.',
+  description: 'For custodians. The node asks each member for its latest appended block, signed with the nonce. It then checks consent, attributes and suspension at the highest of those blocks. `release` is false unless more than two thirds of the members respond. The custodian verifies the signatures itself.',
   params: { request: transactionId, nonce: hash('32 fresh random bytes'), auth },
   result: releaseCheck,
   errors: ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN'],
@@ -78,8 +78,8 @@ const accessReleaseCheck = defineMethod({
 
 const accessPermits = defineMethod({
   name: 'access_permits',
-  summary: 'Follows the final permits over records in the care of the caller.',
-  description: 'For custodians. Answers in block order, strictly after the given place, and waits up to `waitMs` when there is nothing yet. Go on with `next`.',
+  summary: 'Lists the final permits for the records that the caller is custodian of.',
+  description: 'For custodians. Returns the permits strictly after the given position, in block order. If there are none, it waits up to `waitMs`. Continue from `next`.',
   params: {
     afterHeight: Type.Optional(height), afterPosition: Type.Optional(Type.Integer({ minimum: 0, maximum: 0xffff_ffff })), limit: Type.Optional(limit),
     waitMs: Type.Optional(Type.Integer({ minimum: 0, maximum: PERMIT_WAIT_MS_MAX })), auth,

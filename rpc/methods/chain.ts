@@ -45,7 +45,7 @@ const summary = {
 
 const chainInfoMethod = defineMethod({
   name: 'chain_info',
-  summary: 'Names the chain: its id, genesis, versions and size.',
+  summary: 'Returns the id, genesis, versions and size of the chain.',
   params: {},
   result: chainInfo,
   errors: [],
@@ -57,7 +57,7 @@ const chainInfoMethod = defineMethod({
 
 const chainHeadMethod = defineMethod({
   name: 'chain_head',
-  summary: 'Gives the newest committed block and the newest final one.',
+  summary: 'Returns the latest committed block and the latest final block.',
   params: {},
   result: chainHead,
   errors: [],
@@ -69,11 +69,11 @@ const chainHeadMethod = defineMethod({
 
 const chainBlock = defineMethod({
   name: 'chain_block',
-  summary: 'Gives a committed block: its header and certificate, and its body to accounts of a member.',
-  description: 'Name a height, a hash, or the newest committed (as without any) or final block. `bodies` needs a request signed by an account of kind institution.',
+  summary: 'Returns the header and certificate of a committed block, and optionally its body.',
+  description: 'Select the block by `height`, `hash` or `newest`. The default is the latest committed block. `bodies` requires a request signed by an institution account.',
   params: {
     height: Type.Optional(height), hash: Type.Optional(hash('block hash')), newest: Type.Optional(oneOf(['committed', 'final'])),
-    bodies: Type.Optional(Type.Boolean({ description: 'transactions and receipts too' })), auth: Type.Optional(auth),
+    bodies: Type.Optional(Type.Boolean({ description: 'include transactions and receipts' })), auth: Type.Optional(auth),
   },
   result: block,
   errors: ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN'],
@@ -92,8 +92,8 @@ const chainBlock = defineMethod({
 
 const chainProof = defineMethod({
   name: 'chain_proof',
-  summary: 'Proves what the state holds, or does not hold, under a key.',
-  description: 'Name the key itself, or the account, consent or record it belongs to. The proof verifies offline against the members of genesis. Members and accounts are proven to any account; a record or a consent to its patient and the patient\'s institution, a consent to its grantee too, a section of a record to whoever holds a permit for it; what is kept under an account to that account; everything to institutions.',
+  summary: 'Proves the value of a state key, or its absence.',
+  description: 'Pass the key itself, or the account, consent or record that it belongs to. The proof verifies offline against the members in genesis. Any account may get proofs of members and accounts. A patient and the patient\'s institution may get proofs of the patient\'s records and consents. A grantee may get a proof of its consent, and a permit holder of the permitted sections. An account may get proofs of the rows stored under its id. Institutions may get proofs of everything.',
   params: { key: Type.Optional(hexUpTo(512, 'state key')), account: Type.Optional(accountId), consent: Type.Optional(consentId), record: Type.Optional(recordId), atHeight: Type.Optional(height), auth },
   result: stateProof,
   errors: ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', 'PROOF_HEIGHT_UNAVAILABLE', 'RPC_UNAVAILABLE'],
@@ -110,8 +110,8 @@ const chainProof = defineMethod({
 
 const chainProofs = defineMethod({
   name: 'chain_proofs',
-  summary: 'Proves what the state holds, or does not hold, under several keys at one height.',
-  description: 'For institutions, who check many consents at once, and for readers about the sections that a permit names. One certificate proves all; the answer covers the first keys, as many as fit.',
+  summary: 'Proves the values or absence of several state keys at one height.',
+  description: 'Institutions use this to check many consents at once. Readers may use it for the sections that their permit names. One certificate covers all keys. The result includes as many keys as fit, starting with the first.',
   params: { keys: Type.Array(hexUpTo(512, 'state key'), { minItems: 1, maxItems: STATE_KEYS_MAX }), auth },
   result: stateProofs,
   errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', 'RPC_UNAVAILABLE'],
@@ -135,8 +135,8 @@ function keysOf(ports: ChainPorts, { key, account, consent, record }: Subject): 
 
 const chainBundle = defineMethod({
   name: 'chain_bundle',
-  summary: 'Gives one file that proves a transaction, a state key, or both, with no node.',
-  description: 'The receipt of `transaction`, the presence or absence of one of `key`, `account`, `consent` and `record` (as `chain_proof`, which says who may), the certificate, and every change of members from genesis to it. `checkpoint` names a final block the verifier pins: the proof then begins there. Save the text byte for byte; `stele verify proof` checks it.',
+  summary: 'Returns one file that proves a transaction, a state key or both offline.',
+  description: 'The file holds the receipt of `transaction`, a proof for one of `key`, `account`, `consent` and `record`, the certificate, and every membership change from genesis to that certificate. The access rules of `chain_proof` apply. If `checkpoint` names a final block that the verifier trusts, the proof starts there. Save the text byte for byte, and check it with `stele verify proof`.',
   params: {
     transaction: Type.Optional(transactionId), key: Type.Optional(hexUpTo(512, 'state key')), account: Type.Optional(accountId), consent: Type.Optional(consentId), record: Type.Optional(recordId),
     checkpoint: Type.Optional(hash('hash of a final block')), auth: Type.Optional(auth),
@@ -156,7 +156,7 @@ const chainBundle = defineMethod({
 
 const chainMembers = defineMethod({
   name: 'chain_members',
-  summary: 'Leads from the voters of genesis to those of now: every change of members with the certificate of the voters before it.',
+  summary: 'Returns every membership change since genesis, each certified by the previous voters.',
   params: {},
   result: memberLinks,
   errors: [],

@@ -19,7 +19,7 @@ const defineMethod = methodDefiner<ClusterPorts>()
 
 const clusterStatusMethod = defineMethod({
   name: 'cluster_status',
-  summary: 'Shows every node as this one sees it: role, term, height, lag, and how many more may fail.',
+  summary: 'Returns the role, term, height and lag of every node as this node sees them, and how many more nodes may fail.',
   params: {},
   result: clusterStatus,
   errors: [],
@@ -38,8 +38,8 @@ const clusterStatusMethod = defineMethod({
 
 const clusterEvidence = defineMethod({
   name: 'cluster_evidence',
-  summary: 'Lists what proves that members signed two different things.',
-  description: 'What this node found or was told, oldest first; empty when all is well. One item per misdeed, at most 100 per node. Kept in evidence.ndjson of the data folder.',
+  summary: 'Lists evidence that a member signed two conflicting statements (equivocation).',
+  description: 'The list holds what this node detected or received, oldest first, and is normally empty. It has one item per incident and at most 100 per node. The node stores it in `evidence.ndjson` in its data folder.',
   params: {},
   result: evidenceList,
   errors: [],
@@ -51,7 +51,7 @@ const clusterEvidence = defineMethod({
 
 const nodeInfoMethod = defineMethod({
   name: 'node_info',
-  summary: 'Describes the node that answers.',
+  summary: 'Describes this node.',
   params: {},
   result: nodeInfo,
   errors: [],
@@ -69,7 +69,7 @@ const nodeInfoMethod = defineMethod({
 
 const clusterMembership = defineMethod({
   name: 'cluster_membership',
-  summary: 'Shows who takes part by the ledger, which numbers come next, the proposals and votes, and how far each node is, as the answering node sees it.',
+  summary: 'Returns the members and nodes on the ledger, the next free numbers, the proposals and votes, and each node\'s progress as this node sees it.',
   params: {},
   result: membership,
   errors: [],

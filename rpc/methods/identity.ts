@@ -22,7 +22,7 @@ const defineMethod = methodDefiner<IdentityPorts>()
 
 const identityAccount = defineMethod({
   name: 'identity_account',
-  summary: 'Gives an account: its kind, keys and certified attributes.',
+  summary: 'Returns the kind, keys and certified attributes of an account.',
   params: { account: accountId, auth, consistency },
   result: account,
   errors: ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', ...FRESHNESS_ERRORS],

@@ -35,8 +35,8 @@ const sample = {
 
 const recordList = defineMethod({
   name: 'record_list',
-  summary: 'Lists the records of a subject, each with its newest version.',
-  description: 'The newest is that by the subject\'s institution or, where it may write what it replaces, the one that began the record; `record_history` lists all. Commitments and opaque tags only; what a record says is off the ledger. A node that has pruned the block of a registration lists the version without its transaction, storage receipts and proof, and names its first block as `firstHeight`.',
+  summary: 'Lists the records of a subject, each with its current version.',
+  description: 'The current version is the latest one registered by the subject\'s institution, or by the institution that created the record if it was allowed to write the version that it replaced. `record_history` lists all versions. The result holds only commitments and opaque tags, because record content is not on the ledger. If the node has pruned the block of a registration, it lists that version without transaction, storage receipts and proof, and returns its lowest block as `firstHeight`.',
   params: { subject: accountId, ...paging },
   result: provenPage(recordVersion),
   errors,

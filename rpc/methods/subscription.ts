@@ -50,11 +50,11 @@ const wants = (path: string, message: string) => rpcError('RPC_PARAMS_INVALID', 
 
 const nodeSubscribe = defineMethod({
   name: 'node_subscribe',
-  summary: 'Subscribes this WebSocket to headers, to the status of transactions, or to the audit trail of an account.',
-  description: 'Pushes are notifications `node_subscription` with `subscription`, `result` and `cursor`. Give the last cursor seen as `options.after` to go on without gap or repeat; `headers` and `audit` without it begin with a push that has a cursor and no `result`. `audit` needs a signed request.',
+  summary: 'Subscribes this WebSocket to block headers, transaction statuses or the audit trail of an account.',
+  description: 'The node sends `node_subscription` notifications with `subscription`, `result` and `cursor`. To resume without gaps or duplicates, pass the last cursor as `options.after`. Without it, `headers` and `audit` start with a notification that has a cursor and no `result`. `audit` requires a signed request.',
   params: {
     topic: oneOf(['headers', 'txStatus', 'audit']), filter: Type.Optional(filter),
-    options: Type.Optional(record({ after: Type.Optional(Type.String({ pattern: '^[A-Za-z0-9_.-]{1,128}$', description: 'cursor of the last push seen' })) })), auth: Type.Optional(auth),
+    options: Type.Optional(record({ after: Type.Optional(Type.String({ pattern: '^[A-Za-z0-9_.-]{1,128}$', description: 'cursor of the last notification received' })) })), auth: Type.Optional(auth),
   },
   result: subscriptionId,
   errors: ['RPC_METHOD_NOT_ENABLED', 'RPC_UNAUTHENTICATED', 'RPC_CURSOR_INVALID', 'RPC_SUBSCRIPTION_LIMIT'],

@@ -43,7 +43,7 @@ const WAIT_MS = 10_000
 const WAIT_CALL_MS = WAIT_MS_MAX + 5_000
 const TRANSACTION_BYTES_MAX = 64 * 1024
 
-const timeoutMs = Type.Optional(Type.Integer({ minimum: 0, maximum: WAIT_MS_MAX, description: 'longest wait in ms, 10,000 unless told; its end is not a failure' }))
+const timeoutMs = Type.Optional(Type.Integer({ minimum: 0, maximum: WAIT_MS_MAX, description: 'longest wait in ms; default: 10,000. A timeout is not a failure' }))
 const pending = { id: SAMPLE.transaction, status: 'pending', height: null, position: null, code: null, final: false, asOf: SAMPLE_AS_OF } as const
 const committed = { ...pending, status: 'committed', height: 1043, position: 3, code: 'OK' } as const
 
@@ -62,8 +62,8 @@ async function send(ports: TxPorts, transaction: string, wait: 'none' | 'accepte
 const txSend = defineMethod({
   name: 'tx_send',
   summary: 'Submits a signed transaction.',
-  description: 'The signature inside authorises it; nothing else does. Sending the same bytes again is harmless and tells the present status. `wait`: `none` and `accepted` return once the node holds it, `committed` and `final` once it is so or `timeoutMs` is over; the answer then says `pending` and carries the id. A timeout is never a failure.',
-  params: { transaction: hexUpTo(TRANSACTION_BYTES_MAX, 'canonical bytes of the transaction with its signatures'), wait: Type.Optional(oneOf(['none', 'accepted', 'committed', 'final'], '`accepted` unless told')), timeoutMs },
+  description: 'Only the transaction\'s own signature authorizes it. Sending the same bytes again is harmless and returns the current status. With `wait` set to `none` or `accepted`, the call returns once the node has the transaction. With `committed` or `final`, it returns when the transaction reaches that status or `timeoutMs` passes. A timeout is not a failure: the result is then `pending` and includes the id.',
+  params: { transaction: hexUpTo(TRANSACTION_BYTES_MAX, 'canonical bytes of the transaction with its signatures'), wait: Type.Optional(oneOf(['none', 'accepted', 'committed', 'final'], 'default: `accepted`')), timeoutMs },
   result: txStatus,
   errors: ['CODEC_NOT_CANONICAL', 'TX_WRONG_CHAIN', 'TX_SIGNATURES_MISMATCH', 'TX_SIGNATURE_INVALID', 'TX_PROOF_INVALID', 'TX_EXPIRED', 'TX_VALID_TOO_FAR', 'TX_CANCELLED', 'ACCOUNT_UNKNOWN', 'ACCOUNT_SUSPENDED', 'SIGNER_NOT_ACTIVE', 'CONSENSUS_BUSY', 'NO_LEADER'],
   examples: [{ name: 'submit', params: { transaction: SAMPLE.bytes }, result: pending }, { name: 'submit and wait', params: { transaction: SAMPLE.bytes, wait: 'committed', timeoutMs: 5000 }, result: committed }],
@@ -75,8 +75,8 @@ const txSend = defineMethod({
 
 const txStatusMethod = defineMethod({
   name: 'tx_status',
-  summary: 'Tells what became of a transaction.',
-  description: '`unknown` means that this node does not know it, not that it failed.',
+  summary: 'Returns the status of a transaction.',
+  description: '`unknown` means that this node has not seen the transaction. It does not mean that the transaction failed.',
   params: { id: transactionId },
   result: txStatus,
   errors: [],
@@ -89,8 +89,8 @@ const txStatusMethod = defineMethod({
 const txWait = defineMethod({
   name: 'tx_wait',
   summary: 'Waits until a transaction is committed or final.',
-  description: 'Returns earlier when it fails or expires, and at the end of `timeoutMs` with the status it has then.',
-  params: { id: transactionId, until: Type.Optional(oneOf(['committed', 'final'], '`committed` unless told')), timeoutMs },
+  description: 'Returns early if the transaction fails or expires. After `timeoutMs` it returns the current status.',
+  params: { id: transactionId, until: Type.Optional(oneOf(['committed', 'final'], 'default: `committed`')), timeoutMs },
   result: txStatus,
   errors: [],
   examples: [{ name: 'until final', params: { id: SAMPLE.transaction, until: 'final', timeoutMs: 30_000 }, result: { ...committed, status: 'final', final: true } }],
@@ -102,8 +102,8 @@ const txWait = defineMethod({
 
 const txCancel = defineMethod({
   name: 'tx_cancel',
-  summary: 'Takes back a transaction that still waits.',
-  description: 'For the account that signed it. The node and every voter that can be reached take it out of their queues and refuse it from then on. `withdrawn`: all voters have done so. `partly`: some did not answer and may still include it until its `validUntil`. `tooLate`: it stands in a block; `included` is not committed yet, and if that block is dropped it does not wait for another. `unknown`: no voter held it. Nothing on the ledger forbids the transaction, so certainty comes only with its expiry.',
+  summary: 'Cancels a pending transaction.',
+  description: 'Only the account that signed the transaction may cancel it. The node and every reachable voter remove it from their queues and reject it from then on. The outcome `withdrawn` means that all voters did so. `partly` means that some did not respond and may still include it until its `validUntil`. `tooLate` means that it is already in a block. If a node reports `included`, that block is not committed yet; should the block be dropped, the transaction is not queued again. `unknown` means that no voter had it. The ledger does not record the cancellation, so only expiry makes it certain.',
   params: { id: transactionId, auth },
   result: txCancellation,
   errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', 'CONSENSUS_BUSY'],
@@ -115,7 +115,7 @@ const txCancel = defineMethod({
 
 const txReceiptMethod = defineMethod({
   name: 'tx_receipt',
-  summary: 'Gives the receipt of a transaction, with the proof that stands without any node.',
+  summary: 'Returns the receipt of a transaction, with a proof that verifies offline.',
   params: { id: transactionId },
   result: txReceipt,
   errors: ['RPC_NOT_FOUND'],

@@ -39,15 +39,15 @@ const defineMethod = methodDefiner<VaultPorts>()
 const COMMIT_MS_MAX = 120_000
 /** Bytes of one blob that comes inside the request; the whole request is bounded by the body limit. */
 const INLINE_BYTES_MAX = 256 * 1024
-const section = Type.Integer({ minimum: 0, maximum: 0xffff_ffff, description: 'section of the record; of kind `joint`: member × 4,096 + sequence' })
+const section = Type.Integer({ minimum: 0, maximum: 0xffff_ffff, description: 'section of the record; for kind `joint`: member × 4,096 + sequence' })
 const status = { blob: SAMPLE.blob, size: '2097184', chunks: 2, missing: [[1, 1]], complete: false } as const
 const entry = { request: SAMPLE.transaction, section: 1, kind: 'key', sealed: SAMPLE.bytes, storedAt: SAMPLE_TIME_MS } as const
 const refusals = ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED']
 
 const vaultBegin = defineMethod({
   name: 'vault_begin',
-  summary: 'Begins or resumes the upload of a ciphertext blob.',
-  description: 'Chunks then go to PUT /vault/<blob>/<index> as octets. The answer lists those still missing; beginning again is harmless.',
+  summary: 'Starts or resumes the upload of a ciphertext blob.',
+  description: 'Then send each chunk as raw bytes to `PUT /vault/<blob>/<index>`. The result lists the missing chunks. Calling this again is harmless.',
   params: { blob: blobId, size: u64('ciphertext bytes'), chunkRoot: hash('RFC 9162 root over the chunks'), auth },
   result: blobStatus,
   errors: [...refusals, 'VAULT_INPUT_INVALID', 'VAULT_QUOTA', 'VAULT_BUSY'],
@@ -59,7 +59,7 @@ const vaultBegin = defineMethod({
 
 const vaultStatus = defineMethod({
   name: 'vault_status',
-  summary: 'Tells which chunks of a blob the node still lacks.',
+  summary: 'Returns the chunks of a blob that the node is still missing.',
   params: { blob: blobId, auth },
   result: blobStatus,
   errors: refusals,
@@ -71,8 +71,8 @@ const vaultStatus = defineMethod({
 
 const vaultHashes = defineMethod({
   name: 'vault_hashes',
-  summary: 'Gives the hashes of a blob\'s chunks, so that each can be checked as it comes.',
-  description: 'The hashes give the blob id, so nobody has to be trusted for them.',
+  summary: 'Returns the chunk hashes of a blob, so that a reader can verify each chunk as it arrives.',
+  description: 'The blob id is computed from these hashes, so the reader does not need to trust the node.',
   params: { blob: blobId, auth },
   result: blobHashes,
   errors: [...refusals, 'VAULT_NOT_FOUND', 'VAULT_DAMAGED'],
@@ -84,9 +84,9 @@ const vaultHashes = defineMethod({
 
 const vaultCommit = defineMethod({
   name: 'vault_commit',
-  summary: 'Replicates the blobs of a record version and gathers the storage receipts that its registration demands.',
-  description: 'Blobs are uploaded before; one of a single chunk may come along as `bytes` instead, so that a small record takes one request.',
-  params: { record: recordId, version: Type.Integer({ minimum: 1, maximum: 0xffff_ffff }), custodians: Type.Array(memberNumber, { minItems: 1, maxItems: RECORD_LIMITS.custodiansMax, description: 'as the registration is going to name them: each must sign' }), blobs: Type.Array(record({ blob: blobId, size: u64('ciphertext bytes'), bytes: Type.Optional(hexUpTo(INLINE_BYTES_MAX, 'ciphertext of a blob of one chunk')) }), { minItems: 1, maxItems: 256, description: 'in the order of the sections' }), auth },
+  summary: 'Replicates the blobs of a record version and collects the storage receipts needed to register it.',
+  description: 'Upload the blobs first. A blob of one chunk can instead be sent inline as `bytes`, so that a small record takes one request.',
+  params: { record: recordId, version: Type.Integer({ minimum: 1, maximum: 0xffff_ffff }), custodians: Type.Array(memberNumber, { minItems: 1, maxItems: RECORD_LIMITS.custodiansMax, description: 'the members that the registration will name; each must sign' }), blobs: Type.Array(record({ blob: blobId, size: u64('ciphertext bytes'), bytes: Type.Optional(hexUpTo(INLINE_BYTES_MAX, 'ciphertext of a one-chunk blob, which then needs no upload')) }), { minItems: 1, maxItems: 256, description: 'in the order of the sections' }), auth },
   result: storageReceipts,
   errors: [...refusals, 'VAULT_INCOMPLETE', 'VAULT_ROOT_MISMATCH', 'VAULT_TOO_FEW_COPIES'],
   examples: [{
@@ -101,10 +101,10 @@ const vaultCommit = defineMethod({
 
 const mailboxPut = defineMethod({
   name: 'vault_mailbox_put',
-  summary: 'Leaves a sealed key or sealed audit details for those who may open it, masked counts for the other contributors of a joint release, or a part of an aggregate.',
-  description: 'For an aggregate `request` is the transaction that paid for it: the asker leaves the question (section 0), each institution its sealed share (section: its member number), the owner of the data set the sealed answer (section 0). Institutions that link persons say so under the id of the answer, whichever payment it was. Masked counts and parts of aggregates go through the node of the caller\'s own institution.',
+  summary: 'Stores a mailbox entry: a sealed key, sealed audit details, masked counts for the other contributors to a joint release, or part of an aggregate.',
+  description: 'For an aggregate, `request` is the transaction that paid for it. The requester stores the question in section 0. Each institution stores its sealed share, with its member number as the section. The owner of the data set stores the sealed answer in section 0. Institutions that link persons report this under the id of the answer, whichever transaction paid for it. Send masked counts and parts of aggregates to the node of the caller\'s own institution.',
   params: { request: transactionId, section, kind: mailboxKind, sealed: hexUpTo(64 * 1024, 'sealed bytes'), auth },
-  result: record({ stored: Type.Boolean(), spread: Type.Boolean({ description: 'whether the other members get copies. They take details and keys from a node of the caller\'s own institution only: leave these there too' }) }),
+  result: record({ stored: Type.Boolean(), spread: Type.Boolean({ description: 'whether the other members get copies. They accept details and keys only from a node of the caller\'s own institution, so store those there too' }) }),
   errors: [...refusals, 'MAILBOX_FORBIDDEN', 'MAILBOX_CONFLICT', 'MAILBOX_FULL', 'VAULT_DISK_FULL'],
   examples: [{ name: 'a key', params: { request: SAMPLE.transaction, section: 1, kind: 'key', sealed: SAMPLE.bytes, auth: SAMPLE.auth }, result: { stored: true, spread: true } }],
   access: 'signed',
@@ -117,7 +117,7 @@ const mailboxPut = defineMethod({
 
 const mailboxGet = defineMethod({
   name: 'vault_mailbox_get',
-  summary: 'Fetches a sealed key or sealed audit details.',
+  summary: 'Returns a mailbox entry, such as a sealed key or sealed audit details.',
   params: { request: transactionId, section, kind: mailboxKind, auth },
   result: mailboxEntry,
   errors: refusals,
@@ -129,8 +129,8 @@ const mailboxGet = defineMethod({
 
 const mailboxDelete = defineMethod({
   name: 'vault_mailbox_delete',
-  summary: 'Erases a mailbox entry. Erasing what is not there is harmless.',
-  description: 'Details of accesses go at all members, so a node of the patient\'s institution must be asked, or any once that has left.',
+  summary: 'Deletes a mailbox entry. Deleting an absent entry is harmless.',
+  description: 'Audit details are deleted at all members, so send that request to a node of the patient\'s institution. If that institution has left, any node accepts it.',
   params: { request: transactionId, section, kind: mailboxKind, auth },
   result: record({ deleted: Type.Boolean() }),
   errors: [...refusals, 'MAILBOX_FORBIDDEN'],
@@ -142,7 +142,7 @@ const mailboxDelete = defineMethod({
 
 const mailboxList = defineMethod({
   name: 'vault_mailbox_list',
-  summary: 'Lists what lies in the mailbox for a request.',
+  summary: 'Lists the mailbox entries of a request.',
   params: { request: transactionId, auth },
   result: record({ items: Type.Array(mailboxItem, { maxItems: 1024 }) }),
   errors: refusals,

@@ -1,6 +1,6 @@
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { accountId, asOf, hash, height, hexBytes, hexUpTo, memberNumber, nodeNumber, nullable, oneOf, record, recordId, timeMs, transactionId } from '../schema.ts'
+import { accountId, asOf, described, hash, height, hexBytes, hexUpTo, memberNumber, nodeNumber, nullable, oneOf, record, recordId, timeMs, transactionId } from '../schema.ts'
 
 /** A decision as it stands on the ledger; it is the audit entry, permits and denials alike. */
 export const decision = record({
@@ -13,7 +13,7 @@ export const decision = record({
 export type Decision = Static<typeof decision>
 
 export const auditEntry = record({
-  height, position: Type.Integer({ minimum: 0 }), timeMs: nullable(timeMs), decision, final: Type.Boolean(),
+  height, position: Type.Integer({ minimum: 0 }), timeMs: described(nullable(timeMs), 'block time in ms; null when the node has pruned the block'), decision, final: Type.Boolean(),
   details: nullable(hexUpTo(64 * 1024, 'who, device and reason, sealed to patient and auditor; null when erased or not yet delivered')),
   bundle: nullable(hexUpTo(2 * 1024 * 1024, 'receipt bundle: verifies offline; null until final, and where this node has pruned the block')),
 })
@@ -25,7 +25,7 @@ export type Permit = Static<typeof permit>
 
 export const permits = record({
   items: Type.Array(permit),
-  next: record({ height, position: Type.Integer({ minimum: 0 }) }, 'go on from here; never skips and never repeats'),
+  next: record({ height, position: Type.Integer({ minimum: 0 }) }, 'continue from here, with no gaps or duplicates'),
   asOf,
 })
 export type Permits = Static<typeof permits>
@@ -40,8 +40,8 @@ export type SignedHead = Static<typeof signedHead>
 export const releaseCheck = record({
   request: transactionId, nonce: hash('the nonce of the caller'),
   heads: Type.Array(signedHead, { maxItems: 64 }),
-  needed: Type.Integer({ minimum: 1, description: 'members that must answer: more than two thirds' }),
-  release: Type.Boolean({ description: 'false also when too few members answered' }),
+  needed: Type.Integer({ minimum: 1, description: 'members that must respond: more than two thirds' }),
+  release: Type.Boolean({ description: 'also false when too few members responded' }),
   code: Type.String({ pattern: '^[A-Z][A-Z0-9_]{0,63}$', description: 'OK, or why nothing may be released' }),
   checkedAt: record({ height, hash: hash('block hash'), timeMs }, 'the head at which consent, attributes and suspension were checked again'),
   asOf,

@@ -42,7 +42,7 @@ export type Block = Static<typeof block>
 
 export const proofBundle = record({
   bundle: Type.String({ maxLength: 8 * 1024 * 1024, description: 'text of the proof bundle: save it byte for byte; verifies offline' }),
-  certified: Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER, description: 'height of the block whose certificate carries it' }),
+  certified: Type.Integer({ minimum: 1, maximum: Number.MAX_SAFE_INTEGER, description: 'height of the block whose certificate the bundle uses' }),
   asOf,
 })
 export type ProofBundleText = Static<typeof proofBundle>
@@ -58,7 +58,7 @@ export const stateProof = record({
 export type StateProof = Static<typeof stateProof>
 
 export const stateProofs = record({
-  height, proven: Type.Integer({ minimum: 1, description: 'how many of the keys, from the first on; ask again for the rest' }),
+  height, proven: Type.Integer({ minimum: 1, description: 'number of keys proven, starting with the first; ask again for the rest' }),
   proof: hexUpTo(2 * 1024 * 1024, 'proof of all of them: header, finality, and for each key its value and path; verifies offline'), asOf,
 })
 export type StateProofs = Static<typeof stateProofs>

@@ -1,6 +1,6 @@
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { asOf, hash, height, hexBytes, memberNumber, nodeNumber, nullable, oneOf, record, timeMs, transactionId } from '../schema.ts'
+import { asOf, described, hash, height, hexBytes, memberNumber, nodeNumber, nullable, oneOf, record, timeMs, transactionId } from '../schema.ts'
 
 const count = Type.Integer({ minimum: 0 })
 const text = Type.String({ maxLength: 256 })
@@ -20,8 +20,8 @@ export type ClusterStatus = Static<typeof clusterStatus>
 
 export const evidenceItem = record({
   kind: oneOf(['attestation', 'header', 'vote'], 'two attestations at one height, two headers of a leader at one height of its term, or two votes in one term'),
-  node: nodeNumber, member: memberNumber, epoch: count, term: count, at: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: 'the height; of votes, the term' }), seenAt: timeMs,
-  evidence: Type.String({ pattern: '^(?:[0-9a-f]{2})+$', maxLength: 16384, description: 'both signed statements, canonical bytes: whoever has genesis can check them' }),
+  node: nodeNumber, member: memberNumber, epoch: count, term: count, at: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: 'the height, or the term for votes' }), seenAt: timeMs,
+  evidence: Type.String({ pattern: '^(?:[0-9a-f]{2})+$', maxLength: 16384, description: 'both signed statements, as canonical bytes of `evidenceSchema`; anyone with genesis can verify them' }),
 })
 export const evidenceList = record({ items: Type.Array(evidenceItem, { maxItems: 6400 }), asOf })
 export type EvidenceList = Static<typeof evidenceList>
@@ -34,17 +34,17 @@ export const nodeInfo = record({
   versions: record({ software: text, rpc: count, wire: count, storage: count }), startedAt: timeMs, peers: count, mempool: count,
   peer: text, listen: Type.Array(text, { maxItems: 16 }),
   firstHeight: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: 'lowest block the node keeps' }), snapshotHeight: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: 'its newest certified snapshot; 0 when it has none' }),
-  modeReason: nullable(text), contracts: Type.Array(record({ name: text, version: count }), { maxItems: 64, description: 'the newest version of each contract that this node holds, in force or not' }), asOf,
+  modeReason: described(nullable(text), 'what the node is repairing, or its progress with a snapshot; null in other modes'), contracts: Type.Array(record({ name: text, version: count }), { maxItems: 64, description: 'the newest version of each contract that this node holds, in force or not' }), asOf,
 })
 export type NodeInfo = Static<typeof nodeInfo>
 
 /** Change of a proposal as its schema in primitives/calls/membership.ts has it: bytes as lower-case hex. */
-const change = Type.Unknown()
+const change = Type.Unknown({ description: 'JSON form of `membershipChange` (primitives/calls/membership.ts)' })
 const key = (description: string) => hexBytes(32, description)
 
 export const membershipNode = record({
   node: nodeNumber, member: memberNumber, role: oneOf(['voter', 'learner']), transportKey: key('transport key'), attestationKey: key('attestation key'), addresses: Type.Array(text),
-  connected: Type.Boolean(), lag: nullable(count), refused: nullable(text),
+  connected: Type.Boolean(), lag: described(nullable(count), 'log entries behind, if this node is the leader'), refused: described(nullable(text), 'why its votes are rejected'),
 })
 
 export const proposal = record({
@@ -53,7 +53,7 @@ export const proposal = record({
 })
 
 export const membership = record({
-  epoch: count, voters: Type.Array(nodeNumber), learners: Type.Array(nodeNumber), outgoing: Type.Array(nodeNumber), needed: count,
+  epoch: count, voters: Type.Array(nodeNumber), learners: Type.Array(nodeNumber), outgoing: Type.Array(nodeNumber), needed: described(count, 'votes needed to accept a proposal'),
   nextMember: memberNumber, nextNode: nodeNumber,
   members: Type.Array(record({ member: memberNumber, name: Type.String({ maxLength: 64 }), active: Type.Boolean(), node: nullable(nodeNumber), governanceKey: key('governance key') })),
   nodes: Type.Array(membershipNode),

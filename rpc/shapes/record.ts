@@ -1,6 +1,6 @@
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { accountId, blobId, hash, height, hexBytes, hexUpTo, memberNumber, nodeNumber, nullable, oneOf, record, recordId, timeMs, transactionId, u64 } from '../schema.ts'
+import { accountId, blobId, described, hash, height, hexBytes, hexUpTo, memberNumber, nodeNumber, nullable, oneOf, record, recordId, timeMs, transactionId, u64 } from '../schema.ts'
 
 export const section = record({
   commitment: hash('commitment to the section'), blob: blobId, size: u64('ciphertext bytes'),
@@ -14,7 +14,7 @@ export const recordVersion = record({
   record: recordId, version: Type.Integer({ minimum: 1 }), subject: accountId, sections: Type.Array(section), custodians: Type.Array(memberNumber),
   provenance: record({ activity: oneOf(['create', 'import', 'correct', 'append']), author: hexBytes(16, 'opaque tag'), source: hexBytes(16, 'opaque tag'), recordedAt: timeMs }),
   receipts: Type.Array(record({ node: nodeNumber, signature: hexBytes(64, 'storage receipt') })),
-  registrar: accountId, registeredBy: nullable(transactionId), registeredAt: height,
+  registrar: described(accountId, 'the account that registered the version'), registeredBy: described(nullable(transactionId), 'the registering transaction; null when the node has pruned the block'), registeredAt: height,
   bundle: nullable(hexUpTo(2 * 1024 * 1024, 'receipt bundle of the registration: verifies offline; null until final, and where this node has pruned the block')),
 })
 export type RecordVersion = Static<typeof recordVersion>

@@ -1,6 +1,6 @@
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { asOf, height, hexUpTo, nodeNumber, nullable, oneOf, record, slug, transactionId } from '../schema.ts'
+import { asOf, described, height, hexUpTo, nodeNumber, nullable, oneOf, record, slug, transactionId } from '../schema.ts'
 
 /**
  * What is known of a transaction. `unknown` says nothing either way. `included` is in a block that is not committed yet; `failed` is in a
@@ -13,8 +13,8 @@ export const txStatus = record({
   status: oneOf(TX_STATUSES),
   height: nullable(height),
   position: nullable(Type.Integer({ minimum: 0, maximum: 0xffff_ffff, description: 'place in the block, from 0' })),
-  code: nullable(slug),
-  final: Type.Boolean({ description: 'the block is certified by a quorum of members; true of failed ones too' }),
+  code: described(nullable(slug), 'result code once the transaction is in a block: `OK`, or why it had no effect'),
+  final: Type.Boolean({ description: 'a quorum of members has certified the block; also applies to failed transactions' }),
   asOf,
 }, 'what the node knows of a transaction')
 export type TxStatus = Static<typeof txStatus>
@@ -25,7 +25,7 @@ export type TxStatus = Static<typeof txStatus>
 export const txCancellation = record({
   id: transactionId,
   outcome: oneOf(['withdrawn', 'partly', 'tooLate', 'unknown']),
-  nodes: Type.Array(record({ node: nodeNumber, answer: oneOf(['withdrawn', 'absent', 'included', 'committed', 'silent']) }), { maxItems: 64, description: 'what each voter said' }),
+  nodes: Type.Array(record({ node: nodeNumber, answer: oneOf(['withdrawn', 'absent', 'included', 'committed', 'silent']) }), { maxItems: 64, description: 'each voter\'s response' }),
   asOf,
 })
 export type TxCancellation = Static<typeof txCancellation>

@@ -15,7 +15,7 @@ export type BlobStatus = Static<typeof blobStatus>
 export const storageReceipts = record({
   record: recordId, version: Type.Integer({ minimum: 1 }),
   receipts: Type.Array(record({ node: nodeNumber, member: memberNumber, signature: hexBytes(64, 'storage receipt over record, version and blobs') })),
-  needed: Type.Integer({ minimum: 1, description: 'receipts that records.register demands' }),
+  needed: Type.Integer({ minimum: 1, description: 'receipts that records.register requires' }),
   asOf,
 })
 export type StorageReceipts = Static<typeof storageReceipts>
@@ -31,5 +31,5 @@ export type MailboxItem = Static<typeof mailboxItem>
 
 /** Most chunks of one blob whose hashes fit into an answer (64 GiB). */
 const CHUNK_COUNT_MAX = 65_536
-export const blobHashes = record({ blob: blobId, size: u64('ciphertext bytes'), hashes: hexUpTo(32 * CHUNK_COUNT_MAX, 'leaf hashes of the chunks, joined; they give the blob id') })
+export const blobHashes = record({ blob: blobId, size: u64('ciphertext bytes'), hashes: hexUpTo(32 * CHUNK_COUNT_MAX, 'concatenated leaf hashes of the chunks, from which the blob id is computed') })
 export type BlobHashes = Static<typeof blobHashes>
