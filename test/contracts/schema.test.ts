@@ -54,10 +54,12 @@ t.test('no field of any event can either', async (t) => {
   }
 })
 
-t.test('every call in force is in the table, with the table\'s schema, so that none escapes the walk', async (t) => {
-  for (const { contract } of builtInRegistry().all()) {
+t.test('every call of every version is in the table, with the table\'s schema, so that none escapes the walk', async (t) => {
+  const contracts = builtInRegistry().contracts()
+  for (const contract of contracts) {
     const table: Readonly<Record<string, unknown>> = CALLS[contract.name as keyof typeof CALLS]
-    t.same(Object.keys(contract.calls).sort(), Object.keys(table).sort(), contract.name)
+    const ofAllVersions = new Set(contracts.filter(({ name }) => name === contract.name).flatMap(({ calls }) => Object.keys(calls)))
+    t.same([...ofAllVersions].sort(), Object.keys(table).sort(), contract.name)
     for (const [name, call] of Object.entries(contract.calls)) t.equal(call.args, table[name], `${contract.name}.${name}`)
   }
 })
@@ -76,7 +78,7 @@ t.test('no call names two patients or two relations, so none can join the views 
 })
 
 t.test('every code of every contract says what it means', async (t) => {
-  for (const { contract } of builtInRegistry().all()) {
+  for (const contract of builtInRegistry().contracts()) {
     for (const [code, meaning] of Object.entries(contract.codes)) {
       t.match(code, /^[A-Z][A-Z_]+$/)
       t.ok(meaning.length > 20, `${contract.name} ${code}`)
