@@ -119,7 +119,7 @@ t.test('a local network that was interrupted leaves nothing that the next run st
   const said: string[] = []
   await t.rejects(startDevNetwork({ nodes: 1, directory, portBase: 1, signal: AbortSignal.abort(), onProgress: (text) => said.push(text) }), { name: 'AbortError' })
   t.equal(readFileSync(join(directory, 'genesis.json'), 'utf8'), before)
-  t.match(said, [/keeps its members and ports/])
+  t.match(said, [/reusing the existing network, with its members and ports/])
   rmSync(join(directory, 'genesis.json'))
   await t.rejects(startDevNetwork({ nodes: 1, directory }), { code: 'DEV_FOLDER_TAKEN', details: { path: join(directory, 'city-hospital') } })
 })
