@@ -312,7 +312,7 @@ t.test('a flipped byte anywhere in the table files ends in a typed error or chan
 t.test('after kill -9 the position, the values and the root belong together, and replaying from there gives the roots of an undisturbed run', async (t) => {
   const dir = t.testdir({})
   const path = join(dir, 'db')
-  const module = (name: string): string => JSON.stringify(new URL(`../../${name}`, import.meta.url).href)
+  const module = (name: string): string => JSON.stringify(new URL(`../../../${name}`, import.meta.url).href)
   const program = `
     const { openDatabase } = await import(${module('state/db/database.ts')})
     const { openWorldState } = await import(${module('state/world/world-state.ts')})
