@@ -6,12 +6,9 @@ import { encode } from '../../primitives/codec.ts'
 import { genesisAccountId } from '../../primitives/genesis.ts'
 import { createTransaction } from '../../primitives/transaction.ts'
 import { systemRandom } from '../../host/system.ts'
-import { createCluster, until } from '../helpers/cluster.ts'
+import { createCluster, elect, SLOW, until } from '../helpers/cluster.ts'
 import { keepingLogger } from '../helpers/log-lines.ts'
 import { testDirectory } from '../helpers/directory.ts'
-
-// So long an election timeout that no test below could pass by one.
-const SLOW = { tickMs: 50, electionTicks: 400 }
 
 t.setTimeout(290_000)
 
@@ -20,9 +17,7 @@ t.test('a leader stopped in order is followed at once, and the other takes write
   const cluster = await createCluster(testDirectory(t), 3, { consensus: SLOW, loggerOf: (i) => logs[i]!.logger })
   t.teardown(() => cluster.stop())
   const nodes = await Promise.all([0, 1, 2].map((i) => cluster.startNode(i)))
-  await until(() => nodes.every(({ parts }) => parts.network.raft.reachable().length === 2))
-  nodes[0]!.parts.driver.campaign()
-  const first = await cluster.leader()
+  const first = await elect(cluster, 0)
   const { term } = first.parts.driver.status
   await until(() => nodes.every(({ parts }) => parts.driver.status.leader === first.parts.config.node && parts.driver.status.committedIndex >= 1))
   await cluster.stopNode(nodes.indexOf(first))
@@ -39,9 +34,7 @@ t.test('a leader whose clock the others\' median leaves behind hands over and do
   const cluster = await createCluster(testDirectory(t), 3, { consensus: SLOW })
   t.teardown(() => cluster.stop())
   const nodes = await Promise.all([0, 1, 2].map((i) => cluster.startNode(i)))
-  await until(() => nodes.every(({ parts }) => parts.network.raft.reachable().length === 2))
-  nodes[0]!.parts.driver.campaign()
-  const first = await cluster.leader()
+  const first = await elect(cluster, 0)
   await until(() => nodes.every(({ parts }) => parts.driver.status.leader === first.parts.config.node && parts.driver.status.committedIndex >= 1))
   // As if the two others had said so: their clocks agree with each other and not with this one's.
   for (const { parts } of nodes) if (parts !== first.parts) for (let i = 0; i < 8; i++) first.parts.clocks.heard(parts.config.node, Date.now() + 60_000)

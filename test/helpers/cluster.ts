@@ -96,6 +96,8 @@ export async function createCluster(directory: string, count: number, options: {
     async stop() {
       // A node that rejoins looks for a snapshot until it is stopped, so stop it rather than wait for it.
       stopped = true
+      // No successor is left, and a leader would wait a whole election timeout for one.
+      if (options.consensus === SLOW) for (const node of nodes) node?.parts.driver.stop()
       const results = await Promise.allSettled(nodes.map((node) => node?.stop()))
       await Promise.all(rejoining)
       for (const result of results) if (result.status === 'rejected') throw result.reason
