@@ -98,7 +98,7 @@ t.test('a late node joins by snapshot under load, prunes, and serves what it lac
   t.teardown(() => shell.stop())
   const archive = join(directory, 'all.archive')
   t.match(await shell.run('archive', 'export', archive, '--data', processes.nodes[0]!.folder), { code: 0, stdout: /blocks 1 to \d+/ })
-  t.match(await shell.run('archive', 'import', archive, '--data', processes.nodes[LATE]!.folder), { code: 0, stdout: /serves them from its next start on/ })
+  t.match(await shell.run('archive', 'import', archive, '--data', processes.nodes[LATE]!.folder), { code: 0, stdout: /serves them after its next start/ })
   await processes.restart(LATE)
   const again = await callRpc(late(), 'chain_block', { height: joined })
   t.same(again.summary, blocks[1]!.summary, 'a pruned block comes back from the archive')
