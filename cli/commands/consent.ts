@@ -104,7 +104,7 @@ async function grant(options: GrantOptions): Promise<void> {
   if (options.json === true) printJson({ consent: toHex(consent), height: receipt.height })
   else {
     print(toHex(consent))
-    suggest(`the consent is in force; to end it early: stele consent revoke ${toHex(consent)} --wallet ${options.wallet}`)
+    suggest(`to revoke this consent later: stele consent revoke ${toHex(consent)} --wallet ${options.wallet}`)
   }
 }
 
