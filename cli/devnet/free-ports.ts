@@ -31,6 +31,7 @@ export async function mustBeFree(port: number): Promise<void> {
 
 function maybeListen(port: number): Promise<Server | undefined> {
   return new Promise((done) => {
-    const server = createServer().once('error', () => done(undefined)).listen(port, '127.0.0.1', () => done(server))
+    // A node may be dialling this port, and an open connection would keep `close` waiting.
+    const server = createServer((socket) => socket.destroy()).once('error', () => done(undefined)).listen(port, '127.0.0.1', () => done(server))
   })
 }
