@@ -25,7 +25,10 @@ t.test('stele/node has every name of the seven public paths', async (t) => {
     'genesis-file keys custodian-keys record-import institution wallet-store custodian-config'
   for (const path of paths.split(' ')) {
     const exported = Object.entries(await import(`../../node/${path}.ts`))
-    t.ok(exported.length > 0 && exported.every(([name, value]) => entry[name] === value), path)
+    t.ok(
+      exported.length > 0 && exported.every(([name, value]) => Reflect.get(entry, name) === value),
+      path,
+    )
   }
 })
 
