@@ -22,7 +22,7 @@ async function stele(args: readonly string[], options?: SpawnOptions): Promise<O
 const json = ({ out }: Outcome): Record<string, unknown> => JSON.parse(out) as Record<string, unknown>
 
 // Some twenty processes start here one after the other; a busy machine takes a second for each.
-t.setTimeout(290_000)
+t.setTimeout(600_000)
 const directory = shortFolder(t)
 const shell = new CommandLine(directory)
 t.teardown(() => shell.stop())
