@@ -60,7 +60,8 @@ t.test('installed from a tarball', async (t) => {
     JSON.parse(await run(ROOT, 'npm', 'pack', '--json', '--pack-destination', folder)),
   )
   const paths = packed.files.map(({ path }) => path)
-  t.strictSame(paths.filter((path) => !path.startsWith('dist/')).sort(), [
+  t.ok(paths.includes('docs/errors.md'), 'the manual is shipped')
+  t.strictSame(paths.filter((path) => !/^dist\/|^docs\/.*\.md$/.test(path)).sort(), [
     'LICENSE',
     'README.md',
     'examples/patient.json',
