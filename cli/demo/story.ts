@@ -122,7 +122,7 @@ export class Story {
       const { decision } = await this.#ask(RESEARCHER, this.#pick('Observation'), 'cohort study', 'HRESCH')
       must(decision === 'deny', 'a request without consent was permitted after the leader was lost')
       return performance.now() - since
-    }, (ms) => `the other nodes refused the request ${sayDuration(ms)} later`)
+    }, (ms) => `the other nodes kept working, and refused the request ${sayDuration(ms)} later`)
     if (isCustodian) await this.#restart(leader.id)
     await this.#read(isCustodian ? `${CLINICIAN.name} reads another test result` : `${CLINICIAN.name} reads another test result while that node is down`, this.#pick('Observation', 1))
     if (!isCustodian) await this.#restart(leader.id)

@@ -51,7 +51,7 @@ t.test('the demo shows refusal, grant, reading, loss of the leader, revocation, 
   t.equal(code, 0, output.slice(-2_000))
   for (const shown of [
     /asks for a test result without consent \(.*\): refused/, /✓ the patient lets Dr Rao read/, /decrypted from \d+ bytes/, /asks for a diagnosis, which the consent does not cover \(.*\): refused/,
-    /killing the leader node.*: the other nodes refused the request/, /Dr Rao asks for the same test result again \(.*\): refused/, /reuse an approval from before the revocation \(.*\): refused/,
+    /killing the leader node.*: the other nodes kept working, and refused the request/, /Dr Rao asks for the same test result again \(.*\): refused/, /reuse an approval from before the revocation \(.*\): refused/,
     /UTC: somebody at Lakeside Clinic, who gives the name "Dr Rao, Lakeside Clinic", asked to read a test result for treatment: allowed/, /each signed by at least 3 of 4 institutions/, /the whole demo took/,
   ]) t.match(output, shown)
   t.notMatch(output, /✗|failed/)
