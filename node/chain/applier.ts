@@ -44,6 +44,8 @@ export class Applier {
   #batch: Promise<void> = Promise.resolve()
   /** Ends the pause before a flush. */
   #hurry: () => void = () => {}
+  /** No pauses while `settled` waits: a backlog takes one flush for each snapshot boundary in it. */
+  #settling = false
   readonly #waiters = new Set<{ readonly index: number; readonly resolve: () => void }>()
   readonly #listeners = new Set<() => void>()
   #committed: { height: number; hash: Uint8Array }
@@ -92,10 +94,12 @@ export class Applier {
 
   /** Resolves when nothing waits any more: for whoever has stopped committing, since under a steady load that is never so. */
   async settled(): Promise<void> {
+    this.#settling = true
     while (this.#flushing !== undefined) {
       this.#hurry()
       await this.#flushing
     }
+    this.#settling = false
   }
 
   async #flush(): Promise<void> {
@@ -129,7 +133,7 @@ export class Applier {
 
   async #pause(): Promise<void> {
     const pauseMs = this.#intervalMs() - (performance.now() - this.#lastStartMs)
-    if (pauseMs <= 0) return new Promise((resolve) => { setImmediate(resolve) })
+    if (pauseMs <= 0 || this.#settling) return new Promise((resolve) => { setImmediate(resolve) })
     let timer: NodeJS.Timeout | undefined
     await new Promise<void>((resolve) => {
       timer = setTimeout(resolve, pauseMs)
