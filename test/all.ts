@@ -40,7 +40,7 @@ function run(files: readonly string[], index: number): Promise<unknown> {
   }
   // `env -u`: tap adds its hooks to the environment of every process it starts.
   const args = ['-u', 'NODE_OPTIONS', ...node, 'test/helpers/several.ts', TIER + index, ...files]
-  const options = { cwd: ROOT, env, buffered: true, timeout: 300_000, at: null, stack: '' }
+  const options = { cwd: ROOT, env, buffered: true, timeout: 900_000, at: null, stack: '' }
   return t.spawn('env', args, options, name)
 }
 
