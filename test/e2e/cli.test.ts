@@ -68,6 +68,8 @@ t.test('a running network: status, a transaction from the shell, its receipt, an
   t.match(sent, { code: 0 })
   const id = toHex(transaction.id)
   t.match(json(sent), { id, code: 'OK', final: true, height: 1 })
+  // Two of three nodes make a block final, so the third may not have it yet.
+  for (const i of [1, 2]) t.match(await stele(['tx', 'wait', id, ...rpc(i)]), { code: 0 })
   const [status, text, state, waited, unknown, here] = await Promise.all([
     stele(['status', '--cluster', '--json', ...rpc(1)]), stele(['status', '--cluster'], { env: { STELE_RPC: network.nodes[2]!.rpc } }), stele(['tx', 'status', id, ...rpc(1)]),
     stele(['tx', 'wait', id, '--until', 'committed', ...rpc(2)]), stele(['tx', 'wait', '0'.repeat(64), '--timeout', '0', ...rpc(0)]), stele(['status', '--json', ...rpc(0)]),
