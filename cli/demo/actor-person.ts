@@ -26,6 +26,7 @@ import { serveActor } from './actor-main.ts'
 import { INSTITUTIONS } from './people.ts'
 import { auditSentence } from './sentences.ts'
 import { TYPE_WORDS } from './words.ts'
+import { collectPages } from '../../client/pages.ts'
 
 /** What a person shows an institution to be enrolled: public keys, and the tag key that the two will share. */
 export interface Card { readonly signKey: Uint8Array; readonly sealKey: Uint8Array; readonly tagKey: Uint8Array }
@@ -65,7 +66,7 @@ serveActor({
     return { consent }
   },
   revoke: async ({ name, consent }: { name: string; consent: Uint8Array }) => ({ bundle: bundleOf((await revokeConsent(clientOf(name), consent)).bundle) }),
-  records: async ({ name }: { name: string }): Promise<OwnRecord[]> => (await listRecords(clientOf(name))).map((record) => ({
+  records: async ({ name }: { name: string }): Promise<OwnRecord[]> => (await currentRecords(clientOf(name))).map((record) => ({
     record: Buffer.from(record.record, 'hex'), type: typeOf(name, record), confidentiality: record.sections[1]?.confidentiality ?? 'V',
   })),
   ask: async ({ name, subject, record, purpose, details, auditors }: AskInput & { name: string }): Promise<AskResult> => {
@@ -127,4 +128,10 @@ async function save(name: string): Promise<void> {
   const path = join(own, 'wallet.json')
   await saveWallet(path, walletOf(name), passphrase, { replace: true, cost: KEYSTORE_TEST_COST })
   people.set(name, await openWallet(path, passphrase))
+}
+
+/** Lists the client's records. A local read could still lack those that were committed a moment ago. */
+function currentRecords(client: Client): ReturnType<typeof listRecords> {
+  const subject = Buffer.from(client.signer().id).toString('hex')
+  return collectPages((page) => client.callSigned('record_list', { subject, consistency: 'linearizable', ...page }))
 }
