@@ -36,12 +36,17 @@ t.test('two votes and two attestations of one member reach all members as eviden
   t.ok(cluster.nodes.every((each) => each!.parts.evidence.list.length === 0), 'honest elections leave no evidence')
 
   const { term } = driver.status
-  for (const candidate of [1, 3]) lines.broadcastVote(encode(signedVote, signVote(chain, signer, { term: term + 3, node, candidate })))
-  const { header, hash } = store.block(1)!
-  lines.broadcastAttestation(encode(attestationSchema, signAttestation(chain, node, signer, { ...contentOf({ header, hash }), block: new Uint8Array(32).fill(7) })))
+  const equivocate = (): void => {
+    for (const candidate of [1, 3]) lines.broadcastVote(encode(signedVote, signVote(chain, signer, { term: term + 3, node, candidate })))
+    const { header, hash } = store.block(1)!
+    lines.broadcastAttestation(encode(attestationSchema, signAttestation(chain, node, signer, { ...contentOf({ header, hash }), block: new Uint8Array(32).fill(7) })))
+  }
+  // A frame is lost if its connection is not open yet, or is being replaced.
+  equivocate()
+  const again = setInterval(equivocate, 1_000)
   const knows = (i: number): string[] => cluster.nodes[i]!.parts.evidence.list.map(({ proven }) => `${proven.kind} ${proven.node}`).sort()
   const all = [`attestation ${node}`, `vote ${node}`]
-  await until(() => [0, 2, 3].every((i) => knows(i).length === 2))
+  await until(() => [0, 2, 3].every((i) => knows(i).length === 2)).finally(() => clearInterval(again))
   for (const i of [0, 2, 3]) {
     t.same(knows(i), all)
     for (const { evidence } of cluster.nodes[i]!.parts.evidence.list) t.equal(verifyEvidence(chain, [rules.members], evidence).node, node)
