@@ -135,6 +135,7 @@ const HOMES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^(?:libp2p|@libp2p\/.*|@chainsafe\/libp2p-noise|@multiformats\/.*)$/, ['p2p']],
   [/^(?:fastify|@fastify\/.*|prom-client)$/, ['rpc']],
   [/^(?:csv-parse|read-excel-file|fflate)(?:\/.*)?$/, ['interop']],
+  [/^@cedar-policy\//, ['cedar']],
   [/^pino$/, ['host']],
   [/^commander$/, ['cli']],
   [/^yaml$/, ['host', 'keystore', 'datasets']],

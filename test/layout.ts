@@ -3,7 +3,7 @@
 const BELOW_NODE = 'host keystore consensus contracts p2p privacy state/* vault/* rpc'
 const RUNTIME_PARTS = `config signatures chain transactions snapshot archive sync membership
   divergence replication verify repair`
-const OUTSIDE_CLI = `${BELOW_NODE} client interop custodian institution datasets node/*`
+const OUTSIDE_CLI = `${BELOW_NODE} cedar client interop custodian institution datasets node/*`
 
 /** A folder of `node/` may import everything below the node, and these folders of `node/`. */
 const inNode = (folders = '') => `${BELOW_NODE} ${folders.replaceAll(/\w+/g, 'node/$&')}`
@@ -20,7 +20,8 @@ const ALLOWED: Record<string, string> = {
   privacy: '',
   interop: '',
   host: '',
-  contracts: 'privacy',
+  cedar: '',
+  contracts: 'privacy cedar',
   client: 'privacy',
   keystore: 'host privacy client',
   custodian: 'host keystore contracts privacy client vault vault/disk',

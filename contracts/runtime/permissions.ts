@@ -1,3 +1,8 @@
+/** The tables that `policyJudge` reads. */
+export const POLICY_READS = {
+  'membership.members': 'read', 'identity.accounts': 'read', 'identity.attributes': 'read', 'policy.current': 'read', 'policy.certified': 'read',
+} as const
+
 /**
  * Contract × table → read or write; what is not listed is closed. One table, so that a reviewer sees in one place who can change
  * what: only `consent` writes consents, only `records` writes records, only `membership` writes members and their keys, and `access` writes nothing at all.
@@ -18,7 +23,7 @@ export const PERMISSIONS = {
     'charts.heads': 'read', 'charts.marks': 'read',
   },
   access: {
-    'membership.members': 'read', 'identity.accounts': 'read', 'identity.attributes': 'read', 'consent.consents': 'read', 'consent.pairs': 'read',
+    ...POLICY_READS, 'consent.consents': 'read', 'consent.pairs': 'read',
     'records.records': 'read', 'records.versions': 'read', 'records.sections': 'read', 'records.corrections': 'read',
     'charts.heads': 'read', 'charts.rows': 'read', 'charts.dealings': 'read', 'charts.marks': 'read', 'charts.recoveries': 'read', 'charts.successors': 'read', 'charts.auditors': 'read',
   },
@@ -29,7 +34,7 @@ export const PERMISSIONS = {
     'charts.recoveries': 'write', 'charts.recoveryDelay': 'read', 'charts.successorVotes': 'write', 'charts.successors': 'write', 'charts.auditors': 'write',
   },
   anonymization: {
-    'membership.members': 'read', 'membership.roster': 'read', 'identity.accounts': 'read', 'identity.attributes': 'read',
+    ...POLICY_READS, 'membership.roster': 'read',
     'anonymization.datasets': 'write', 'anonymization.versions': 'write', 'anonymization.requests': 'write', 'anonymization.selections': 'write', 'anonymization.releases': 'write',
     'anonymization.attestations': 'write', 'anonymization.accepted': 'write', 'anonymization.budgets': 'write', 'anonymization.answers': 'write', 'anonymization.challenges': 'write',
     'anonymization.registrySize': 'write', 'anonymization.registry': 'write', 'anonymization.comparisons': 'write',
