@@ -1,6 +1,6 @@
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { formatCsvRecord } from '../../interop/csv/writer.ts'
+import { formatCsvRecord } from '../../primitives/csv-writer.ts'
 import { createDeidentifier } from '../../interop/deidentify/deidentifier.ts'
 import type { DeidentifierOptions } from '../../interop/deidentify/deidentifier.ts'
 import type { Mapping } from '../../interop/deidentify/mapping.ts'

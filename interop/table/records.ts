@@ -2,7 +2,7 @@
 import { parse } from 'csv-parse/sync'
 import { SteleError } from '../../primitives/error.ts'
 import { CSV_DELIMITERS } from '../csv/dialect.ts'
-import { restoreCell } from '../csv/formula.ts'
+import { restoreCell } from '../../primitives/csv-formula.ts'
 import { CSV_LIMITS } from '../csv/limits.ts'
 import { RecordParser } from '../csv/record-parser.ts'
 import { TableDecoder } from './encoding.ts'

@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { neutraliseCell, restoreCell } from '../../interop/csv/formula.ts'
+import { neutraliseCell, restoreCell } from '../../primitives/csv-formula.ts'
 import { CSV_LIMITS } from '../../interop/csv/limits.ts'
 import { createCsvReader } from '../../interop/csv/reader.ts'
 import type { CsvReaderOptions } from '../../interop/csv/reader.ts'
-import { formatCsvRecord } from '../../interop/csv/writer.ts'
+import { formatCsvRecord } from '../../primitives/csv-writer.ts'
 import { SteleError } from '../../primitives/error.ts'
 
 /** Reads text in chunks of so many bytes. */

@@ -29,7 +29,7 @@ import {
   refuseRepeatedPersons,
   withOneSpelling,
 } from '../../../datasets/federated/row-spellings.ts'
-import { neutraliseCell } from '../../../interop/csv/formula.ts'
+import { neutraliseCell } from '../../../primitives/csv-formula.ts'
 import { decode, encode } from '../../../primitives/codec.ts'
 import '../../helpers/home.ts'
 
