@@ -14,7 +14,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Hospital staff:': ['identity', 'staff', 'custodian', 'custody'],
   'Researchers and data stewards:': ['dataset', 'deidentify', 'anonymize'],
   'Node operators:': ['keygen', 'init', 'start', 'status', 'member', 'snapshot', 'archive', 'hold', 'recovery'],
-  'Auditors and developers:': ['verify', 'proof', 'tx'],
+  'Auditors and developers:': ['alerts', 'verify', 'proof', 'tx'],
 }
 const COMMANDS = Object.entries(GROUPS).flatMap(([group, names]) => names.map((name) => ({ name, group })))
 

@@ -4,6 +4,7 @@ import { chainIdOf, genesisMemberSet, type Genesis } from '../primitives/genesis
 import { certificateQuorum } from '../primitives/member-set.ts'
 import type { ProofAnchor } from '../primitives/proof-anchor.ts'
 import { decodeProofText, verifyProofBundle, type ProofBundle, type ProvenBundle } from '../primitives/proof-bundle.ts'
+import { decisionFacts } from './audit/decision-facts.ts'
 import { clientError } from './errors.ts'
 import { decodeEvents, type DecodedEvent } from './transaction.ts'
 
@@ -76,6 +77,7 @@ export function formatProofReport(report: ProofReport, mark = '✓'): string {
       `${mark} receipt       transaction ${receipt.transaction}`,
       `                ${receipt.code}, ${at(receipt)}, position ${receipt.position}`,
       ...receipt.events.map(({ contract, name }) => `                event ${contract}.${name}`),
+      ...decisionFacts(receipt.events).map(([label, value]) => `                ${label} ${value}`),
     ]),
     ...(state === undefined ? [] : [
       `${mark} state         key ${state.key}`,

@@ -7,6 +7,7 @@ import { certificateQuorum, type MemberSet } from '../primitives/member-set.ts'
 import { periodsFrom } from '../primitives/proof-anchor.ts'
 import { decodeProofText, verifyProofBundle } from '../primitives/proof-bundle.ts'
 import { receiptBundle, verifyReceipt as verifyBundle, type Receipt, type ReceiptBundle } from '../primitives/receipt.ts'
+import { decisionFacts } from './audit/decision-facts.ts'
 import { clientError } from './errors.ts'
 import { decodeEvents, type DecodedEvent } from './transaction.ts'
 import { anchorOf, type TrustAnchor } from './trust-anchor.ts'
@@ -97,5 +98,6 @@ export function formatReceiptReport(report: ReceiptReport): string {
     `  finality     ${report.attestedBy.length} of ${report.voters} voters attested (${report.needed} needed); ${history}`,
     `  attested by  ${who}`,
     ...report.events.map(({ contract, name }) => `  event        ${contract}.${name}`),
+    ...decisionFacts(report.events).map(([label, value]) => `  ${label.padEnd(13)}${value}`),
   ].join('\n')
 }

@@ -14,6 +14,7 @@ import type { Config } from './config/config.ts'
 import { ended, endedInTime } from '../host/shutdown.ts'
 import type { Executor } from './chain/executor.ts'
 import { isFork, readHold, writeHold } from './divergence/quarantine.ts'
+import { AlertService } from './alerts/alert-service.ts'
 import type { NodeCluster } from './api/cluster.ts'
 import { createRpcPorts } from './api/index.ts'
 import { ChartService } from './charts/chart-service.ts'
@@ -42,6 +43,7 @@ export class NodeProcess {
   #cluster: NodeCluster | undefined
   #charts: ChartService | undefined
   #monitor: PackMonitor | undefined
+  #alerts: AlertService | undefined
   #restarting: Promise<void> | undefined
   /** What is being started now; settles with it. */
   #busy: Promise<unknown> = Promise.resolve()
@@ -131,7 +133,9 @@ export class NodeProcess {
     this.#monitor.start()
     this.#directories = new DirectoryService(keys, { parts: this.#node.parts, logger: this.#logger })
     await this.#directories.start()
-    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, this.#directories, this.#monitor, this.#logger)
+    this.#alerts = new AlertService(this.#node.parts, { logger: this.#logger, metrics: this.#register })
+    this.#alerts.start()
+    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, this.#directories, this.#monitor, this.#alerts.log, this.#logger)
     cluster.start()
     served = ports
     this.#cluster = cluster
@@ -150,6 +154,7 @@ export class NodeProcess {
     this.#vault = undefined
     this.#cluster = undefined
     await this.#monitor?.stop()
+    await this.#alerts?.stop()
     await this.#node.stop()
   }
 

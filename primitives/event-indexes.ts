@@ -19,6 +19,8 @@ export const EVENT_INDEXES = {
   permitByCustodian: 0x1a,
   /** request (32) → encoded `opened` event: the packed entries that its decision opened. */
   openedByRequest: 0x1d,
+  /** custodian member (4) → each decision on one of its patients, and each break-glass, in short. */
+  activityByCustodian: 0x20,
 } as const
 
 export type EventIndex = keyof typeof EVENT_INDEXES

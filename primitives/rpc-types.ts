@@ -58,6 +58,12 @@ export interface RpcAuditEntry {
   readonly bundle: string | null
 }
 
+export interface RpcAuditedPatients {
+  readonly items: readonly string[]
+  /** pass it as `below` to continue */
+  readonly next: number | null
+}
+
 export interface RpcDecision {
   /** transaction id */
   readonly request: string
@@ -144,6 +150,33 @@ export interface RpcSignedHead {
   readonly timeMs: number
   /** attestation key of the node over nonce, request and head */
   readonly signature: string
+}
+
+export interface RpcAlert {
+  readonly kind: 'bulk-reading' | 'repeated-denials' | 'repeated-break-glass'
+  /** block height; 0 is genesis */
+  readonly height: number
+  readonly position: number
+  /** ms since the epoch, UTC */
+  readonly timeMs: number
+  /** block time of the first act that was counted */
+  readonly sinceMs: number
+  /** account id */
+  readonly requester: string
+  /** the threshold that was reached */
+  readonly count: number
+  /** the patients of the acts that were counted */
+  readonly patients: readonly string[]
+}
+
+export interface RpcAlerts {
+  readonly items: readonly RpcAlert[]
+  /** the list is complete up to this block; pass it as `afterHeight` */
+  readonly height: number
+  /** the node has later blocks */
+  readonly more: boolean
+  /** the committed block whose state the response shows */
+  readonly asOf: AsOf
 }
 
 export interface RpcBlock {
@@ -1178,6 +1211,18 @@ export interface SignedMethods {
     }
     readonly result: ProvenPage<RpcAuditEntry>
   }
+  /** Lists the patients of the caller's institution who have an audit trail. */
+  access_patients: {
+    readonly params: {
+      /** ms since the epoch, UTC */
+      readonly sinceMs?: number
+      /** `next` of the previous response */
+      readonly below?: number
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcAuditedPatients
+  }
   /** Checks a permit again before a key is released. */
   access_releaseCheck: {
     readonly params: {
@@ -1199,6 +1244,19 @@ export interface SignedMethods {
       readonly waitMs?: number
     }
     readonly result: RpcPermits
+  }
+  /** Lists the alerts about access to the patients of the caller's institution. */
+  alert_list: {
+    readonly params: {
+      /** ms since the epoch, UTC */
+      readonly sinceMs?: number
+      /** block height; 0 is genesis */
+      readonly afterHeight?: number
+      readonly waitMs?: number
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcAlerts
   }
   /** Returns the log of a chart: its packs with their labels, and its withdrawals and erasures. */
   chart_changes: {

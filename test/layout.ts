@@ -59,7 +59,8 @@ const ALLOWED: Record<string, string> = {
   'node/records': inNode('chain membership'),
   'node/charts': inNode('chain membership records'),
   'node/directory': inNode(),
-  'node/api': inNode('chain membership records directory charts runtime'),
+  'node/alerts': inNode(),
+  'node/api': inNode('alerts chain membership records directory charts runtime'),
   node: `${BELOW_NODE} node/*`,
 
   'cli/devnet': 'host keystore node/config',

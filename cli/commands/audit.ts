@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
-import { describeAudit, listAudit } from '../../client/actions/index.ts'
+import { describeAudit, getProof, listAudit } from '../../client/actions/index.ts'
 import type { DescribedEntry } from '../../client/actions/index.ts'
 import type { AuditEntry, AuditOptions as TrailOptions, AuditTrail, AuditWarning } from '../../client/actions/list-audit.ts'
 import type { Client } from '../../client/create-client.ts'
@@ -12,31 +12,27 @@ import { openedEvent } from '../../primitives/calls/chart-requests.ts'
 import { encode, toJson } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { receiptBundle } from '../../primitives/receipt.ts'
-import { entryText, openedEntryText } from '../support/audit-text.ts'
+import { entryText, gapText, openedEntryText, warningText } from '../support/audit-text.ts'
 import { integer, openPerson, personOptions, signingAs } from '../support/command-options.ts'
 import type { PersonOptions } from '../support/command-options.ts'
-import { explain, print, printJson, say, suggest } from '../support/output.ts'
+import { print, printJson, say, suggest } from '../support/output.ts'
 import { ownAccountId, prefixOf } from '../support/references.ts'
 import { hospitalName, isRelationGiven } from '../support/patient-accounts.ts'
 import { ownAccounts } from '../../client/charts/own-accounts.ts'
+import { mustBeWritable } from '../../host/files.ts'
+import { registerExport } from './audit-export.ts'
 
-interface AuditOptions extends PersonOptions { readonly subject?: Uint8Array; readonly limit?: number; readonly to?: number; readonly receipts?: string; readonly request?: string; readonly allHospitals?: boolean }
-
-const WARNINGS: Readonly<Record<AuditWarning['kind'], (count: number) => string>> = {
-  withheld: (count) => `omitted ${count} of these entries, which other nodes prove: ask the institution that runs it why`,
-  unproven: (count) => `returned ${count} entries whose proofs are invalid or could not be checked: do not trust it if this persists`,
-  silent: () => 'returned no list: entries that only this node reports are missing',
-  differs: () => 'returned a list that does not line up with the others, so some of its entries may be missing here: query it separately, with only its URL in --rpc',
-}
+interface AuditOptions extends PersonOptions { readonly subject?: Uint8Array; readonly limit?: number; readonly to?: number; readonly receipts?: string; readonly request?: string; readonly proof?: string; readonly allHospitals?: boolean }
 
 export function register(program: Command): void {
-  personOptions(program.command('audit')
+  const audit = personOptions(program.command('audit')
     .description('show who requested your records, and whether access was allowed')
     .option('--subject <patient>', 'the patient\'s name or account id, for auditors (default: your own account)', ownAccountId)
     .option('--limit <n>', 'approximate number of entries to show, newest first (default: 200)', integer(1, 10_000))
     .option('--to <height>', 'show entries up to this block, to page back (default: the latest block)', integer(1, Number.MAX_SAFE_INTEGER))
     .addOption(new Option('--request <id>', 'show one entry with every record that it opened, by its request id or a prefix').argParser(requestPrefix).conflicts('limit'))
     .addOption(new Option('--all-hospitals', 'show the trail of each of your patient accounts').conflicts(['relation', 'subject', 'request']))
+    .option('--proof <file>', 'with --request: save the entry\'s proof in this new file, for `stele verify proof`')
     .option('--receipts <dir>', 'save each entry\'s receipt in this folder (created if missing), for `stele verify receipt`'))
     .addHelpText('after', `
 This command verifies the proof of each entry. The requester's account, institution and role come
@@ -47,13 +43,18 @@ Examples:
   stele audit --wallet ana.json
   stele audit --as ana --all-hospitals
   stele audit --wallet ana.json --request 3fa9c1   the records that one request opened
+  stele audit --wallet ana.json --request 3fa9c1 --proof entry.json
+  stele audit export --wallet ana.json --out disclosures.csv
   stele audit --wallet ana.json --to 1041          entries up to block 1041
   stele audit --wallet auditor.json --subject HEX --receipts proofs/`)
     .action(run)
+  registerExport(audit)
 }
 
 async function run(options: AuditOptions, command: Command): Promise<void> {
   const { request, allHospitals = false } = options
+  if (options.proof !== undefined && request === undefined) throw new SteleError({ code: 'USAGE_CHOICE', message: '--proof saves one entry; name it with --request ID' })
+  if (options.proof !== undefined) mustBeWritable(options.proof)
   if (options.receipts !== undefined) mkdirSync(options.receipts, { recursive: true, mode: 0o700 })
   const person = await openPerson(options)
   const { client, wallet } = person
@@ -83,10 +84,15 @@ async function readTrail(client: Client, tagKey: Uint8Array | undefined, options
   const { entries: listed, warnings, next } = request === undefined ? await listAudit(client, part) : await findRequest(client, request, part)
   const isOwn = subject === undefined || equalBytes(subject, client.signer().id)
   const { entries, gaps } = await describeAudit(client, listed, { tagKey: isOwn ? tagKey : undefined })
-  for (const warning of warnings) say(`warning: ${warning.node} ${WARNINGS[warning.kind](warning.count)}`)
-  for (const { missing, error } of gaps) say(`warning: the ${missing} could not be looked up: ${explain(error)}`)
+  for (const warning of warnings) say(warningText(warning))
+  for (const gap of gaps) say(gapText(gap))
   if (options.receipts !== undefined) {
     for (const { bundle, decision } of entries) if (bundle !== undefined) writeFileSync(join(options.receipts, `${toHex(decision.request)}.receipt`), `${toHex(encode(receiptBundle, bundle))}\n`)
+  }
+  if (options.proof !== undefined) {
+    const { text } = await getProof(client, { transaction: entries[0]!.decision.request })
+    writeFileSync(options.proof, text, { mode: 0o600, flag: 'wx' })
+    say(`saved the proof; anyone can check it offline with: stele verify proof ${options.proof} --genesis FILE`)
   }
   return { entries, next }
 }

@@ -1,11 +1,12 @@
 /** Prints audit entries. What a requester typed is always quoted, on a line of its own. */
-import type { DescribedEntry } from '../../client/actions/index.ts'
+import type { AuditGap, DescribedEntry } from '../../client/actions/index.ts'
+import type { AuditWarning } from '../../client/actions/list-audit.ts'
 import type { AuditRecord } from '../../client/audit/opened-records.ts'
 import { typeNoun } from '../../client/audit/words.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import { printable } from '../../primitives/staff-directory.ts'
-import { bad, dim, table } from './output.ts'
+import { bad, dim, explain, table } from './output.ts'
 
 /** In a list, longer words are cut, so that they cannot wrap into something like another entry. */
 const QUOTED_MAX = 60
@@ -24,8 +25,24 @@ const NAME_PROBLEMS = {
   unavailable: 'the staff directory could not be fetched',
 } as const
 
+const WARNINGS: Readonly<Record<AuditWarning['kind'], (count: number) => string>> = {
+  withheld: (count) =>
+    `omitted ${count} of these entries, which other nodes prove: ask the institution that runs it why`,
+  unproven: (count) =>
+    `returned ${count} entries whose proofs are invalid or could not be checked: do not trust it if this persists`,
+  silent: () => 'returned no list: entries that only this node reports are missing',
+  differs: () =>
+    'returned a list that does not line up with the others, so some of its entries may be missing here: query it separately, with only its URL in --rpc',
+}
+
+export const warningText = ({ node, kind, count }: AuditWarning): string =>
+  `warning: ${node} ${WARNINGS[kind](count)}`
+
+export const gapText = ({ missing, error }: AuditGap): string =>
+  `warning: the ${missing} could not be looked up: ${explain(error)}`
+
 const short = (id: Uint8Array): string => toHex(id).slice(0, 12)
-const timeText = (ms: number): string =>
+export const timeText = (ms: number): string =>
   `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`
 
 function quoted(text: string, max: number): string {

@@ -2,11 +2,13 @@
  * The public actions of the SDK. Each value exported here is a function whose first parameter is the
  * client. `stele` exports it, and `steleActions` binds it.
  */
+export * from './alerts.ts'
 export * from './auditors.ts'
 export * from './check-account.ts'
 export * from './describe-audit.ts'
 export * from './consent-everywhere.ts'
 export * from './erase.ts'
+export * from './export-audit.ts'
 export * from './find-institutions.ts'
 export * from './get-checkpoint.ts'
 export * from './get-cluster-status.ts'

@@ -38,7 +38,7 @@ export function auditSentence(facts: SentenceFacts, viewer: Uint8Array): string 
   const isYours = equalBytes(viewer, decision.subject)
   const isOwn = equalBytes(decision.requester, decision.subject)
   const patient = isYours ? 'You' : 'The patient'
-  const who = isOwn ? patient : printable(requesterWords(facts))
+  const who = isOwn ? patient : requesterWords(decision.requester, facts.requester)
   const conjugate = (text: string): string =>
     isOwn && isYours ? text.replace(/^was /, 'were ') : text
   const whose = isYours ? 'your' : "the patient's"
@@ -61,9 +61,12 @@ export function auditSentence(facts: SentenceFacts, viewer: Uint8Array): string 
   return `${who} ${conjugate(verb.did)} ${records}${purpose}.`
 }
 
-function requesterWords({ decision, requester }: SentenceFacts): string {
-  if (requester === null) return `Account ${toHex(decision.requester).slice(0, 12)}`
-  const { kind, name, institution } = requester
+/** The subject of a sentence. It ends with a comma if it ends with a role. */
+export function requesterWords(account: Uint8Array, requester: Requester | null): string {
+  if (requester === null) return `Account ${toHex(account).slice(0, 12)}`
+  const { kind } = requester
+  const name = requester.name && printable(requester.name)
+  const institution = printable(requester.institution)
   const role = requester.role?.replaceAll('-', ' ')
   if (kind === 'institution') return institution
   if (kind === 'patient') return `A patient of ${institution}`
@@ -81,7 +84,7 @@ function nounOf({ type, class: coarse, confidentiality, internal }: AuditRecord)
   ]
 }
 
-const counted = (count: number, [one, many]: Noun): string =>
+export const counted = (count: number, [one, many]: Noun): string =>
   `${count.toLocaleString('en')} ${count === 1 ? one : many}`
 
 function recordWords(count: number, records: readonly AuditRecord[]): string {

@@ -14,6 +14,7 @@ import { accounts } from '../identity/accounts.ts'
 import { call, defineContract, pass, refuserOf } from '../runtime/contract.ts'
 import type { ApplyContext, CheckContext, IndexedEvent, IndexRow } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
+import { decisionActivity } from './activity.ts'
 import { authorityFor } from './authority.ts'
 import type { UseSources } from './authority.ts'
 import { grantOf, permittedEntries } from './chart-decision.ts'
@@ -119,7 +120,8 @@ const requestChart = call({
 
 /** What a decision opened is listed under its request, where it outlasts a pruned block. */
 function indexRows(event: IndexedEvent, reader: Reader): IndexRow[] {
-  if (event.name !== 'opened') return decisionRows(event, reader)
+  if (event.name !== 'opened')
+    return [...decisionRows(event, reader), ...decisionActivity(event, reader)]
   return [{ index: 'openedByRequest', owner: event.transactionId, value: event.data }]
 }
 

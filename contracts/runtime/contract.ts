@@ -63,6 +63,8 @@ export interface IndexedEvent {
   readonly name: string
   readonly data: Uint8Array
   readonly transactionId: Uint8Array
+  /** Block time. */
+  readonly timeMs: bigint
 }
 
 /** One row for the list of `owner`. The node adds the event's place in the chain to the key. */

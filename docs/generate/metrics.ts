@@ -35,6 +35,7 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_attestation_contradictions_total: 'Any increase: page. A member follows a different history ([runbook](runbooks.md#conflicting-attestations)).',
   stele_packs_at_risk: 'Above 0 for 10 min: page. One more failure makes records unreadable ([runbook](key-shares.md#repair)).',
   stele_key_recovery_open: '1: page. Cancel the recovery unless your institution started it ([runbook](key-shares.md#recover-a-lost-custodian)).',
+  stele_access_alerts: 'Above 0: notify the privacy officer, who runs `stele alerts` ([thresholds](audit.md#alerts)).',
   stele_vault_used_bytes: 'Above 80 % of `vault.bytesMax`: warn. A full vault refuses uploads.',
   stele_vault_damage_total: 'Any increase: page. The disk is corrupting data; the vault repairs it from other members.',
   stele_vault_copies_total: 'Outcome `failed` grows for 15 min: warn. New records may reach too few members.',

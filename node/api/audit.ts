@@ -6,13 +6,15 @@ import { decode, encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { receiptBundle } from '../../primitives/receipt.ts'
-import { isOfItsInstitution, readAccount, readerOf } from '../../contracts/index.ts'
+import { readAccount, readerOf } from '../../contracts/index.ts'
 import { isPageCursor, PAGE_LIMITS, readPage } from '../../state/db/indexes.ts'
 import type { AuditReader } from '../../rpc/methods/access.ts'
 import type { Caller, PageQuery, ProvenPageOf } from '../../rpc/ports.ts'
-import type { AuditEntry, Decision, Permit, Permits } from '../../rpc/shapes/access.ts'
+import type { AuditedPatients, AuditEntry, Decision, Permit, Permits } from '../../rpc/shapes/access.ts'
 import type { VaultService } from '../records/vault-service.ts'
+import { auditedPatients } from './audited-patients.ts'
 import { isCustodian } from './caller-rights.ts'
+import { maySeeChart } from './chart.ts'
 import type { Head } from './head.ts'
 import { Turns } from './turns.ts'
 import type { NodeView } from './node-view.ts'
@@ -46,6 +48,10 @@ export class NodeAudit implements AuditReader {
     const { rows, next } = await readPage(this.#node.parts.world.rows(), { space: 'auditBySubject', owner: fromHex(subject), order, atHeight: height, limit, ...(after === null ? {} : { after }) })
     const items = await this.#turns.each(rows, ({ height: at, position, value }) => this.entry(at, position, decode(decisionEvent, value)))
     return { items, next, firstHeight: this.#node.parts.store.floor, asOf: this.#head.at(height) }
+  }
+
+  patients(query: { readonly sinceMs: number; readonly below: number | undefined }, caller: Caller): Promise<AuditedPatients> {
+    return auditedPatients(this.#node.parts.world, query, caller)
   }
 
   async permits({ after, limit, waitMs }: { readonly after: { readonly height: number; readonly position: number }; readonly limit: number; readonly waitMs: number }, caller: Caller, signal: AbortSignal): Promise<Permits> {
@@ -83,10 +89,10 @@ export class NodeAudit implements AuditReader {
     if (after !== null && !isPageCursor(after)) throw new SteleError({ code: 'RPC_CURSOR_INVALID', message: 'the cursor is none of an audit trail' })
   }
 
-  /** The subject and the auditors of its institution. */
+  /** The subject and the auditors of its custodian. */
   mustSee(subject: string, caller: Caller): void {
     if (caller.account === subject) return
-    if (caller.kind !== 'auditor' || !isOfItsInstitution(readerOf(this.#node.parts.world.view()), fromHex(subject), caller)) throw new SteleError({ code: 'RPC_NOT_FOUND', message: 'there is no such thing, or it is not for the caller to know' })
+    if (caller.kind !== 'auditor' || !maySeeChart(readerOf(this.#node.parts.world.view()), fromHex(subject), caller)) throw new SteleError({ code: 'RPC_NOT_FOUND', message: 'there is no such thing, or it is not for the caller to know' })
   }
 
   /** As `mustSee`, for who was let in a while ago: the account may have been suspended since. */

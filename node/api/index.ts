@@ -1,11 +1,13 @@
 import type { Logger } from '../../primitives/ports.ts'
 import type { RpcPorts } from '../../rpc/methods/index.ts'
+import type { AlertLog } from '../alerts/alert-log.ts'
 import type { ChartService } from '../charts/chart-service.ts'
 import type { DirectoryService } from '../directory/directory-service.ts'
 import type { PackMonitor } from '../charts/pack-monitor.ts'
 import type { ReleaseCheck } from '../records/release-check.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import type { VaultService } from '../records/vault-service.ts'
+import { NodeAlerts } from './alerts.ts'
 import { NodeAudit } from './audit.ts'
 import { NodeCancel } from './cancel.ts'
 import { NodeChain } from './chain.ts'
@@ -23,7 +25,7 @@ import { NodeTransactions } from './transactions.ts'
 import { NodeMailbox, NodeVault } from './vault.ts'
 
 /** Everything RPC asks of a node. */
-export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: DirectoryService, monitor: PackMonitor, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
+export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: DirectoryService, monitor: PackMonitor, alerts: AlertLog, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
   const head = new Head(node)
   const readers = new NodeReaders(node, head)
   const transactions = new NodeTransactions(node, head)
@@ -38,6 +40,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     consents: { list: (patient, page, caller) => readers.consents(patient, page, caller) },
     note: new NodeNotes(node, charts.notes),
     vault: new NodeVault(node, vault, head), mailbox: new NodeMailbox(node, vault, release),
+    alert: new NodeAlerts(node, alerts, head),
     chart: new NodeChart(node, charts, head),
     directory: new NodeDirectory(node, directories),
     custody: new NodeCustody(node, monitor, head),

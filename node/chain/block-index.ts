@@ -15,7 +15,7 @@ export function indexRows(block: ExecutedBlock): IndexWrite[] {
   const reader = readerOf(layer)
   transactions.forEach(({ id }, position) => {
     receipts[position]!.events.forEach(({ contract, name, data }, ordinal) => {
-      const declared = registry.contract(contract, block.header.height)?.indexRows?.({ name, data, transactionId: id }, reader) ?? []
+      const declared = registry.contract(contract, block.header.height)?.indexRows?.({ name, data, transactionId: id, timeMs: block.header.timeMs }, reader) ?? []
       for (const row of declared) rows.push(orderedWrite(row.index, row.owner, { height, position, ordinal }, row.value))
     })
   })

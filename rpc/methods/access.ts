@@ -1,16 +1,18 @@
 import { Type } from 'typebox'
+import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import { toPageQuery, toProvenPage } from '../cursor.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF, SAMPLE_TIME_MS } from '../samples.ts'
-import { accountId, auth, cursor, hash, height, limit, order, provenPage, transactionId } from '../schema.ts'
-import { auditEntry, permits, releaseCheck } from '../shapes/access.ts'
+import { accountId, auth, cursor, hash, height, limit, order, provenPage, timeMs, transactionId } from '../schema.ts'
+import { auditedPatients, auditEntry, permits, releaseCheck } from '../shapes/access.ts'
 import { callerOf } from '../signed.ts'
-import type { AuditEntry, Permits, ReleaseCheck } from '../shapes/access.ts'
-import type { Caller, PageQuery, ProvenPageOf } from '../ports.ts'
+import type { AuditedPatients, AuditEntry, Permits, ReleaseCheck } from '../shapes/access.ts'
+import type { Caller, PageQuery, ProvenPageOf, ReadBarrier } from '../ports.ts'
 
 export interface AuditReader {
   /** Decisions about a subject, permits and denials alike, with proofs where final. */
   audit(subject: string, page: PageQuery, caller: Caller): Promise<ProvenPageOf<AuditEntry>>
+  patients(query: { readonly sinceMs: number; readonly below: number | undefined }, caller: Caller): Promise<AuditedPatients>
   /**
    * Final permits over records this caller is custodian of, in block order, strictly after `after`. Waits up to `waitMs` for the first when there is none.
    * `next` may stand beyond the last item when the blocks between hold no permit for the caller.
@@ -27,6 +29,7 @@ export interface ReleaseChecker {
 export interface AccessPorts {
   readonly audit: AuditReader
   readonly cluster: ReleaseChecker
+  readonly reads: ReadBarrier
 }
 
 const defineMethod = methodDefiner<AccessPorts>()
@@ -54,6 +57,22 @@ const accessAudit = defineMethod({
   handle: async (ports, params, context) => {
     const key = { method: 'access_audit', of: params.subject, order: params.order ?? 'newest' }
     return toProvenPage(key, await ports.audit.audit(params.subject, toPageQuery(key, params), callerOf(context)))
+  },
+})
+
+const accessPatients = defineMethod({
+  name: 'access_patients',
+  summary: 'Lists the patients of the caller\'s institution who have an audit trail.',
+  description: 'For auditors. `sinceMs` leaves out patients whose last decision ended before that time. A response may be empty although `next` is not null.',
+  params: { auth, sinceMs: Type.Optional(timeMs), below: Type.Optional(Type.Integer({ minimum: 0, maximum: 0xffff, description: '`next` of the previous response' })), consistency },
+  result: auditedPatients,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', ...FRESHNESS_ERRORS],
+  examples: [{ name: 'one patient', params: { auth: SAMPLE.auth }, result: { items: [SAMPLE.patient], next: null } }],
+  access: 'signed',
+  rateClass: 'heavy',
+  handle: async (ports, params, context) => {
+    await fresh(ports, params.consistency, context)
+    return ports.audit.patients({ sinceMs: params.sinceMs ?? 0, below: params.below }, callerOf(context))
   },
 })
 
@@ -98,4 +117,4 @@ const accessPermits = defineMethod({
     ports.audit.permits({ after: { height: afterHeight, position: afterPosition ?? 0xffff_ffff }, limit: items, waitMs }, callerOf(context), context.signal),
 })
 
-export const accessMethods = [accessAudit, accessReleaseCheck, accessPermits] as const
+export const accessMethods = [accessAudit, accessPatients, accessReleaseCheck, accessPermits] as const

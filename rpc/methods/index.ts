@@ -3,6 +3,7 @@ import type { Static } from 'typebox'
 import type { RequestVerifier } from '../ports.ts'
 import type { AnyMethod } from '../registry.ts'
 import { accessMethods, type AccessPorts } from './access.ts'
+import { alertMethods, type AlertPorts } from './alert.ts'
 import { chainMethods, type ChainPorts } from './chain.ts'
 import { chartMethods, type ChartPorts } from './chart.ts'
 import { clusterMethods, type ClusterPorts } from './cluster.ts'
@@ -26,6 +27,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & NotePorts
   & RecordPorts
   & AccessPorts
+  & AlertPorts
   & ChartPorts
   & CustodyPorts
   & VaultPorts
@@ -41,6 +43,7 @@ const methods = [
   ...noteMethods,
   ...recordMethods,
   ...accessMethods,
+  ...alertMethods,
   ...chartMethods,
   ...custodyMethods,
   ...vaultMethods,

@@ -20,6 +20,9 @@ export const auditEntry = record({
 })
 export type AuditEntry = Static<typeof auditEntry>
 
+export const auditedPatients = record({ items: Type.Array(accountId), next: nullable(Type.Integer({ minimum: 0, maximum: 0xffff, description: 'pass it as `below` to continue' })) })
+export type AuditedPatients = Static<typeof auditedPatients>
+
 /** A final permit for one who holds keys, with the proof it must check before it releases anything. */
 export const permit = record({ height, position: Type.Integer({ minimum: 0 }), timeMs, decision, bundle: hexUpTo(2 * 1024 * 1024, 'receipt bundle of the decision') })
 export type Permit = Static<typeof permit>

@@ -1,0 +1,153 @@
+/** Maps an audit entry to a FHIR R4 AuditEvent. */
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import type { ExportedEntry } from '../actions/export-audit.ts'
+import { CHART_URLS } from '../charts/bundle.ts'
+import { capacityOf } from './capacity.ts'
+import type { AuditCapacity } from './capacity.ts'
+import { descriptionOf, oneLine, proofOf, statedReasonOf } from './export-facts.ts'
+import type { Requester } from './requesters.ts'
+import { timeOf } from './trail-range.ts'
+
+export interface AuditEvent extends Readonly<Record<string, unknown>> {
+  readonly resourceType: 'AuditEvent'
+  /** The request id. */
+  readonly id: string
+}
+
+const DICOM = 'http://dicom.nema.org/resources/ontology/DCM'
+const PATIENT_RECORD = { system: DICOM, code: '110110', display: 'Patient Record' }
+const SECURITY_ALERT = { system: DICOM, code: '110113', display: 'Security Alert' }
+const OVERRIDE = { system: DICOM, code: '110127', display: 'Emergency Override Started' }
+
+const hl7 = (system: string, code: string): object => ({
+  system: `http://terminology.hl7.org/CodeSystem/${system}`,
+  code,
+})
+const concept = (system: string, code: string): object => ({ coding: [hl7(system, code)] })
+const identified = (kind: string, id: Uint8Array): object => ({
+  identifier: { system: `urn:stele:${kind}`, value: toHex(id) },
+})
+/** FHIR allows no empty string. */
+const detailsOf = (values: Readonly<Record<string, string>>): object[] =>
+  Object.entries(values).flatMap(([type, valueString]) =>
+    valueString === '' ? [] : [{ type, valueString }],
+  )
+
+const CAPACITY_ROLES: Readonly<Partial<Record<AuditCapacity, object>>> = {
+  guardian: { ...concept('v3-RoleClass', 'GUARD'), text: 'guardian' },
+  representative: { ...concept('v3-RoleCode', 'RESPRSN'), text: 'legal representative' },
+}
+
+export function auditEventOf(entry: ExportedEntry): AuditEvent {
+  const { decision, requester, source } = entry
+  const isPermit = decision.decision === 'permit'
+  const isEmergency = capacityOf(entry) === 'emergency'
+  const interaction = {
+    system: 'http://hl7.org/fhir/restful-interaction',
+    code: equalBytes(decision.record, WHOLE_CHART) ? 'search' : 'read',
+  }
+  const text = descriptionOf(entry).replaceAll(/[&<>]/g, (each) => `&#${each.charCodeAt(0)};`)
+  return {
+    resourceType: 'AuditEvent',
+    id: toHex(decision.request),
+    text: {
+      status: 'generated',
+      div: `<div xmlns="http://www.w3.org/1999/xhtml">${text}</div>`,
+    },
+    type: isEmergency ? SECURITY_ALERT : PATIENT_RECORD,
+    subtype: [isEmergency ? OVERRIDE : interaction],
+    action: 'R',
+    recorded: new Date(timeOf(entry)).toISOString(),
+    outcome: isPermit ? '0' : '4',
+    outcomeDesc: isPermit ? 'allowed' : 'refused',
+    purposeOfEvent: [concept('v3-ActReason', decision.purpose)],
+    agent: [
+      requestingAgent(entry),
+      ...(requester === null ? [] : [organization(requester, { text: "requester's institution" })]),
+      ...(source === null ? [] : [organization(source, concept('v3-ParticipationType', 'CST'))]),
+    ],
+    source: {
+      observer: { ...identified('chain', entry.chain), display: 'Stele ledger' },
+      type: [hl7('security-source-type', '6')],
+    },
+    entity: [
+      {
+        what: { type: 'Patient', ...identified('account', decision.subject) },
+        type: hl7('audit-entity-type', '1'),
+        role: hl7('object-role', '1'),
+      },
+      requestEntity(entry),
+      ...recordEntities(entry),
+    ],
+  }
+}
+
+function requestingAgent(entry: ExportedEntry): object {
+  const { decision, requester, opened } = entry
+  const isOwn = equalBytes(decision.requester, decision.subject)
+  const role = [
+    isOwn ? concept('v3-RoleClass', 'PAT') : CAPACITY_ROLES[capacityOf(entry)],
+    requester?.role ? { text: requester.role } : undefined,
+  ].filter(Boolean)
+  const bases = decision.decision === 'deny' || isOwn ? [] : (opened?.bases ?? [decision.basis])
+  const name = oneLine(requester?.name ?? '')
+  return {
+    type: concept('v3-ParticipationType', 'IRCP'),
+    ...(role.length > 0 && { role }),
+    who: identified('account', decision.requester),
+    ...(name !== '' && { name }),
+    requestor: true,
+    ...(bases.length > 0 && { policy: bases.map((id) => `urn:stele:basis:${toHex(id)}`) }),
+  }
+}
+
+function organization(
+  { member, institution }: Pick<Requester, 'member' | 'institution'>,
+  role: object,
+): object {
+  const identifier = { system: CHART_URLS.member, value: String(member) }
+  const who = { type: 'Organization', identifier, display: oneLine(institution) || String(member) }
+  return { role: [role], who, requestor: false }
+}
+
+function requestEntity(entry: ExportedEntry): object {
+  const { decision, height, count, details } = entry
+  return {
+    what: identified('request', decision.request),
+    type: hl7('audit-entity-type', '2'),
+    role: hl7('object-role', '21'),
+    detail: detailsOf({
+      block: String(height),
+      proof: proofOf(entry),
+      action: decision.action,
+      capacity: capacityOf(entry),
+      records: String(count ?? ''),
+      'stated-name': oneLine(details?.who ?? ''),
+      'stated-device': oneLine(details?.device ?? ''),
+      'stated-reason': statedReasonOf(entry),
+    }),
+  }
+}
+
+/** One for each kind of record, because a chart request opens up to thousands. */
+function recordEntities({ decision, records }: ExportedEntry): object[] {
+  const data = {
+    ...(!equalBytes(decision.record, WHOLE_CHART) && {
+      what: identified('record', decision.record),
+    }),
+    type: hl7('audit-entity-type', '2'),
+    role: hl7('object-role', '4'),
+  }
+  if (records.length === 0) return 'what' in data ? [data] : []
+  const kinds = groupBy(records, (each) => `${each.type} ${each.class} ${each.confidentiality}`)
+  return [...kinds.values()].map((kind) => {
+    const { type, class: coarse, confidentiality } = kind[0]!
+    return {
+      ...data,
+      securityLabel: [hl7('v3-Confidentiality', confidentiality)],
+      detail: detailsOf({ type: type ?? '', class: coarse, count: String(kind.length) }),
+    }
+  })
+}

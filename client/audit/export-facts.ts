@@ -1,0 +1,22 @@
+/** What both formats of an export say about an entry. */
+import { printable } from '../../primitives/staff-directory.ts'
+import type { ExportedEntry } from '../actions/export-audit.ts'
+import { auditSentence } from './sentence.ts'
+
+/** One line without control characters, which neither FHIR nor a terminal should get. */
+export const oneLine = (text: string): string =>
+  printable(text)
+    .replaceAll(/[\s\ufffe\uffff]+/g, ' ')
+    .trim()
+
+/** In the third person, whoever exports it. */
+export const descriptionOf = (entry: ExportedEntry): string =>
+  oneLine(auditSentence(entry, new Uint8Array()))
+
+export function proofOf({ bundle, timeMs }: ExportedEntry): string {
+  if (bundle !== undefined) return 'proven'
+  return timeMs === undefined ? 'block pruned, time approximate' : 'not final'
+}
+
+/** What the requester typed. Nobody has checked it. */
+export const statedReasonOf = ({ details }: ExportedEntry): string => oneLine(details?.reason ?? '')
