@@ -30,6 +30,7 @@ export type { Roster, Stage } from './membership/tables.ts'
 export * from './membership/validity.ts'
 export * from './records/read.ts'
 
+export { annotationsOf } from './runtime/annotations.ts'
 export { authorise } from './runtime/authorise.ts'
 export type { Authorisation, AuthorisationBlock, AuthorisationSources } from './runtime/authorise.ts'
 export { AUTHORISATION_CODES, BLOCK_CODES, isPassing, RUNTIME_CODES } from './runtime/codes.ts'

@@ -5,6 +5,9 @@
  */
 import { accessV2 } from './access/version-2.ts'
 import { charts } from './charts/contract.ts'
+import { consentV2 } from './consent/version-2.ts'
+import { emergency } from './emergency/contract.ts'
+import { guardians } from './guardians/contract.ts'
 import { identityV2 } from './identity/version-2.ts'
 import { membership } from './membership/contract.ts'
 import { recordsV2 } from './records/version-2.ts'
@@ -12,5 +15,9 @@ import type { Contract } from './runtime/contract.ts'
 
 /** Each protocol lists the newest version of every contract that has changed since protocol 1. */
 export const PROTOCOLS: readonly Contract[] = [
-  { ...membership, version: 2, brings: [identityV2, recordsV2, accessV2, charts] },
+  {
+    ...membership,
+    version: 2,
+    brings: [identityV2, consentV2, recordsV2, accessV2, charts, emergency, guardians],
+  },
 ]

@@ -4,6 +4,8 @@ import type { Client, SignedOptions } from '../client/create-client.ts'
 import { recheck } from '../contracts/access/recheck.ts'
 import { heads, marks } from '../contracts/charts/tables.ts'
 import { consents, pairKey, pairs } from '../contracts/consent/tables.ts'
+import { liveLists } from '../contracts/consent/directives.ts'
+import { activations } from '../contracts/membership/tables.ts'
 import { accounts } from '../contracts/identity/accounts.ts'
 import { records, sections } from '../contracts/records/tables.ts'
 import type { StateView } from '../contracts/runtime/ports.ts'
@@ -50,6 +52,8 @@ function keysOf(permit: DecisionEvent): Uint8Array[] {
     records.keyOf(record),
     ...permit.sections.map((section) => sections.keyOf(record, version, section)),
     heads.keyOf(subject),
+    liveLists.keyOf(subject),
+    activations.keyOf(),
     marks.keyOf(record),
   ]
 }

@@ -19,6 +19,10 @@ export const EVENT_INDEXES = {
   permitByCustodian: 0x1a,
   /** request (32) → encoded `opened` event: the packed entries that its decision opened. */
   openedByRequest: 0x1d,
+  /** request (32) → encoded explanation of its decision. */
+  explanationByRequest: 0x1e,
+  /** account (32) → encoded notice. An institution's account lists those for its privacy officers. */
+  noticeByAccount: 0x1f,
   /** custodian member (4) → each decision on one of its patients, and each break-glass, in short. */
   activityByCustodian: 0x20,
 } as const

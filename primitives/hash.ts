@@ -13,6 +13,7 @@ export const DOMAINS = [
   'account-card', 'staff-directory',
   'dealing', 'share-receipt', 'erasure-receipt', 'key-recovery', 'succession', 'slot-filler', 'entry', 'entry-key', 'share', 'share-root', 'share-key', 'share-release', 'holder-key', 'recovery-key', 'directory-key',
   'patient-note',
+  'local-purpose', 'staff-group', 'implicit-basis',
 ] as const
 export type Domain = (typeof DOMAINS)[number]
 

@@ -22,6 +22,8 @@ import type { WaitOptions } from './wait-for-receipt.ts'
 export interface ChartRequestInput {
   readonly subject: Uint8Array
   readonly purpose: Purpose
+  /** A purpose outside HL7's list, such as one study. Only a consent that names it then counts. */
+  readonly localPurpose?: { readonly system: string; readonly code: string }
   /** Who asks, on which device and why. Sealed to the patient and the auditors. */
   readonly details: AuditDetails
   /** Default: `read`. */

@@ -1,5 +1,6 @@
 /** The decision on one page of a chart, apart from the deposit of its details. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { localPurposeId } from '../../primitives/calls/directives.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { detailsHash } from '../../privacy/audit-details.ts'
@@ -19,7 +20,14 @@ export async function decideChart(
   options: SendOptions & WaitOptions,
 ): Promise<{ readonly decided: ChartDecision; deposit(): Promise<void> }> {
   checkAuditors(input)
-  const { subject, purpose, details, action = 'read', capacity = 'self' } = input
+  const {
+    subject,
+    purpose,
+    details,
+    action = 'read',
+    capacity = 'self',
+    localPurpose: local,
+  } = input
   const {
     part = action === 'query' ? 'descriptor' : 'body',
     readerKeys = createSealKeyPair(client.random),
@@ -43,6 +51,7 @@ export async function decideChart(
     part,
     action,
     purpose,
+    localPurpose: local === undefined ? null : localPurposeId(local.system, local.code),
     capacity,
     readerKey,
     detailsHash: detailsHash(salt, details),

@@ -3,125 +3,150 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
+import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
 import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
-import { decodeFlags, isInternal } from '../../primitives/calls/pack-labels.ts'
-import type { ChainParameters } from '../../primitives/genesis.ts'
+import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { custodianMember, hasChart } from '../charts/read.ts'
 import { heads, recoveries } from '../charts/tables.ts'
-import { liveConsents } from '../consent/basis.ts'
-import { coversUse } from '../consent/coverage.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Account } from '../identity/accounts.ts'
 import { takesPart } from '../membership/members.ts'
-import type { Reader } from '../runtime/table.ts'
+import { asClinician, asFamily, inEmergency } from './capacities.ts'
+import type { Judgement } from './capacities.ts'
+import { isUpTo } from './consent-judge.ts'
 import type { DenyReason } from './decision.ts'
-import { byPreference, entryMatcher } from './entry-matcher.ts'
-import { certifiedFacts, policyAllows } from './policy.ts'
+import { NOT_FOUND, RESTRICTED } from './verdict.ts'
+import type { Ground, UseSources, Verdict } from './verdict.ts'
+
+export type { Ground, UseSources }
 
 export interface ChartUse extends Pick<
   ChartRequest,
   'subject' | 'part' | 'action' | 'purpose' | 'capacity' | 'readerKey'
 > {
   readonly requester: Uint8Array
+  readonly localPurpose?: Uint8Array | null
 }
 
-export interface UseSources {
-  readonly reader: Reader
-  readonly timeMs: bigint
-  readonly parameters: Pick<ChainParameters, 'policy' | 'permitMsMax'>
-}
-
-/** A consent, a recovery, or the subject's own account. `until` is a block time, exclusive. */
-export interface Ground {
-  readonly id: Uint8Array
-  readonly until: bigint | undefined
-}
-
-export interface Authority {
+export interface Authority extends Judgement {
   readonly subject: Account
-  /** The ground that a permit names when it opens nothing. */
-  readonly preferred: Ground
+  /** An older version must also pass under the labels of the newest: a correction closes it. */
+  verdictOn(entry: ChartEntry): Verdict
   /** Undefined if the entry is closed to this use. */
   groundFor(entry: ChartEntry): Ground | undefined
 }
 
+/** A request that opens nothing, whatever the chart holds. */
+export type Denial = Pick<Judgement, 'overall' | 'policyVersion'>
+
+export const isAuthority = (outcome: Authority | Denial): outcome is Authority =>
+  'subject' in outcome
+
+const REASONS: Partial<Record<Verdict['cause'], DenyReason>> = {
+  policy: 'POLICY',
+  'no-capacity': 'POLICY',
+  'requester-suspended': 'REQUESTER_SUSPENDED',
+  'subject-suspended': 'SUBJECT_SUSPENDED',
+  'reader-key-in-use': 'READER_KEY_IN_USE',
+  action: 'ACTION_OPENS_NOTHING',
+  'not-found': 'NOT_FOUND',
+}
+
+export const reasonOf = ({ cause }: Verdict): DenyReason => REASONS[cause] ?? 'CONSENT'
+
+export const deny = (cause: Verdict['cause']): Denial => ({
+  overall: { cause },
+  policyVersion: null,
+})
+
 const isRecord = (entry: ChartEntry): boolean =>
   entry.state === 'live' && !isInternal(flagsOf(entry))
 
-const isUnrestricted = (entry: ChartEntry): boolean =>
-  decodeFlags(flagsOf(entry)).confidentiality === 'U'
-
-function onOneGround(
-  subject: Account,
-  ground: Ground,
-  opens: (entry: ChartEntry) => boolean,
-): Authority {
-  return { subject, preferred: ground, groundFor: (entry) => (opens(entry) ? ground : undefined) }
+function onOneGround(overall: Verdict, opens: (item: Labelled) => boolean = () => true): Judgement {
+  return {
+    overall,
+    policyVersion: null,
+    on: (items) => (items.every(opens) ? overall : RESTRICTED),
+  }
 }
 
 /**
  * The result does not depend on what the chart holds, so a permit does not tell that a record exists.
- * `only` limits the consents to those that an earlier decision named.
+ * `only` limits the grounds to those that an earlier decision named.
  */
+export function decideUse(
+  sources: UseSources,
+  use: ChartUse,
+  only?: readonly Uint8Array[],
+): Authority | Denial {
+  const { reader } = sources
+  const requester = reader.get(accounts, use.requester)
+  const subject = reader.get(accounts, use.subject)
+  if (requester === undefined || requester.suspended) return deny('requester-suspended')
+  if (!OPENING_ACTIONS.includes(use.action)) return deny('action')
+  if (use.action === 'query' && use.part === 'body') return deny('action')
+  if (subject === undefined || !hasChart(subject)) return deny('not-found')
+  if (reader.get(heads, use.subject)?.erased === true) return deny('not-found')
+
+  const judgement = judgementFor(sources, use, { requester, subject }, only)
+  if (!('on' in judgement) || judgement.overall.ground === undefined)
+    return { overall: judgement.overall, policyVersion: judgement.policyVersion }
+  const exists =
+    use.capacity === 'recovery' ? ({ state }: ChartEntry) => state !== 'erased' : isRecord
+  const verdictOn = (entry: ChartEntry): Verdict => {
+    if (!exists(entry)) return NOT_FOUND
+    const newest = newestOf(entry)
+    return judgement.on(newest === entry ? [entry] : [entry, newest])
+  }
+  return { ...judgement, subject, verdictOn, groundFor: (entry) => verdictOn(entry).ground }
+}
+
+/** As `decideUse`, for callers that need only the reason of a denial. */
 export function authorityFor(
   sources: UseSources,
   use: ChartUse,
   only?: readonly Uint8Array[],
 ): Authority | DenyReason {
-  const { reader, timeMs, parameters } = sources
-  const { action, purpose } = use
-  const requester = reader.get(accounts, use.requester)
-  const subject = reader.get(accounts, use.subject)
-  if (requester === undefined || requester.suspended) return 'REQUESTER_SUSPENDED'
-  if (!OPENING_ACTIONS.includes(action)) return 'ACTION_OPENS_NOTHING'
-  if (action === 'query' && use.part === 'body') return 'ACTION_OPENS_NOTHING'
-  if (subject === undefined || !hasChart(subject)) return 'NOT_FOUND'
-  if (reader.get(heads, use.subject)?.erased === true) return 'NOT_FOUND'
-  if (use.capacity === 'recovery') return recoveryAuthority(sources, use, requester, subject)
-  if (use.capacity !== 'self') return 'POLICY'
-  if (subject.suspended) return 'SUBJECT_SUSPENDED'
+  const outcome = decideUse(sources, use, only)
+  return isAuthority(outcome) ? outcome : reasonOf(outcome.overall)
+}
 
-  const own = { id: use.subject, until: undefined }
+function judgementFor(
+  sources: UseSources,
+  use: ChartUse,
+  { requester, subject }: Record<'requester' | 'subject', Account>,
+  only: readonly Uint8Array[] | undefined,
+): Judgement | Denial {
+  const { reader } = sources
+  const { capacity, localPurpose = null } = use
+  const asked = { ...use, localPurpose, custodian: custodianMember(reader, subject.member) }
+  if (capacity === 'recovery') return inRecovery(sources, asked, requester)
+  // A stolen wallet must not keep a clinician out in an emergency.
+  if (capacity === 'emergency') return inEmergency(sources, asked, subject.suspended, only)
+  if (capacity !== 'self' && capacity !== 'guardian') return deny('no-capacity')
+  if (subject.suspended) return deny('subject-suspended')
+  if (capacity === 'guardian') return asFamily(sources, asked, only)
+
+  const ground = { id: use.subject, until: undefined }
   if (subject.kind === 'institution') {
     // An institution's directory of practitioners and places is open to the whole network.
-    if (!takesPart(reader, requester.member)) return 'POLICY'
-    const opens = (entry: ChartEntry): boolean =>
-      isRecord(entry) && isUnrestricted(entry) && isUnrestricted(newestOf(entry))
-    return onOneGround(subject, own, opens)
+    if (!takesPart(reader, requester.member)) return deny('policy')
+    return onOneGround({ cause: 'directory', ground }, isUpTo('U'))
   }
-  if (equalBytes(use.requester, use.subject)) return onOneGround(subject, own, isRecord)
-
-  const facts = certifiedFacts(reader, use.requester, requester.member, timeMs)
-  if (!policyAllows(parameters.policy, purpose, facts)) return 'POLICY'
-  const consents = liveConsents(reader, use.subject, use.requester, requester.member)
-    .filter(({ terms }) => coversUse(terms, { timeMs, action, purpose }))
-    .filter(({ id }) => only?.some((each) => equalBytes(each, id)) ?? true)
-    .sort(byPreference)
-  if (consents.length === 0) return 'CONSENT'
-  const grounds = new Map(consents.map((each) => [each, { id: each.id, until: each.terms.until }]))
-  const match = entryMatcher(consents)
-  return {
-    subject,
-    preferred: grounds.get(consents[0]!)!,
-    groundFor(entry) {
-      const consent = isRecord(entry) ? match(entry) : undefined
-      return consent === undefined ? undefined : grounds.get(consent)
-    },
-  }
+  if (equalBytes(use.requester, use.subject)) return onOneGround({ cause: 'own', ground })
+  return asClinician(sources, asked, only)
 }
 
 /** A recovery opens every version that is not erased, but only to the key that was announced. */
-function recoveryAuthority(
+function inRecovery(
   { reader, timeMs }: UseSources,
-  use: ChartUse,
+  use: ChartUse & { readonly custodian: number },
   requester: Account,
-  subject: Account,
-): Authority | DenyReason {
-  const isCustodian =
-    requester.kind === 'institution' && custodianMember(reader, subject.member) === requester.member
+): Judgement | Denial {
+  const isCustodian = requester.kind === 'institution' && use.custodian === requester.member
   const recovery = isCustodian ? reader.get(recoveries, requester.member) : undefined
-  if (recovery === undefined || !equalBytes(recovery.key, use.readerKey)) return 'POLICY'
-  if (timeMs < recovery.from || timeMs >= recovery.until) return 'POLICY'
+  if (recovery === undefined || !equalBytes(recovery.key, use.readerKey)) return deny('no-capacity')
+  if (timeMs < recovery.from || timeMs >= recovery.until) return deny('no-capacity')
   const ground = { id: recovery.transaction, until: recovery.until }
-  return onOneGround(subject, ground, ({ state }) => state !== 'erased')
+  return onOneGround({ cause: 'custodian-recovery', ground })
 }

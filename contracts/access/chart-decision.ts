@@ -21,6 +21,8 @@ import { readerOf } from '../runtime/table.ts'
 import { authorityFor } from './authority.ts'
 import type { Authority, ChartUse, UseSources } from './authority.ts'
 import type { GoneCode } from './recheck.ts'
+import { NOT_FOUND } from './verdict.ts'
+import type { Ground, Verdict } from './verdict.ts'
 
 /** What a permit for packed entries says. */
 export interface Grant extends Pick<OpenedEvent, 'bases' | 'recipients' | 'packs' | 'more'> {
@@ -31,12 +33,13 @@ export interface Grant extends Pick<OpenedEvent, 'bases' | 'recipients' | 'packs
 export const partOf = ({ sections }: Pick<DecisionEvent, 'sections'>): EntryPart =>
   sections.includes(1) ? 'body' : 'descriptor'
 
-/** The entries that are selected and permitted, in the order of the chart. */
+/** The entries that are selected and permitted, in the order of the chart. `counts` gets every verdict. */
 export function permittedEntries(
   chart: Chart,
   authority: Authority,
   { capacity }: Pick<ChartUse, 'capacity'>,
   { classes, keys, changedAfter, after }: ChartSelection,
+  counts?: Map<Verdict, number>,
 ): ChartEntry[] {
   const named = new Set(keys.map(bytesToText))
   // Only the pack is looked up, not the slot, so a cursor cannot test whether a slot is in use.
@@ -45,6 +48,11 @@ export function permittedEntries(
   if (start === undefined) return []
   const isAfterCursor = ({ position, slot }: ChartEntry): boolean =>
     start === null || position > start || (position === start && slot > after!.slot)
+  const isOpen = (entry: ChartEntry): boolean => {
+    const verdict = authority.verdictOn(entry)
+    if (verdict !== NOT_FOUND) counts?.set(verdict, (counts.get(verdict) ?? 0) + 1)
+    return verdict.ground !== undefined
+  }
   return chart.entries.filter(
     (entry) =>
       (capacity === 'recovery' || entry === newestOf(entry)) &&
@@ -52,21 +60,36 @@ export function permittedEntries(
       isAfterCursor(entry) &&
       (named.size === 0 || named.has(bytesToText(entry.key))) &&
       (classes.length === 0 || classes.includes(decodeFlags(flagsOf(entry)).class)) &&
-      authority.groundFor(entry) !== undefined,
+      isOpen(entry),
   )
 }
 
+/** The end of a permit on these grounds. */
+export const permitEnd = ({ timeMs, parameters }: UseSources, grounds: readonly Ground[]): bigint =>
+  grounds.reduce(
+    (end, { until }) => (until !== undefined && until < end ? until : end),
+    timeMs + BigInt(parameters.permitMsMax),
+  )
+
 /** The permit for the first page of `entries`, all of which `authority` opens. */
 export function grantOf(
-  { reader, timeMs, parameters }: UseSources,
+  sources: UseSources,
   authority: Authority,
   entries: readonly ChartEntry[],
 ): Grant {
-  const byPack = groupBy(entries.slice(0, PAGE_LIMITS.entriesMax), ({ pack }) => pack)
-  const page = [...byPack].slice(0, PAGE_LIMITS.packsMax)
-  const opened = page.flatMap(([, list]) => list)
-  const used = new Set(opened.map((entry) => authority.groundFor(entry)!))
-  const grounds = used.size === 0 ? [authority.preferred] : [...used]
+  const { reader } = sources
+  const opened: ChartEntry[] = []
+  const used = new Set<Ground>()
+  let packCount = 0
+  for (const entry of entries.slice(0, PAGE_LIMITS.entriesMax)) {
+    const ground = authority.groundFor(entry)!
+    if (entry.pack !== opened.at(-1)?.pack && ++packCount > PAGE_LIMITS.packsMax) break
+    if (!used.has(ground) && used.size === PAGE_LIMITS.basesMax) break
+    used.add(ground)
+    opened.push(entry)
+  }
+  const page = [...groupBy(opened, ({ pack }) => pack)]
+  const grounds = used.size === 0 ? [authority.overall.ground!] : [...used]
   const packs = page.map(([{ pack, root }, list]): OpenedPack => {
     const dealing = dealingHash(reader.get(dealings, pack)!.current)
     return { pack, root, dealing, slots: list.map(({ slot }) => slot) }
@@ -76,10 +99,7 @@ export function grantOf(
     recipients: detailsRecipients(reader, authority.subject),
     packs,
     more: opened.length < entries.length,
-    untilMs: grounds.reduce(
-      (end, { until }) => (until !== undefined && until < end ? until : end),
-      timeMs + BigInt(parameters.permitMsMax),
-    ),
+    untilMs: permitEnd(sources, grounds),
   }
 }
 
@@ -96,7 +116,8 @@ export function recheckEntries(
   if (permit.decision !== 'permit') return { gone: 'PERMIT_NONE' }
   if (timeMs >= permit.until) return { gone: 'PERMIT_ENDED' }
   const reader = readerOf(view)
-  const use = { ...permit, part: partOf(permit), capacity: opened.capacity }
+  const { capacity, localPurpose } = opened
+  const use = { ...permit, part: partOf(permit), capacity, localPurpose }
   const authority = authorityFor(
     { reader, timeMs, parameters: readParameters(reader) },
     use,

@@ -1,20 +1,20 @@
 /**
- * Finds the consent that covers each entry of a chart, by the rule of `coversSection`. Each consent
- * is one bit, so the work follows the size of the chart and not the number of consents.
+ * Finds the grant that covers entries of a chart, by the rule of `coversSection`. Each grant is one
+ * bit, so the work follows the size of the chart and not the number of grants.
  */
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
-import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'
-import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
+import { memoize } from '../../primitives/memoize.ts'
 import type { Basis } from '../consent/basis.ts'
 
-/** A consent requires up to four groups of tags. Each group has a lane of one bit per consent. */
+/** A grant requires up to four groups of tags. Each group has a lane of one bit per grant. */
 const GROUPS = 4
 const LANE_BITS = 64n
 
-/** The order of `bestBasis`: the consent that ends last, then the lowest id. */
+/** The order of `bestBasis`: the grant that ends last, then the lowest id. */
 export function byPreference(
   { terms: a, id: first }: Basis,
   { terms: b, id: second }: Basis,
@@ -23,11 +23,10 @@ export function byPreference(
   return a.until > b.until ? -1 : 1
 }
 
-/**
- * Returns a function that gives the first of `consents` (64 at most) that covers an entry. An older
- * version must also pass under the labels of the newest, so a correction closes what it replaces.
- */
-export function entryMatcher(consents: readonly Basis[]): (entry: ChartEntry) => Basis | undefined {
+/** Returns a function that gives the first of `consents` (64 at most) that covers all its items. */
+export function entryMatcher(
+  consents: readonly Basis[],
+): (items: readonly Labelled[]) => Basis | undefined {
   const bitsByTag = new Map<string, bigint>()
   let withoutGroup = 0n
   consents.forEach(({ terms }, number) => {
@@ -41,7 +40,7 @@ export function entryMatcher(consents: readonly Basis[]): (entry: ChartEntry) =>
     }
   })
 
-  const byFlags = memo((flags: number): bigint => {
+  const byFlags = memoize((flags: number): bigint => {
     const { class: coarse, confidentiality } = decodeFlags(flags)
     return consents.reduce((bits, { terms }, number) => {
       const fits =
@@ -50,15 +49,19 @@ export function entryMatcher(consents: readonly Basis[]): (entry: ChartEntry) =>
       return fits ? bits | (1n << BigInt(number)) : bits
     }, 0n)
   })
-  const byIndex = memo(({ tags }: PackLabels) => tags.map((tag) => bitsByTag.get(bytesToText(tag))))
-  const firstOf = memo((bits: bigint) => consents.find((_, n) => ((bits >> BigInt(n)) & 1n) === 1n))
+  const byIndex = memoize(({ tags }: PackLabels) =>
+    tags.map((tag) => bitsByTag.get(bytesToText(tag))),
+  )
+  const firstOf = memoize((bits: bigint) =>
+    consents.find((_, n) => ((bits >> BigInt(n)) & 1n) === 1n),
+  )
 
-  const covering = (entry: ChartEntry): bigint => {
-    let bits = byFlags(flagsOf(entry))
+  const covering = ({ labels, at }: Labelled): bigint => {
+    let bits = byFlags(labels.flags[at]!)
     if (bitsByTag.size === 0 || bits === 0n) return bits
-    const tagBits = byIndex(entry.labels)
+    const tagBits = byIndex(labels)
     let met = withoutGroup
-    for (const index of entry.labels.indexes[entry.at]!) {
+    for (const index of labels.indexes[at]!) {
       const found = tagBits[index]
       if (found !== undefined) met |= found
     }
@@ -66,16 +69,5 @@ export function entryMatcher(consents: readonly Basis[]): (entry: ChartEntry) =>
     return bits
   }
 
-  return (entry) => {
-    const newest = newestOf(entry)
-    return firstOf(newest === entry ? covering(entry) : covering(entry) & covering(newest))
-  }
-}
-
-function memo<K, V>(compute: (key: K) => V): (key: K) => V {
-  const known = new Map<K, V>()
-  return (key) => {
-    if (!known.has(key)) known.set(key, compute(key))
-    return known.get(key)!
-  }
+  return (items) => firstOf(items.reduce((bits, item) => bits & covering(item), -1n))
 }

@@ -1,10 +1,10 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { AccessRequest } from '../../primitives/calls/access.ts'
+import type { Section } from '../../primitives/calls/records.ts'
 import type { ChainParameters } from '../../primitives/genesis.ts'
 import { liveConsents } from '../consent/basis.ts'
 import type { Basis } from '../consent/basis.ts'
-import { labelsOf, MOST_CLOSED } from '../consent/coverage.ts'
-import type { SectionLabels } from '../consent/coverage.ts'
+import { labelsOf as sectionLabelsOf, MOST_CLOSED } from '../consent/coverage.ts'
 import { accounts } from '../identity/accounts.ts'
 import { correctionsOf } from '../records/corrections.ts'
 import { records, sections as sectionTable } from '../records/tables.ts'
@@ -16,12 +16,12 @@ export type Asked = Pick<AccessRequest, 'subject' | 'record' | 'version' | 'sect
 export interface FactSources { readonly reader: Reader; readonly timeMs: bigint; readonly parameters: Pick<ChainParameters, 'policy' | 'permitMsMax'>; readonly readerKeyInUse: boolean }
 
 /** The version asked for with the labels of its sections; undefined when any part does not exist or belongs to another subject. */
-function resolve(reader: Reader, asked: Asked): { readonly version: number, readonly sections: readonly SectionLabels[] } | undefined {
+export function resolveSections<L>(reader: Reader, asked: Asked, labelsOf: (section: Section) => L, mostClosed: L): { readonly version: number, readonly sections: readonly L[] } | undefined {
   const record = reader.get(records, asked.record)
   if (record === undefined || !equalBytes(record.subject, asked.subject)) return undefined
   const version = asked.version === 0 ? record.current : asked.version
   const corrections = correctionsOf(reader, record, asked.record, version)
-  const found: SectionLabels[] = []
+  const found: L[] = []
   for (const number of asked.sections) {
     const section = reader.get(sectionTable, asked.record, version, number)
     if (section === undefined) return undefined
@@ -30,7 +30,7 @@ function resolve(reader: Reader, asked: Asked): { readonly version: number, read
     for (const correction of corrections) {
       if (number >= correction.widest) continue
       const corrected = reader.get(sectionTable, asked.record, correction.version, number)
-      found.push(corrected === undefined ? MOST_CLOSED : labelsOf(corrected))
+      found.push(corrected === undefined ? mostClosed : labelsOf(corrected))
     }
   }
   return { version, sections: found }
@@ -41,7 +41,7 @@ export function gatherFacts({ reader, timeMs, parameters, readerKeyInUse }: Fact
   const account = reader.get(accounts, requester)
   const subject = reader.get(accounts, asked.subject)
   const member = account?.member ?? 0
-  const resolved = resolve(reader, asked)
+  const resolved = resolveSections(reader, asked, sectionLabelsOf, MOST_CLOSED)
   const consents: Basis[] = liveConsents(reader, asked.subject, requester, member)
   return {
     version: resolved?.version ?? asked.version,

@@ -1,42 +1,28 @@
 /** Finds a single record in either format, and applies withdrawals and erasures to format 1. */
-import { bytesToText } from '../../primitives/bytes.ts'
-import { flagsOf, historyOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import { flagsOf, historyOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { decodeFlags, isIdInChart } from '../../primitives/calls/pack-labels.ts'
+import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
+import { isIdInChart, isInternal } from '../../primitives/calls/pack-labels.ts'
 import { readChart } from '../charts/read.ts'
 import { heads, marks } from '../charts/tables.ts'
-import type { SectionLabels } from '../consent/coverage.ts'
-import type { DecisionFacts } from './decision.ts'
-import { gatherFacts } from './facts.ts'
-import type { Asked, FactSources } from './facts.ts'
+import type { Reader } from '../runtime/table.ts'
+import { resolveSections } from './facts.ts'
+import type { Asked } from './facts.ts'
+import { sectionLabels, UNKNOWN_SECTION } from './section-labels.ts'
 
 export interface Located {
   readonly version: number
-  readonly facts: DecisionFacts
+  /** The labels of what is asked for, and of its corrections. All must pass. */
+  readonly items: readonly Labelled[]
   /** Set if the version asked for is in a pack. */
   readonly entry?: ChartEntry
 }
 
-function labelsOfEntry(entry: ChartEntry): SectionLabels {
-  const { class: coarse, confidentiality } = decodeFlags(flagsOf(entry))
-  return { class: coarse, confidentiality, tags: new Set(tagsOf(entry).map(bytesToText)) }
-}
-
-/** As `gatherFacts`, and with the same result for a subject that has no chart. */
-export function locateRecord(sources: FactSources, requester: Uint8Array, asked: Asked): Located {
-  const { reader } = sources
-  const found = gatherFacts(sources, requester, asked)
-  const { facts } = found
-  // Without a consent the request is denied anyway, and must not cost the reading of a whole chart.
-  if (facts.consents.length === 0 && !facts.requester.isSubject) return found
-  const head = reader.get(heads, asked.subject)
-  if (head === undefined) return found
-  const withLabels = (sections: DecisionFacts['sections']): DecisionFacts => ({
-    ...facts,
-    sections,
-  })
-  const absent = { version: asked.version, facts: withLabels(undefined) }
-  if (head.erased) return absent
+/** Undefined if the record, the version or a section does not exist, or is closed to everyone. */
+export function locateRecord(reader: Reader, asked: Asked): Located | undefined {
+  const found = resolveSections(reader, asked, sectionLabels, UNKNOWN_SECTION)
+  const older = found && { version: found.version, items: found.sections }
+  if (reader.get(heads, asked.subject) === undefined) return older
 
   const mark = reader.get(marks, asked.record)
   const mayBePacked = mark?.continued === true || isIdInChart(asked.subject, asked.record)
@@ -45,13 +31,12 @@ export function locateRecord(sources: FactSources, requester: Uint8Array, asked:
   const entry =
     asked.version === 0 ? newest : history.find(({ version }) => version === asked.version)
   if (entry !== undefined) {
-    const exists = entry.state === 'live' && !decodeFlags(flagsOf(entry)).internal
+    const exists = entry.state === 'live' && !isInternal(flagsOf(entry))
     // A packed record has a descriptor and a body: sections 0 and 1.
-    if (!exists || asked.sections.some((number) => number > 1)) return absent
-    return { version: entry.version, facts: withLabels([entry, newest!].map(labelsOfEntry)), entry }
+    if (!exists || asked.sections.some((number) => number > 1)) return undefined
+    return { version: entry.version, items: [entry, newest!], entry }
   }
-  if (facts.sections === undefined || (mark?.state ?? 'live') !== 'live') return absent
-  if (newest === undefined) return found
+  if (older === undefined || (mark?.state ?? 'live') !== 'live') return undefined
   // A packed version is a correction: it closes the versions in format 1 too.
-  return { version: found.version, facts: withLabels([...facts.sections, labelsOfEntry(newest)]) }
+  return newest === undefined ? older : { ...older, items: [...older.items, newest] }
 }

@@ -6,24 +6,24 @@ import { concatBytes } from '../../primitives/bytes.ts'
 import { accessCalls, decisionEvent } from '../../primitives/calls/access.ts'
 import type { AccessRequest, DecisionEvent } from '../../primitives/calls/access.ts'
 import { openedEvent, WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
-import type { Capacity } from '../../primitives/calls/chart-requests.ts'
+import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
 import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
 import { hash } from '../../primitives/hash.ts'
 import { readChart } from '../charts/read.ts'
-import { accounts } from '../identity/accounts.ts'
-import { call, defineContract, pass, refuserOf } from '../runtime/contract.ts'
-import type { ApplyContext, CheckContext, IndexedEvent, IndexRow } from '../runtime/contract.ts'
+import { call, defineContract, pass, refuserOf, sourcesOf } from '../runtime/contract.ts'
+import type { ApplyContext, IndexedEvent, IndexRow } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { decisionActivity } from './activity.ts'
-import { authorityFor } from './authority.ts'
-import type { UseSources } from './authority.ts'
-import { grantOf, permittedEntries } from './chart-decision.ts'
+import { decideUse, isAuthority } from './authority.ts'
+import { grantOf, permitEnd, permittedEntries } from './chart-decision.ts'
 import type { Grant } from './chart-decision.ts'
 import { ACCESS_CODES } from './codes.ts'
 import { access, REQUEST_COST } from './contract.ts'
-import { decide } from './decision.ts'
-import { locateRecord } from './locate.ts'
+import { explain } from './explain.ts'
+import type { Reasons } from './explain.ts'
 import { indexRows as decisionRows } from './queries.ts'
+import { decideRecord } from './record-decision.ts'
+import type { Verdict } from './verdict.ts'
 
 const refuse = refuserOf(ACCESS_CODES)
 
@@ -31,12 +31,6 @@ const refuse = refuserOf(ACCESS_CODES)
 const CHART_REQUEST_COST = 20_000
 
 type Outcome = Pick<DecisionEvent, 'version' | 'basis' | 'until'> | undefined
-
-const sourcesOf = (context: CheckContext): UseSources => ({
-  reader: context,
-  timeMs: context.block.timeMs,
-  parameters: context.block.parameters,
-})
 
 function emitDecision(context: ApplyContext, asked: AccessRequest, permit: Outcome): void {
   const { subject, record, sections, action, purpose, readerKey, detailsHash } = asked
@@ -61,13 +55,25 @@ function emitDecision(context: ApplyContext, asked: AccessRequest, permit: Outco
   })
 }
 
-function emitOpened(context: ApplyContext, capacity: Capacity, grant: Grant | undefined): void {
+function emitOpened(
+  context: ApplyContext,
+  { capacity, localPurpose }: Pick<ChartRequest, 'capacity' | 'localPurpose'>,
+  grant: Grant | undefined,
+): void {
   const { bases = [], recipients = [], packs = [], more = false } = grant ?? {}
-  const request = context.transactionId
-  context.emit('opened', openedEvent, { request, capacity, bases, recipients, packs, more })
+  const asked = { request: context.transactionId, capacity, localPurpose }
+  context.emit('opened', openedEvent, { ...asked, bases, recipients, packs, more })
 }
 
-const request = call<AccessRequest, { readonly permit?: Outcome; readonly grant?: Grant }>({
+interface Decided extends Reasons {
+  readonly permit?: Outcome
+  readonly grant?: Grant
+}
+
+const alone = (verdict: Verdict, entries: number): Reasons['counts'] =>
+  new Map([[verdict, entries]])
+
+const request = call<AccessRequest, Decided>({
   args: accessCalls.request,
   fixedCost: ({ sections }) => REQUEST_COST.base + REQUEST_COST.perSection * sections.length,
   check(context, args) {
@@ -76,45 +82,48 @@ const request = call<AccessRequest, { readonly permit?: Outcome; readonly grant?
     }
     const { account } = context.caller
     const sources = sourcesOf(context)
-    const readerKeyInUse = context.isClaimed(concatBytes(account, args.readerKey))
-    const { version, facts, entry } = locateRecord({ ...sources, readerKeyInUse }, account, args)
-    const decision = decide(facts, (count) => context.compared(count))
-    if (decision.decision === 'deny') return pass({})
-    const permit = { version, basis: decision.basis, until: decision.untilMs }
-    if (entry === undefined) return pass({ permit })
-    const ground = { id: decision.basis, until: decision.untilMs }
-    const subject = context.get(accounts, args.subject)!
-    const authority = { subject, preferred: ground, groundFor: () => ground }
-    return pass({ permit, grant: grantOf(sources, authority, [entry]) })
+    const { verdict, permitted, ...reasons } = decideRecord(sources, account, args)
+    if (permitted === undefined) return pass({ ...reasons, counts: alone(verdict, 0) })
+    if (context.isClaimed(concatBytes(account, args.readerKey)))
+      return pass({ ...reasons, counts: alone({ cause: 'reader-key-in-use' }, 0) })
+    const { version, entry, authority } = permitted
+    const ground = verdict.ground!
+    const permit = { version, basis: ground.id, until: permitEnd(sources, [ground]) }
+    const grant = entry && grantOf(sources, authority, [entry])
+    return pass({ ...reasons, counts: alone(verdict, 1), permit, ...(grant && { grant }) })
   },
-  apply(context, args, { permit, grant }) {
+  apply(context, args, decided) {
+    const { permit, grant, capacity } = decided
     emitDecision(context, args, permit)
     // Whether a denial has this event depends on the id alone, not on what exists.
     if (grant !== undefined || isIdInChart(args.subject, args.record))
-      emitOpened(context, 'self', grant)
+      emitOpened(context, { capacity, localPurpose: null }, grant)
+    explain(context, args.subject, permit !== undefined, decided)
   },
 })
 
-const requestChart = call({
+const requestChart = call<ChartRequest, Decided>({
   args: accessCalls.requestChart,
   fixedCost: () => CHART_REQUEST_COST,
   check(context, args) {
     const sources = sourcesOf(context)
-    const authority = authorityFor(sources, { ...args, requester: context.caller.account })
-    if (typeof authority === 'string') return pass<Grant | undefined>(undefined)
-    const entries = permittedEntries(
-      readChart(context, args.subject),
-      authority,
-      args,
-      args.selection,
-    )
-    return pass(grantOf(sources, authority, entries))
+    const authority = decideUse(sources, { ...args, requester: context.caller.account })
+    const { overall, policyVersion } = authority
+    const reasons = { capacity: args.capacity, policyVersion, counts: alone(overall, 0) }
+    if (!isAuthority(authority)) return pass(reasons)
+    const counts = new Map<Verdict, number>()
+    const chart = readChart(context, args.subject)
+    const entries = permittedEntries(chart, authority, args, args.selection, counts)
+    const grant = grantOf(sources, authority, entries)
+    return pass({ ...reasons, ...(counts.size > 0 && { counts }), grant })
   },
-  apply(context, args, grant) {
+  apply(context, args, decided) {
+    const { grant } = decided
     const sections = args.part === 'body' ? [0, 1] : [0]
     const permit = grant && { version: 0, basis: grant.bases[0]!, until: grant.untilMs }
     emitDecision(context, { ...args, record: WHOLE_CHART, version: 0, sections }, permit)
-    emitOpened(context, args.capacity, grant)
+    emitOpened(context, args, grant)
+    explain(context, args.subject, permit !== undefined, decided)
   },
 })
 

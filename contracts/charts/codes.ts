@@ -2,6 +2,7 @@
 import { refuserOf } from '../runtime/contract.ts'
 
 export const CHARTS_CODES = {
+  COLLECTION_REFUSED: 'the patient has forbidden the collection of some of this data; leave it out',
   NOT_CUSTODIAN:
     'the account or pack is unknown, or the caller is not the institution that keeps its chart',
   ERASE_NOT_PERMITTED: 'only the patient, or the institution that keeps the chart, can erase',

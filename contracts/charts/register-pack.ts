@@ -12,12 +12,14 @@ import {
   ascendBelow,
   firstHalf,
   isIdInChart,
+  isInternal,
   PACK_LIMITS,
 } from '../../primitives/calls/pack-labels.ts'
+import { collectionRefusal } from '../access/writes.ts'
 import { receiptFault, receiptProofs } from '../records/receipts.ts'
 import type { Stored } from '../records/receipts.ts'
 import { records } from '../records/tables.ts'
-import { call, pass } from '../runtime/contract.ts'
+import { call, pass, sourcesOf } from '../runtime/contract.ts'
 import type { CheckContext } from '../runtime/contract.ts'
 import { refuse } from './codes.ts'
 import type { ChartsCode } from './codes.ts'
@@ -61,6 +63,21 @@ function originalsFault(
   return undefined
 }
 
+/** Repacking a format 1 record collects nothing new, and nor does the custodian's backup. */
+function collectsRefused(
+  context: CheckContext,
+  { subject, labels, originals }: RegisterPackArgs,
+): boolean {
+  const isRefused = collectionRefusal(sourcesOf(context), subject, context.caller.account)
+  const continued = new Set(originals.map(({ record }) => bytesToText(firstHalf(record))))
+  return labels.keys.some(
+    (key, at) =>
+      isRefused({ labels, at }) &&
+      !isInternal(labels.flags[at]!) &&
+      !continued.has(bytesToText(key)),
+  )
+}
+
 /** Part 0 replaces an incomplete import. A later part must follow the parts before it. */
 function sequenceFault({ head, bytes }: Appendix, args: RegisterPackArgs): ChartsCode | undefined {
   const { id, part } = args.import
@@ -85,6 +102,7 @@ export const registerPack = call({
     if (!isWellFormed(args) || context.get(packs, pack) !== undefined) return refuse('PACK_INVALID')
     const outdated = originalsFault(context, args)
     if (outdated !== undefined) return refuse(outdated)
+    if (collectsRefused(context, args)) return refuse('COLLECTION_REFUSED')
     const value = { pack, root, import: args.import.id, slots, labels, originals }
     const appendix = prepare(context, subject, { kind: 'pack', value })
     if (typeof appendix === 'string') return refuse(appendix)

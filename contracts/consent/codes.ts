@@ -10,3 +10,11 @@ export const CONSENT_CODES = {
   SEQ_TOO_LOW: 'the sequence number (seq) must be higher than the last one that the account used for a consent or key change',
   SEQ_TOO_HIGH: 'the sequence number (seq) is more than 65,536 above the last one',
 } as const
+
+export const CONSENT_V2_CODES = {
+  NOT_REPRESENTATIVE: 'the caller is neither the patient nor a current representative of the patient',
+  RULES_INVALID: 'a rule has an empty period or condition, comes before its parent, or is nested more than 4 deep',
+  DIRECTIVES_TOO_MANY: 'a patient can have 32 directives with 128 rules and 96 KiB in all, expired ones included; revoke one first',
+  REFUSAL_OF_PATIENT: 'a representative cannot change or revoke a refusal that the patient signed',
+  REFUSAL_WHILE_SUSPENDED: 'a suspended account cannot revoke a directive that refuses anything, because that could open data; no consent applies until the account is resumed',
+} as const

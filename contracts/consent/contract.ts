@@ -4,7 +4,7 @@ import type { ConsentTerms, Grantee } from '../../primitives/calls/consent.ts'
 import { accounts, sequenceFault, writeSequence } from '../identity/accounts.ts'
 import { members } from '../membership/tables.ts'
 import { call, defineContract, pass, refuserOf } from '../runtime/contract.ts'
-import type { CheckContext } from '../runtime/contract.ts'
+import type { ApplyContext, CheckContext } from '../runtime/contract.ts'
 import { CONSENT_CODES } from './codes.ts'
 import { consentCounts, consentLists, consents, earlierTerms, LIVE_CONSENTS_MAX, pairKey, pairs, tombstones } from './tables.ts'
 import type { Consent } from './tables.ts'
@@ -107,6 +107,18 @@ const amend = call({
   },
 })
 
+/** The writes of a revocation. `found`: the patient's grant with this id, if there is one. */
+export function endGrant(context: ApplyContext, patient: Uint8Array, consentId: Uint8Array, found: Consent | undefined): void {
+  if (found === undefined) context.put(tombstones, [patient, consentId], context.block.height)
+  else if (found.state === 'live') {
+    const { version, sinceHeight, sinceMs, terms } = found
+    const key = pairKey(patient, terms.grantee)
+    context.put(earlierTerms, [consentId, version], { sinceHeight, sinceMs, terms })
+    context.put(consents, [consentId], { ...found, state: 'revoked', sinceHeight: context.block.height, sinceMs: context.block.timeMs })
+    context.put(pairs, key, (context.get(pairs, ...key) ?? []).filter((id) => !equalBytes(id, consentId)))
+  }
+}
+
 /**
  * Ends a consent at once. Twice is no error. An id the caller never granted gets a tombstone under the caller's own account: it stops the
  * caller's delayed grant of that id, and nobody else's, and the answer does not tell whether the id exists elsewhere.
@@ -122,14 +134,7 @@ const revoke = call({
   apply(context, args, found) {
     const patient = context.caller.account
     writeSequence(context, patient, args.seq)
-    if (found === undefined) context.put(tombstones, [patient, args.consent], context.block.height)
-    else if (found.state === 'live') {
-      const { version, sinceHeight, sinceMs, terms } = found
-      const key = pairKey(patient, terms.grantee)
-      context.put(earlierTerms, [args.consent, version], { sinceHeight, sinceMs, terms })
-      context.put(consents, [args.consent], { ...found, state: 'revoked', sinceHeight: context.block.height, sinceMs: context.block.timeMs })
-      context.put(pairs, key, (context.get(pairs, ...key) ?? []).filter((id) => !equalBytes(id, args.consent)))
-    }
+    endGrant(context, patient, args.consent, found)
     context.emit('revoked', consentEvents.revoked, { consent: args.consent, patient })
   },
 })

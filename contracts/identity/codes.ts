@@ -16,3 +16,7 @@ export const IDENTITY_CODES = {
   ATTRIBUTE_NOT_FOUND: 'this member has not certified the attribute',
   UNTIL_PASSED: 'the certification must end in the future (by block time)',
 } as const
+
+export const IDENTITY_V2_CODES = {
+  GROUPS_TOO_MANY: 'the account is already in 32 groups; remove it from one first',
+} as const

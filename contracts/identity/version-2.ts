@@ -1,10 +1,12 @@
-/** Version 2 of `identity`: a new auditor is added to its institution's list of auditors. */
+/** Version 2 of `identity`: groups of staff, and a new auditor joins its institution's list. */
 import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
 import { auditors } from '../charts/tables.ts'
 import { defineContract } from '../runtime/contract.ts'
 import type { Call } from '../runtime/contract.ts'
 import { accounts } from './accounts.ts'
+import { IDENTITY_CODES, IDENTITY_V2_CODES } from './codes.ts'
 import { identity } from './contract.ts'
+import { groups, setGroup } from './groups.ts'
 
 const first = identity.calls['enroll']!
 
@@ -23,5 +25,7 @@ const enroll: Call<unknown, unknown> = {
 export const identityV2 = defineContract({
   ...identity,
   version: 2,
-  calls: { ...identity.calls, enroll },
+  codes: { ...IDENTITY_CODES, ...IDENTITY_V2_CODES },
+  calls: { ...identity.calls, enroll, setGroup },
+  proofRights: [...identity.proofRights!, { table: groups, allows: 'anyAccount' }],
 })

@@ -14,6 +14,7 @@ export const RECORDS_CODES = {
 
 /** What version 2 adds. */
 export const RECORDS_V2_CODES = {
+  COLLECTION_REFUSED: 'the patient has forbidden the collection of some of this data; leave it out',
   RECORD_PACKED: 'the record is stored in packs; store its next version in a pack too',
   RECORD_CLOSED:
     'the record was withdrawn or erased, or its patient was erased; use a new record id',

@@ -1,9 +1,12 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { RegisterArgs, Section } from '../../primitives/calls/records.ts'
+import { sectionLabels } from '../access/section-labels.ts'
+import { isWritePermitted } from '../access/writes.ts'
 import { bestBasis, liveConsents } from '../consent/basis.ts'
 import { labelsOf } from '../consent/coverage.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Account } from '../identity/accounts.ts'
+import { sourcesOf } from '../runtime/contract.ts'
 import type { CheckContext } from '../runtime/contract.ts'
 import { sections, versions } from './tables.ts'
 
@@ -19,6 +22,7 @@ function isEnroller({ caller }: Pick<CheckContext, 'caller'>, subject: Pick<Acco
 function hasConsent(context: CheckContext, subject: Uint8Array, action: 'write' | 'append', written: readonly Section[]): boolean {
   const { caller, block } = context
   const use = { timeMs: block.timeMs, action, purpose: WRITING_PURPOSE } as const
+  if (block.protocol >= 2) return isWritePermitted(sourcesOf(context), { ...use, subject, requester: caller.account }, written.map(sectionLabels))
   return bestBasis(liveConsents(context, subject, caller.account, caller.member), use, written.map(labelsOf), (count) => context.compared(count)) !== undefined
 }
 

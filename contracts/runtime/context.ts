@@ -3,7 +3,7 @@ import { encode } from '../../primitives/codec.ts'
 import type { Receipt } from '../../primitives/receipt.ts'
 import { Slab } from '../../primitives/slab.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
-import type { ApplyContext, BlockContext, Caller, Contract } from './contract.ts'
+import type { ApplyContext, BlockContext, Caller, Contract, IndexRow } from './contract.ts'
 import { COST } from './cost.ts'
 import type { CostMeter } from './cost.ts'
 import { permissionOf } from './permissions.ts'
@@ -34,6 +34,7 @@ export class TransactionContext implements ApplyContext {
   readonly block: BlockContext
   readonly transactionId: Uint8Array
   readonly events: Event[] = []
+  annotations: IndexRow[] | undefined
   private readonly parts: ContextParts
   private writable = false
 
@@ -73,6 +74,11 @@ export class TransactionContext implements ApplyContext {
     const bytes = encode(schema, data, written)
     this.parts.meter.add(COST.event + COST.eventByte * bytes.length)
     this.events.push({ contract: this.parts.contract.name, name, data: bytes })
+  }
+
+  annotate(row: IndexRow): void {
+    invariant(this.writable, 'only apply annotates')
+    this.annotations = [...(this.annotations ?? []), row]
   }
 
   verified(item: SignatureItem): boolean {

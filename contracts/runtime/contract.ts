@@ -11,6 +11,8 @@ export interface BlockContext {
   readonly timeMs: bigint
   readonly chainId: Uint8Array
   readonly parameters: ChainParameters
+  /** The protocol that the block runs (contracts/protocols.ts). */
+  readonly protocol: number
 }
 
 /** The authorised account behind a transaction. `member`: the institution that enrolled it, or that it is. */
@@ -36,6 +38,8 @@ export interface CheckContext extends Reader {
 /** What an apply may do besides: write its tables and announce events, whose data follow the schemas of `primitives/calls`. */
 export interface ApplyContext extends CheckContext, Writer {
   emit<T>(name: string, schema: Schema<T>, data: T): void
+  /** Adds an index row that is not in the receipt, so that the sender cannot see it. */
+  annotate(row: IndexRow): void
 }
 
 /** Outcome of a check: the values its apply goes on with, or the code the receipt will carry. */
@@ -78,7 +82,7 @@ export interface IndexRow {
 export interface ProofRight {
   readonly table: { readonly id: number }
   /** `id`: the 32 bytes that follow the table's number in the key. Return false for an absent row, so that absent and forbidden look alike. */
-  readonly allows: 'anyAccount' | ((reader: Reader, id: Uint8Array, caller: Caller) => boolean)
+  readonly allows: 'anyAccount' | ((reader: Reader, id: Uint8Array, caller: Caller, nowMs: bigint) => boolean)
   /** Keys for which `allows` also applies to a suspended account. Default: none, because its signing key may be stolen. */
   whileSuspended?(key: Uint8Array, caller: Caller): boolean
 }
@@ -111,6 +115,11 @@ export function call<A, P>(definition: Call<A, P>): Call<unknown, unknown> {
 /** A typed refusal for one contract's code table. */
 export function refuserOf<C extends Readonly<Record<string, string>>>(_codes: C): (code: keyof C & string) => { readonly code: string } {
   return (code) => ({ code })
+}
+
+/** What a decision needs of a block. Outside a block, nodes and custodians supply the same. */
+export function sourcesOf(context: CheckContext): { readonly reader: Reader; readonly timeMs: bigint; readonly parameters: ChainParameters; readonly charge: (units: number) => void } {
+  return { reader: context, timeMs: context.block.timeMs, parameters: context.block.parameters, charge: (units) => context.compared(units) }
 }
 
 export function pass<P>(prepared: P): Checked<P> {

@@ -11,6 +11,8 @@ import { activate, openEpoch, pendingStep } from '../membership/activation.ts'
 import type { VoterChange } from '../membership/activation.ts'
 import { readActivations, readParameters } from '../membership/members.ts'
 import type { MemberSet } from '../../primitives/member-set.ts'
+import { protocolAt } from '../membership/protocol.ts'
+import { withAnnotations } from './annotations.ts'
 import { authorise } from './authorise.ts'
 import type { AuthorisationCode, BlockCode } from './codes.ts'
 import { TransactionContext } from './context.ts'
@@ -60,7 +62,7 @@ class BlockExecution {
     const registry = ports.registry.under(readActivations(this.reader))
     registry.requireAt(block.height)
     this.ports = { ...ports, registry }
-    this.block = { height: block.height, timeMs: block.timeMs, chainId: block.chainId, parameters: readParameters(this.reader) }
+    this.block = { height: block.height, timeMs: block.timeMs, chainId: block.chainId, parameters: readParameters(this.reader), protocol: protocolAt(this.reader, block.height) }
     this.parentTimeMs = block.parentTimeMs
   }
 
@@ -127,7 +129,7 @@ class BlockExecution {
     if ('code' in checked) return receipt(checked.code, fixed === undefined ? meter.total : base + fixed)
     context.openForWriting()
     call.apply(context, args.value, checked.prepared)
-    return receipt('OK', fixed === undefined ? meter.total : base + fixed, context.events)
+    return withAnnotations(receipt('OK', fixed === undefined ? meter.total : base + fixed, context.events), context.annotations)
   }
 }
 

@@ -3,6 +3,11 @@ export const POLICY_READS = {
   'membership.members': 'read', 'identity.accounts': 'read', 'identity.attributes': 'read', 'policy.current': 'read', 'policy.certified': 'read',
 } as const
 
+/** The tables that `consentJudge` reads. */
+const CONSENT_READS = {
+  ...POLICY_READS, 'identity.groups': 'read', 'consent.consents': 'read', 'consent.pairs': 'read', 'consent.directives': 'read', 'consent.liveDirectives': 'read',
+} as const
+
 /**
  * Contract × table → read or write; what is not listed is closed. One table, so that a reviewer sees in one place who can change
  * what: only `consent` writes consents, only `records` writes records, only `membership` writes members and their keys, and `access` writes nothing at all.
@@ -10,28 +15,36 @@ export const POLICY_READS = {
 export const PERMISSIONS = {
   identity: {
     'membership.members': 'read', 'identity.accounts': 'write', 'identity.attributes': 'write', 'identity.sequences': 'write', 'identity.suspensions': 'write',
-    'identity.interventions': 'write', 'charts.auditors': 'write',
+    'identity.interventions': 'write', 'identity.groups': 'write', 'charts.auditors': 'write',
   },
   consent: {
     'membership.members': 'read', 'identity.accounts': 'read', 'identity.sequences': 'write',
     'consent.consents': 'write', 'consent.earlier': 'write', 'consent.pairs': 'write', 'consent.tombstones': 'write', 'consent.counts': 'write', 'consent.lists': 'write',
+    'consent.directives': 'write', 'consent.earlierDirectives': 'write', 'consent.liveDirectives': 'write', 'consent.directiveCounts': 'write', 'consent.directiveLists': 'write',
+    'guardians.families': 'read',
   },
   records: {
-    'membership.members': 'read', 'membership.nodes': 'read', 'membership.roster': 'read', 'identity.accounts': 'read',
-    'consent.consents': 'read', 'consent.pairs': 'read',
+    ...CONSENT_READS, 'membership.nodes': 'read', 'membership.roster': 'read',
     'records.records': 'write', 'records.versions': 'write', 'records.sections': 'write', 'records.corrections': 'write', 'records.counts': 'write', 'records.lists': 'write',
     'charts.heads': 'read', 'charts.marks': 'read',
   },
   access: {
-    ...POLICY_READS, 'consent.consents': 'read', 'consent.pairs': 'read',
+    ...CONSENT_READS, 'emergency.emergencies': 'read', 'emergency.newest': 'read', 'guardians.families': 'read', 'guardians.petitions': 'read',
     'records.records': 'read', 'records.versions': 'read', 'records.sections': 'read', 'records.corrections': 'read',
     'charts.heads': 'read', 'charts.rows': 'read', 'charts.dealings': 'read', 'charts.marks': 'read', 'charts.recoveries': 'read', 'charts.successors': 'read', 'charts.auditors': 'read',
   },
   charts: {
-    'membership.members': 'read', 'membership.nodes': 'read', 'membership.roster': 'read', 'identity.accounts': 'read', 'records.records': 'read',
+    ...CONSENT_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'records.records': 'read',
     'charts.heads': 'write', 'charts.rows': 'write', 'charts.packs': 'write', 'charts.dealings': 'write', 'charts.marks': 'write', 'charts.prefixes': 'write',
     'charts.subjectCounts': 'write', 'charts.subjects': 'write', 'charts.erasures': 'write', 'charts.erasureCount': 'write', 'charts.erasureList': 'write',
     'charts.recoveries': 'write', 'charts.recoveryDelay': 'read', 'charts.successorVotes': 'write', 'charts.successors': 'write', 'charts.auditors': 'write',
+  },
+  emergency: {
+    ...POLICY_READS, 'charts.successors': 'read', 'emergency.emergencies': 'write', 'emergency.newest': 'write', 'emergency.unreviewed': 'write',
+  },
+  guardians: {
+    'membership.members': 'read', 'identity.attributes': 'read', 'charts.successors': 'read', 'charts.recoveryDelay': 'read',
+    'identity.accounts': 'write', 'identity.sequences': 'write', 'guardians.families': 'write', 'guardians.petitions': 'write',
   },
   anonymization: {
     ...POLICY_READS, 'membership.roster': 'read',

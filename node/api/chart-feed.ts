@@ -7,6 +7,7 @@ import { readChart } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { liveConsents } from '../../contracts/consent/basis.ts'
 import { coversUse } from '../../contracts/consent/coverage.ts'
+import { liveDirectives } from '../../contracts/consent/directives.ts'
 import { consents } from '../../contracts/consent/tables.ts'
 import { readAccount, recordCount } from '../../contracts/index.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
@@ -69,7 +70,7 @@ export class ChartFeed {
       const sources = present()
       const authority = requireAuthority(sources, use)
       const { height } = this.#parts.world
-      const stamp = stampOf(sources, use)
+      const stamp = `${authority.policyVersion} ${stampOf(sources, use)}`
       const isChanged = stamp !== seen.stamp
       if (isChanged) {
         seen.stamp = stamp
@@ -109,5 +110,10 @@ function stampOf({ reader, timeMs }: UseSources, use: ChartUse): string {
   const inForce = liveConsents(reader, subject, requester, readAccount(reader, requester)!.member)
     .filter(({ terms }) => coversUse(terms, { ...use, timeMs }))
     .map(({ id }) => `${toHex(id)}/${reader.get(consents, id)!.version}`)
-  return [reader.get(heads, subject)?.revision, recordCount(reader, subject), ...inForce].join()
+  const directives = liveDirectives(reader, subject).map(
+    ({ id, version, terms }) =>
+      `${toHex(id)}/${version}/${terms.rules.map(({ from, until }) => from <= timeMs && timeMs < until).join()}`,
+  )
+  const counts = [reader.get(heads, subject)?.revision, recordCount(reader, subject)]
+  return [...counts, ...inForce, ...directives].join()
 }

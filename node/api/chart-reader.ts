@@ -52,9 +52,11 @@ export class ChartReader {
   /** The cursor is the id of the last record listed, so it tells nothing about the others. */
   async records(permit: EntryPermit, after: string | undefined): Promise<ChartRecords> {
     const { decision, opened } = permit
-    if (toHex(decision.record) !== toHex(WHOLE_CHART) || opened.capacity !== 'self')
+    if (toHex(decision.record) !== toHex(WHOLE_CHART) || opened.capacity === 'recovery')
       throw releaseRefused(decision.request, 'RELEASE_NO_PERMIT')
     await requireInForce(this.#parts, permit)
+    // A request for a format 1 record cannot name a local purpose.
+    if (opened.localPurpose !== null) return { items: [], next: null }
     const started = performance.now()
     const found = await permittedOlderRecords(
       () => presentSources(this.#parts),

@@ -25,12 +25,12 @@ const decoded = ({ account, kind, member }: Caller): ContractCaller => ({ accoun
  * Whether a caller may have the row under `key` proven, present or absent. Institutions may, because they hold all block bodies. Where the contract declares no right,
  * a row that is kept under an account is proven to that account.
  */
-export function mayProve(reader: Reader, key: Uint8Array, caller: Caller): boolean {
+export function mayProve(reader: Reader, key: Uint8Array, caller: Caller, nowMs: bigint): boolean {
   const allows = RIGHTS.get(tableOf(key))?.allows
   if (caller.kind === 'institution' || allows === 'anyAccount') return true
   const id = key.subarray(TABLE_BYTES, TABLE_BYTES + ID_BYTES)
   if (id.length < ID_BYTES) return false
-  return allows === undefined ? equalBytes(id, fromHex(caller.account)) : allows(reader, id, decoded(caller))
+  return allows === undefined ? equalBytes(id, fromHex(caller.account)) : allows(reader, id, decoded(caller), nowMs)
 }
 
 /**
@@ -41,7 +41,7 @@ export async function mayProveAll(node: ProofRightsNode, keys: readonly Uint8Arr
   const reader = readerOf(node.parts.world.view())
   const asker = decoded(caller)
   if (readAccount(reader, asker.account)?.suspended === true && !keys.every((key) => RIGHTS.get(tableOf(key))?.whileSuspended?.(key, asker))) return false
-  const others = keys.filter((key) => !mayProve(reader, key, caller))
+  const others = keys.filter((key) => !mayProve(reader, key, caller, BigInt(node.parts.clock.nowMs())))
   if (others.length === 0) return true
   return others.every(isSectionKey) && holdsPermit(node, caller, ({ record, version, sections: named }) => {
     const permitted = new Set(named.map((section) => toHex(sections.keyOf(record, version, section))))

@@ -1,6 +1,6 @@
 import { concatBytes, u64Bytes } from '../../primitives/bytes.ts'
 import type { SubtreeHash } from '../../primitives/merkle.ts'
-import { readerOf } from '../../contracts/index.ts'
+import { annotationsOf, readerOf } from '../../contracts/index.ts'
 import { rowKey } from '../../state/db/keyspace.ts'
 import { blockWrites, orderedWrite, receiptWrites, transactionWrites } from '../../state/db/indexes.ts'
 import type { IndexWrite } from '../../state/db/indexes.ts'
@@ -18,6 +18,7 @@ export function indexRows(block: ExecutedBlock): IndexWrite[] {
       const declared = registry.contract(contract, block.header.height)?.indexRows?.({ name, data, transactionId: id, timeMs: block.header.timeMs }, reader) ?? []
       for (const row of declared) rows.push(orderedWrite(row.index, row.owner, { height, position, ordinal }, row.value))
     })
+    for (const row of annotationsOf(receipts[position]!)) rows.push(orderedWrite(row.index, row.owner, { height, position, ordinal: 0 }, row.value))
   })
   return rows
 }

@@ -1,10 +1,12 @@
 /** Finds the format 1 records of a chart that a reader may open. */
-import type { ChartUse, UseSources } from '../../contracts/access/authority.ts'
-import { decide } from '../../contracts/access/decision.ts'
+import type { ChartUse, Ground, UseSources } from '../../contracts/access/authority.ts'
+import { decideUse, isAuthority } from '../../contracts/access/authority.ts'
 import { locateRecord } from '../../contracts/access/locate.ts'
+import { recordUse } from '../../contracts/access/record-decision.ts'
 import { marks } from '../../contracts/charts/tables.ts'
 import { listRecords, readAccount, recordCount } from '../../contracts/index.ts'
 import { versions } from '../../contracts/records/tables.ts'
+import { memoize } from '../../primitives/memoize.ts'
 
 export type OlderUse = Pick<ChartUse, 'subject' | 'requester' | 'action' | 'purpose'>
 
@@ -43,16 +45,20 @@ function permittedAt(
   if (reader.get(marks, record)?.continued === true) return undefined
   const { sectionCount, registrar } = reader.get(versions, record, version)!
   const numbers = Array.from({ length: action === 'query' ? 1 : sectionCount }, (_, n) => n)
-  const facts = numbers.map((number) => {
-    const asked = { subject, record, version, sections: [number], action, purpose }
-    return locateRecord({ ...sources, readerKeyInUse: false }, requester, asked).facts
-  })
-  // One consent must cover all sections of a request. The subject needs none.
-  const grounds = [[], ...facts[0]!.consents.map((consent) => [consent])]
-  const sections = grounds
-    .map((consents) =>
-      numbers.filter((n) => decide({ ...facts[n]!, consents }).decision === 'permit'),
-    )
+  const asked = { subject, record, version, sections: numbers, action, purpose }
+  const asUse = recordUse(sources, requester, asked)
+  const itemsOf = memoize((n: number) => locateRecord(reader, { ...asked, sections: [n] })?.items)
+  const groundsOn = (only?: readonly Uint8Array[]): (Ground | undefined)[] => {
+    const authority = decideUse(sources, asUse, only)
+    if (!isAuthority(authority)) return []
+    return numbers.map((n) => itemsOf(n) && authority.on(itemsOf(n)!).ground)
+  }
+  // One ground must cover all sections of a request.
+  const first = groundsOn()
+  const distinct = [...new Set(first)].filter((ground) => ground !== undefined)
+  const sections = distinct
+    .map(({ id }) => (distinct.length === 1 ? first : groundsOn([id])))
+    .map((grounds) => numbers.filter((n) => grounds[n] !== undefined))
     .filter((open) => open.some((number) => action === 'query' || number > 0))
     .sort((a, b) => b.length - a.length)[0]
   if (sections === undefined) return undefined

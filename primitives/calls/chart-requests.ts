@@ -7,9 +7,9 @@ import { action, coarseClass, COARSE_CLASSES, purpose } from './labels.ts'
 import { entryKey, PACK_LIMITS } from './pack-labels.ts'
 
 /** One decision opens at most this much, so that its event fits in 16 KiB. */
-export const PAGE_LIMITS = { entriesMax: 2048, packsMax: 48 } as const
+export const PAGE_LIMITS = { entriesMax: 2048, packsMax: 48, basesMax: 64 } as const
 
-/** The role in which an account asks. Version 2 permits `self` and `recovery` and denies the rest. */
+/** The role in which an account asks. Version 2 denies `custodian` and `anonymous`. */
 export const CAPACITIES = [
   'self',
   'recovery',
@@ -41,6 +41,8 @@ export const chartRequest = struct({
   part: oneOf(...ENTRY_PARTS),
   action,
   purpose,
+  /** A purpose that narrows `purpose` (see `localPurposeId`). Only a permit for it then counts. */
+  localPurpose: optional(fixedBytes(16)),
   capacity: oneOf(...CAPACITIES),
   readerKey: sealKey,
   detailsHash: hash32,
@@ -66,8 +68,9 @@ export type OpenedPack = Infer<typeof openedPack>
 export const openedEvent = struct({
   request: transactionId,
   capacity: oneOf(...CAPACITIES),
-  /** The consents that the entries were permitted under, or the one other basis. */
-  bases: array(hash32, { max: 64 }),
+  localPurpose: optional(fixedBytes(16)),
+  /** The grounds that the entries were permitted on, such as consents. */
+  bases: array(hash32, { max: PAGE_LIMITS.basesMax }),
   /** The details of the request must be sealed to these keys: the subject's and the auditors'. */
   recipients: array(fixedBytes(32), { max: 16 }),
   packs: array(openedPack, { max: PAGE_LIMITS.packsMax }),

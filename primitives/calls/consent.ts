@@ -1,6 +1,7 @@
 import { array, struct, u32, u64, variant } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { accountId, memberId, transactionId } from '../ids.ts'
+import { directiveCalls, directiveEvents } from './directives.ts'
 import { action, coarseClass, confidentiality, purpose, tag } from './labels.ts'
 
 /** Whom a consent serves: one account, or every account that a member institution has enrolled. */
@@ -25,10 +26,12 @@ export const consentCalls = {
   grant: struct({ seq: u64, ...terms }),
   amend: struct({ seq: u64, consent: transactionId, replaces: u32, ...terms }),
   revoke: struct({ seq: u64, consent: transactionId }),
+  ...directiveCalls,
 } as const
 
 export const consentEvents = {
   granted: struct({ consent: transactionId, patient: accountId, grantee, version: u32 }),
   amended: struct({ consent: transactionId, patient: accountId, grantee, version: u32 }),
   revoked: struct({ consent: transactionId, patient: accountId }),
+  ...directiveEvents,
 } as const

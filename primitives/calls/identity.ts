@@ -22,6 +22,9 @@ export const accountRow = struct({
 })
 export type Account = Infer<typeof accountRow>
 
+/** `group`: see `groupId`. */
+const groupMembership = struct({ account: accountId, group: fixedBytes(16), until: u64 })
+
 /** Arguments of the `identity` calls. Sent by institutions, but for the two key calls, which only the account itself sends. */
 export const identityCalls = {
   enroll: struct({ kind: oneOf(...ENROLLED_KINDS), signKey: keyId, sealKey }),
@@ -32,6 +35,7 @@ export const identityCalls = {
   suspend: struct({ account: accountId }),
   /** `without`: keys that the account has no longer, such as those that a thief added. */
   resume: struct({ account: accountId, without: array(accountKey, { max: 2 * KEYS_PER_ROLE_MAX }) }),
+  setGroup: groupMembership,
 } as const
 
 export const identityEvents = {
@@ -42,4 +46,5 @@ export const identityEvents = {
   keyRemoved: struct({ account: accountId, key: accountKey }),
   suspended: struct({ account: accountId }),
   resumed: struct({ account: accountId }),
+  groupSet: groupMembership,
 } as const

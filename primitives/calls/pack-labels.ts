@@ -66,6 +66,9 @@ const SUMMARY_BIT = 1 << 6
 const INTERNAL_BIT = 1 << 7
 const FLAGS_MAX = 0xff
 
+/** Level V, and a class that decodes as undefined. No stored entry has these flags. */
+export const UNKNOWN_FLAGS = FIELD_MASK | (CONFIDENTIALITIES.indexOf('V') << LEVEL_SHIFT)
+
 export function encodeFlags(flags: EntryFlags): number {
   return (
     COARSE_CLASSES.indexOf(flags.class) |

@@ -46,4 +46,4 @@ t.test('a code that stands in two tables stands there knowingly', async (t) => {
   t.ok(tableFiles.size > 10)
 })
 /** Same meaning in both places: a shared rule of two contracts, or a finding of `verify` under the name the node uses. */
-const SHARED = ['SEQ_TOO_LOW', 'SEQ_TOO_HIGH', 'LEDGER_DAMAGED']
+const SHARED = ['SEQ_TOO_LOW', 'SEQ_TOO_HIGH', 'COLLECTION_REFUSED', 'LEDGER_DAMAGED']

@@ -122,6 +122,7 @@ t.test(
       part: 'body',
       action: 'read',
       purpose: 'TREAT',
+      localPurpose: null,
       capacity: 'self',
       readerKey,
     }

@@ -119,6 +119,7 @@ export class ChartWorld extends ContractWorld {
       part: 'body',
       action: 'read',
       purpose: 'TREAT',
+      localPurpose: null,
       capacity: 'self',
       readerKey: this.fresh(),
       detailsHash: this.fresh(),

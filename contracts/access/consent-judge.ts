@@ -1,0 +1,176 @@
+/** What a patient's grants and directives say about one use, with the implicit policy behind them. */
+import { equalBytes } from '../../primitives/bytes.ts'
+import { ROLES } from '../../primitives/calls/attributes.ts'
+import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
+import type { Labelled, RuleUse, Ruling } from '../../primitives/calls/directive-matcher.ts'
+import type { Action } from '../../primitives/calls/labels.ts'
+import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
+import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import type { ImplicitPolicy } from '../../primitives/calls/policy.ts'
+import { purposeCovers } from '../../primitives/calls/purposes.ts'
+import { hash } from '../../primitives/hash.ts'
+import { memoize } from '../../primitives/memoize.ts'
+import { liveConsents } from '../consent/basis.ts'
+import type { Basis } from '../consent/basis.ts'
+import { coversUse } from '../consent/coverage.ts'
+import { actorFacts, liveDirectives } from '../consent/directives.ts'
+import type { ListedDirective } from '../consent/directives.ts'
+import { consents } from '../consent/tables.ts'
+import { accounts, certifiedValue } from '../identity/accounts.ts'
+import { byPreference, entryMatcher } from './entry-matcher.ts'
+import { NO_CONSENT } from './verdict.ts'
+import type { UseSources, Verdict } from './verdict.ts'
+
+/** The basis of a permit that rests on the implicit policy. */
+export const IMPLICIT_BASIS: Uint8Array = hash('implicit-basis')
+
+/** Sharing on and exporting always need the patient's own consent. */
+const IMPLICIT_ACTIONS: readonly Action[] = ['query', 'read', 'write', 'append']
+const CLINICAL_ROLES: readonly (number | undefined)[] = (
+  ['physician', 'nurse', 'pharmacist', 'therapist', 'midwife', 'dentist', 'paramedic'] as const
+).map((role) => ROLES[role])
+
+export interface ConsentUse extends Pick<RuleUse, 'purpose' | 'localPurpose' | 'scope'> {
+  readonly subject: Uint8Array
+  readonly requester: Uint8Array
+  readonly action: Action
+  readonly implicit: ImplicitPolicy
+  /** The requester's open emergency for this patient, if the purpose is BTG. */
+  readonly emergency: { readonly full: boolean; readonly until: bigint } | undefined
+}
+
+export interface ConsentJudge {
+  /** A refusal of everything, or else the first ground that could open something. */
+  readonly overall: Verdict
+  /** A refusal of any item, or else the first ground that covers them all. */
+  on(items: readonly Labelled[]): Verdict
+}
+
+const flagsAt = ({ labels, at }: Labelled): ReturnType<typeof decodeFlags> =>
+  decodeFlags(labels.flags[at]!)
+
+export const isInSummary = (item: Labelled): boolean => flagsAt(item).summary
+
+export const isUpTo =
+  (max: ReturnType<typeof flagsAt>['confidentiality']) =>
+  (item: Labelled): boolean =>
+    isWithinConfidentiality(flagsAt(item).confidentiality, max)
+
+const isNormal = isUpTo('N')
+
+/** `only` limits the grounds to those that an earlier decision named. Refusals always count. */
+export function consentJudge(
+  sources: UseSources,
+  use: ConsentUse,
+  only?: readonly Uint8Array[],
+): ConsentJudge {
+  const { reader, timeMs } = sources
+  const mayRestOn = (id: Uint8Array): boolean => only?.some((each) => equalBytes(each, id)) ?? true
+  const directives = liveDirectives(reader, use.subject).filter(({ terms }) =>
+    isInForce(terms, timeMs),
+  )
+  const isOverridden = directives.some(({ terms }) => terms.exclusive)
+  const judges = [
+    grantsJudge(sources, use, mayRestOn),
+    directivesJudge(sources, use, directives, mayRestOn),
+    isOverridden || !mayRestOn(IMPLICIT_BASIS) ? undefined : implicitJudge(sources, use),
+  ].filter((each) => each !== undefined)
+  const strongest = (verdicts: readonly Verdict[]): Verdict =>
+    verdicts.find(({ cause }) => cause === 'refusal') ??
+    verdicts.find(({ ground }) => ground !== undefined) ??
+    NO_CONSENT
+  return {
+    overall: strongest(judges.map(({ overall }) => overall)),
+    on: (items) => strongest(judges.map((judge) => judge.on(items))),
+  }
+}
+
+function grantsJudge(
+  { reader, timeMs, charge }: UseSources,
+  use: ConsentUse,
+  mayRestOn: (id: Uint8Array) => boolean,
+): ConsentJudge | undefined {
+  if (use.scope !== 'all' || use.localPurpose !== null) return undefined
+  const { member } = reader.get(accounts, use.requester)!
+  const grants = liveConsents(reader, use.subject, use.requester, member)
+    .filter(({ id, terms }) => coversUse(terms, { ...use, timeMs }) && mayRestOn(id))
+    .sort(byPreference)
+  if (grants.length === 0) return undefined
+  charge?.(grants.flatMap(({ terms }) => terms.requires.flat()).length)
+  const match = entryMatcher(grants)
+  const verdictOf = memoize((grant: Basis | undefined): Verdict => {
+    if (grant === undefined) return NO_CONSENT
+    const { id, terms } = grant
+    const consent = { id, version: reader.get(consents, id)!.version, rule: 0 }
+    return { cause: 'consent', ground: { id, until: terms.until }, consent }
+  })
+  return { overall: verdictOf(grants[0]), on: (items) => verdictOf(match(items)) }
+}
+
+function directivesJudge(
+  { reader, timeMs, charge }: UseSources,
+  use: ConsentUse,
+  directives: readonly ListedDirective[],
+  mayRestOn: (id: Uint8Array) => boolean,
+): ConsentJudge | undefined {
+  if (directives.length === 0) return undefined
+  const requester = actorFacts(reader, use.requester, timeMs)
+  const matcher = directiveMatcher(
+    directives.map(({ terms }) => terms),
+    { ...use, timeMs, requester, declared: use.emergency !== undefined },
+    charge,
+  )
+  const grounds = directives.map(({ id, terms }) =>
+    mayRestOn(id) ? { id, until: terms.rules[0]!.until } : undefined,
+  )
+  const verdicts = directives.map(({ id, version, terms }, position) =>
+    memoize((rule: number): Verdict => {
+      const consent = { id, version, rule }
+      // A permit that only cancels a refusal names the permit above it, so the effect is the rule's.
+      if (terms.rules[rule]!.effect === 'deny') return { cause: 'refusal', consent }
+      return { cause: 'consent', ground: grounds[position]!, consent }
+    }),
+  )
+  const combine = (perItem: readonly (readonly Ruling[])[]): Verdict => {
+    for (const rulings of perItem) {
+      for (const [position, ruling] of rulings.entries())
+        if (ruling.effect === 'deny') return verdicts[position]!(ruling.rule)
+    }
+    for (const [position, ruling] of perItem[0]!.entries()) {
+      if (ruling.effect !== 'permit' || grounds[position] === undefined) continue
+      if (perItem.every((rulings) => rulings[position]!.effect === 'permit'))
+        return verdicts[position]!(ruling.rule)
+    }
+    return NO_CONSENT
+  }
+  const onOne = memoize((rulings: readonly Ruling[]) => combine([rulings]))
+  return {
+    overall: combine([matcher.overall]),
+    on: (items) =>
+      items.length === 1
+        ? onOne(matcher.rulingsOn(items[0]!))
+        : combine(items.map(matcher.rulingsOn)),
+  }
+}
+
+/** The base policies of IHE PCF. None of them opens restricted data. */
+function implicitJudge({ reader, timeMs }: UseSources, use: ConsentUse): ConsentJudge | undefined {
+  const { implicit, emergency, requester } = use
+  if (implicit === 'deny' || use.scope !== 'all' || !IMPLICIT_ACTIONS.includes(use.action))
+    return undefined
+  if (implicit === 'break-glass-only' && emergency === undefined) return undefined
+  if (implicit === 'basic-normal') {
+    const { member } = reader.get(accounts, requester)!
+    const isTreatment = use.localPurpose === null && purposeCovers('TREAT', use.purpose)
+    const role = certifiedValue(reader, requester, 'role', member, timeMs)
+    if (!isTreatment || !CLINICAL_ROLES.includes(role)) return undefined
+  }
+  const limit = implicit === 'break-glass-only' ? emergency : undefined
+  const overall: Verdict = {
+    cause: 'implicit',
+    ground: { id: IMPLICIT_BASIS, until: limit?.until },
+  }
+  const opens = (item: Labelled): boolean =>
+    isNormal(item) && (limit?.full !== false || isInSummary(item))
+  return { overall, on: (items) => (items.every(opens) ? overall : NO_CONSENT) }
+}

@@ -1,0 +1,46 @@
+/** Decides a request for one record under protocol 2. */
+import type { Capacity } from '../../primitives/calls/chart-requests.ts'
+import { decideUse, isAuthority } from './authority.ts'
+import type { Authority, ChartUse } from './authority.ts'
+import { capacityOf } from './capacities.ts'
+import type { Asked } from './facts.ts'
+import { locateRecord } from './locate.ts'
+import type { Located } from './locate.ts'
+import { NOT_FOUND } from './verdict.ts'
+import type { UseSources, Verdict } from './verdict.ts'
+
+export interface RecordDecision {
+  readonly capacity: Capacity
+  readonly verdict: Verdict
+  readonly policyVersion: number | null
+  /** Set for a permit. */
+  readonly permitted?: Located & { readonly authority: Authority }
+}
+
+/** Only a recovery looks at the reader's key, and it never asks for one record. */
+const ANY_KEY = new Uint8Array(32)
+
+export function recordUse(sources: UseSources, requester: Uint8Array, asked: Asked): ChartUse {
+  const { subject, action, purpose } = asked
+  const part = asked.sections.some((number) => number > 0) ? 'body' : 'descriptor'
+  const capacity = capacityOf(sources, { subject, requester, purpose })
+  return { subject, requester, action, purpose, part, capacity, readerKey: ANY_KEY }
+}
+
+export function decideRecord(
+  sources: UseSources,
+  requester: Uint8Array,
+  asked: Asked,
+  only?: readonly Uint8Array[],
+): RecordDecision {
+  const use = recordUse(sources, requester, asked)
+  const authority = decideUse(sources, use, only)
+  const common = { capacity: use.capacity, policyVersion: authority.policyVersion }
+  // A request that is denied anyway must not cost the reading of a whole chart.
+  if (!isAuthority(authority)) return { ...common, verdict: authority.overall }
+  const located = locateRecord(sources.reader, asked)
+  if (located === undefined) return { ...common, verdict: NOT_FOUND }
+  const verdict = authority.on(located.items)
+  if (verdict.ground === undefined) return { ...common, verdict }
+  return { ...common, verdict, permitted: { ...located, authority } }
+}

@@ -1,0 +1,50 @@
+/** Applies a patient's consents to what is stored about the patient, under protocol 2. */
+import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
+import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
+import type { Purpose } from '../../primitives/calls/purposes.ts'
+import { actorFacts, liveDirectives } from '../consent/directives.ts'
+import { openEmergency } from '../emergency/tables.ts'
+import { policyInForce } from '../policy/in-force.ts'
+import { consentJudge } from './consent-judge.ts'
+import type { UseSources } from './verdict.ts'
+
+export interface Write {
+  readonly subject: Uint8Array
+  readonly requester: Uint8Array
+  readonly action: 'write' | 'append'
+  readonly purpose: Purpose
+  readonly localPurpose?: Uint8Array | null
+}
+
+/** Whether one consent lets somebody other than the patient's institution store all the items. */
+export function isWritePermitted(
+  sources: UseSources,
+  write: Write,
+  items: readonly Labelled[],
+): boolean {
+  const { reader, timeMs, parameters } = sources
+  const { subject, requester, purpose, localPurpose = null } = write
+  const { implicit } = policyInForce(reader, parameters).policy
+  const emergency =
+    purpose === 'BTG' ? openEmergency(reader, requester, subject, timeMs) : undefined
+  const use = { ...write, localPurpose, implicit, emergency, scope: 'all' } as const
+  return consentJudge(sources, use).on(items).ground !== undefined
+}
+
+/** Returns a function that tells whether the patient has forbidden `institution` to store an item. */
+export function collectionRefusal(
+  { reader, timeMs, charge }: Pick<UseSources, 'reader' | 'timeMs' | 'charge'>,
+  subject: Uint8Array,
+  institution: Uint8Array,
+): (item: Labelled) => boolean {
+  const directives = liveDirectives(reader, subject).map(({ terms }) => terms)
+  if (directives.length === 0) return () => false
+  const requester = actorFacts(reader, institution, timeMs)
+  const use = { action: 'collect', purpose: 'TREAT', localPurpose: null, scope: 'all' } as const
+  const matcher = directiveMatcher(
+    directives,
+    { ...use, timeMs, requester, declared: false },
+    charge,
+  )
+  return (item) => matcher.rulingsOn(item).some(({ effect }) => effect === 'deny')
+}

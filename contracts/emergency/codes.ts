@@ -1,0 +1,17 @@
+import { refuserOf } from '../runtime/contract.ts'
+
+export const EMERGENCY_CODES = {
+  LICENCE_REQUIRED:
+    'break-glass needs a clinician whose institution certifies an active licence; ask it to run `stele identity certify`',
+  BREAK_GLASS_FORBIDDEN: "the network's policy does not allow break-glass for this clinician",
+  PATIENT_UNKNOWN: 'there is no patient account with this id',
+  REVIEW_OVERDUE:
+    'an earlier use of break-glass has had no review for 72 hours; a privacy officer must review it first',
+  REVIEWS_TOO_MANY:
+    'the clinician has 32 uses of break-glass that wait for review; a privacy officer must review one first',
+  EMERGENCY_UNKNOWN: 'there is no emergency with this id that the caller can act on',
+  EMERGENCY_ENDED: 'the emergency access has ended; declare a new emergency',
+  ALREADY_REVIEWED: "the caller's institution has already reviewed this emergency",
+} as const
+
+export const refuse = refuserOf(EMERGENCY_CODES)

@@ -1,0 +1,146 @@
+/** The `emergency` contract: a clinician declares an emergency, and a privacy officer reviews it. */
+import { equalBytes } from '../../primitives/bytes.ts'
+import { LICENCES } from '../../primitives/calls/attributes.ts'
+import {
+  EMERGENCY_LIMITS,
+  emergencyCalls,
+  emergencyEvents,
+} from '../../primitives/calls/emergency.ts'
+import type { Emergency } from '../../primitives/calls/emergency.ts'
+import { decode } from '../../primitives/codec.ts'
+import type { Schema } from '../../primitives/codec.ts'
+import { certifiedFacts } from '../access/policy.ts'
+import { custodianMember } from '../charts/read.ts'
+import { everyoneAround, institutionOf, noticeRows } from '../guardians/notices.ts'
+import { familyOf, isGuardian, representationOf } from '../guardians/read.ts'
+import { accounts } from '../identity/accounts.ts'
+import { isPrivacyOfficerOf } from '../identity/officers.ts'
+import { policyJudge } from '../policy/judge.ts'
+import { call, defineContract, pass, sourcesOf } from '../runtime/contract.ts'
+import type { Caller, IndexedEvent, IndexRow } from '../runtime/contract.ts'
+import type { Reader } from '../runtime/table.ts'
+import { EMERGENCY_CODES, refuse } from './codes.ts'
+import { emergencies, newest, unreviewed } from './tables.ts'
+
+type Parties = Pick<Emergency, 'subject' | 'clinician'>
+
+/** It succeeds for a patient who has opted out too. Only the requests that follow are denied. */
+const declare = call({
+  args: emergencyCalls.declare,
+  check(context, { subject }) {
+    const { account: requester, kind, member } = context.caller
+    const { timeMs } = context.block
+    const { licence } = certifiedFacts(context, requester, member, timeMs)
+    if (kind !== 'clinician' || licence !== LICENCES.active) return refuse('LICENCE_REQUIRED')
+    const patient = context.get(accounts, subject)
+    if (patient?.kind !== 'patient') return refuse('PATIENT_UNKNOWN')
+    const custodian = custodianMember(context, patient.member)
+    const use = { requester, action: 'read', purpose: 'BTG', emergency: true, custodian } as const
+    if (!policyJudge(sourcesOf(context), use).onAny().allowed)
+      return refuse('BREAK_GLASS_FORBIDDEN')
+    const waiting = context.get(unreviewed, requester) ?? []
+    if (waiting.some(({ dueMs }) => dueMs <= timeMs)) return refuse('REVIEW_OVERDUE')
+    if (waiting.length >= EMERGENCY_LIMITS.unreviewedMax) return refuse('REVIEWS_TOO_MANY')
+    return pass(waiting)
+  },
+  apply(context, { subject }, waiting) {
+    const [emergency, clinician] = [context.transactionId, context.caller.account]
+    const sinceMs = context.block.timeMs
+    const until = sinceMs + EMERGENCY_LIMITS.accessMs
+    const reviewDueMs = sinceMs + EMERGENCY_LIMITS.reviewMs
+    const common = { subject, clinician, until, reviewDueMs }
+    context.put(emergencies, [emergency], { ...common, sinceMs, full: false, reviews: [] })
+    context.put(newest, [clinician, subject], emergency)
+    context.put(unreviewed, [clinician], [...waiting, { emergency, dueMs: reviewDueMs }])
+    context.emit('declared', emergencyEvents.declared, { ...common, emergency })
+  },
+})
+
+/** The second step. After a review it needs a new declaration, so that it is reviewed too. */
+const extend = call({
+  args: emergencyCalls.extend,
+  check(context, { emergency }) {
+    const found = context.get(emergencies, emergency)
+    if (found === undefined || !equalBytes(found.clinician, context.caller.account))
+      return refuse('EMERGENCY_UNKNOWN')
+    const isOpen = context.block.timeMs < found.until && (found.full || found.reviews.length === 0)
+    return isOpen ? pass(found) : refuse('EMERGENCY_ENDED')
+  },
+  apply(context, { emergency }, found) {
+    const { subject, clinician } = found
+    context.put(emergencies, [emergency], { ...found, full: true })
+    context.emit('extended', emergencyEvents.extended, { emergency, subject, clinician })
+  },
+})
+
+/** A privacy officer of the patient's institution or the clinician's, but not the clinician. */
+function mayReview(reader: Reader, parties: Parties, caller: Caller, timeMs: bigint): boolean {
+  const isOfParty = [parties.subject, parties.clinician].some(
+    (id) => custodianMember(reader, reader.get(accounts, id)!.member) === caller.member,
+  )
+  return (
+    isOfParty &&
+    !equalBytes(caller.account, parties.clinician) &&
+    isPrivacyOfficerOf(reader, caller.account, caller.member, timeMs)
+  )
+}
+
+/** `unjustified` also ends the access. */
+const review = call({
+  args: emergencyCalls.review,
+  check(context, { emergency }) {
+    const found = context.get(emergencies, emergency)
+    if (found === undefined || !mayReview(context, found, context.caller, context.block.timeMs))
+      return refuse('EMERGENCY_UNKNOWN')
+    const { reviews } = found
+    const isDone = reviews.length === 2 || reviews[0]?.member === context.caller.member
+    return isDone ? refuse('ALREADY_REVIEWED') : pass(found)
+  },
+  apply(context, { emergency, outcome }, found) {
+    const { subject, clinician } = found
+    const { account: reviewer, member } = context.caller
+    const { timeMs } = context.block
+    const until = outcome === 'unjustified' && timeMs < found.until ? timeMs : found.until
+    const reviews = [...found.reviews, { reviewer, member, outcome, timeMs }]
+    const waiting = context.get(unreviewed, clinician)!
+    context.put(emergencies, [emergency], { ...found, until, reviews })
+    context.put(
+      unreviewed,
+      [clinician],
+      waiting.filter((each) => !equalBytes(each.emergency, emergency)),
+    )
+    const event = { emergency, subject, clinician, reviewer, outcome }
+    context.emit('reviewed', emergencyEvents.reviewed, event)
+  },
+})
+
+function indexRows(event: IndexedEvent, reader: Reader): IndexRow[] {
+  const schema = emergencyEvents[event.name as keyof typeof emergencyEvents] as Schema<Parties>
+  const { subject, clinician } = decode(schema, event.data)
+  const around = everyoneAround(reader, subject, event.timeMs)
+  return noticeRows('emergency', event, [...around, clinician, institutionOf(reader, clinician)])
+}
+
+export const emergency = defineContract({
+  name: 'emergency',
+  version: 1,
+  codes: EMERGENCY_CODES,
+  calls: { declare, extend, review },
+  indexRows,
+  proofRights: [
+    {
+      table: emergencies,
+      allows(reader, id, caller, nowMs) {
+        const found = reader.get(emergencies, id)
+        if (found === undefined) return false
+        const { subject, clinician } = found
+        return (
+          [subject, clinician].some((each) => equalBytes(each, caller.account)) ||
+          isGuardian(familyOf(reader, subject), caller.account) ||
+          representationOf(reader, subject, caller.account, nowMs) !== undefined ||
+          mayReview(reader, found, caller, nowMs)
+        )
+      },
+    },
+  ],
+})

@@ -1,0 +1,30 @@
+import { CONSENT_CODES } from '../consent/codes.ts'
+import { refuserOf } from '../runtime/contract.ts'
+
+export const GUARDIANS_CODES = {
+  PATIENT_ONLY: "only the patient's own account can do this; use the patient's wallet",
+  CIRCLE_INVALID:
+    'guardians must be distinct accounts of other people, and the threshold must be from 1 to their number',
+  DELAY_INVALID:
+    'the delay must be at least 5 minutes for access and 1 day for recovery, and at most 90 days',
+  REPRESENTATIVE_INVALID:
+    "a representative must be another person's account, and the appointment must end in the future",
+  REPRESENTATIVES_TOO_MANY: 'the patient already has 8 representatives; dismiss one first',
+  REPRESENTATIVE_UNKNOWN: 'the account is not a representative that the caller can dismiss',
+  ATTESTER_INVALID: "only the institution that keeps the patient's chart can attest this",
+  PETITIONER_INVALID:
+    'the caller cannot make or approve this request: it needs a guardian, a representative for a hand-over, or an officer for the recovery of a patient without guardians',
+  OFFICERS_BARRED: 'the patient vetoed less than 30 days ago, so officers cannot start a recovery',
+  ATTESTATION_MISSING: "a takeover needs the institution's attestation of death or incapacity",
+  NEW_KEY_INVALID: 'the new signing key is not an Ed25519 key',
+  PETITION_UNKNOWN: 'there is no request with this id',
+  PETITION_CLOSED:
+    'the request was vetoed, has expired, is complete or has all its approvals; start a new one if needed',
+  PETITION_NOT_READY: 'the request still needs approvals, or its delay has not passed',
+  APPROVER_GONE: 'too many of those who approved are now suspended or have lost their position',
+  SEQ_TOO_LOW: CONSENT_CODES.SEQ_TOO_LOW,
+  SEQ_TOO_HIGH: CONSENT_CODES.SEQ_TOO_HIGH,
+} as const
+export type GuardiansCode = keyof typeof GUARDIANS_CODES
+
+export const refuse = refuserOf(GUARDIANS_CODES)

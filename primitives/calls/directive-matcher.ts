@@ -1,0 +1,265 @@
+/**
+ * Decides what a patient's directives say about one use of an entry (docs/spec/consent.md). It is
+ * part of the contracts, and importers and clients call it too, so it must stay deterministic.
+ */
+import { bytesToText, equalBytes } from '../bytes.ts'
+import { memoize } from '../memoize.ts'
+import { conditionsOf } from './directives.ts'
+import type { Actor, Condition, DirectiveTerms, Rule, RuleAction } from './directives.ts'
+import { decodeFlags } from './pack-labels.ts'
+import type { LabelKind, PackLabels } from './pack-labels.ts'
+import { purposeCovers } from './purposes.ts'
+import type { Purpose } from './purposes.ts'
+
+/** The labels of one entry: item `at` of the lists in `labels`. */
+export interface Labelled {
+  readonly labels: PackLabels
+  readonly at: number
+}
+
+export interface RuleUse {
+  readonly timeMs: bigint
+  readonly action: RuleAction
+  readonly purpose: Purpose
+  readonly localPurpose: Uint8Array | null
+  /** The requester has declared an emergency for this patient. A permit for BTG needs that. */
+  readonly declared: boolean
+  /**
+   * `all`: every rule counts. `emergency`: only directives that name an emergency purpose, and
+   * refusals that name the requester's account. `personal`: only those refusals.
+   */
+  readonly scope: 'all' | 'emergency' | 'personal'
+  readonly requester: {
+    readonly account: Uint8Array
+    readonly member: number
+    readonly role: number | undefined
+    readonly specialty: number | undefined
+    readonly groups: readonly Uint8Array[]
+  }
+}
+
+/** What one directive says, and the position of the rule that decided. */
+export type Ruling =
+  { readonly effect: 'permit' | 'deny'; readonly rule: number } | { readonly effect: 'none' }
+
+export interface DirectiveMatcher {
+  /** For each directive: `deny` if it refuses every entry, `permit` if it could open one. */
+  readonly overall: readonly Ruling[]
+  /** One ruling for each directive. Entries that the rules cannot tell apart share one list. */
+  rulingsOn(entry: Labelled): readonly Ruling[]
+}
+
+const [NO, MAYBE, YES] = [0, 1, 2]
+const NONE: Ruling = { effect: 'none' }
+
+/** A rule that applies, or may apply, to the use. */
+interface Node {
+  readonly rule: Rule
+  readonly ruling: Ruling
+  readonly use: number
+  /** False for a refusal that is outside the scope, and for a permit that may not open anything. */
+  readonly counts: boolean
+  /** A permit that only cancels its parent's refusal, leaving the permit above that to decide. */
+  readonly onlyCancels: boolean
+  readonly exceptions: Node[]
+}
+
+export const isInForce = ({ active, rules }: DirectiveTerms, timeMs: bigint): boolean =>
+  active && rules[0]!.from <= timeMs && timeMs < rules[0]!.until
+
+/** `charge` is told the number of comparisons as they are made. */
+export function directiveMatcher(
+  directives: readonly DirectiveTerms[],
+  use: RuleUse,
+  charge: (count: number) => void = () => {},
+): DirectiveMatcher {
+  const roots = directives.map((terms) => (terms.active ? treeOf(terms.rules, use) : undefined))
+  const nodes = roots.flatMap((root) => (root === undefined ? [] : nodesOf(root)))
+  const conditions = nodes.flatMap(({ rule }) => conditionsOf(rule))
+  const bitOf = new Map(conditions.map((each, i) => [each, 1n << BigInt(2 * i)]))
+  const metBy = conditionBits(bitOf)
+  const byBits = memoize((met: bigint): Ruling[] => {
+    charge(nodes.length + conditions.length)
+    const meets = (each: Condition): number => {
+      const bit = bitOf.get(each)!
+      return (met & bit) !== 0n ? YES : (met & (bit << 1n)) !== 0n ? MAYBE : NO
+    }
+    return roots.map((root) => (root && decide(root, meets, true, NONE)) ?? NONE)
+  })
+  return {
+    overall: roots.map((root) => (root === undefined ? NONE : overall(root))),
+    rulingsOn: (entry) => byBits(conditions.length === 0 ? 0n : metBy(entry)),
+  }
+}
+
+const nodesOf = (node: Node): Node[] => [node, ...node.exceptions.flatMap(nodesOf)]
+
+function treeOf(rules: readonly Rule[], use: RuleUse): Node | undefined {
+  const isAboutEmergencies = rules.some(({ purposes }) =>
+    purposes.some((each) => purposeCovers('ETREAT', each)),
+  )
+  const isInScope = use.scope === 'all' || (use.scope === 'emergency' && isAboutEmergencies)
+  const nodes: (Node | undefined)[] = []
+  const pathTo = (position: number): Rule[] =>
+    position === 0 ? [rules[0]!] : [...pathTo(rules[position]!.parent), rules[position]!]
+
+  rules.forEach((rule, position) => {
+    const parent = position === 0 ? undefined : nodes[rule.parent]
+    const match = position > 0 && parent === undefined ? NO : matchUse(rule, use)
+    if (match === NO) return void nodes.push(undefined)
+    const path = pathTo(position)
+    const isPersonal = path.some(({ actors }) =>
+      actors.some((each) => each.kind === 'account' && isActor(each, use.requester)),
+    )
+    const isForEmergencies = path.some(({ purposes }) =>
+      purposes.some((each) => purposeCovers('ETREAT', each)),
+    )
+    const counts =
+      rule.effect === 'permit'
+        ? use.scope === 'all' || (use.scope === 'emergency' && isForEmergencies)
+        : use.action === 'collect'
+          ? path.some(({ actions }) => actions.includes('collect'))
+          : isInScope || isPersonal
+    const onlyCancels =
+      parent?.rule.effect === 'deny' &&
+      rule.labels === null &&
+      path.slice(0, -1).some(({ effect }) => effect === 'permit')
+    const ruling = { effect: rule.effect, rule: position }
+    const node = { rule, ruling, use: match, counts, onlyCancels, exceptions: [] }
+    parent?.exceptions.push(node)
+    nodes.push(node)
+  })
+  return nodes[0]
+}
+
+function isActor(actor: Actor, requester: RuleUse['requester']): boolean {
+  switch (actor.kind) {
+    case 'account':
+      return equalBytes(actor.value, requester.account)
+    case 'member':
+      return actor.value === requester.member
+    case 'role':
+      return actor.value === requester.role
+    case 'specialty':
+      return actor.value === requester.specialty
+    case 'group':
+      return (
+        actor.value.member === requester.member &&
+        requester.groups.some((group) => equalBytes(group, actor.value.group))
+      )
+  }
+}
+
+function matchUse(rule: Rule, use: RuleUse): number {
+  const { from, until, actors, actions, purposes, localPurposes } = rule
+  if (use.timeMs < from || use.timeMs >= until) return NO
+  if (actions.length > 0 && !actions.includes(use.action)) return NO
+  if (actors.length > 0 && !actors.some((each) => isActor(each, use.requester))) return NO
+  if (purposes.length + localPurposes.length === 0) return YES
+  const { localPurpose } = use
+  if (localPurpose !== null && localPurposes.some((each) => equalBytes(each, localPurpose)))
+    return YES
+  const covering = purposes.filter((each) => purposeCovers(each, use.purpose))
+  if (covering.length === 0) return NO
+  // So neither a local purpose nor an undeclared emergency gains a permit or escapes a refusal.
+  return localPurpose === null && (use.declared || covering.some((each) => each !== 'BTG'))
+    ? YES
+    : MAYBE
+}
+
+/** Two bits for each condition: the lower if the entry meets it, the higher if it may. */
+function conditionBits(bitOf: ReadonlyMap<Condition, bigint>): (entry: Labelled) => bigint {
+  const byTag = new Map<string, bigint>()
+  const add = (tags: readonly Uint8Array[], bit: bigint): void => {
+    for (const tag of tags.map(bytesToText)) byTag.set(tag, (byTag.get(tag) ?? 0n) | bit)
+  }
+  for (const [{ tags, doubtful }, bit] of bitOf) {
+    add(tags, bit)
+    add(doubtful, bit << 1n)
+  }
+  const collect = (bitsFor: (each: Condition, bit: bigint) => bigint): bigint =>
+    [...bitOf].reduce((bits, [each, bit]) => bits | bitsFor(each, bit), 0n)
+
+  const byFlags = memoize((flags: number) => {
+    const { class: coarse, confidentiality } = decodeFlags(flags)
+    return collect(({ levels, classes }, bit) => {
+      if (levels.includes(confidentiality) || classes.includes(coarse)) return bit
+      return coarse === undefined && classes.length > 0 ? bit << 1n : 0n
+    })
+  })
+  const byKinds = memoize((names: string) => {
+    const lookedFor = names.split(',') as LabelKind[]
+    return collect(({ kinds }, bit) =>
+      kinds.every((kind) => lookedFor.includes(kind)) ? 0n : bit << 1n,
+    )
+  })
+  const byPack = memoize(({ kinds, tags }: PackLabels) => ({
+    unknown: byKinds(kinds.join()),
+    tagBits: tags.map((tag) => byTag.get(bytesToText(tag))),
+  }))
+
+  return ({ labels, at }) => {
+    const { unknown, tagBits } = byPack(labels)
+    let bits = unknown | byFlags(labels.flags[at]!)
+    for (const index of labels.indexes[at]!) {
+      const found = tagBits[index]
+      if (found !== undefined) bits |= found
+    }
+    return bits
+  }
+}
+
+/**
+ * A refusal holds if it may apply. A permit holds only if it and every rule above it certainly
+ * apply. Undefined: the rule has no effect on its parent.
+ */
+function decide(
+  node: Node,
+  meets: (each: Condition) => number,
+  isParentCertain: boolean,
+  above: Ruling,
+): Ruling | undefined {
+  const { rule, ruling, counts } = node
+  const isPermit = rule.effect === 'permit'
+  const isPermitRoot = isPermit && 'rule' in ruling && ruling.rule === 0
+  const labels = rule.labels === null ? YES : meets(rule.labels)
+  const match = Math.min(node.use, isPermitRoot ? YES : labels, ...rule.filters.map(meets))
+  if (match === NO) return undefined
+  const isCertain = isParentCertain && match === YES
+
+  let own: Ruling | undefined
+  if (!isPermit) own = counts ? ruling : undefined
+  else if (match !== YES) own = undefined
+  else if (!isCertain) own = NONE
+  else if (node.onlyCancels) own = above
+  else own = counts && labels === YES ? ruling : NONE
+
+  const inherited = isPermit ? (own ?? NONE) : above
+  const results = node.exceptions.map((each) => decide(each, meets, isCertain, inherited))
+  const first = (effect: Ruling['effect']): Ruling | undefined =>
+    results.find((each) => each?.effect === effect)
+  return first('deny') ?? first('permit') ?? (isPermit ? own : (first('none') ?? own))
+}
+
+/** What holds whatever the entry is, so that a decision can be taken without reading the chart. */
+function overall(root: Node): Ruling {
+  const refusal = refusalOfAll(root)
+  if (refusal !== undefined) return refusal
+  const firstPermit = (node: Node): Ruling | undefined => {
+    if (node.use !== YES) return undefined
+    if (node.rule.effect === 'permit' && node.counts) return node.ruling
+    return node.exceptions.map(firstPermit).find((each) => each !== undefined)
+  }
+  return firstPermit(root) ?? NONE
+}
+
+function refusalOfAll(node: Node): Ruling | undefined {
+  const { rule, ruling } = node
+  const isRoot = 'rule' in ruling && ruling.rule === 0
+  const limits = isRoot && rule.effect === 'permit' ? rule.filters : conditionsOf(rule)
+  if (limits.length > 0) return undefined
+  const below = node.exceptions.map(refusalOfAll).find((each) => each !== undefined)
+  if (below !== undefined || rule.effect === 'permit' || !node.counts) return below
+  const mayCancel = (each: Node): boolean => each.rule.effect === 'permit' && each.use === YES
+  return nodesOf(node).some(mayCancel) ? undefined : ruling
+}
