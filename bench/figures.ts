@@ -13,6 +13,7 @@ import type { Latency } from './latency.ts'
 import { contentBytes, median, writtenBytes } from './measure.ts'
 import type { BenchNetwork } from './network.ts'
 import type { NodeFigureName, Sizes } from './options.ts'
+import { POLICY_RULES, votePolicyIn } from './policy.ts'
 import { readsPerSecond, startEcho } from './reads.ts'
 import type { Row } from './report.ts'
 import { BATCHED, offerLoad, SINGLE } from './throughput.ts'
@@ -112,7 +113,7 @@ function noteLoad(batched: readonly Throughput[], single: readonly Throughput[],
   note(`In batches, ${Math.round(perBlock)} transactions per block (median); ${refused} calls were rejected as over capacity and retried.`)
 }
 
-async function decisions({ network, institutions, sizes }: Bench): Promise<Row[]> {
+async function decisions({ network, institutions, sizes }: Bench, figure = 'access decisions committed'): Promise<Row[]> {
   const scene = await setScene(network, institutions)
   const decide = async (): Promise<number> => {
     const requests = accessRequests(scene, sizes.decisions)
@@ -122,7 +123,12 @@ async function decisions({ network, institutions, sizes }: Bench): Promise<Row[]
   }
   await decide() // Warms the code up.
   const runs = await repeat(sizes.runs, async () => [(await offerLoad(network, enrolments(institutions, sizes.decisions), BATCHED)).perSecond, await decide()] as const)
-  return [{ figure: 'access decisions committed', unit: '/s', values: runs.map(([, decided]) => decided), goal: { ratioAtLeast: 0.8 }, reference: { name: `${LOAD}, alternating runs`, values: runs.map(([committed]) => committed) } }]
+  return [{ figure, unit: '/s', values: runs.map(([, decided]) => decided), goal: { ratioAtLeast: 0.8 }, reference: { name: `${LOAD}, alternating runs`, values: runs.map(([committed]) => committed) } }]
+}
+
+async function policy(bench: Bench): Promise<Row[]> {
+  await votePolicyIn(bench.network, bench.institutions)
+  return decisions(bench, `access decisions committed under ${POLICY_RULES} Cedar rules`)
 }
 
 async function reads({ network, sizes, cleanup }: Bench): Promise<Row[]> {
@@ -166,4 +172,4 @@ async function join({ cleanup, sizes, say, note }: Bench): Promise<Row[]> {
 }
 
 /** What takes each figure, in rows of the table. */
-export const MEASURE: Readonly<Record<NodeFigureName, (bench: Bench) => Promise<Row[]>>> = { idle, latency, throughput, decisions, reads, 'catch-up': catchUp, failover, growth, join }
+export const MEASURE: Readonly<Record<NodeFigureName, (bench: Bench) => Promise<Row[]>>> = { idle, latency, throughput, decisions, policy, reads, 'catch-up': catchUp, failover, growth, join }

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util'
 
 /** Names that `--only` takes, in the order in which they run. `chart`, `growth` and `join` run only when named. */
-export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'reads', 'catch-up', 'failover', 'growth', 'join', 'chart'] as const
+export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'policy', 'reads', 'catch-up', 'failover', 'growth', 'join', 'chart'] as const
 export type FigureName = typeof FIGURES[number]
 /** The figures that share three nodes. The ceiling and the chart are taken while nothing else runs. */
 export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'chart'>

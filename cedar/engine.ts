@@ -16,10 +16,7 @@ export interface Rule {
   readonly text: string
 }
 
-export type Request = Pick<
-  Cedar.AuthorizationCall,
-  'principal' | 'action' | 'resource' | 'context' | 'entities'
->
+export type Request = Omit<Cedar.StatefulAuthorizationCall, 'preparsedPolicySetId'>
 
 export interface Answer {
   readonly allowed: boolean

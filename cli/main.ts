@@ -13,7 +13,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Clinicians:': ['patients', 'chart', 'record', 'access'],
   'Hospital staff:': ['identity', 'staff', 'custodian', 'custody'],
   'Researchers and data stewards:': ['dataset', 'deidentify', 'anonymize'],
-  'Node operators:': ['keygen', 'init', 'start', 'status', 'member', 'snapshot', 'archive', 'hold', 'recovery'],
+  'Node operators:': ['keygen', 'init', 'start', 'status', 'member', 'policy', 'snapshot', 'archive', 'hold', 'recovery'],
   'Auditors and developers:': ['alerts', 'verify', 'proof', 'tx'],
 }
 const COMMANDS = Object.entries(GROUPS).flatMap(([group, names]) => names.map((name) => ({ name, group })))

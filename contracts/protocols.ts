@@ -10,6 +10,7 @@ import { emergency } from './emergency/contract.ts'
 import { guardians } from './guardians/contract.ts'
 import { identityV2 } from './identity/version-2.ts'
 import { membership } from './membership/contract.ts'
+import { policy } from './policy/contract.ts'
 import { recordsV2 } from './records/version-2.ts'
 import type { Contract } from './runtime/contract.ts'
 
@@ -18,6 +19,6 @@ export const PROTOCOLS: readonly Contract[] = [
   {
     ...membership,
     version: 2,
-    brings: [identityV2, consentV2, recordsV2, accessV2, charts, emergency, guardians],
+    brings: [identityV2, consentV2, recordsV2, accessV2, charts, policy, emergency, guardians],
   },
 ]

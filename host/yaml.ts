@@ -89,10 +89,11 @@ interface Shape {
   readonly enum?: readonly unknown[]
   readonly const?: unknown
   readonly properties?: Readonly<Record<string, Shape>>
+  readonly items?: Shape
 }
 
-const childOf = ({ properties = {} }: Shape, key: string): Shape =>
-  Object.hasOwn(properties, key) ? properties[key]! : {}
+const childOf = ({ properties = {}, items = {} }: Shape, key: string): Shape =>
+  Object.hasOwn(properties, key) ? properties[key]! : items
 
 /**
  * Accepts a choice in any letter case, and a section or list whose entries are all commented out.

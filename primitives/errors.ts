@@ -18,6 +18,8 @@ export const PRIMITIVES_ERRORS = {
 
   GENESIS_INVALID: 'The genesis file is invalid, for example through duplicate ids, a bad certification or a limit out of range. The details name the rule.',
 
+  POLICY_INVALID: 'The policy does not parse, does not fit the schema or exceeds a limit. Nothing was proposed or voted. Correct the line and rule named, and run `stele policy check`.',
+
   CERTIFICATE_VERSION_UNKNOWN: 'The certificate has a version that this verifier does not know. Update the verifier.',
   CERTIFICATE_WRONG_MEMBER_SET: 'The certificate comes from a different member set than the verifier expects. Compare the genesis files.',
   CERTIFICATE_SIGNER_UNKNOWN: 'A signer of the certificate is not a voter at this height. Do not trust the certificate.',

@@ -1,11 +1,15 @@
 import { array, boolean, encode, fixedBytes, oneOf, struct, text, u32, u64 } from './codec.ts'
-import type { Infer } from './codec.ts'
+import type { Infer, Schema } from './codec.ts'
+import { withOptionalField } from './codec-optional.ts'
 import { domainBytes, hash } from './hash.ts'
 import { toHex, u32Bytes } from './bytes.ts'
 import { BLOCK_LIMITS } from './block.ts'
 import type { MemberSet } from './member-set.ts'
 import { SteleError } from './error.ts'
-import { NEWEST_PROTOCOL } from './protocol.ts'
+import { consortiumPolicy } from './policy.ts'
+import type { ConsortiumPolicy } from './policy.ts'
+import { acceptableRules } from './policy-rules.ts'
+import { NEWEST_PROTOCOL, POLICY_PROTOCOL } from './protocol.ts'
 import { sealKey } from './seal-key.ts'
 import { TRANSACTION_LIMITS } from './transaction.ts'
 import { verify } from './signature.ts'
@@ -33,6 +37,12 @@ export const DEFAULT_PARAMETERS: ChainParameters = {
   ],
 }
 
+/** For a new production network: treatment needs an active licence. */
+export const PRODUCTION_PARAMETERS: ChainParameters = {
+  ...DEFAULT_PARAMETERS,
+  policy: DEFAULT_PARAMETERS.policy.map((rule) => ({ ...rule, licence: rule.purpose === 'TREAT' || rule.purpose === 'ETREAT' })),
+}
+
 const genesisNode = struct({
   node: u32, transportKey: fixedBytes(32), attestationKey: fixedBytes(32),
   /** Multiaddresses at which the other nodes dial this one. */
@@ -52,11 +62,14 @@ const genesisMember = struct({
   nodes: array(genesisNode, { min: 1, max: 16 }),
 })
 
-export const genesisSchema = struct({
+const genesisFields = {
   v: u32, network: text({ max: 64, pattern: /^[a-z0-9][a-z0-9-]*$/ }), kind: oneOf('production', 'development'), timeMs: u64,
   parameters: chainParameters, members: array(genesisMember, { min: 1, max: 64 }),
-})
-export type Genesis = Infer<typeof genesisSchema>
+}
+const plainGenesis = struct(genesisFields)
+/** `policy` is absent, not null, where a network starts without one: its bytes are those of release 0.1.0. */
+export type Genesis = Infer<typeof plainGenesis> & { readonly policy?: ConsortiumPolicy }
+export const genesisSchema: Schema<Genesis> = withOptionalField('policy', plainGenesis, struct({ ...genesisFields, policy: consortiumPolicy }))
 export type GenesisMember = Infer<typeof genesisMember>
 export type GenesisNode = Infer<typeof genesisNode>
 
@@ -123,6 +136,8 @@ export function checkGenesis(genesis: Genesis): void {
   if (!distinct(genesis.members.flatMap(({ governanceKey, operatorKey }) => [toHex(governanceKey), toHex(operatorKey)]))) refuse('governance and operator keys are distinct')
   const fault = parametersFault(genesis.parameters)
   if (fault !== undefined) refuse(fault)
+  if (genesis.policy !== undefined && genesis.v < POLICY_PROTOCOL) refuse(`a Cedar policy needs version ${POLICY_PROTOCOL}`)
+  if (genesis.policy !== undefined && acceptableRules(genesis.policy) === undefined) refuse('the Cedar policy passes `stele policy check`')
   for (const { member, governanceKey, nodes: own } of genesis.members) {
     for (const { node, transportKey, attestationKey, certification } of own) {
       if (!verify(governanceKey, nodeCertificationBytes({ member, node, transportKey, attestationKey }), certification)) refuse('every node is certified by its member\'s governance key', { member, node })

@@ -1,5 +1,5 @@
 /** The policy in force until members vote one: the purpose table of the chain parameters, in Cedar. */
-import type { ConsortiumPolicy } from './calls/policy.ts'
+import type { ConsortiumPolicy } from './policy.ts'
 import { isPurpose, purposeCovers } from './calls/purposes.ts'
 import type { ChainParameters } from './genesis.ts'
 

@@ -2,7 +2,9 @@
  * Splits policy text into rules and enforces the limits on it, without the Cedar engine. The engine
  * parses and evaluates by recursion, so it must only see text that has passed here. Part of consensus.
  */
-import { POLICY_LIMITS } from './calls/policy.ts'
+import { POLICY_LIMITS } from './policy.ts'
+import type { ConsortiumPolicy } from './policy.ts'
+import { declarationFault } from './policy-schema.ts'
 
 export interface Token {
   readonly text: string
@@ -44,6 +46,16 @@ export function lineAt(text: string, offset: number): number {
   return text.slice(0, offset).split('\n').length
 }
 
+/** The rules of a policy whose text and declarations are acceptable. They may still not parse. */
+export function acceptableRules({
+  text,
+  attributes,
+}: ConsortiumPolicy): readonly PolicyRule[] | undefined {
+  const misdeclared = attributes.some((each, i) => declarationFault(each, attributes.slice(0, i)))
+  const split = splitRules(text)
+  return misdeclared || 'problem' in split ? undefined : split.rules
+}
+
 /** The rules of a text without comments, or its first problem. */
 export function splitRules(
   text: string,
@@ -76,7 +88,8 @@ export function splitRules(
     ids.add(id)
     rules.push({ id, effect, text: text.slice(at, tokens.at(-1)!.at + 1), at, tokens })
   }
-  return { rules }
+  if (rules.length > 0) return { rules }
+  return { problem: { line: 1, rule: null, message: 'the policy has no rules' } }
 }
 
 /** The tokens up to each semicolon. A statement that is too long is cut just beyond the limit. */

@@ -6,5 +6,8 @@ export const NEWEST_PROTOCOL = 2
 /** The first protocol with packs, chart requests and key shares. */
 export const CHARTS_PROTOCOL = 2
 
+/** The first protocol whose consortium policy is written in Cedar. */
+export const POLICY_PROTOCOL = 2
+
 /** An `activate` proposal for this contract, with a protocol's number, activates the protocol. */
 export const PROTOCOL_CONTRACT = 'membership'

@@ -1,16 +1,17 @@
 import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
-import { certifyAttribute, getBlock, getHead, getStateProof, publishDirectory, sendAndWait } from '../../client/actions/index.ts'
+import { certifyAttribute, decertifyAttribute, getBlock, getHead, getStateProof, publishDirectory, sendAndWait } from '../../client/actions/index.ts'
 import type { ConfirmedReceipt } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { ATTRIBUTES } from '../../primitives/calls/attributes.ts'
-import type { Attribute } from '../../primitives/calls/attributes.ts'
-import { accountRow, ENROLLED_KINDS, identityCalls } from '../../primitives/calls/identity.ts'
+import { accountRow, ENROLLED_KINDS } from '../../primitives/calls/identity.ts'
 import type { Account, AccountKey } from '../../primitives/calls/identity.ts'
+import { callSchema } from '../../primitives/calls/index.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { Schema } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { ATTRIBUTE_NAME } from '../../primitives/policy.ts'
 import { receiptSchema } from '../../primitives/receipt.ts'
 import { decodeTransaction } from '../../primitives/transaction.ts'
 import { readCard } from '../../institution/card-file.ts'
@@ -60,17 +61,29 @@ If the custodian was restored from an older backup and lost a tag key, enrol a c
     .action(enrol)
   registerPatient(identity)
   institutionOptions(identity.command('certify')
-    .description('certify an account\'s role, specialty, organisation or licence')
+    .description('certify an account\'s role, specialty, organisation, licence or declared attribute')
     .requiredOption('--account <person>', 'name, account id or id prefix', accountId)
-    .addOption(new Option('--attribute <name>', 'attribute to certify').choices(ATTRIBUTES).makeOptionMandatory())
+    .addOption(attributeOption())
     .requiredOption('--value <word>', 'its value, for example physician (role), cardiology (specialty) or active (licence)')
     .option('--days <n>', 'number of days the certification is valid', integer(1, 3650), 365))
     .addHelpText('after', `
 Examples:
   stele identity certify --config city-hospital/custodian.yaml --account HEX --attribute role --value physician
   stele identity certify --config city-hospital/custodian.yaml --account HEX --attribute licence --value active --days 730`)
-    .action(({ account, attribute, value, days, ...options }: DeskOptions & { account: Uint8Array; attribute: Attribute; value: string; days: number }) => carryOut(options, (client) =>
-      certifyAttribute(client, { account, attribute, value: attribute === 'organisation' ? Number(value) : value, untilMs: Date.now() + days * DAY_MS }), `${attribute} ${value} certified for ${days} days`))
+    .action(({ account, attribute, value, days, ...options }: DeskOptions & { account: Uint8Array; attribute: string; value: string; days: number }) => carryOut(options, (client) =>
+      certifyAttribute(client, { account, attribute, value: attribute === 'organisation' ? Number(value) : value, untilMs: Date.now() + days * DAY_MS }).catch(asUsage), `${attribute} ${value} certified for ${days} days`))
+  institutionOptions(identity.command('decertify')
+    .description('withdraw an attribute that this institution has certified')
+    .requiredOption('--account <person>', 'name, account id or id prefix', accountId)
+    .addOption(attributeOption()))
+    .addHelpText('after', `
+Examples:
+  stele identity decertify --config city-hospital/custodian.yaml --account HEX --attribute role
+
+To record that a licence has ended, certify it as lapsed. A decertified licence counts as never
+certified, and a policy may allow that.`)
+    .action(({ account, attribute, ...options }: AccountOptions & { attribute: string }) => carryOut(options, (client) =>
+      decertifyAttribute(client, { account, attribute }).catch(asUsage), `${attribute} is no longer certified`))
   registerSuspension(identity)
   institutionOptions(identity.command('history')
     .description('list the account changes signed with the institution\'s operator key, for example after the key was stolen')
@@ -81,6 +94,22 @@ Examples:
 
 Suspend every account that you do not recognise, or that someone else certified or resumed.`)
     .action(history)
+}
+
+/** The help lists the built-in attributes. The parser also takes any name that a policy could declare. */
+function attributeOption(): Option {
+  const parse = (name: string): string => {
+    if (!ATTRIBUTE_NAME.test(name)) throw new InvalidArgumentError(`Expected ${ATTRIBUTES.join(', ')} or an attribute that the policy declares.`)
+    return name
+  }
+  return new Option('--attribute <name>', 'an attribute that the policy declares, or a built-in one').choices(ATTRIBUTES).argParser(parse).makeOptionMandatory()
+}
+
+/** An unknown attribute is a usage error, although only the ledger knows the declared ones. */
+function asUsage(cause: unknown): never {
+  if (!(cause instanceof SteleError)) throw cause
+  const rule = cause.code === 'UPGRADE_VOTE_MISSING' ? `must be one of ${ATTRIBUTES.join(', ')} until the members run \`stele member upgrade\`` : cause.details['path'] === 'attribute' && cause.details['rule']
+  throw typeof rule === 'string' ? new SteleError({ code: 'USAGE_CHOICE', message: `--attribute ${rule}`, cause }) : cause
 }
 
 /** The state has no list of accounts by institution: the blocks are read. */
@@ -94,9 +123,10 @@ async function history({ since, ...options }: DeskOptions & { since: number }): 
       const { transactions, receipts } = await getBlock(client, { height }, { bodies: true })
       for (const [i, bytes] of transactions!.entries()) {
         const { id, body } = decodeTransaction(fromHex(bytes), client.chain.id)
-        if (body.contract !== 'identity' || !equalBytes(body.account, client.signer().id) || decode(receiptSchema, fromHex(receipts![i]!)).code !== 'OK') continue
-        const { account = id, kind, attribute } = decode(identityCalls[body.call as keyof typeof identityCalls] as Schema<{ account?: Uint8Array; kind?: string; attribute?: string }>, body.args)
-        found.push({ height, call: body.call, account: toHex(account), what: kind ?? attribute ?? '' })
+        const isDeclared = body.contract === 'policy' && body.call.endsWith('certify')
+        if ((body.contract !== 'identity' && !isDeclared) || !equalBytes(body.account, client.signer().id) || decode(receiptSchema, fromHex(receipts![i]!)).code !== 'OK') continue
+        const { account = id, kind, attribute } = decode(callSchema(body.contract, body.call) as Schema<{ account?: Uint8Array; kind?: string; attribute?: string }>, body.args)
+        found.push({ height, call: body.call, account: toHex(account), what: isDeclared ? 'declared attribute' : kind ?? attribute ?? '' })
       }
     }
   } finally {

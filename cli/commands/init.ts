@@ -5,9 +5,10 @@ import type { Command } from 'commander'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { certificateQuorum, commitQuorum } from '../../primitives/member-set.ts'
+import type { ConsortiumPolicy } from '../../primitives/policy.ts'
 import { print, printJson, table } from '../support/output.ts'
 
-interface Options { readonly network: string; readonly member: readonly string[]; readonly members?: number; readonly out: string; readonly host: string; readonly portBase: number; readonly json?: boolean }
+interface Options { readonly network: string; readonly member: readonly string[]; readonly members?: number; readonly out: string; readonly host: string; readonly portBase: number; readonly policy?: string; readonly json?: boolean }
 
 function count(value: string): number {
   const number = Number(value)
@@ -33,6 +34,7 @@ export function register(program: Command): void {
     .option('--member <files...>', 'every member\'s member.json, from `stele keygen`')
     .option('--members <n>', 'create a trial network of n members, with all keys in one folder (instead of --member)', count)
     .requiredOption('--out <path>', 'genesis file to write; with --members, the folder to create')
+    .option('--policy <file>', 'Cedar policy that the network starts with (default: a policy by purpose and role)')
     .option('--host <ip>', 'with --members: address of all nodes', '127.0.0.1')
     .option('--port-base <n>', 'with --members: first port; each node uses three (RPC, health, peers), and the next node starts 10 higher', port, 8500)
     .option('--json', 'print one line of JSON')
@@ -40,6 +42,9 @@ export function register(program: Command): void {
 Examples:
   stele init --network region-north --member city-hospital/member.json lake-clinic/member.json north-lab/member.json --out genesis.json
   stele init --members 4 --out trial
+  stele init --members 4 --policy policy.cedar --out trial
+
+With --member and no --policy, treatment needs a certified role and an active licence.
 
 The chain id is the hash of the genesis file. Before starting its node, each member should compare
 it with the others over a separate channel, such as the telephone.`)
@@ -51,12 +56,13 @@ async function run(options: Options): Promise<void> {
     throw new SteleError({ code: 'USAGE_CHOICE', message: 'give either --member FILE…, the public files of all members, or --members N for a trial network' })
   }
   if (existsSync(options.out)) throw new SteleError({ code: 'OUTPUT_EXISTS', message: 'nothing is overwritten; choose another --out', details: { path: resolve(options.out) } })
-  return options.members === undefined ? compose(options) : trial(options, options.members)
+  const policy = options.policy === undefined ? undefined : (await (await import('../support/policy-file.ts')).readPolicyFile(options.policy)).policy
+  return options.members === undefined ? compose(options, policy) : trial(options, options.members, policy)
 }
 
-async function compose({ network, member: files, out, json }: Options): Promise<void> {
+async function compose({ network, member: files, out, json }: Options, policy: ConsortiumPolicy | undefined): Promise<void> {
   const [{ composeGenesis, readMemberFile }, { writeGenesis }] = await Promise.all([import('../support/member-file.ts'), import('../../host/genesis-file.ts')])
-  const { genesis, chain } = composeGenesis(network, 'production', Date.now(), files.map(readMemberFile))
+  const { genesis, chain } = composeGenesis(network, 'production', Date.now(), files.map(readMemberFile), policy)
   writeGenesis(out, genesis)
   const voters = genesis.members.length
   if (json === true) return printJson({ genesis: resolve(out), chain: toHex(chain), network, members: genesis.members.map(({ member, name: own, nodes }) => ({ member, name: own, nodes: nodes.map(({ node }) => node) })) })
@@ -70,10 +76,10 @@ next    send genesis.json to every member; each compares the chain id with the o
         stele start --config config.yaml`)
 }
 
-async function trial({ network, out, host, portBase, json }: Options, members: number): Promise<void> {
+async function trial({ network, out, host, portBase, json }: Options, members: number, policy: ConsortiumPolicy | undefined): Promise<void> {
   const [{ createNetwork }, { MEMBER_NAMES }] = await Promise.all([import('../devnet/create-network.ts'), import('../devnet/dev-network.ts')])
   const made = await createNetwork({
-    network, kind: 'development', directory: resolve(out), timeMs: Date.now(),
+    network, kind: 'development', directory: resolve(out), timeMs: Date.now(), ...(policy && { policy }),
     members: Array.from({ length: members }, (_, i) => ({ name: MEMBER_NAMES[i] ?? `member-${i + 1}`, node: { host, rpc: portBase + 10 * i, admin: portBase + 10 * i + 1, p2p: portBase + 10 * i + 2 } })),
   })
   if (json === true) return printJson({ genesis: made.genesisPath, chain: toHex(made.chain), network, members: made.members.map(({ member, name: own, config, custodian }) => ({ member, name: own, config, custodian })) })

@@ -1,13 +1,15 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { Option } from 'commander'
 import type { Command } from 'commander'
-import { sendAndWait } from '../../client/actions/index.ts'
+import { getPolicy, sendAndWait } from '../../client/actions/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { ballotBytes, membershipChange, VOTE_REASONS } from '../../primitives/calls/membership.ts'
 import type { BallotContent, MembershipChange, VoteReason } from '../../primitives/calls/membership.ts'
 import { fromJson } from '../../primitives/codec.ts'
-import { SteleError } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import { chainParameters } from '../../primitives/genesis.ts'
 import { believedHeight } from '../../primitives/member-set.ts'
 import type { RpcClusterStatus, RpcMembership, RpcProposal } from '../../primitives/rpc-types.ts'
 import { createSigner } from '../../primitives/signature.ts'
@@ -227,10 +229,23 @@ async function warnOfShares({ client }: Institution, change: MembershipChange, m
   return warnings
 }
 
+/** A voted Cedar policy replaces the purpose table of the parameters. Says so if the change edits that table. */
+async function warnOfPolicy({ client }: Institution, change: MembershipChange, membership: RpcMembership): Promise<string[]> {
+  if (change.kind !== 'parameters' || isDeepStrictEqual(change.value.policy, fromJson(chainParameters, membership.parameters).policy)) return []
+  const version = await getPolicy(client).then((policy) => policy.version, (error: unknown) => {
+    if (errorCode(error) === 'UPGRADE_VOTE_MISSING') return 0
+    throw error
+  })
+  if (version === 0) return []
+  const warning = `the "policy" table of the parameters has no effect, because Cedar policy version ${version} is in force; use \`stele policy propose\``
+  say(`warning: ${warning}`)
+  return [warning]
+}
+
 async function check(change: MembershipChange, desk: Institution): Promise<{ readonly report: Preflight & { readonly warnings: readonly string[] }; readonly membership: RpcMembership }> {
   const membership = await desk.client.call('cluster_membership', {})
   mustBePossible(change, membership)
-  return { report: { ...preflight(change, membership, await statusAt(desk, membership.asOf.height)), warnings: await warnOfShares(desk, change, membership) }, membership }
+  return { report: { ...preflight(change, membership, await statusAt(desk, membership.asOf.height)), warnings: [...await warnOfShares(desk, change, membership), ...await warnOfPolicy(desk, change, membership)] }, membership }
 }
 
 async function runPreflight({ kind, json, ...options }: ChangeOptions & { readonly kind: Kind }): Promise<void> {
@@ -278,7 +293,7 @@ async function stateOf(desk: Institution, id: Uint8Array): Promise<string> {
   return (await desk.client.call('cluster_membership', {})).proposals.find(({ proposal }) => proposal === toHex(id))?.state ?? 'unknown'
 }
 
-async function governanceSigner({ config, governance, governancePassphraseFile }: DeskOptions): Promise<ReturnType<typeof createSigner>> {
+export async function governanceSigner({ config, governance, governancePassphraseFile }: DeskOptions): Promise<ReturnType<typeof createSigner>> {
   if (governance === undefined) throw new SteleError({ code: 'USAGE_MEMBERSHIP', message: 'a vote needs --governance, the governance key file', details: {} })
   const [{ readKeys }, { loadCustodianConfig }] = await Promise.all([import('../../keystore/keys.ts'), import('../../custodian/config.ts')])
   return createSigner((await readKeys(governance, 'governance', await passphraseOf(governancePassphraseFile ?? loadCustodianConfig(config).passphraseFile))).governance)
@@ -301,6 +316,7 @@ async function vote(proposal: Uint8Array, { against, reason, textHash, ...option
       const change = fromJson(membershipChange, found.change as never)
       mustBeSafe(preflight(change, { ...membership, open: null }, await statusAt(desk, membership.asOf.height)))
       await warnOfShares(desk, change, membership)
+      await warnOfPolicy(desk, change, membership)
     }
     say(`voting ${against === true ? 'no' : 'yes'} on: ${describeProposal(found, membership)}`)
     await castVote(desk, signer, { proposal, vote: against === true ? 'no' : 'yes', reason, text: textHash ?? null })

@@ -19,6 +19,7 @@ export interface NetworkPlan {
   readonly members: readonly MemberPlan[]
   readonly timeMs: number
   readonly parameters?: Partial<ChainParameters>
+  readonly policy?: Genesis['policy']
   readonly cost?: KdfParameters
   /** Default: the newest. Tests of the upgrade start with an older one. */
   readonly protocol?: number
@@ -37,7 +38,7 @@ export async function createNetwork(plan: NetworkPlan): Promise<NetworkFiles> {
   const genesisPath = join(plan.directory, 'genesis.json')
   const made = []
   for (const [i, member] of plan.members.entries()) made.push(await createMember(plan, member, i + 1, genesisPath))
-  const genesis: Genesis = { v: plan.protocol ?? NEWEST_PROTOCOL, network: plan.network, kind: plan.kind, timeMs: BigInt(plan.timeMs), parameters: { ...DEFAULT_PARAMETERS, ...plan.parameters }, members: made.map(({ entry }) => entry) }
+  const genesis: Genesis = { v: plan.protocol ?? NEWEST_PROTOCOL, network: plan.network, kind: plan.kind, timeMs: BigInt(plan.timeMs), parameters: { ...DEFAULT_PARAMETERS, ...plan.parameters }, members: made.map(({ entry }) => entry), ...(plan.policy && { policy: plan.policy }) }
   checkGenesis(genesis)
   writeGenesis(genesisPath, genesis)
   return { genesis, chain: chainIdOf(genesis), genesisPath, members: made.map(({ files }) => files) }

@@ -23,8 +23,8 @@ import { explain, say } from './output.ts'
 export const RPC_VARIABLE = 'STELE_RPC'
 
 export interface ContextNeeds {
-  /** Who signs. `either` has no default: the user must say who acts. */
-  readonly actor?: 'person' | 'institution' | 'either'
+  /** Who signs. `either` has no default: the user must say who acts. `anyone` has one. */
+  readonly actor?: 'person' | 'institution' | 'either' | 'anyone'
   /** For a command that needs its actor only with some options. */
   readonly isActorNeeded?: (options: Readonly<Record<string, unknown>>) => boolean
   /** `one`: `--rpc` is one URL. `if named`: the command also works without nodes. */
@@ -50,13 +50,14 @@ const ACTOR_FLAGS = {
   person: ['wallet'],
   institution: ['config'],
   either: ['wallet', 'config'],
+  anyone: ['wallet', 'config'],
 }
 
 /** Adds `--context` and `--as` to a command, and resolves the names among its options. */
 export function contextOptions(command: Command, needs: ContextNeeds): Command {
   const { actor } = needs
   if (actor !== undefined) {
-    const who = actor === 'either' ? 'person or institution' : actor
+    const who = actor === 'either' || actor === 'anyone' ? 'person or institution' : actor
     const help = `act as this ${who} of the context; \`stele context show\` lists them`
     command.addOption(new Option('--as <name>', help).conflicts(ACTOR_FLAGS[actor]))
   }
@@ -79,6 +80,11 @@ async function fillIn(command: Command, needs: ContextNeeds): Promise<void> {
   if (actor !== undefined && command.options.some(({ long }) => long === '--config')) {
     const isNamed = context?.institutions.some(({ name }) => name === as?.toLowerCase()) === true
     if (config !== undefined || isNamed) actor = 'institution'
+  }
+  if (actor === 'anyone') {
+    const isPerson =
+      (as ?? wallet) !== undefined || (context?.institution === null && context.person !== null)
+    actor = isPerson ? 'person' : 'institution'
   }
   if (actor === 'either') actor = as === undefined ? undefined : 'person'
   const filled = context === undefined ? {} : valuesFrom(context, given, needs, actor)

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { fromJson, toJson } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { chainIdOf, checkGenesis, DEFAULT_PARAMETERS, genesisSchema } from '../../primitives/genesis.ts'
+import { chainIdOf, checkGenesis, DEFAULT_PARAMETERS, genesisSchema, PRODUCTION_PARAMETERS } from '../../primitives/genesis.ts'
 import type { Genesis, GenesisMember } from '../../primitives/genesis.ts'
 import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { readTextFile } from '../../host/text.ts'
@@ -60,8 +60,9 @@ export function readMemberFile(path: string): GenesisMember {
  * Genesis of the members in the order of their numbers, which must be 1 to n, each once, since every governance key certified its node under that number.
  * Throws `GENESIS_INVALID` naming the rule.
  */
-export function composeGenesis(network: string, kind: Genesis['kind'], timeMs: number, members: readonly GenesisMember[]): { readonly genesis: Genesis; readonly chain: Uint8Array } {
-  const genesis: Genesis = { ...around([...members].sort((a, b) => a.member - b.member), network), kind, timeMs: BigInt(timeMs) }
+export function composeGenesis(network: string, kind: Genesis['kind'], timeMs: number, members: readonly GenesisMember[], policy?: Genesis['policy']): { readonly genesis: Genesis; readonly chain: Uint8Array } {
+  const parameters = kind === 'production' ? PRODUCTION_PARAMETERS : DEFAULT_PARAMETERS
+  const genesis: Genesis = { ...around([...members].sort((a, b) => a.member - b.member), network), kind, timeMs: BigInt(timeMs), parameters, ...(policy && { policy }) }
   checkGenesis(genesis)
   return { genesis, chain: chainIdOf(genesis) }
 }

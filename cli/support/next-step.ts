@@ -1,3 +1,4 @@
+import { CEDAR_ERRORS } from '../../cedar/errors.ts'
 import { ANONYMIZATION_ERRORS } from '../../contracts/anonymization/errors.ts'
 import { AUTHORISATION_CODES, builtInRegistry, RUNTIME_CODES } from '../../contracts/index.ts'
 import { INTEROP_ERRORS } from '../../interop/errors.ts'
@@ -30,7 +31,7 @@ const HINTS: Table = {
 
 const ERRORS: readonly Table[] = [
   HINTS, COMMAND_ERRORS, STEWARD_ERRORS, INTEROP_ERRORS, ANONYMIZATION_ERRORS, VERIFY_ERRORS, NODE_ERRORS, HOLD_ERRORS, KEYSTORE_ERRORS, CUSTODIAN_ERRORS, CHART_NODE_ERRORS, ARCHIVE_ERRORS, SNAPSHOT_ERRORS, REPAIR_ERRORS,
-  LEDGER_ERRORS, WORLD_ERRORS, VAULT_ERRORS, RPC_ERRORS, PRIMITIVES_ERRORS,
+  LEDGER_ERRORS, WORLD_ERRORS, VAULT_ERRORS, RPC_ERRORS, PRIMITIVES_ERRORS, CEDAR_ERRORS,
 ]
 /** Where contracts share a code, the text is that of the first by name. */
 const CONTRACTS = builtInRegistry().contracts().toSorted((a, b) => a.name.localeCompare(b.name, 'en'))

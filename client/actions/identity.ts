@@ -1,10 +1,11 @@
 import { toHex } from '../../primitives/bytes.ts'
-import { attributeValues, type Attribute, type CallArgs } from '../../primitives/calls/index.ts'
+import { ATTRIBUTES, attributeValues, type Attribute, type CallArgs } from '../../primitives/calls/index.ts'
 import type { RpcAccount } from '../../primitives/rpc-types.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import type { AccountKeys } from '../account.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { findDeclared } from '../policy-rows.ts'
 import type { SendOptions } from './send-transaction.ts'
 import { sendAndWait, type ConfirmedReceipt, type WaitOptions } from './wait-for-receipt.ts'
 
@@ -22,18 +23,32 @@ export async function enrolAccount(client: Client, { kind, keys }: { readonly ki
 
 /**
  * Certifies an attribute of an account until `untilMs`; the client signs as an institution. `value` is a word of the attribute's table (`physician`,
- * `cardiology`, `active`) or, for `organisation`, a member number. Throws `CLIENT_CALL_INVALID` for an unknown word.
+ * `cardiology`, `active`) or, for `organisation`, a member number. The attribute may also be one that the consortium's policy declares. Throws `CLIENT_CALL_INVALID` for an unknown word.
  */
 export function certifyAttribute(
-  client: Client, { account, attribute, value, untilMs }: { readonly account: Uint8Array; readonly attribute: Attribute; readonly value: string | number; readonly untilMs: number }, options?: SendOptions & WaitOptions,
+  client: Client, { account, attribute, value, untilMs }: { readonly account: Uint8Array; readonly attribute: string; readonly value: string | number; readonly untilMs: number }, options?: SendOptions & WaitOptions,
 ): Promise<ConfirmedReceipt> {
+  if (!isBuiltIn(attribute)) return certifyDeclared(client, { account, name: attribute, word: String(value), untilMs }, options ?? {})
   const args = { account, attribute, value: valueNumber(attribute, value), until: BigInt(untilMs) }
   return sendAndWait(client, { contract: 'identity', call: 'certify', args }, options)
 }
 
 /** Withdraws an attribute; only the institution that certified it may. */
-export function decertifyAttribute(client: Client, args: { readonly account: Uint8Array; readonly attribute: Attribute }, options?: SendOptions & WaitOptions): Promise<ConfirmedReceipt> {
-  return sendAndWait(client, { contract: 'identity', call: 'decertify', args }, options)
+export async function decertifyAttribute(client: Client, { account, attribute: name }: { readonly account: Uint8Array; readonly attribute: string }, options: SendOptions & WaitOptions = {}): Promise<ConfirmedReceipt> {
+  if (isBuiltIn(name)) return sendAndWait(client, { contract: 'identity', call: 'decertify', args: { account, attribute: name } }, options)
+  const { version, attribute } = await findDeclared(client, name, options)
+  return sendAndWait(client, { contract: 'policy', call: 'decertify', args: { account, version, attribute } }, options)
+}
+
+const isBuiltIn = (name: string): name is Attribute => ATTRIBUTES.some((each) => each === name)
+
+async function certifyDeclared(
+  client: Client, { account, name, word, untilMs }: { readonly account: Uint8Array; readonly name: string; readonly word: string; readonly untilMs: number }, options: SendOptions & WaitOptions,
+): Promise<ConfirmedReceipt> {
+  const { version, attribute, values } = await findDeclared(client, name, options)
+  const value = values.indexOf(word)
+  if (value < 0) throw clientError('CLIENT_CALL_INVALID', { details: { path: 'value', rule: `must be one of ${values.join(', ')}` } })
+  return sendAndWait(client, { contract: 'policy', call: 'certify', args: { account, version, attribute, value, until: BigInt(untilMs) } }, options)
 }
 
 /** Kind, keys and attributes of an account, as far as the asking account may see them. */

@@ -42,7 +42,7 @@ export const spend = call({
     if (epsilon < 1) return refuse('EPSILON_INVALID')
     const head = context.get(datasets, dataset)
     const terms = head?.latest === version ? context.get(datasetVersions, dataset, version) : undefined
-    if (head === undefined || terms === undefined || !isAdmitted(context, context.caller, terms, purpose)) return refuse('QUERY_NOT_PERMITTED')
+    if (head === undefined || terms === undefined || !isAdmitted(context, context.caller, dataset, terms, purpose)) return refuse('QUERY_NOT_PERMITTED')
     const served = servedPurpose(terms, purpose)!
     const { members: sites } = context.get(aggregateSites, dataset, version) ?? NO_SITES
     if (sites.length < terms.contributorsMin) return refuse('SITES_TOO_FEW')

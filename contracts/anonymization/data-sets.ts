@@ -52,7 +52,7 @@ export const request = call({
   check(context, { dataset, version, purpose }) {
     if (context.get(datasets, dataset)?.latest !== version) return refuse('DATASET_UNKNOWN')
     const terms = context.get(datasetVersions, dataset, version)
-    return pass(terms !== undefined && isAdmitted(context, context.caller, terms, purpose))
+    return pass(terms !== undefined && isAdmitted(context, context.caller, dataset, terms, purpose))
   },
   apply(context, { dataset, version, purpose, detailsHash }, permitted) {
     const { account: requester, member } = context.caller

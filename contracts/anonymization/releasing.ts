@@ -17,7 +17,7 @@ function openRequest(context: CheckContext, id: Uint8Array): ReleaseRequest | un
   if (found === undefined || context.block.timeMs >= found.until) return undefined
   if (context.get(datasets, found.dataset)?.latest !== found.version) return undefined
   const terms = context.get(datasetVersions, found.dataset, found.version)!
-  return isAdmitted(context, { account: found.requester, member: found.member }, terms, found.purpose) ? found : undefined
+  return isAdmitted(context, { account: found.requester, member: found.member }, found.dataset, terms, found.purpose) ? found : undefined
 }
 
 /** An institution commits to its persons and their rows before anything is computed from them. */

@@ -8,6 +8,7 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import { RECOVERY_TIMES } from '../charts/custody.ts'
 import { recoveryDelay } from '../charts/tables.ts'
 import { accounts } from '../identity/accounts.ts'
+import { writeGenesisPolicy } from '../policy/genesis.ts'
 import type { StateStore } from '../runtime/ports.ts'
 import { writerOf } from '../runtime/table.ts'
 import { activations, governanceTable, members, memberSets, nodes, parameters, rosterTable } from './tables.ts'
@@ -46,5 +47,6 @@ export function genesisState(store: Pick<StateStore, 'get' | 'put' | 'delete'>, 
   writer.put(memberSets, [0], { from: 1n, set: genesisMemberSet(genesis) })
   if (genesis.v === 1) return
   writer.put(activations, [], [{ contract: PROTOCOL_CONTRACT, version: genesis.v, height: 1n }])
+  if (genesis.policy !== undefined) writeGenesisPolicy(writer, genesis.policy)
   if (genesis.kind === 'development') writer.put(recoveryDelay, [], RECOVERY_TIMES.developmentDelayMs)
 }

@@ -2,8 +2,8 @@
 import type { ConsortiumPolicy, PolicyVersion } from '../../primitives/calls/policy.ts'
 import type { ChainParameters } from '../../primitives/genesis.ts'
 import { defaultPolicy } from '../../primitives/policy-default.ts'
-import type { Reader } from '../runtime/table.ts'
-import { current } from './tables.ts'
+import type { Reader, Writer } from '../runtime/table.ts'
+import { current, versions } from './tables.ts'
 
 const defaults = new WeakMap<ChainParameters['policy'], ConsortiumPolicy>()
 
@@ -17,4 +17,13 @@ export function policyInForce(
   let policy = defaults.get(table)
   if (policy === undefined) defaults.set(table, (policy = defaultPolicy(table)))
   return { version: 0, policy }
+}
+
+export function versionInForce(reader: Reader): number {
+  return reader.get(current)?.version ?? 0
+}
+
+export function enact(writer: Writer, row: PolicyVersion): void {
+  writer.put(current, [], row)
+  writer.put(versions, [row.version], row)
 }

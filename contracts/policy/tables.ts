@@ -1,5 +1,5 @@
 /** The tables of the `policy` contract. */
-import { certifiedRow, policyVersionRow } from '../../primitives/calls/policy.ts'
+import { certifiedRow, policyProposalRow, policyVersionRow } from '../../primitives/calls/policy.ts'
 import { defineTable, idPart, u32Part } from '../runtime/table.ts'
 
 const contract = 'policy'
@@ -29,4 +29,13 @@ export const certified = defineTable({
   number: 3,
   key: [idPart],
   value: certifiedRow,
+})
+
+/** Member → its latest proposal. One row each, so that no member can block the others. */
+export const proposals = defineTable({
+  contract,
+  name: 'proposals',
+  number: 4,
+  key: [u32Part],
+  value: policyProposalRow,
 })

@@ -53,6 +53,10 @@ export const PERMISSIONS = {
     'anonymization.registrySize': 'write', 'anonymization.registry': 'write', 'anonymization.comparisons': 'write',
     'anonymization.contributions': 'write', 'anonymization.sites': 'write', 'anonymization.overlapParts': 'write', 'anonymization.overlapClaims': 'write',
   },
+  policy: {
+    'membership.members': 'read', 'membership.roster': 'read', 'identity.accounts': 'read',
+    'policy.current': 'write', 'policy.versions': 'write', 'policy.certified': 'write', 'policy.proposals': 'write',
+  },
   membership: {
     'membership.members': 'write', 'membership.nodes': 'write', 'membership.roster': 'write', 'membership.parameters': 'write', 'membership.governance': 'write',
     'membership.proposals': 'write', 'membership.proposalList': 'write', 'membership.ballots': 'write', 'membership.activations': 'write', 'membership.pauses': 'write', 'identity.accounts': 'write',

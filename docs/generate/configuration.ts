@@ -53,7 +53,7 @@ const PARAMETERS: Readonly<Record<keyof typeof DEFAULT_PARAMETERS, string>> = {
   proofInterval: 'Blocks between heights whose state proofs are kept. This version proves only the newest height.',
   snapshotBlocks: 'Nodes take a snapshot at every multiple of this height. A low value costs disk I/O; a high one makes new nodes replay more.',
   snapshotBytes: 'Nodes also take a snapshot after this many bytes of blocks since the last one.',
-  policy: 'For each purpose, the certified roles that may request access and whether they need a licence. Unlisted purposes are denied.',
+  policy: 'For each purpose, the certified roles that may request access and whether they need a licence. Unlisted purposes are denied. It has no effect once a [Cedar policy](policy.md) is in force.',
 }
 
 function parameterRows(): string {
@@ -62,7 +62,7 @@ function parameterRows(): string {
     return `| \`${name}\` | ${typeof value === 'number' ? number(value) : 'below'} | ${meaning} |`
   })
   const policy = DEFAULT_PARAMETERS.policy.map(({ purpose, roles, licence }) => `| \`${purpose}\` | ${roles.join(', ')} | ${licence ? 'yes' : 'no'} |`)
-  return ['| parameter | default | meaning |', '|---|---|---|', ...rows, '', 'Default policy:', '', '| purpose | roles | licence needed |', '|---|---|---|', ...policy, ''].join('\n')
+  return ['| parameter | default | meaning |', '|---|---|---|', ...rows, '', 'Default policy:', '', '| purpose | roles | licence needed |', '|---|---|---|', ...policy, '', '`stele init --member` also requires a licence for `TREAT` and `ETREAT`.', ''].join('\n')
 }
 
 /** docs/configuration.md, from the schemas that check the files. */

@@ -1,50 +1,11 @@
-/** The consortium's policy as the ledger holds it, and the calls of the `policy` contract. */
-import { array, oneOf, struct, text, u32, u64 } from '../codec.ts'
+/** The rows, calls and events of the `policy` contract. */
+import { array, oneOf, struct, u32, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
+import { accountId, memberId, signature64, transactionId } from '../ids.ts'
+import { attributeName, attributeValue, consortiumPolicy, POLICY_LIMITS } from '../policy.ts'
+import { ballotContent, membershipEvents } from './membership.ts'
 
-/** What applies to a patient who has recorded no consent (IHE Privacy Consent on FHIR). */
-export const IMPLICIT_POLICIES = ['deny', 'basic-normal', 'all-normal', 'break-glass-only'] as const
-export type ImplicitPolicy = (typeof IMPLICIT_POLICIES)[number]
-
-/** What an encrypted search can look for. */
-export const SEARCH_FIELDS = ['type', 'code', 'category', 'date', 'identifier'] as const
-export type SearchField = (typeof SEARCH_FIELDS)[number]
-
-/** Part of consensus. They bound the engine's time and stack depth (docs/policy.md). */
-export const POLICY_LIMITS = {
-  /** Of the rules, without comments. */
-  characters: 32_768,
-  rules: 128,
-  tokens: 6000,
-  /** Brackets inside one another. */
-  nesting: 12,
-  /** Operators in one expression, added to those of the expressions around it. */
-  operators: 64,
-  /** Of a name or a quoted string. */
-  word: 64,
-  attributes: 8,
-  values: 64,
-} as const
-
-export const ATTRIBUTE_NAME = /^[a-z][a-zA-Z0-9]{0,23}$/
-export const ATTRIBUTE_VALUE = /^[a-z0-9][a-z0-9-]{0,23}$/
-
-const attributeName = text({ max: 24, pattern: ATTRIBUTE_NAME })
-const attributeValue = text({ max: 24, pattern: ATTRIBUTE_VALUE })
-
-const declaredAttribute = struct({
-  name: attributeName,
-  values: array(attributeValue, { min: 1, max: POLICY_LIMITS.values }),
-})
-export type DeclaredAttribute = Infer<typeof declaredAttribute>
-
-/** What the members vote on. `text` holds Cedar rules, without comments. */
-export const consortiumPolicy = struct({
-  text: text({ max: POLICY_LIMITS.characters }),
-  implicit: oneOf(...IMPLICIT_POLICIES),
-  attributes: array(declaredAttribute, { max: POLICY_LIMITS.attributes }),
-})
-export type ConsortiumPolicy = Infer<typeof consortiumPolicy>
+export * from '../policy.ts'
 
 /** A policy that came into force in the block of `height`. Versions count from 1. */
 export const policyVersionRow = struct({ version: u32, height: u64, policy: consortiumPolicy })
@@ -55,3 +16,52 @@ export const certifiedRow = array(
   struct({ name: attributeName, value: attributeValue, until: u64 }),
   { max: POLICY_LIMITS.attributes },
 )
+
+/** A member's latest proposal. `open` ends at `until`, or when `replaces` is no longer in force. */
+export const policyProposalRow = struct({
+  id: transactionId,
+  policy: consortiumPolicy,
+  replaces: u32,
+  until: u64,
+  state: oneOf('open', 'passed', 'rejected', 'withdrawn'),
+  yes: array(memberId, { max: 64 }),
+  no: array(memberId, { max: 64 }),
+})
+export type PolicyProposalRow = Infer<typeof policyProposalRow>
+export type PolicyProposalState = PolicyProposalRow['state'] | 'superseded' | 'expired'
+
+export function proposalState(
+  { state, replaces, until }: PolicyProposalRow,
+  versionInForce: number,
+  timeMs: bigint,
+): PolicyProposalState {
+  if (state !== 'open') return state
+  if (replaces !== versionInForce) return 'superseded'
+  return timeMs < until ? 'open' : 'expired'
+}
+
+/** `attribute` and `value` are positions in the declarations of policy `version`. */
+const certifiedAttribute = { account: accountId, version: u32, attribute: u32 }
+
+/** All are sent by institutions. A proposal's id is that of the transaction that made it. */
+export const policyCalls = {
+  propose: struct({ policy: consortiumPolicy, replaces: u32, until: u64 }),
+  /** `signature`: the member's governance key over `ballotBytes`, as for a membership vote. */
+  vote: struct({ proposer: memberId, ballot: ballotContent, signature: signature64 }),
+  withdraw: struct({ proposal: transactionId }),
+  certify: struct({ ...certifiedAttribute, value: u32, until: u64 }),
+  decertify: struct(certifiedAttribute),
+} as const
+
+export const policyEvents = {
+  proposed: struct({ proposal: transactionId, member: memberId, replaces: u32 }),
+  voted: membershipEvents.voted,
+  /** `version` is in force afterwards. */
+  decided: struct({
+    proposal: transactionId,
+    state: oneOf('passed', 'rejected', 'withdrawn'),
+    version: u32,
+  }),
+  certified: policyCalls.certify,
+  decertified: policyCalls.decertify,
+} as const

@@ -14,7 +14,11 @@ const VARIABLE_BYTES: Readonly<Record<string, { readonly max: number, readonly w
 const MACHINE_TEXT: ReadonlySet<string> = new Set([
   'membership.propose.change|add.name', 'membership.propose.change|add.node.addresses[]', 'membership.propose.change|replace.node.addresses[]', 'membership.propose.change|rotateNode.addresses[]',
   'membership.propose.change|parameters.policy[].purpose', 'membership.propose.change|parameters.policy[].roles[]', 'membership.propose.change|activate.contract', 'membership.propose.change|deactivate.contract',
+  'policy.propose.policy.attributes[].name', 'policy.propose.policy.attributes[].values[]',
 ])
+
+/** Cedar rules, the only text with spaces. The contract accepts no comments, and no strings with spaces. */
+const POLICY_TEXT = 'policy.propose.policy.text'
 
 /** Lists of more than 64 items: the slots, keys and labels of a pack's entries, the records or entries that a call names, and the tags of a rule. */
 const LONG_LISTS = /^(charts\.(registerPack|relabel)\.(slots|originals|labels\.(tags|keys|flags|indexes(\[\])?))|charts\.(withdraw|erase)\.records|consent\.direct\.terms\.rules\[\]\.(labels|filters\[\])\.tags|access\.requestChart\.selection\.keys|access\.opened\.packs\[\]\.slots)$/
@@ -32,7 +36,7 @@ function faultsIn(path: string, shape: SchemaShape): string[] {
     case 'oneOf': return shape.values.length <= 64 && shape.values.every((value) => WORD.test(value)) ? [] : [`${path}: words that are not a closed list of codes`]
     case 'fixedBytes': return FIXED_SIZES.has(shape.length) ? [] : [`${path}: ${shape.length} bytes, a size with no meaning here`]
     case 'bytes': return VARIABLE_BYTES[path]?.max === shape.max ? [] : [`${path}: bytes of variable length`]
-    case 'text': return MACHINE_TEXT.has(path) ? [] : [`${path}: text`]
+    case 'text': return MACHINE_TEXT.has(path) || path === POLICY_TEXT ? [] : [`${path}: text`]
     case 'u32': case 'u64': case 'i64': case 'boolean': return []
   }
 }

@@ -45,6 +45,7 @@ t.test('genesis is composed from public files in any order; its chain id depends
   const { genesis, chain } = composeGenesis('north', 'production', 1_750_000_000_000, read)
   t.same(genesis.members, members)
   t.same(chain, composeGenesis('north', 'production', 1_750_000_000_000, members).chain)
+  t.same(genesis.parameters.policy.filter(({ licence }) => licence).map(({ purpose }) => purpose), ['TREAT', 'ETREAT'])
   t.notSame(chain, composeGenesis('south', 'production', 1_750_000_000_000, members).chain)
   writeGenesis(join(directory, 'genesis.json'), genesis)
   t.same(chainIdOf(readGenesis(join(directory, 'genesis.json'))), chain)
