@@ -238,7 +238,10 @@ function decide(
   const results = node.exceptions.map((each) => decide(each, meets, isCertain, inherited))
   const first = (effect: Ruling['effect']): Ruling | undefined =>
     results.find((each) => each?.effect === effect)
-  return first('deny') ?? first('permit') ?? (isPermit ? own : (first('none') ?? own))
+  const isCancelled = node.exceptions.some(
+    (each, i) => each.rule.effect === 'permit' && results[i]?.effect === 'none',
+  )
+  return first('deny') ?? first('permit') ?? (!isPermit && isCancelled ? NONE : own)
 }
 
 /** What holds whatever the entry is, so that a decision can be taken without reading the chart. */
