@@ -18,6 +18,15 @@ export interface CheckedPolicy {
   readonly warnings: readonly string[]
 }
 
+/** Better advice than the validator's, for two common mistakes. */
+const HINTS: readonly (readonly [RegExp, string])[] = [
+  [
+    /^the types (?:String and \w+|\w+ and String) are not/,
+    'write a value with its type, as in Role::"nurse"',
+  ],
+  [/^attribute `field` in context/, 'only a rule for action == Action::"search" can use it'],
+]
+
 /** Throws `POLICY_INVALID` with the line and rule of each problem. */
 export function checkPolicy(source: string): CheckedPolicy {
   const file = parsePolicyFile(source)
@@ -83,10 +92,7 @@ function problemOf(file: PolicyFile, rule: PolicyRule, error: DetailedError): Po
   const message = error.message
     .replace(/^(?:for policy `.*?`, |failed to parse policy .*?: )/, '')
     .replace(/ for Action::"\w+"/, '')
-  const isBareString = /^the types (?:String and [A-Z]\w*|\w+ and String) are not/.test(message)
-  const help = isBareString
-    ? 'write a value with its type, as in Role::"nurse"'
-    : (error.help ?? place?.label)
+  const help = HINTS.find(([pattern]) => pattern.test(message))?.[1] ?? error.help ?? place?.label
   const line = file.lineOf(rule.at + (place?.start ?? 0))
   return { line, rule: rule.id, message: help ? `${message}; ${help}` : message }
 }

@@ -3,9 +3,11 @@ import { toHex } from '../primitives/bytes.ts'
 import { policyVersionRow } from '../primitives/calls/policy.ts'
 import type { DeclaredAttribute } from '../primitives/calls/policy.ts'
 import { ATTRIBUTES } from '../primitives/calls/attributes.ts'
-import { decode } from '../primitives/codec.ts'
+import { decode, encode } from '../primitives/codec.ts'
 import type { Schema } from '../primitives/codec.ts'
 import { SteleError } from '../primitives/error.ts'
+import { chainParameters } from '../primitives/genesis.ts'
+import type { Genesis } from '../primitives/genesis.ts'
 import { policyKeys } from '../primitives/policy-keys.ts'
 import { POLICY_PROTOCOL } from '../primitives/protocol.ts'
 import type { Client, SignedOptions } from './create-client.ts'
@@ -23,7 +25,7 @@ export async function provenPolicyRows(
   // A proof has no consistency option, so a linearizable read first brings the node up to date.
   const account = toHex(client.signer(options.account).id)
   await client.callSigned('identity_account', { account, consistency: 'linearizable' }, options)
-  const { protocol = 1 } = await client.call('node_info', {}, options)
+  const { protocol = 1, asOf } = await client.call('node_info', {}, options)
   if (protocol < POLICY_PROTOCOL) {
     throw new SteleError({
       code: 'UPGRADE_VOTE_MISSING',
@@ -32,11 +34,27 @@ export async function provenPolicyRows(
       details: { protocol, needed: POLICY_PROTOCOL },
     })
   }
-  const valueOf = await provenValues(client, keys, options)
+  // Nothing can be proven before the first block, but then the trusted genesis is the state.
+  const valueOf =
+    asOf.height === 0
+      ? genesisValues(client.chain.genesis)
+      : await provenValues(client, keys, options)
   return (schema, key) => {
     const value = valueOf(key)
     return value === undefined ? undefined : decode(schema, value)
   }
+}
+
+function genesisValues({
+  parameters,
+  policy,
+}: Genesis): (key: Uint8Array) => Uint8Array | undefined {
+  const values = new Map([[toHex(policyKeys.parameters), encode(chainParameters, parameters)]])
+  if (policy !== undefined) {
+    const first = encode(policyVersionRow, { version: 1, height: 0n, policy })
+    values.set(toHex(policyKeys.current), first).set(toHex(policyKeys.version(1)), first)
+  }
+  return (key) => values.get(toHex(key))
 }
 
 /** A declared attribute as calls name it. Throws `CLIENT_CALL_INVALID` if it is not declared. */

@@ -66,7 +66,7 @@ t.test('a bad rule is refused with its line and id', async (t) => {
     ['context.purpose in Purpose::"TREATT"', /did you mean "TREAT"/],
     ['principal.ward == Ward::"icu"', /Ward|ward/],
     ['principal == Requester::"ab12"', /cannot name one requester/],
-    ['context.field == Field::"code"', /attribute `field`/],
+    ['context.field == Field::"code"', /only a rule for action == Action::"search"/],
     ['context.time < datetime("tomorrow")', /datetime/],
     ['"Ana Lima" == "x"', /no spaces/],
     [`"${'x'.repeat(65)}" == "x"`, /more than 64 characters/],

@@ -5,7 +5,13 @@ import t from 'tap'
 import { mustHold } from '../../cli/support/membership-change.ts'
 import { upgradeProtocol } from '../../cli/support/protocol-upgrade.ts'
 import { formatClusterStatus, formatNodeInfo } from '../../cli/support/status-text.ts'
-import { erasePatient, eraseRecords, getChartLog, sendAndWait } from '../../client/actions/index.ts'
+import {
+  erasePatient,
+  eraseRecords,
+  getChartLog,
+  getPolicy,
+  sendAndWait,
+} from '../../client/actions/index.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { createSigner } from '../../primitives/signature.ts'
@@ -47,6 +53,7 @@ t.test('before the vote, status and chart requests say that it is missing', asyn
   await t.rejects(getChartLog(hospital, hospital.signer().id), { code: 'UPGRADE_VOTE_MISSING' })
   await t.rejects(eraseRecords(hospital, [new Uint8Array(32)]), { code: 'UPGRADE_VOTE_MISSING' })
   await t.rejects(erasePatient(hospital), { code: 'UPGRADE_VOTE_MISSING' })
+  await t.rejects(getPolicy(hospital), { code: 'UPGRADE_VOTE_MISSING' })
   t.throws(
     () => mustHold(info.contracts, { contract: 'access', version: 2 }),
     { code: 'USAGE_MEMBERSHIP' },

@@ -62,6 +62,7 @@ async function json(...args) {
   return JSON.parse(stdout)
 }
 
+const beforeFirstBlock = await getPolicy(institutions[0])
 const [patient, doctor] = [await enrol(1, 'patient'), await enrol(2, 'clinician')]
 await storeResources(institutions[0], 1, patient, [
   observation('718-7', '2024-01-01'),
@@ -81,6 +82,7 @@ async function readable() {
 
 t.test('the policy of the genesis decides, by built-in and declared attributes', async (t) => {
   t.match(await getPolicy(patient.client), { version: 1, height: 0, inForce: true })
+  t.strictSame(beforeFirstBlock, await getPolicy(patient.client))
   t.equal(await readable(), 0, 'no licence')
   await certify('licence', 'active')
   t.equal(await readable(), 1)
