@@ -62,11 +62,11 @@ export function compileConsent(choices: ConsentChoices, tags: TagDictionary, now
 }
 
 /** The types and the codes of a consent, as written. */
-export function meaningsOf({ types = [], codes = [] }: ConsentChoices): [TagMeaning[], TagMeaning[]] {
+export function meaningsOf({ types = [], codes = [] }: Pick<ConsentChoices, 'types' | 'codes'>): [TagMeaning[], TagMeaning[]] {
   return [types.map((value) => ({ kind: 'type', system: RESOURCE_TYPE_SYSTEM, value })), codes.map(({ system, code }) => ({ kind: 'code', system, value: code }))]
 }
 
-function compilePeriod({ from, days, until }: ConsentChoices, nowMs: number): { readonly from: bigint; readonly until: bigint } {
+export function compilePeriod({ from, days, until }: Pick<ConsentChoices, 'from' | 'days' | 'until'>, nowMs: number): { readonly from: bigint; readonly until: bigint } {
   const first = from === undefined ? Math.floor(nowMs / DAY_MS) * DAY_MS : dayStart('from', from)
   if ((days === undefined) === (until === undefined)) throw invalid('days', 'give either days or until')
   if (days !== undefined && (!Number.isInteger(days) || days < 1 || days > DAYS_MAX)) throw invalid('days', `must be 1 to ${DAYS_MAX} whole days`)
@@ -76,12 +76,12 @@ function compilePeriod({ from, days, until }: ConsentChoices, nowMs: number): { 
 }
 
 /** The first instant of a UTC day; refuses days that do not exist, which `Date` would silently move. */
-function dayStart(field: string, text: string): number {
+export function dayStart(field: string, text: string): number {
   const start = /^\d{4}-\d{2}-\d{2}$/.test(text) ? Date.parse(`${text}T00:00:00Z`) : Number.NaN
   if (Number.isNaN(start) || new Date(start).toISOString().slice(0, 10) !== text) throw invalid(field, 'must be a day as YYYY-MM-DD')
   return start
 }
 
-function invalid(field: string, rule: string): Error {
+export function invalid(field: string, rule: string): Error {
   return clientError('CLIENT_CONSENT_INVALID', { details: { field, rule } })
 }

@@ -1,6 +1,6 @@
 /**
  * Chooses the sequence number of a consent write, and decides whether to send the write again when
- * another one took the number first. The ledger accepts only increasing numbers for each patient.
+ * another one took the number first. The ledger accepts only increasing numbers from each sender.
  */
 import { toHex } from '../primitives/bytes.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
@@ -16,12 +16,18 @@ interface SequenceOptions extends SignedOptions {
   readonly waitMs?: number
 }
 
+/** A node of release 0.1.0 gives the last number only with each item. */
+interface Listed {
+  readonly items: readonly RpcConsent[]
+  readonly seq?: string
+}
+
 /** Sends the write under `seq` and waits for its receipt for at most `waitMs`. */
 type Send<T> = (seq: bigint, waitMs: number) => Promise<T>
 
 /**
- * Steps to try while the listed number stays the same but is taken: a node may lag, and an account
- * without consents lists no number. The ledger accepts a step of at most 65,536.
+ * Steps to try while the listed number stays the same but is taken: a node may lag, or list no
+ * number. The ledger accepts a step of at most 65,536.
  */
 const STEPS = [1n, 64n, 4_096n, 60_000n] as const
 /** Time for one node to list the last number, before the next node is asked. */
@@ -77,7 +83,7 @@ export async function sendUnlessWithdrawn<T>(
   const deadline = new Deadline(client, options)
   if (options.seq !== undefined) return send(options.seq, deadline.leftMs())
   // A lagging node would hide a revocation.
-  const list = (limit: number): Promise<readonly RpcConsent[]> =>
+  const list = (limit: number): Promise<Listed> =>
     newestConsents(client, options, { limit, consistency: 'linearizable' })
   let before = await list(1)
   for (let repeats = 0; ;) {
@@ -95,25 +101,25 @@ export async function sendUnlessWithdrawn<T>(
 }
 
 /** Every write uses up at least one number, so n new consents and n numbers leave room for no other. */
-function onlyGrantsBetween(before: readonly RpcConsent[], now: readonly RpcConsent[]): boolean {
-  const added = before.length === 0 ? now.length : now.findIndex(({ id }) => id === before[0]!.id)
+function onlyGrantsBetween(before: Listed, now: Listed): boolean {
+  const [newest] = before.items
+  const added = newest ? now.items.findIndex(({ id }) => id === newest.id) : now.items.length
   return added >= 0 && lastNumber(now) - lastNumber(before) === BigInt(added)
 }
 
-async function newestConsents(
+function newestConsents(
   client: Client,
   { account, signal }: SignedOptions,
   query: { readonly limit: number; readonly consistency?: 'linearizable' },
-): Promise<readonly RpcConsent[]> {
-  const { items } = await client.callSigned(
+): Promise<Listed> {
+  return client.callSigned(
     'consent_list',
     { patient: toHex(client.signer(account).id), ...query },
     { timeoutMs: LIST_TIMEOUT_MS, ...(account && { account }), ...(signal && { signal }) },
   )
-  return items
 }
 
-const lastNumber = (consents: readonly RpcConsent[]): bigint => BigInt(consents[0]?.seq ?? 0)
+const lastNumber = ({ seq, items }: Listed): bigint => BigInt(seq ?? items[0]?.seq ?? 0)
 
 const resultOf = (error: unknown): unknown =>
   error instanceof SteleError && error.code === 'CLIENT_TX_FAILED'

@@ -11,6 +11,8 @@ export type { ChartContents, ChartInput, ChartOptions, ChartResource, ChartSourc
 export { memorySpool, type CipherSpool } from './cipher-spool.ts'
 export { compileConsent, RESOURCE_TYPE_SYSTEM, type ConsentChoices } from './consent-choices.ts'
 export { createClient, type Client, type ClientOptions, type SignedOptions } from './create-client.ts'
+export { compileDirective, type ActorChoice, type RuleChoices } from './directives/choices.ts'
+export type { DataChoices } from './directives/data-choices.ts'
 export { BaseError, CLIENT_ERRORS, isRetryable, toBaseError } from './errors.ts'
 export { prepareRecord, type PreparedRecord, type RecordInput, type SectionInput } from './record-input.ts'
 export { buildTransaction, decodeEvents, type DecodedEvent } from './transaction.ts'

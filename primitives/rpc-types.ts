@@ -649,6 +649,21 @@ export interface RpcConsent {
   readonly changedAt: number
 }
 
+export interface RpcDirective {
+  /** consent id: the id of the granting transaction */
+  readonly id: string
+  readonly version: number
+  readonly status: 'active' | 'revoked'
+  /** who signed this version: the patient or a representative */
+  readonly author: string
+  /** the rules, in the canonical encoding of `directiveTerms` */
+  readonly terms: string
+  /** block height; 0 is genesis */
+  readonly changedAt: number
+  /** ms since the epoch, UTC */
+  readonly changedAtMs: number
+}
+
 export interface RpcCustodyStatus {
   /** the voters */
   readonly voters: readonly number[]
@@ -1129,7 +1144,7 @@ export interface SignedMethods {
       readonly copies: number
     }
   }
-  /** Lists the consents of a patient account. */
+  /** Lists the grants of a patient account. */
   consent_list: {
     readonly params: {
       /** account id */
@@ -1143,7 +1158,31 @@ export interface SignedMethods {
       /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
       readonly consistency?: 'local' | 'linearizable'
     }
-    readonly result: Page<RpcConsent>
+    readonly result: {
+      readonly items: readonly RpcConsent[]
+      /** opaque cursor of the next page, from `nextCursor` */
+      readonly nextCursor: string | null
+      /** the committed block whose state the response shows */
+      readonly asOf: AsOf
+      /** last sequence number that the account used (u64 as a decimal string) */
+      readonly seq?: string
+    }
+  }
+  /** Lists the directives of a patient account: consents with exceptions, and refusals. */
+  consent_directives: {
+    readonly params: {
+      /** account id */
+      readonly patient: string
+      /** items per page; default: 50 */
+      readonly limit?: number
+      /** opaque cursor of the next page, from `nextCursor` */
+      readonly cursor?: string
+      /** default: `newest` first */
+      readonly order?: 'newest' | 'oldest'
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: Page<RpcDirective>
   }
   /** Stores a patient's sealed note for the grantee of a consent. */
   note_put: {

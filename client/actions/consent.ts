@@ -1,4 +1,4 @@
-import { toHex } from '../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { ConsentTerms } from '../../primitives/calls/index.ts'
 import type { RpcConsent } from '../../primitives/rpc-types.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
@@ -14,6 +14,11 @@ import { sendAndWait, type ConfirmedReceipt, type WaitOptions } from './wait-for
 export interface ConsentOptions extends SendOptions, WaitOptions {
   /** The next sequence number; asked from the node when not given. Strictly increasing per patient, so that no delayed grant undoes a revoke. */
   readonly seq?: bigint
+}
+
+export interface ForPatient {
+  /** The patient whom the signing account represents. Default: the signing account itself. */
+  readonly patient?: Uint8Array | undefined
 }
 
 /** Grants what the choices say; the client's account is the patient. The consent's id is the transaction's. */
@@ -32,10 +37,13 @@ export async function amendConsent(
 }
 
 /**
- * Ends a consent. Once this is final no key is released or served again under it. Revoking one that is not there yet keeps it from coming.
+ * Ends a grant or a directive. Once this is final no key is released or served again under it. Revoking one that is not there yet keeps it from coming.
  * Goes to every node of the transport: the first one may belong to whom the consent is taken from. Retries until `waitMs` is over when other writes overtake it.
  */
-export function revokeConsent(client: Client, consent: Uint8Array, options: ConsentOptions = {}): Promise<ConfirmedReceipt> {
+export function revokeConsent(client: Client, consent: Uint8Array, { patient, ...options }: ConsentOptions & ForPatient = {}): Promise<ConfirmedReceipt> {
+  if (patient !== undefined && !equalBytes(patient, client.signer(options.account).id)) {
+    return sendUntilAccepted(client, options, (seq, waitMs) => sendAndWait(client, { contract: 'consent', call: 'revokeFor', args: { seq, patient, consent } }, { everywhere: true, ...options, waitMs }))
+  }
   return sendUntilAccepted(client, options, (seq, waitMs) => sendAndWait(client, { contract: 'consent', call: 'revoke', args: { seq, consent } }, { everywhere: true, ...options, waitMs }))
 }
 

@@ -68,6 +68,19 @@ export function liveDirectives(reader: Reader, patient: Uint8Array): ListedDirec
   }))
 }
 
+/** Revoked ones too, oldest first. The positions [from, from + count) must exist. */
+export function listDirectives(
+  reader: Reader,
+  patient: Uint8Array,
+  from: number,
+  count: number,
+): ListedDirective[] {
+  return Array.from({ length: count }, (_, i) => {
+    const id = reader.get(directiveLists, patient, from + i)!
+    return { ...reader.get(directives, id)!, id }
+  })
+}
+
 /** What rules can ask about an account. Only its own institution's word counts. */
 export function actorFacts(
   reader: Reader,

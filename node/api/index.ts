@@ -37,7 +37,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
   const cluster = new NodeCluster(node, release, head, logger, () => monitor.problems)
   const ports: RpcPorts = {
     requests, reads: new NodeReads(node), transactions, cancellations: cancel, chain, identity: readers, records: readers, audit, cluster,
-    consents: { list: (patient, page, caller) => readers.consents(patient, page, caller) },
+    consents: { list: (patient, page, caller) => readers.consents(patient, page, caller), directives: (patient, page, caller) => readers.directives(patient, page, caller) },
     note: new NodeNotes(node, charts.notes),
     vault: new NodeVault(node, vault, head), mailbox: new NodeMailbox(node, vault, release),
     alert: new NodeAlerts(node, alerts, head),

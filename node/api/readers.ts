@@ -1,5 +1,6 @@
 import { equalBytes, fromHex, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { ATTRIBUTES } from '../../primitives/calls/attributes.ts'
+import { directiveTerms } from '../../primitives/calls/directives.ts'
 import { recordsCalls } from '../../primitives/calls/records.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -8,6 +9,8 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import { decodeTransaction } from '../../primitives/transaction.ts'
 import { consentCount, isOfItsInstitution, listConsents, listRecords, readAccount, readerOf, readVersion, recordCount } from '../../contracts/index.ts'
 import type { ListedConsent, ReadVersion } from '../../contracts/index.ts'
+import { directiveCounts, listDirectives, type ListedDirective } from '../../contracts/consent/directives.ts'
+import { representationOf } from '../../contracts/guardians/read.ts'
 import { attributes, sequences } from '../../contracts/identity/accounts.ts'
 import { readMember, readNode, readRoster, readRecord } from '../../contracts/index.ts'
 import { findRow, readPage } from '../../state/db/indexes.ts'
@@ -15,17 +18,17 @@ import { peerIdOf } from '../../p2p/identity.ts'
 import type { Caller, PageOf, PageQuery, ProvenPageOf } from '../../rpc/ports.ts'
 import type { IdentityReader } from '../../rpc/methods/identity.ts'
 import type { RecordReader } from '../../rpc/methods/record.ts'
-import type { Consent } from '../../rpc/shapes/consent.ts'
+import type { Consent, Directive } from '../../rpc/shapes/consent.ts'
 import type { Account, Members } from '../../rpc/shapes/identity.ts'
 import type { RecordVersion } from '../../rpc/shapes/record.ts'
-import { maySeeChart } from './chart.ts'
+import { maySeeChart, requireCharts } from './chart.ts'
 import { ChartRecords, subjectOfPacked } from './chart-records.ts'
 import type { Head } from './head.ts'
 import { holdsPermit } from './permits.ts'
 import { Turns } from './turns.ts'
 import type { NodeView } from './node-view.ts'
 
-type ReadersNode = NodeView<'clock' | 'rules' | 'store' | 'world'>
+type ReadersNode = NodeView<'clock' | 'executor' | 'rules' | 'store' | 'world'>
 
 const notFound = (): SteleError => new SteleError({ code: 'RPC_NOT_FOUND', message: 'there is no such thing, or it is not for the caller to know' })
 
@@ -112,15 +115,24 @@ export class NodeReaders implements IdentityReader, RecordReader {
     throw notFound()
   }
 
-  async consents(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Consent>> {
+  async consents(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Consent> & { readonly seq: string }> {
     const reader = this.#reader
     const id = fromHex(patient)
     this.#mustSee(patient, caller)
     const lastSeq = reader.get(sequences, id) ?? 0n
-    return this.#page(page, consentCount(reader, id), (from, limit) => Promise.all(listConsents(reader, id, from, limit).map(async (consent) => {
+    const listed = await this.#page(page, consentCount(reader, id), (from, limit) => Promise.all(listConsents(reader, id, from, limit).map(async (consent) => {
       const { rows } = await readPage(this.#node.parts.world.rows(), { space: 'consentChange', owner: consent.id, order: 'newest', atHeight: Number.MAX_SAFE_INTEGER, limit: 1 })
       return consentJson(consent, lastSeq, toHex(rows[0]?.value ?? consent.id))
     })))
+    return { ...listed, seq: lastSeq.toString() }
+  }
+
+  async directives(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Directive>> {
+    const reader = this.#reader
+    const id = fromHex(patient)
+    this.#mustSee(patient, caller)
+    requireCharts(this.#node.parts)
+    return this.#page(page, reader.get(directiveCounts, id) ?? 0, (from, limit) => Promise.resolve(listDirectives(reader, id, from, limit).map(directiveJson)))
   }
 
   /** Versions from + 1 to from + limit. */
@@ -148,9 +160,10 @@ export class NodeReaders implements IdentityReader, RecordReader {
     return maySeeChart(this.#reader, subject, caller) || (ofInstitution && isOfItsInstitution(this.#reader, subject, caller))
   }
 
-  /** The subject itself, its institution and that institution's auditors see a subject's lists. */
+  /** The subject itself, its representatives, its institution and that institution's auditors see a subject's consents. */
   #mustSee(subject: string, caller: Caller): void {
     if (caller.account === subject) return
+    if (representationOf(this.#reader, fromHex(subject), fromHex(caller.account), BigInt(this.#node.parts.clock.nowMs())) !== undefined) return
     const ofInstitution = caller.kind === 'institution' || caller.kind === 'auditor' || caller.kind === 'service'
     if (!ofInstitution || !isOfItsInstitution(this.#reader, fromHex(subject), caller)) throw notFound()
   }
@@ -179,6 +192,10 @@ export function consentJson(consent: ListedConsent, lastSeq: bigint, changedBy: 
     from: Number(terms.from), until: Number(terms.until), requires: terms.requires.map((group) => group.map(toHex)), classes: terms.classes, purposes: [...terms.purposes], actions: terms.actions,
     confidentialityMax: terms.confidentialityMax, seq: lastSeq.toString(), changedBy, changedAt: Number(sinceHeight),
   }
+}
+
+export function directiveJson({ id, version, state, author, terms, sinceHeight, sinceMs }: ListedDirective): Directive {
+  return { id: toHex(id), version, status: state === 'live' ? 'active' : 'revoked', author: toHex(author), terms: toHex(encode(directiveTerms, terms)), changedAt: Number(sinceHeight), changedAtMs: Number(sinceMs) }
 }
 
 interface Registration { readonly id: string | null; readonly receipts: RecordVersion['receipts']; readonly bundle: string | null }

@@ -1,6 +1,6 @@
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { accountId, consentId, height, hexBytes, memberNumber, nullable, oneOf, record, timeMs, transactionId } from '../schema.ts'
+import { accountId, consentId, described, height, hexBytes, hexUpTo, memberNumber, nullable, oneOf, record, timeMs, transactionId } from '../schema.ts'
 
 const labels = Type.Array(Type.String({ pattern: '^[A-Za-z]{1,32}$' }), { maxItems: 64 })
 
@@ -17,3 +17,13 @@ export const consent = record({
   changedBy: transactionId, changedAt: height,
 })
 export type Consent = Static<typeof consent>
+
+export const directive = record({
+  id: consentId,
+  version: Type.Integer({ minimum: 1 }),
+  status: oneOf(['active', 'revoked']),
+  author: described(accountId, 'who signed this version: the patient or a representative'),
+  terms: hexUpTo(65_536, 'the rules, in the canonical encoding of `directiveTerms`'),
+  changedAt: height, changedAtMs: timeMs,
+})
+export type Directive = Static<typeof directive>

@@ -1,4 +1,5 @@
 import { fromHex, toHex } from '../../primitives/bytes.ts'
+import type { Genesis } from '../../primitives/genesis.ts'
 import type { Receipt } from '../../primitives/receipt.ts'
 import type { RpcConsent } from '../../primitives/rpc-types.ts'
 import { verify } from '../../primitives/signature.ts'
@@ -8,7 +9,8 @@ import { builtInRegistry, executeBlock, genesisState, listConsents, readerOf, Re
 import { sequences } from '../../contracts/identity/accounts.ts'
 import { MemoryState } from '../helpers/memory-state.ts'
 import { FakeNode, refused } from './fake-node.ts'
-import { consentJson } from '../../node/api/readers.ts'
+import { directiveCounts, listDirectives } from '../../contracts/consent/directives.ts'
+import { consentJson, directiveJson } from '../../node/api/readers.ts'
 
 /** The fake node with the real contracts inside: every decision, refusal and event is theirs. One block per transaction, at the machine's time. */
 export class ContractNode extends FakeNode {
@@ -17,8 +19,8 @@ export class ContractNode extends FakeNode {
   readonly #registry = builtInRegistry()
   #parentTimeMs: bigint
 
-  constructor() {
-    super()
+  constructor(genesis?: Genesis) {
+    super(genesis)
     this.#parentTimeMs = this.genesis.timeMs
     genesisState(this.#state, this.genesis)
   }
@@ -41,6 +43,14 @@ export class ContractNode extends FakeNode {
       if (row !== undefined) this.rows.set(toHex(key), row)
     }
     return super.prove(keys, height)
+  }
+
+  override answer(method: string, params: Record<string, unknown>): unknown {
+    if (method !== 'consent_list' && method !== 'consent_directives') return super.answer(method, params)
+    const [reader, patient] = [readerOf(this.#state), fromHex(params['patient'] as string)]
+    const grants = { ...super.answer('consent_list', params) as object, seq: String(reader.get(sequences, patient) ?? 0n) }
+    if (method === 'consent_list') return grants
+    return { ...grants, items: listDirectives(reader, patient, 0, reader.get(directiveCounts, patient) ?? 0).map(directiveJson).toReversed() }
   }
 
   protected override consents(patient: string): readonly Partial<RpcConsent>[] {

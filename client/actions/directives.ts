@@ -1,0 +1,90 @@
+/** Writes and lists directives: consents with exceptions, and refusals (docs/spec/consent.md). */
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { directiveTerms } from '../../primitives/calls/directives.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { decode } from '../../primitives/codec.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { signedOf } from '../charts/sources.ts'
+import { sendUnlessWithdrawn, sendUntilAccepted } from '../consent-sequence.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { collectPages } from '../pages.ts'
+import type { ConsentOptions, ForPatient } from './consent.ts'
+import { sendAndWait } from './wait-for-receipt.ts'
+import type { ConfirmedReceipt } from './wait-for-receipt.ts'
+
+export interface ListedDirective {
+  readonly id: Uint8Array
+  readonly version: number
+  /** An `active` directive may still have expired: see `isInForce`. */
+  readonly status: 'active' | 'revoked'
+  /** Who signed this version: the patient or a representative. */
+  readonly author: Uint8Array
+  readonly terms: DirectiveTerms
+  /** The block of this version. */
+  readonly changedAt: number
+  readonly changedAtMs: number
+}
+
+export interface DirectiveOptions extends ConsentOptions, ForPatient {
+  /** Amends this version. It fails with `CONSENT_VERSION_STALE` if another amendment came first. */
+  readonly replaces?: { readonly consent: Uint8Array; readonly version: number } | undefined
+}
+
+export interface DirectiveReceipt {
+  readonly consent: Uint8Array
+  readonly version: number
+  readonly receipt: ConfirmedReceipt
+}
+
+/**
+ * Stores a new directive, or a new version of one. `revokeConsent` ends it. An amendment or a
+ * refusal goes to every node, so that the node of the person it shuts out cannot hold it back.
+ * Throws `UPGRADE_VOTE_MISSING` and `CLIENT_TX_FAILED`.
+ */
+export async function setDirective(
+  client: Client,
+  terms: DirectiveTerms,
+  { patient, replaces, ...options }: DirectiveOptions = {},
+): Promise<DirectiveReceipt> {
+  const effects = new Set(terms.rules.map(({ effect }) => effect))
+  const everywhere = replaces !== undefined || effects.has('deny') || terms.exclusive
+  // A new permit that is sent again could give back what a revocation has just withdrawn.
+  const mayRevive = replaces === undefined && effects.has('permit')
+  const args = { patient: patient ?? client.signer(options.account).id, terms }
+  const receipt = await (mayRevive ? sendUnlessWithdrawn : sendUntilAccepted)(
+    client,
+    options,
+    (seq, waitMs) =>
+      sendAndWait(
+        client,
+        { contract: 'consent', call: 'direct', args: { ...args, seq, replaces: replaces ?? null } },
+        { everywhere, ...options, waitMs },
+      ),
+  ).catch(async (error: unknown) => {
+    // Asked only now, so that no single node can stop a refusal.
+    const [listed] = await Promise.allSettled([listDirectives(client, signedOf(options))])
+    const isEarly =
+      listed.status === 'rejected' && errorCode(listed.reason) === 'UPGRADE_VOTE_MISSING'
+    throw isEarly ? listed.reason : error
+  })
+  const version = (replaces?.version ?? 0) + 1
+  return { consent: replaces?.consent ?? receipt.id, version, receipt }
+}
+
+/** A patient's directives, revoked ones too, newest first. Throws `UPGRADE_VOTE_MISSING`. */
+export async function listDirectives(
+  client: Client,
+  options: SignedOptions & ForPatient & { readonly consistency?: 'linearizable' } = {},
+): Promise<ListedDirective[]> {
+  const { patient = client.signer(options.account).id, consistency } = options
+  const params = { patient: toHex(patient), ...(consistency && { consistency }) }
+  const items = await collectPages((page) =>
+    client.callSigned('consent_directives', { ...params, ...page }, signedOf(options)),
+  )
+  return items.map(({ id, author, terms, ...rest }) => ({
+    ...rest,
+    id: fromHex(id),
+    author: fromHex(author),
+    terms: decode(directiveTerms, fromHex(terms)),
+  }))
+}
