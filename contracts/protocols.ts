@@ -13,12 +13,23 @@ import { membership } from './membership/contract.ts'
 import { policy } from './policy/contract.ts'
 import { recordsV2 } from './records/version-2.ts'
 import type { Contract } from './runtime/contract.ts'
+import { search } from './search/contract.ts'
 
 /** Each protocol lists the newest version of every contract that has changed since protocol 1. */
 export const PROTOCOLS: readonly Contract[] = [
   {
     ...membership,
     version: 2,
-    brings: [identityV2, consentV2, recordsV2, accessV2, charts, policy, emergency, guardians],
+    brings: [
+      identityV2,
+      consentV2,
+      recordsV2,
+      accessV2,
+      charts,
+      policy,
+      emergency,
+      guardians,
+      search,
+    ],
   },
 ]

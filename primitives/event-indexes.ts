@@ -25,6 +25,8 @@ export const EVENT_INDEXES = {
   noticeByAccount: 0x1f,
   /** custodian member (4) → each decision on one of its patients, and each break-glass, in short. */
   activityByCustodian: 0x20,
+  /** member (4) → encoded `searched` event of each search by its accounts or of its index. */
+  searchByMember: 0x21,
 } as const
 
 export type EventIndex = keyof typeof EVENT_INDEXES

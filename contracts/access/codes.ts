@@ -1,3 +1,8 @@
 export const ACCESS_CODES = {
   SECTIONS_UNORDERED: 'the section numbers must be strictly ascending',
 } as const
+
+export const HIT_CODES = {
+  HIT_INVALID: 'the handle is not of an open search of the caller; search again',
+  HIT_CLOSED: 'the hit can no longer be disclosed, because a consent, a record or the policy has changed',
+} as const

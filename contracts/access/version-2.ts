@@ -3,67 +3,34 @@
  * the same `decision` event as in version 1, so there is one audit trail.
  */
 import { concatBytes } from '../../primitives/bytes.ts'
-import { accessCalls, decisionEvent } from '../../primitives/calls/access.ts'
-import type { AccessRequest, DecisionEvent } from '../../primitives/calls/access.ts'
-import { openedEvent, WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
+import { accessCalls } from '../../primitives/calls/access.ts'
+import type { AccessRequest } from '../../primitives/calls/access.ts'
+import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
 import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
-import { hash } from '../../primitives/hash.ts'
 import { readChart } from '../charts/read.ts'
 import { call, defineContract, pass, refuserOf, sourcesOf } from '../runtime/contract.ts'
-import type { ApplyContext, IndexedEvent, IndexRow } from '../runtime/contract.ts'
+import type { IndexedEvent, IndexRow } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { decisionActivity } from './activity.ts'
 import { decideUse, isAuthority } from './authority.ts'
 import { grantOf, permitEnd, permittedEntries } from './chart-decision.ts'
 import type { Grant } from './chart-decision.ts'
-import { ACCESS_CODES } from './codes.ts'
+import { ACCESS_CODES, HIT_CODES } from './codes.ts'
 import { access, REQUEST_COST } from './contract.ts'
+import { emitDecision, emitOpened } from './events.ts'
+import type { Outcome } from './events.ts'
 import { explain } from './explain.ts'
 import type { Reasons } from './explain.ts'
 import { indexRows as decisionRows } from './queries.ts'
 import { decideRecord } from './record-decision.ts'
+import { requestHit } from './request-hit.ts'
 import type { Verdict } from './verdict.ts'
 
 const refuse = refuserOf(ACCESS_CODES)
 
 /** The receipt shows this cost whatever the chart holds. The block is charged the real cost. */
 const CHART_REQUEST_COST = 20_000
-
-type Outcome = Pick<DecisionEvent, 'version' | 'basis' | 'until'> | undefined
-
-function emitDecision(context: ApplyContext, asked: AccessRequest, permit: Outcome): void {
-  const { subject, record, sections, action, purpose, readerKey, detailsHash } = asked
-  const request = context.transactionId
-  const outcome = permit ?? {
-    version: asked.version,
-    basis: hash('deny-basis', request),
-    until: context.block.timeMs,
-  }
-  context.emit('decision', decisionEvent, {
-    request,
-    requester: context.caller.account,
-    subject,
-    record,
-    sections,
-    action,
-    purpose,
-    readerKey,
-    detailsHash,
-    decision: permit === undefined ? 'deny' : 'permit',
-    ...outcome,
-  })
-}
-
-function emitOpened(
-  context: ApplyContext,
-  { capacity, localPurpose }: Pick<ChartRequest, 'capacity' | 'localPurpose'>,
-  grant: Grant | undefined,
-): void {
-  const { bases = [], recipients = [], packs = [], more = false } = grant ?? {}
-  const asked = { request: context.transactionId, capacity, localPurpose }
-  context.emit('opened', openedEvent, { ...asked, bases, recipients, packs, more })
-}
 
 interface Decided extends Reasons {
   readonly permit?: Outcome
@@ -137,6 +104,7 @@ function indexRows(event: IndexedEvent, reader: Reader): IndexRow[] {
 export const accessV2 = defineContract({
   ...access,
   version: 2,
-  calls: { request, requestChart },
+  calls: { request, requestChart, requestHit },
+  codes: { ...ACCESS_CODES, ...HIT_CODES },
   indexRows,
 })

@@ -1,6 +1,5 @@
 /** The `emergency` contract: a clinician declares an emergency, and a privacy officer reviews it. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { LICENCES } from '../../primitives/calls/attributes.ts'
 import {
   EMERGENCY_LIMITS,
   emergencyCalls,
@@ -9,17 +8,16 @@ import {
 import type { Emergency } from '../../primitives/calls/emergency.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { Schema } from '../../primitives/codec.ts'
-import { certifiedFacts } from '../access/policy.ts'
 import { custodianMember } from '../charts/read.ts'
 import { everyoneAround, institutionOf, noticeRows } from '../guardians/notices.ts'
 import { familyOf, isGuardian, representationOf } from '../guardians/read.ts'
 import { accounts } from '../identity/accounts.ts'
 import { isPrivacyOfficerOf } from '../identity/officers.ts'
-import { policyJudge } from '../policy/judge.ts'
-import { call, defineContract, pass, sourcesOf } from '../runtime/contract.ts'
+import { call, defineContract, pass } from '../runtime/contract.ts'
 import type { Caller, IndexedEvent, IndexRow } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { EMERGENCY_CODES, refuse } from './codes.ts'
+import { breakGlassFault } from './eligibility.ts'
 import { emergencies, newest, unreviewed } from './tables.ts'
 
 type Parties = Pick<Emergency, 'subject' | 'clinician'>
@@ -28,20 +26,11 @@ type Parties = Pick<Emergency, 'subject' | 'clinician'>
 const declare = call({
   args: emergencyCalls.declare,
   check(context, { subject }) {
-    const { account: requester, kind, member } = context.caller
-    const { timeMs } = context.block
-    const { licence } = certifiedFacts(context, requester, member, timeMs)
-    if (kind !== 'clinician' || licence !== LICENCES.active) return refuse('LICENCE_REQUIRED')
     const patient = context.get(accounts, subject)
     if (patient?.kind !== 'patient') return refuse('PATIENT_UNKNOWN')
-    const custodian = custodianMember(context, patient.member)
-    const use = { requester, action: 'read', purpose: 'BTG', emergency: true, custodian } as const
-    if (!policyJudge(sourcesOf(context), use).onAny().allowed)
-      return refuse('BREAK_GLASS_FORBIDDEN')
-    const waiting = context.get(unreviewed, requester) ?? []
-    if (waiting.some(({ dueMs }) => dueMs <= timeMs)) return refuse('REVIEW_OVERDUE')
-    if (waiting.length >= EMERGENCY_LIMITS.unreviewedMax) return refuse('REVIEWS_TOO_MANY')
-    return pass(waiting)
+    const fault = breakGlassFault(context, custodianMember(context, patient.member))
+    if (fault !== undefined) return refuse(fault)
+    return pass(context.get(unreviewed, context.caller.account) ?? [])
   },
   apply(context, { subject }, waiting) {
     const [emergency, clinician] = [context.transactionId, context.caller.account]

@@ -30,6 +30,7 @@ export const PERMISSIONS = {
   },
   access: {
     ...CONSENT_READS, 'emergency.emergencies': 'read', 'emergency.newest': 'read', 'guardians.families': 'read', 'guardians.petitions': 'read',
+    'search.open': 'read', 'search.handleKeys': 'read',
     'records.records': 'read', 'records.versions': 'read', 'records.sections': 'read', 'records.corrections': 'read',
     'charts.heads': 'read', 'charts.rows': 'read', 'charts.dealings': 'read', 'charts.marks': 'read', 'charts.recoveries': 'read', 'charts.successors': 'read', 'charts.auditors': 'read',
   },
@@ -45,6 +46,11 @@ export const PERMISSIONS = {
   guardians: {
     'membership.members': 'read', 'identity.attributes': 'read', 'charts.successors': 'read', 'charts.recoveryDelay': 'read',
     'identity.accounts': 'write', 'identity.sequences': 'write', 'guardians.families': 'write', 'guardians.petitions': 'write',
+  },
+  search: {
+    ...POLICY_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'charts.heads': 'read', 'charts.successors': 'read', 'emergency.unreviewed': 'read', 'guardians.families': 'read',
+    'search.indexes': 'write', 'search.segments': 'write', 'search.handleKeys': 'write', 'search.open': 'write',
+    'search.accountSpending': 'write', 'search.memberSpending': 'write', 'search.claims': 'write', 'search.newestClaims': 'write',
   },
   anonymization: {
     ...POLICY_READS, 'membership.roster': 'read',

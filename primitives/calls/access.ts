@@ -5,6 +5,7 @@ import { sealKey } from '../seal-key.ts'
 import { chartRequest, openedEvent } from './chart-requests.ts'
 import { action, purpose } from './labels.ts'
 import { RECORD_LIMITS } from './records.ts'
+import { foundEvent, hitRequest } from './search.ts'
 
 const sections = array(u32, { min: 1, max: RECORD_LIMITS.sectionsMax })
 
@@ -14,6 +15,7 @@ export const accessCalls = {
     subject: accountId, record: fixedBytes(32), version: u32, sections, action, purpose, readerKey: sealKey, detailsHash: hash32,
   }),
   requestChart: chartRequest,
+  requestHit: hitRequest,
 } as const
 export type AccessRequest = Infer<typeof accessCalls.request>
 
@@ -27,4 +29,4 @@ export const decisionEvent = struct({
 })
 export type DecisionEvent = Infer<typeof decisionEvent>
 
-export const accessEvents = { decision: decisionEvent, opened: openedEvent } as const
+export const accessEvents = { decision: decisionEvent, opened: openedEvent, found: foundEvent } as const

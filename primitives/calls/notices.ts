@@ -6,7 +6,7 @@ import { transactionId } from '../ids.ts'
 /** `data` is in the schema of the event `contract`.`name`. */
 export const notice = struct({
   transaction: transactionId,
-  contract: oneOf('consent', 'emergency', 'guardians'),
+  contract: oneOf('consent', 'emergency', 'guardians', 'search'),
   name: text({ max: 48 }),
   data: bytes({ max: 1024 }),
 })

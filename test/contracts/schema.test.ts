@@ -21,7 +21,7 @@ const MACHINE_TEXT: ReadonlySet<string> = new Set([
 const POLICY_TEXT = 'policy.propose.policy.text'
 
 /** Lists of more than 64 items: the slots, keys and labels of a pack's entries, the records or entries that a call names, and the tags of a rule. */
-const LONG_LISTS = /^(charts\.(registerPack|relabel)\.(slots|originals|labels\.(tags|keys|flags|indexes(\[\])?))|charts\.(withdraw|erase)\.records|consent\.direct\.terms\.rules\[\]\.(labels|filters\[\])\.tags|access\.requestChart\.selection\.keys|access\.opened\.packs\[\]\.slots)$/
+const LONG_LISTS = /^(charts\.(registerPack|relabel)\.(slots|originals|labels\.(tags|keys|flags|indexes(\[\])?))|charts\.(withdraw|erase)\.records|consent\.direct\.terms\.rules\[\]\.(labels|filters\[\])\.tags|(access\.requestHit|search\.claim)\.handle|access\.found\.keys|access\.requestChart\.selection\.keys|access\.opened\.packs\[\]\.slots)$/
 
 /** Sizes of fixed bytes that may occur: hashes, ids and X25519 keys, key ids, signatures, tags. */
 const FIXED_SIZES = new Map([[16, 'opaque tag'], [32, 'hash, id or key'], [33, 'key id'], [64, 'signature']])

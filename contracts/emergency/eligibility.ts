@@ -1,0 +1,25 @@
+/** Who may break the glass. */
+import { LICENCES } from '../../primitives/calls/attributes.ts'
+import { EMERGENCY_LIMITS } from '../../primitives/calls/emergency.ts'
+import { certifiedFacts } from '../access/policy.ts'
+import { policyJudge } from '../policy/judge.ts'
+import { sourcesOf } from '../runtime/contract.ts'
+import type { CheckContext } from '../runtime/contract.ts'
+import type { EMERGENCY_CODES } from './codes.ts'
+import { unreviewed } from './tables.ts'
+
+/** Why the caller cannot declare an emergency for a patient of `custodian`. */
+export function breakGlassFault(
+  context: CheckContext,
+  custodian: number,
+): keyof typeof EMERGENCY_CODES | undefined {
+  const { account: requester, kind, member } = context.caller
+  const { timeMs } = context.block
+  const { licence } = certifiedFacts(context, requester, member, timeMs)
+  if (kind !== 'clinician' || licence !== LICENCES.active) return 'LICENCE_REQUIRED'
+  const use = { requester, action: 'read', purpose: 'BTG', emergency: true, custodian } as const
+  if (!policyJudge(sourcesOf(context), use).onAny().allowed) return 'BREAK_GLASS_FORBIDDEN'
+  const waiting = context.get(unreviewed, requester) ?? []
+  if (waiting.some(({ dueMs }) => dueMs <= timeMs)) return 'REVIEW_OVERDUE'
+  return waiting.length >= EMERGENCY_LIMITS.unreviewedMax ? 'REVIEWS_TOO_MANY' : undefined
+}

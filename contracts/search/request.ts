@@ -1,0 +1,112 @@
+/** Decides whether an account may search, and counts the search against its budget. */
+import { bytesToText } from '../../primitives/bytes.ts'
+import { purposeCovers } from '../../primitives/calls/purposes.ts'
+import {
+  SEARCH_BUDGETS,
+  SEARCH_LIMITS,
+  searchCalls,
+  searchEvents,
+} from '../../primitives/calls/search.ts'
+import type { SearchedEvent, SearchRequest } from '../../primitives/calls/search.ts'
+import { breakGlassFault } from '../emergency/eligibility.ts'
+import { policyJudge } from '../policy/judge.ts'
+import { call, pass, sourcesOf } from '../runtime/contract.ts'
+import type { CheckContext } from '../runtime/contract.ts'
+import type { Reader } from '../runtime/table.ts'
+import { refuse } from './codes.ts'
+import { accountSpending, indexes, memberSpending, openSearches, segments } from './tables.ts'
+import type { OpenSearch } from './tables.ts'
+
+const DAY_MS = 86_400_000n
+
+/** Whether a search that is decided at `timeMs` can name the segment. */
+function isSearchable(reader: Reader, member: number, id: Uint8Array, timeMs: bigint): boolean {
+  const row = reader.get(segments, member, id)
+  if (row === undefined) return false
+  return row.retiredMs === null || timeMs < row.retiredMs + SEARCH_LIMITS.retiredMs
+}
+
+function isWellFormed({ kind, purpose, targets, fields, dated }: SearchRequest): boolean {
+  const count = targets.reduce((sum, target) => sum + target.segments.length, 0)
+  const areTargetsValid = targets.every(
+    ({ member, segments: ids }, i) =>
+      (i === 0 || member > targets[i - 1]!.member) &&
+      ids.length > 0 &&
+      new Set(ids.map(bytesToText)).size === ids.length,
+  )
+  const fitsKind =
+    kind === 'records'
+      ? !fields.includes('identifier')
+      : !dated && fields.every((field) => field === 'identifier') && purposeCovers('TREAT', purpose)
+  return (
+    areTargetsValid &&
+    fitsKind &&
+    (kind !== 'emergency' || purpose === 'BTG') &&
+    count <= SEARCH_LIMITS.segmentsPerSearchMax &&
+    count * fields.length <= SEARCH_LIMITS.evaluationsMax
+  )
+}
+
+const fieldsOf = ({ fields, dated }: SearchRequest): OpenSearch['fields'] => [
+  ...new Set(dated ? [...fields, 'date' as const] : fields),
+]
+
+function isAllowed(context: CheckContext, args: SearchRequest): boolean {
+  const { kind, purpose } = args
+  if (kind === 'enrolment') return context.caller.kind === 'institution'
+  const emergency = kind === 'emergency'
+  const use = { requester: context.caller.account, action: 'search', purpose, emergency } as const
+  return args.targets.every(
+    ({ member: custodian }) =>
+      (!emergency || breakGlassFault(context, custodian) === undefined) &&
+      fieldsOf(args).every(
+        (field) => policyJudge(sourcesOf(context), { ...use, custodian, field }).onAny().allowed,
+      ),
+  )
+}
+
+/** A refusal is `OK` too, because it is an audit entry. It uses no budget. */
+export const request = call({
+  args: searchCalls.request,
+  check(context, args) {
+    if (!isWellFormed(args)) return refuse('SEARCH_INVALID')
+    const { timeMs } = context.block
+    const isCurrent = args.targets.every(
+      ({ member, dealing, segments: ids }) =>
+        context.get(indexes, member)?.dealing.number === dealing &&
+        ids.every((id) => isSearchable(context, member, id, timeMs)),
+    )
+    if (!isCurrent) return refuse('INDEX_CHANGED')
+    const dayMs = timeMs - (timeMs % DAY_MS)
+    const today = (row?: { dayMs: bigint; terms: number }): number =>
+      row?.dayMs === dayMs ? row.terms : 0
+    const used = {
+      account: today(context.get(accountSpending, context.caller.account, args.kind)),
+      member: today(context.get(memberSpending, context.caller.member, args.kind)),
+    }
+    const budget = SEARCH_BUDGETS[args.kind]
+    const left = Math.min(budget.account - used.account, budget.member - used.member)
+    let outcome: SearchedEvent['outcome'] = args.fields.length > left ? 'budget-spent' : 'permit'
+    if (!isAllowed(context, args)) outcome = 'forbidden'
+    return pass({ outcome, dayMs, used, left })
+  },
+  apply(context, args, { outcome, dayMs, used, left }) {
+    const { account: requester, member } = context.caller
+    const { timeMs, parameters } = context.block
+    const { kind, purpose } = args
+    const search = context.transactionId
+    const isPermit = outcome === 'permit'
+    const terms = isPermit ? args.fields.length : 0
+    const until = isPermit ? timeMs + BigInt(parameters.permitMsMax) : timeMs
+    if (isPermit) {
+      const members = args.targets.map((target) => target.member)
+      const open = (context.get(openSearches, requester) ?? []).filter((s) => timeMs < s.until)
+      open.push({ id: search, kind, purpose, members, fields: fieldsOf(args), until })
+      context.put(openSearches, [requester], open.slice(-SEARCH_LIMITS.openMax))
+      context.put(accountSpending, [requester, kind], { dayMs, terms: used.account + terms })
+      context.put(memberSpending, [member, kind], { dayMs, terms: used.member + terms })
+    }
+    const event = { ...args, search, requester, outcome, until, remaining: left - terms }
+    context.emit('searched', searchEvents.searched, event)
+  },
+})

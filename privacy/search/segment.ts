@@ -1,0 +1,274 @@
+/** An index segment: the encrypted posting lists of a set of records (docs/spec/search.md). */
+import { bytesToText, compareBytes, concatBytes, utf8Bytes } from '../../primitives/bytes.ts'
+import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
+import type { SearchField } from '../../primitives/calls/policy.ts'
+import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
+import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
+import { bytes, decode, encode, struct } from '../../primitives/codec.ts'
+import { hash } from '../../primitives/hash.ts'
+import { memoize } from '../../primitives/memoize.ts'
+import type { Random } from '../../primitives/ports.ts'
+import { bucketsOf, DATE_TAG_BYTES, dateTag, RANGE_TAGS } from './dates.ts'
+import { searchError } from './errors.ts'
+
+/** `value` is in the canonical form of its field. */
+export interface Term {
+  readonly field: SearchField
+  readonly value: string
+}
+
+/** The entry key of the item that stands for the patient, and carries the identifiers. */
+export const PATIENT_KEY: Uint8Array = new Uint8Array(16)
+
+/** One version of a record, or a patient. */
+export interface Item {
+  readonly subject: Uint8Array
+  readonly key: Uint8Array
+  readonly version: number
+}
+
+export interface IndexedItem extends Item {
+  readonly terms: readonly Term[]
+  /** A FHIR date or time. */
+  readonly date?: string | undefined
+  /** For a patient who is recorded as dead. */
+  readonly flagged?: boolean
+}
+
+/** What the searcher gives the nodes for one term and one segment. */
+export interface Token {
+  readonly key: Uint8Array
+  /** `RANGE_TAGS` date tags, joined. A posting must have one. Null: any date, or none. */
+  readonly dates: Uint8Array | null
+}
+
+const BYTES = { subject: 32, item: 24, label: 16, entry: 24, posting: 22 } as const
+const FLAG = 0x8000_0000
+/** A term takes about a third of a millisecond. */
+const TERMS_PER_PAUSE = 32
+
+const part = bytes({ max: SEARCH_LIMITS.segmentBytesMax })
+const segmentSchema = struct({ subjects: part, items: part, directory: part, lists: part })
+
+const viewOf = (data: Uint8Array): DataView =>
+  new DataView(data.buffer, data.byteOffset, data.length)
+
+/** The OPRF input. It names the segment, so its output opens no other, and none made later. */
+export const termInput = (segment: Uint8Array, value: string): Uint8Array =>
+  concatBytes(segment, utf8Bytes(value))
+
+/** `cover`: from `coverOf`. */
+export function tokenOf(output: Uint8Array, cover: readonly string[] | undefined): Token {
+  const key = output.slice(0, 32)
+  if (cover === undefined) return { key, dates: null }
+  const dateKey = output.subarray(32)
+  const tags = Array.from({ length: RANGE_TAGS }, (_, i) =>
+    dateTag(dateKey, cover[i] ?? `pad ${i}`),
+  )
+  return { key, dates: concatBytes(...tags.sort(compareBytes)) }
+}
+
+function keysOf(field: SearchField, key: Uint8Array): { mask: Uint8Array; list: Uint8Array } {
+  const derive = (use: number): Uint8Array =>
+    hash('search-list', Uint8Array.of(use, SEARCH_FIELDS.indexOf(field)), key)
+  return { mask: derive(0), list: derive(1) }
+}
+
+/** Rounds up to one of eight steps between powers of two. */
+function padded(count: number, least: number): number {
+  const step = Math.max(least, 2 ** Math.floor(Math.log2(Math.max(1, count)) - 3))
+  return Math.max(1, Math.ceil(count / step)) * step
+}
+
+/** Random sources limit the size of one call. */
+function noise(length: number, random: Pick<Random, 'bytes'>): Uint8Array {
+  return encryptOnce(random.bytes(32), new Uint8Array(length)).subarray(0, length)
+}
+
+function postingList(
+  items: readonly IndexedItem[],
+  positions: readonly number[],
+  dateKey: Uint8Array,
+): Uint8Array {
+  const list = new Uint8Array(positions.length * BYTES.posting)
+  const view = viewOf(list)
+  const tagsOn = memoize((date: string | undefined) => {
+    const buckets = bucketsOf(date)
+    return concatBytes(...[0, 1, 2].map((i) => dateTag(dateKey, buckets[i] ?? `none ${i}`)))
+  })
+  positions.forEach((position, i) => {
+    const { flagged, date } = items[position]!
+    view.setUint32(i * BYTES.posting, position + (flagged === true ? FLAG : 0))
+    list.set(tagsOn(date), i * BYTES.posting + 4)
+  })
+  return list
+}
+
+function itemTables(items: readonly Item[]): { subjects: Uint8Array; items: Uint8Array } {
+  const table = new Uint8Array(items.length * BYTES.item)
+  const view = viewOf(table)
+  const positions = new Map<string, number>()
+  for (const { subject } of items) {
+    const name = bytesToText(subject)
+    if (!positions.has(name)) positions.set(name, positions.size)
+  }
+  const subjects = new Uint8Array(positions.size * BYTES.subject)
+  items.forEach(({ subject, key, version }, i) => {
+    const position = positions.get(bytesToText(subject))!
+    subjects.set(subject, position * BYTES.subject)
+    view.setUint32(i * BYTES.item, position)
+    view.setUint32(i * BYTES.item + 4, version)
+    table.set(key, i * BYTES.item + 8)
+  })
+  return { subjects, items: table }
+}
+
+export interface SegmentSources {
+  /** The OPRF output under the field's key. */
+  readonly outputOf: (field: SearchField, input: Uint8Array) => Uint8Array
+  readonly random: Pick<Random, 'bytes'>
+  /** Lets the caller do other work during a long build. */
+  readonly pause?: () => Promise<void>
+}
+
+/** `id` has 16 random bytes, and must never be used for other content. */
+export async function buildSegment(
+  id: Uint8Array,
+  given: readonly IndexedItem[],
+  { outputOf, random, pause }: SegmentSources,
+): Promise<Uint8Array> {
+  const items = [...given].sort(
+    (a, b) => compareBytes(a.subject, b.subject) || compareBytes(a.key, b.key),
+  )
+  const byTerm = new Map<string, Term & { positions: number[] }>()
+  items.forEach(({ terms }, position) => {
+    for (const term of terms) {
+      const name = `${term.field} ${term.value}`
+      const found = byTerm.get(name) ?? { ...term, positions: [] }
+      byTerm.set(name, found)
+      if (found.positions.at(-1) !== position) found.positions.push(position)
+    }
+  })
+
+  const sealed: { mask: Uint8Array; list: Uint8Array }[] = []
+  for (const { field, value, positions } of byTerm.values()) {
+    const output = outputOf(field, termInput(id, value))
+    const { mask, list } = keysOf(field, output.subarray(0, 32))
+    sealed.push({
+      mask,
+      list: encryptOnce(list, postingList(items, positions, output.subarray(32))),
+    })
+    if (sealed.length % TERMS_PER_PAUSE === 0) await pause?.()
+  }
+  // The order of the lists is secret, and unrelated to that of the directory.
+  sealed.sort((a, b) => compareBytes(a.mask.subarray(BYTES.entry), b.mask.subarray(BYTES.entry)))
+
+  const total = sealed.reduce((sum, { list }) => sum + list.length, 0)
+  const lists = noise(padded(total, 4096), random)
+  let offset = 0
+  const entries = sealed.map(({ mask, list }) => {
+    const entry = mask.slice(0, BYTES.entry)
+    const view = viewOf(entry)
+    view.setUint32(BYTES.label, view.getUint32(BYTES.label) ^ offset)
+    view.setUint32(BYTES.label + 4, view.getUint32(BYTES.label + 4) ^ list.length)
+    lists.set(list, offset)
+    offset += list.length
+    return entry as Uint8Array
+  })
+  const directory = noise(padded(entries.length, 64) * BYTES.entry, random)
+  for (let at = entries.length * BYTES.entry; at < directory.length; at += BYTES.entry)
+    entries.push(directory.slice(at, at + BYTES.entry))
+  entries.sort(compareBytes).forEach((entry, i) => directory.set(entry, i * BYTES.entry))
+  return encode(segmentSchema, { ...itemTables(items), directory, lists })
+}
+
+const damaged = (): Error => searchError('SEARCH_SEGMENT_DAMAGED', 'an index segment is malformed')
+
+/** A segment as a node reads it. Its methods throw `SEARCH_SEGMENT_DAMAGED`. */
+export class Segment {
+  readonly #parts: Record<'subjects' | 'items' | 'directory' | 'lists', Uint8Array>
+  readonly #items: DataView
+  readonly size: number
+
+  /** Throws CODEC_* or `SEARCH_SEGMENT_DAMAGED`. */
+  constructor(data: Uint8Array) {
+    const limits = { maxBytes: SEARCH_LIMITS.segmentBytesMax, share: true }
+    const { items, directory } = (this.#parts = decode(segmentSchema, data, limits))
+    if (items.length % BYTES.item !== 0 || directory.length % BYTES.entry !== 0) throw damaged()
+    this.#items = viewOf(items)
+    this.size = items.length / BYTES.item
+  }
+
+  item(position: number): Item {
+    if (position >= this.size) throw damaged()
+    const at = position * BYTES.item
+    const first = this.#items.getUint32(at) * BYTES.subject
+    const subject = this.#parts.subjects.subarray(first, first + BYTES.subject)
+    if (subject.length !== BYTES.subject) throw damaged()
+    const key = this.#parts.items.subarray(at + 8, at + BYTES.item)
+    return { subject, key, version: this.#items.getUint32(at + 4) }
+  }
+
+  has(subject: Uint8Array, key: Uint8Array): boolean {
+    const compare = (position: number): number => {
+      const item = this.item(position)
+      return compareBytes(item.subject, subject) || compareBytes(item.key, key)
+    }
+    return search(this.size, compare) !== undefined
+  }
+
+  /** The positions of the items with this term, each with its flag. Empty for a wrong token. */
+  find(field: SearchField, { key, dates }: Token): Map<number, boolean> {
+    const found = new Map<number, boolean>()
+    const list = this.#list(field, key)
+    const wanted = new Set<number>()
+    for (let at = 0; dates !== null && at < dates.length; at += DATE_TAG_BYTES)
+      wanted.add(tagAt(dates, at))
+    const view = viewOf(list)
+    for (let at = 0; at + BYTES.posting <= list.length; at += BYTES.posting) {
+      const isInRange =
+        dates === null ||
+        [0, 1, 2].some((i) => wanted.has(tagAt(list, at + 4 + i * DATE_TAG_BYTES)))
+      const value = view.getUint32(at)
+      if (isInRange) found.set(value % FLAG, value >= FLAG)
+    }
+    return found
+  }
+
+  #list(field: SearchField, key: Uint8Array): Uint8Array {
+    const { directory, lists } = this.#parts
+    const { mask, list } = keysOf(field, key)
+    const label = mask.subarray(0, BYTES.label)
+    const entryAt = (i: number): Uint8Array => directory.subarray(i * BYTES.entry)
+    const position = search(directory.length / BYTES.entry, (i) =>
+      compareBytes(entryAt(i).subarray(0, BYTES.label), label),
+    )
+    if (position === undefined) return new Uint8Array(0)
+    const unmask = (at: number): number =>
+      (viewOf(entryAt(position)).getUint32(at) ^ viewOf(mask).getUint32(at)) >>> 0
+    const offset = unmask(BYTES.label)
+    try {
+      return decryptOnce(list, lists.subarray(offset, offset + unmask(BYTES.label + 4)))
+    } catch {
+      throw damaged()
+    }
+  }
+}
+
+function tagAt(data: Uint8Array, at: number): number {
+  let value = 0
+  for (let i = 0; i < DATE_TAG_BYTES; i++) value = value * 256 + data[at + i]!
+  return value
+}
+
+/** Binary search. `compare` is negative for positions before the one wanted. */
+function search(count: number, compare: (position: number) => number): number | undefined {
+  for (let [low, high] = [0, count]; low < high;) {
+    const middle = (low + high) >>> 1
+    const order = compare(middle)
+    if (order === 0) return middle
+    if (order < 0) low = middle + 1
+    else high = middle
+  }
+  return undefined
+}

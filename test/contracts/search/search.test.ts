@@ -1,0 +1,133 @@
+// The search contract and the disclosure of hits, on a chain in memory.
+import t from 'tap'
+import { foundEvent, SEARCH_BUDGETS, SEARCH_LIMITS } from '../../../primitives/calls/search.ts'
+import { decode } from '../../../primitives/codec.ts'
+import { DAY_MS } from '../../helpers/chart-world.ts'
+import { ruleOf } from '../../helpers/consent-world.ts'
+import { decisionOf } from '../../helpers/contract-world.ts'
+import { SearchWorld } from '../../helpers/search-world.ts'
+
+const LOOKUP = { kind: 'patient', fields: ['identifier'] }
+const EMERGENCY = { kind: 'emergency', fields: ['identifier'], purpose: 'BTG' }
+
+function scene() {
+  const world = new SearchWorld()
+  world.store(['lab', 'other', { name: 'psy', confidentiality: 'R' }])
+  const send = (hit, by = world.doctor) =>
+    world.call(by, 'access', 'requestHit', {
+      ...hit,
+      readerKey: world.fresh(),
+      detailsHash: world.fresh(),
+    })
+  /** The names that the ledger discloses, or the code of its refusal. */
+  const disclose = (hit, by) => {
+    const { code, events } = send(hit, by)
+    if (code !== 'OK') return events.length === 0 ? code : 'a refusal with events'
+    const entries = decode(foundEvent, events[2].data).keys.map((key) => ({ key }))
+    return world.named({ entries, decision: { subject: world.patient.account } }, world.names)
+  }
+  return { world, send, disclose }
+}
+
+t.test('the ledger discloses only consented hits, each as an audit entry', async (t) => {
+  const { world, send, disclose } = scene()
+  const hit = world.handle(world.search(), ['lab', 'psy'])
+  t.equal(disclose(hit), 'HIT_CLOSED')
+  const consent = world.grant()
+  t.same(disclose(hit), ['lab'])
+  t.match(decisionOf(send(hit)), {
+    subject: world.patient.account,
+    requester: world.doctor.account,
+    action: 'query',
+    sections: [0],
+    basis: consent,
+  })
+  t.equal(disclose(world.handle(world.search(), [])), 'HIT_CLOSED', 'no keys is not all keys')
+  world.revoke(consent)
+  t.equal(disclose(hit), 'HIT_CLOSED')
+})
+
+t.test('a handle serves one open search of one account, for patients of that index', async (t) => {
+  const { world, disclose } = scene()
+  world.grant({ grantee: { kind: 'member', value: 2 } })
+  const [first, second] = [world.search(), world.search()]
+  const hit = world.handle(first, ['lab'])
+  t.equal(disclose({ ...hit, search: second.search }), 'HIT_INVALID')
+  t.equal(disclose({ ...hit, handle: hit.handle.toReversed() }), 'HIT_INVALID')
+  t.equal(disclose(hit, world.staff('colleague')), 'HIT_INVALID')
+  const foreign = world.enroll(2, 'patient', 'foreign').account
+  t.equal(disclose(world.handle(world.search(world.doctor, EMERGENCY), [], foreign)), 'HIT_CLOSED')
+  t.same(disclose(hit), ['lab'])
+  world.wait(first.until - world.timeMs)
+  t.equal(disclose(hit), 'HIT_INVALID')
+})
+
+t.test('policy and the daily budget decide a search', async (t) => {
+  const { world } = scene()
+  t.equal(world.search(world.staff('clerk', 'clerk'), { purpose: 'PATRQT' }).outcome, 'forbidden')
+  const researcher = world.staff('researcher', 'researcher')
+  t.equal(world.search(researcher, { purpose: 'HRESCH' }).outcome, 'permit')
+  t.equal(world.search(researcher, LOOKUP).outcome, 'forbidden')
+  t.equal(world.search(world.doctor, { ...LOOKUP, kind: 'enrolment' }).outcome, 'forbidden')
+  t.equal(world.search(researcher, { fields: ['identifier'] }), 'SEARCH_INVALID')
+  const ten = { ...LOOKUP, fields: Array.from({ length: 10 }, () => 'identifier') }
+  for (let used = 10; used <= SEARCH_BUDGETS.patient.account; used += 10)
+    t.equal(world.search(world.doctor, ten).remaining, SEARCH_BUDGETS.patient.account - used)
+  t.equal(world.search(world.doctor, LOOKUP).outcome, 'budget-spent')
+  t.equal(world.search(world.doctor, EMERGENCY).outcome, 'permit', 'emergencies have their own')
+  world.wait(DAY_MS)
+  t.equal(world.search(world.doctor, LOOKUP).outcome, 'permit')
+})
+
+t.test('a patient is found under a consent, or in an emergency unless opted out', async (t) => {
+  const { world, disclose } = scene()
+  const find = (kind) => disclose(world.handle(world.search(world.doctor, kind), ['lab']))
+  t.same([find(LOOKUP), find(EMERGENCY)], ['HIT_CLOSED', []])
+  world.grant()
+  world.direct([ruleOf('deny', { purposes: ['BTG'] })])
+  t.same([find(LOOKUP), find(EMERGENCY)], [[], 'HIT_CLOSED'])
+  world.call(world.hospital, 'charts', 'eraseAll', { subject: world.patient.account })
+  t.equal(find(LOOKUP), 'HIT_CLOSED')
+})
+
+t.test('keys need a quorum of holders, and new keys start an empty index', async (t) => {
+  const { world } = scene()
+  for (const bad of [
+    { nodes: [1, 2] },
+    { nodes: [1, 1, 2] },
+    { nodes: [1, 2, 9] },
+    { threshold: 1 },
+  ])
+    t.equal(world.deal(bad), 'KEY_DEALING_INVALID')
+  const targets = [{ member: 1, dealing: 1, segments: [...world.index.segments] }]
+  t.same([world.deal(), world.index.segments.length], ['OK', 1])
+  t.equal(world.search(world.doctor, { targets }), 'INDEX_CHANGED')
+  t.same([world.deal({ key: 'second' }), world.index.segments], ['OK', []])
+})
+
+t.test('a merge replaces segments, which stay searchable for a while', async (t) => {
+  const { world } = scene()
+  const retires = [...world.index.segments]
+  t.equal(world.publish({ nodes: [1] }), 'SEGMENT_NOT_STORED')
+  t.equal(world.publish({ revision: 0 }), 'INDEX_CHANGED')
+  t.equal(world.publish({ retires: [world.fresh(16)] }), 'INDEX_CHANGED')
+  t.same([world.publish({ retires }), world.index.segments.length], ['OK', 1])
+  const targets = [{ member: 1, dealing: 1, segments: retires }]
+  t.equal(world.search(world.doctor, { targets }).outcome, 'permit')
+  world.wait(SEARCH_LIMITS.retiredMs)
+  t.equal(world.search(world.doctor, { targets }), 'INDEX_CHANGED')
+})
+
+t.test('a claim needs an enrolment search, and only the patient answers it', async (t) => {
+  const { world, disclose } = scene()
+  const clinic = world.institution(2)
+  const hit = world.handle(world.search(clinic, { ...LOOKUP, kind: 'enrolment' }), [])
+  const claim = (by, args) => world.send(by, 'search', 'claim', args)
+  t.equal(disclose(hit, clinic), 'HIT_CLOSED')
+  t.equal(claim(world.doctor, world.handle(world.search(), [])).code, 'SEARCH_NOT_OPEN')
+  const { id } = claim(clinic, hit)
+  t.equal(claim(clinic, hit).code, 'CLAIM_PENDING')
+  const answer = (by) => world.send(by, 'search', 'answer', { claim: id, answer: 'disputed' }).code
+  t.same([answer(clinic), answer(world.patient)], ['CLAIM_UNKNOWN', 'OK'])
+  t.equal(claim(clinic, hit).code, 'OK')
+})
