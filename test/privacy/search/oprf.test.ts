@@ -1,20 +1,19 @@
 // The threshold OPRF, against RFC 9497 and an independent implementation.
-import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { ristretto255_oprf as reference } from '@noble/curves/ed25519.js'
 import fc from 'fast-check'
 import t from 'tap'
 import { concatBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { loadGroup, randomScalar, Scalar } from '../../../privacy/search/group.ts'
 import * as oprf from '../../../privacy/search/oprf.ts'
-import { CORPUS } from '../../helpers/corpus.ts'
+import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 import { seededBytes } from '../../helpers/search-world.ts'
 
 const group = await loadGroup()
 const random = seededBytes('oprf')
-const vectors = join(CORPUS, 'vectors/voprf/allVectors.json')
+const vectors = corpusPath('vectors/voprf/allVectors.json')
 
-t.test('the vectors of RFC 9497', { skip: !existsSync(vectors) && 'no corpus' }, async (t) => {
+t.test('the vectors of RFC 9497', { skip: !vectors && CORPUS_ABSENT }, async (t) => {
   const suite = JSON.parse(readFileSync(vectors, 'utf8')).find(
     ({ identifier, mode }) => identifier === 'ristretto255-SHA512' && mode === 1,
   )
