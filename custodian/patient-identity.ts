@@ -2,8 +2,9 @@
  * Who a patient is, and the rules that decide whether two descriptions contradict each other.
  * The rules catch misfiled data. They do not prove that two descriptions are of one person.
  */
-import { array, struct, text } from '../primitives/codec.ts'
+import { array, boolean, struct, text } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'
+import { identifierTerms } from '../privacy/search/terms.ts'
 
 /** Values of each kind that the custodian keeps for one account, and characters of one value. */
 export const IDENTITY_LIMITS = { valuesMax: 256, charactersMax: 1024 } as const
@@ -24,6 +25,8 @@ export const identitySchema = struct({
   sourceIds: array(sourceId, values),
   /** Ids of other Patient resources that `Patient.link` declares to be the same person. */
   linkedIds: array(sourceId, values),
+  /** Recorded as dead. An older export does not undo it. */
+  deceased: boolean,
 })
 
 export type PatientIdentity = Infer<typeof identitySchema>
@@ -39,6 +42,7 @@ export const NO_IDENTITY: PatientIdentity = {
   birthDates: [],
   sourceIds: [],
   linkedIds: [],
+  deceased: false,
 }
 
 export interface Comparison {
@@ -91,6 +95,7 @@ export function mergeIdentities(known: PatientIdentity, claim: PatientIdentity):
     birthDates: dates.filter((date) => !dates.some((other) => other.startsWith(`${date}-`))),
     sourceIds: distinct([...known.sourceIds, ...claim.sourceIds], sourceIdKey),
     linkedIds: distinct([...known.linkedIds, ...claim.linkedIds], sourceIdKey),
+    deceased: known.deceased || claim.deceased,
   }
 }
 
@@ -112,11 +117,20 @@ export function toIdentity(given: {
       .filter((date) => date !== ''),
     sourceIds: cleanIds(given.sourceIds),
     linkedIds: cleanIds(given.linkedIds),
+    deceased: given.deceased === true,
   })
 }
 
+/** Whether it has nothing that could tell one person from another. */
 export function isEmptyIdentity(identity: PatientIdentity): boolean {
-  return Object.values(identity).every((list) => list.length === 0)
+  const { identifiers, names, birthDates, sourceIds, linkedIds } = identity
+  return [identifiers, names, birthDates, sourceIds, linkedIds].every((list) => list.length === 0)
+}
+
+/** The identifiers as the search index spells them: distinct and ascending. */
+export function identityTerms({ identifiers }: Pick<PatientIdentity, 'identifiers'>): string[] {
+  const terms = identifiers.flatMap((each) => identifierTerms(each.system, each.value))
+  return [...new Set(terms.map((term) => term.value))].sort()
 }
 
 /** The same text for every spelling of an identifier: its system, a line break, its value. */

@@ -37,6 +37,7 @@ import {
   identifierKey,
   IDENTITY_FIELDS,
   IDENTITY_LIMITS,
+  identityTerms,
   isEmptyIdentity,
   mergeIdentities,
   NO_IDENTITY,
@@ -61,8 +62,9 @@ export type PatientMatches = Infer<typeof patientMatches>
  * - `add`: remember the claim unless it contradicts.
  * - `confirm`: remember it even if it contradicts.
  * - `replace`: forget the account's identity and remember the claim, unless it is another account's.
+ * - `alive`: as `add`, and take back that the patient is dead.
  */
-export const claimMode = oneOf('check', 'add', 'confirm', 'replace')
+export const claimMode = oneOf('check', 'add', 'confirm', 'replace', 'alive')
 export type ClaimMode = Infer<typeof claimMode>
 
 const fields = array(oneOf(...IDENTITY_FIELDS), { max: IDENTITY_FIELDS.length })
@@ -76,6 +78,8 @@ export const claimResult = struct({
   agreeing: fields,
   /** Other accounts that the claim identifies. Each is a contradiction. */
   owners: accountList,
+  /** One of `owners` is recorded as dead. */
+  isOwnerDead: boolean,
   /** Other accounts that a source knows by the same resource id, which may be a coincidence. */
   namesakes: accountList,
 })
@@ -157,9 +161,13 @@ export class PatientStore {
       this.#locks.run(toHex(account), async () => {
         const file = await this.read(account)
         const known = mode === 'replace' ? NO_IDENTITY : file.identity
-        const result = await this.#compare(account, known, claim)
+        const compared = await this.#compare(account, known, claim)
+        const owners = await Promise.all(compared.owners.map((owner) => this.read(owner)))
+        const result = { ...compared, isOwnerDead: owners.some((each) => each.identity.deceased) }
         if (mode === 'confirm' || (mode !== 'check' && !isContradiction(result))) {
-          await this.#writeIdentity(account, file, mergeIdentities(known, claim))
+          const merged = mergeIdentities(known, claim)
+          const deceased = merged.deceased && mode !== 'alive'
+          await this.#writeIdentity(account, file, { ...merged, deceased })
         }
         return result
       }),
@@ -231,14 +239,14 @@ export class PatientStore {
     account: Uint8Array,
     known: PatientIdentity,
     claim: PatientIdentity,
-  ): Promise<ClaimResult> {
+  ): Promise<Omit<ClaimResult, 'isOwnerDead'>> {
     const comparison = { ...compareIdentities(known, claim), wasKnown: !isEmptyIdentity(known) }
     const own = new Set(indexKeys(known))
     const othersWith = async (keys: readonly string[]): Promise<Uint8Array[]> => {
       const holders = await this.#holders(keys.filter((key) => !own.has(key)))
       return distinctAccounts(holders.flat().filter((holder) => !equalBytes(holder, account)))
     }
-    const owners = await othersWith(identifierKeys(claim))
+    const owners = await othersWith([...identifierKeys(claim), ...termKeys(claim)])
     // Many systems count patients from 1, so a resource id matters only if there is nothing else.
     const isBareReference = isEmptyIdentity({ ...claim, sourceIds: [], linkedIds: [] })
     if (!isBareReference) return { ...comparison, owners, namesakes: [] }
@@ -303,12 +311,17 @@ function identifierKeys({ identifiers }: PatientIdentity): string[] {
     .map((identifier) => `identifier ${identifierKey(identifier)}`)
 }
 
+/** Looser than `identifierKeys`. They stop a duplicate, but never route an import. */
+function termKeys(identity: PatientIdentity): string[] {
+  return identityTerms(identity).map((term) => `term ${term}`)
+}
+
 function idKeys({ sourceIds, linkedIds }: PatientIdentity): string[] {
   return [...sourceIds, ...linkedIds].map((id) => `id ${sourceIdKey(id)}`)
 }
 
 function indexKeys(identity: PatientIdentity): string[] {
-  return [...identifierKeys(identity), ...idKeys(identity)]
+  return [...identifierKeys(identity), ...termKeys(identity), ...idKeys(identity)]
 }
 
 function distinctAccounts(accounts: readonly Uint8Array[]): Uint8Array[] {

@@ -125,10 +125,10 @@ export function resourceSelector(
 }
 
 function identityOf(patient: PlannedPatient, source: string): PatientIdentity {
-  const { identifiers, names, birthDates } = patient
+  const { identifiers, names, birthDates, deceased } = patient
   const inSource = (ids: readonly string[]): SourceId[] => ids.map((id) => ({ source, id }))
   const [sourceIds, linkedIds] = [inSource(patient.sourceIds), inSource(patient.linkedIds)]
-  return toIdentity({ identifiers, names, birthDates, sourceIds, linkedIds })
+  return toIdentity({ identifiers, names, birthDates, sourceIds, linkedIds, deceased })
 }
 
 /** What the operator should know about a claim that was accepted. */

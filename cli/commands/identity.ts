@@ -19,7 +19,7 @@ import { collect, institutionOptions, integer, openDesk } from '../support/comma
 import { enrol as enrolOnce, enrolPatient } from '../../institution/enrolment.ts'
 import type { EnrolledKind } from '../../institution/enrolment.ts'
 import { claimIdentity, requireTagKey } from '../../institution/identity-check.ts'
-import { isEmptyIdentity } from '../../custodian/patient-identity.ts'
+import { isEmptyIdentity, NO_IDENTITY } from '../../custodian/patient-identity.ts'
 import { print, printJson, say, suggest, table } from '../support/output.ts'
 import { identityText, patientOptions, statedIdentity } from '../support/patient-options.ts'
 import type { PatientOptions } from '../support/patient-options.ts'
@@ -144,6 +144,8 @@ function registerPatient(identity: Command): void {
     .requiredOption('--account <patient>', 'the patient\'s name, identifier or account id', accountId)
   institutionOptions(patientOptions(command)
     .addOption(new Option('--replace', 'forget the account\'s present details, and keep only those given').conflicts('samePerson'))
+    .option('--deceased', 'record that the patient has died; enrolling one of their identifiers then needs a review')
+    .option('--no-deceased', 'take back a death that was recorded by mistake')
     .option('--forget-labels', 'stop applying the labels of earlier imports to later ones; stored records keep their levels'))
     .addHelpText('after', `
 Examples:
@@ -157,14 +159,15 @@ details learns them from its first import.`)
     .action(patient)
 }
 
-async function patient({ account, replace, forgetLabels, ...options }: AccountOptions & PatientOptions & { readonly replace?: boolean; readonly forgetLabels?: boolean }): Promise<void> {
+async function patient({ account, replace, forgetLabels, deceased, ...options }: AccountOptions & PatientOptions & { readonly replace?: boolean; readonly forgetLabels?: boolean; readonly deceased?: boolean }): Promise<void> {
   const desk = await openDesk(options)
   try {
     await requireTagKey(desk.door, account)
     const mode = replace === true ? 'replace' : options.samePerson === true ? 'confirm' : 'add'
-    await claimIdentity(desk.door, account, statedIdentity(options), mode)
+    await claimIdentity(desk.door, account, { ...statedIdentity(options), deceased: deceased === true }, mode)
+    if (deceased === false) await desk.door.claimIdentity(account, NO_IDENTITY, 'alive')
     if (forgetLabels === true) await desk.door.forgetLabels(account)
-    if (replace === true || forgetLabels === true || !isEmptyIdentity(statedIdentity(options))) await backUpOrWarn(desk, account)
+    if (replace === true || forgetLabels === true || deceased !== undefined || !isEmptyIdentity(statedIdentity(options))) await backUpOrWarn(desk, account)
     const known = await desk.door.identity(account)
     if (options.json === true) printJson({ account, ...known })
     else print(identityText(known))

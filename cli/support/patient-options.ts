@@ -41,6 +41,7 @@ export function identityText(identity: PatientIdentity): string {
   const rows = [
     ...identity.names.map((name) => ['name', name]),
     ...identity.birthDates.map((date) => ['birth date', date]),
+    ...(identity.deceased ? [['deceased', 'yes']] : []),
     ...identity.identifiers.map(({ system, value }) => ['identifier', `${system}|${value}`]),
     ...identity.sourceIds.map(({ source, id }) => ['resource id', `${id} (${source})`]),
     ...identity.linkedIds.map(({ source, id }) => ['linked id', `${id} (${source})`]),

@@ -44,6 +44,8 @@ export interface PlannedPatient {
   /** Full names, such as "Ana Lima". */
   readonly names: readonly string[]
   readonly birthDates: readonly string[]
+  /** From `Patient.deceased[x]`. */
+  readonly deceased: boolean
   /** The ids of their Patient resources, and those by which others refer to them. */
   readonly sourceIds: readonly string[]
   /** Those of `sourceIds` that `Patient.link` declares to be one person. */
@@ -271,6 +273,7 @@ class Resolver {
         identifiers: person.identifiers,
         names: person.names.map(({ text }) => text),
         birthDates: person.birthDates,
+        deceased: person.deceased === true,
         sourceIds: idsOf(addresses),
         linkedIds: idsOf(linked),
         hasResource: first.kind === 'resource',

@@ -12,6 +12,7 @@ export interface Person {
   readonly identifiers: readonly Identifier[]
   readonly names: readonly HumanName[]
   readonly birthDates: readonly string[]
+  readonly deceased?: boolean
 }
 
 export const NOBODY: Person = { identifiers: [], names: [], birthDates: [] }
@@ -38,6 +39,7 @@ export function personOf(patient: JsonObject): Person {
     identifiers: identifiersOf(patient['identifier']),
     names,
     birthDates,
+    deceased: patient['deceasedBoolean'] === true || Boolean(asText(patient['deceasedDateTime'])),
   })
 }
 
@@ -52,6 +54,7 @@ export function joinPersons(a: Person, b: Person): Person {
     identifiers: distinct([...a.identifiers, ...b.identifiers], identifierKey),
     names: distinct([...a.names, ...b.names], ({ text }) => text),
     birthDates: distinct([...a.birthDates, ...b.birthDates], (date) => date),
+    deceased: a.deceased === true || b.deceased === true,
   }
 }
 

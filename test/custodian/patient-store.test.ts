@@ -40,6 +40,24 @@ t.test('a claim is remembered only if it passes or is confirmed', async (t) => {
   t.same((await client.claimIdentity(B, zoe, 'replace')).owners, [A])
 })
 
+t.test('a death stays recorded until it is taken back', async (t) => {
+  const { client } = await openDoor(t)
+  await client.claimIdentity(A, { ...zoe, deceased: true }, 'add')
+  await client.claimIdentity(A, zoe, 'add')
+  t.match(await client.claimIdentity(B, zoe, 'check'), { owners: [A], isOwnerDead: true })
+  await client.claimIdentity(A, NO_IDENTITY, 'alive')
+  t.same(await client.identity(A), zoe)
+  t.match(await client.claimIdentity(B, zoe, 'check'), { owners: [A], isOwnerDead: false })
+})
+
+t.test('another spelling of an identifier is a duplicate, but routes no import', async (t) => {
+  const { client } = await openDoor(t)
+  await client.claimIdentity(A, zoe, 'add')
+  const respelled = toIdentity({ identifiers: [mrn('ｋ 1 7')] })
+  t.same((await client.claimIdentity(B, respelled, 'add')).owners, [A])
+  t.same(await client.findAccounts(respelled), [])
+})
+
 t.test('of two claims at once that contradict each other, one passes', async (t) => {
   for (const claims of [
     [
