@@ -23,6 +23,7 @@ import { PackMonitor } from './charts/pack-monitor.ts'
 import { lateBoundPorts } from './api/late-bound.ts'
 import { bareReadings } from './api/startup-readings.ts'
 import { ReleaseCheck } from './records/release-check.ts'
+import { SearchKeyHolder } from './search/key-holder.ts'
 import { SteleNode } from './runtime/stele-node.ts'
 import { systemClock } from '../host/system.ts'
 import type { JoinReason, NodeSettings } from './runtime/node-parts.ts'
@@ -129,13 +130,15 @@ export class NodeProcess {
     const charts = new ChartService(keys, { parts: this.#node.parts, vault: this.#vault, logger: this.#logger })
     this.#charts = charts
     await charts.start()
+    const searchKeys = new SearchKeyHolder(keys.attestation, this.#node.parts, this.#logger)
+    await searchKeys.start()
     this.#monitor = new PackMonitor(this.#node, { store: charts.store, logger: this.#logger, metrics: this.#register })
     this.#monitor.start()
     this.#directories = new DirectoryService(keys, { parts: this.#node.parts, logger: this.#logger })
     await this.#directories.start()
     this.#alerts = new AlertService(this.#node.parts, { logger: this.#logger, metrics: this.#register })
     this.#alerts.start()
-    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, this.#directories, this.#monitor, this.#alerts.log, this.#logger)
+    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, this.#directories, this.#monitor, this.#alerts.log, searchKeys, this.#logger)
     cluster.start()
     served = ports
     this.#cluster = cluster

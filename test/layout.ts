@@ -24,7 +24,7 @@ const ALLOWED: Record<string, string> = {
   contracts: 'privacy cedar',
   client: 'privacy',
   keystore: 'host privacy client',
-  custodian: 'host keystore contracts privacy client vault vault/disk',
+  custodian: 'host keystore contracts privacy client interop vault vault/disk',
   institution: 'custodian keystore host client interop privacy',
   datasets: 'host contracts client interop privacy vault/disk',
 
@@ -58,9 +58,10 @@ const ALLOWED: Record<string, string> = {
   'node/runtime': inNode(RUNTIME_PARTS),
   'node/records': inNode('chain membership'),
   'node/charts': inNode('chain membership records'),
+  'node/search': inNode('chain membership records charts'),
   'node/directory': inNode(),
   'node/alerts': inNode(),
-  'node/api': inNode('alerts chain membership records directory charts runtime'),
+  'node/api': inNode('alerts chain membership records directory charts search runtime'),
   node: `${BELOW_NODE} node/*`,
 
   'cli/devnet': 'host keystore node/config',
@@ -75,6 +76,7 @@ const ALLOWED_TYPES: Record<string, string> = {
   p2p: 'consensus',
   'node/records': 'node/runtime',
   'node/charts': 'node/runtime',
+  'node/search': 'node/runtime',
   'node/directory': 'node/runtime',
 }
 

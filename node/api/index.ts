@@ -7,6 +7,7 @@ import type { PackMonitor } from '../charts/pack-monitor.ts'
 import type { ReleaseCheck } from '../records/release-check.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import type { VaultService } from '../records/vault-service.ts'
+import type { SearchKeyHolder } from '../search/key-holder.ts'
 import { NodeAlerts } from './alerts.ts'
 import { NodeAudit } from './audit.ts'
 import { NodeCancel } from './cancel.ts'
@@ -25,7 +26,7 @@ import { NodeTransactions } from './transactions.ts'
 import { NodeMailbox, NodeVault } from './vault.ts'
 
 /** Everything RPC asks of a node. */
-export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: DirectoryService, monitor: PackMonitor, alerts: AlertLog, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
+export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: DirectoryService, monitor: PackMonitor, alerts: AlertLog, searchKeys: SearchKeyHolder, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
   const head = new Head(node)
   const readers = new NodeReaders(node, head)
   const transactions = new NodeTransactions(node, head)

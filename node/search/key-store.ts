@@ -1,0 +1,93 @@
+/** A node's shares of the institutions' search keys: one encrypted file for each institution. */
+import { equalBytes, u32Bytes } from '../../primitives/bytes.ts'
+import { keyDealing } from '../../primitives/calls/search.ts'
+import type { KeyDealing } from '../../primitives/calls/search.ts'
+import { array, bytes, decode, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
+import type { Infer } from '../../primitives/codec.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import { decodeScalars, encodeScalars } from '../../privacy/search/key-messages.ts'
+import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+
+/** Dealings that are not on the ledger yet. */
+export const ATTEMPTS_MAX = 3
+
+const heldSet = struct({ id: fixedBytes(32), number: u32, shares: bytes({ max: 512 }) })
+type HeldSet = Infer<typeof heldSet>
+const heldSets = array(heldSet, { max: ATTEMPTS_MAX + 2 })
+
+const idOf = (dealing: KeyDealing): Uint8Array => sha256(encode(keyDealing, dealing))
+
+export class SearchKeyStore {
+  readonly #files: EncryptedFiles
+  readonly #locks = new KeyedLock()
+
+  constructor(options: { readonly directory: string }, key: Uint8Array) {
+    this.#files = new EncryptedFiles(options, key)
+  }
+
+  start(): Promise<void> {
+    return this.#files.start()
+  }
+
+  /** One share for each of `SEARCH_FIELDS`. Undefined if this node has none of that dealing. */
+  async shares(member: number, dealing: KeyDealing): Promise<readonly bigint[] | undefined> {
+    const id = idOf(dealing)
+    const found = (await this.#read(member)).find((each) => equalBytes(each.id, id))
+    return found && decodeScalars(found.shares)
+  }
+
+  /** As `shares`, for a permit, which names its dealing by number. */
+  async sharesByNumber(member: number, number: number): Promise<readonly bigint[] | undefined> {
+    const found = (await this.#read(member)).findLast((each) => each.number === number)
+    return found && decodeScalars(found.shares)
+  }
+
+  /** On disk when this returns. The ledger's `current` dealing and the one before it stay. */
+  put(
+    member: number,
+    { dealing, shares }: { readonly dealing: KeyDealing; readonly shares: readonly bigint[] },
+    current: KeyDealing | undefined,
+  ): Promise<void> {
+    const added = { id: idOf(dealing), number: dealing.number, shares: encodeScalars(shares) }
+    const [number, id] = [current?.number ?? 0, current && idOf(current)]
+    return this.#update(member, (held) => {
+      const others = held.filter((each) => !equalBytes(each.id, added.id))
+      return [
+        ...others.filter((each) => each.number === number - 1).slice(-1),
+        ...others.filter((each) => id !== undefined && equalBytes(each.id, id)),
+        ...others.filter((each) => each.number > number).slice(1 - ATTEMPTS_MAX),
+        added,
+      ]
+    })
+  }
+
+  /** Destroys the shares of dealings before `number`. */
+  dropBefore(member: number, number: number): Promise<void> {
+    return this.#update(member, (held) =>
+      held.some((each) => each.number < number)
+        ? held.filter((each) => each.number >= number)
+        : held,
+    )
+  }
+
+  #update(member: number, change: (held: HeldSet[]) => HeldSet[]): Promise<void> {
+    return this.#locks.run(String(member), async () => {
+      const before = await this.#read(member)
+      const after = change(before)
+      if (after !== before) await this.#files.put(u32Bytes(member), encode(heldSets, after))
+    })
+  }
+
+  /** A damaged file counts as lost shares. The custodian notices, and its next dealing replaces it. */
+  async #read(member: number): Promise<HeldSet[]> {
+    try {
+      const value = await this.#files.get(u32Bytes(member))
+      return value === undefined ? [] : decode(heldSets, value)
+    } catch (error) {
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      return []
+    }
+  }
+}

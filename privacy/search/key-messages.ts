@@ -1,0 +1,69 @@
+/** How the shares of an institution's search keys travel from its custodian to a holder. */
+import { equalBytes } from '../../primitives/bytes.ts'
+import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
+import { keyReceiptBytes } from '../../primitives/calls/search.ts'
+import type { KeyDealing } from '../../primitives/calls/search.ts'
+import { array, bytes, decode, encode, fixedBytes } from '../../primitives/codec.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import { open, seal } from '../seal.ts'
+import type { SealContext, SealKeyPair } from '../seal.ts'
+import { Scalar } from './group.ts'
+import type { Group } from './group.ts'
+import { publicShare } from './oprf.ts'
+
+export const SEALED_KEY_SHARES_BYTES_MAX = 512
+export const sealedKeyShares = bytes({ max: SEALED_KEY_SHARES_BYTES_MAX })
+
+const scalars = array(fixedBytes(32), { min: SEARCH_FIELDS.length, max: SEARCH_FIELDS.length })
+
+/** One scalar for each of `SEARCH_FIELDS`. */
+export const encodeScalars = (values: readonly bigint[]): Uint8Array =>
+  encode(
+    scalars,
+    values.map((value) => Scalar.toBytes(value)),
+  )
+
+export const decodeScalars = (data: Uint8Array): bigint[] =>
+  decode(scalars, data).map((each) => Scalar.create(Scalar.fromBytes(each, true)))
+
+export interface KeyPlace {
+  readonly chain: Uint8Array
+  readonly member: number
+  readonly dealing: KeyDealing
+}
+
+function contextOf({ chain, member, dealing }: KeyPlace, readerKey: Uint8Array): SealContext {
+  const id = sha256(keyReceiptBytes(chain, member, dealing))
+  const version = dealing.number
+  return { kind: 'share', chain, request: id, record: id, version, section: 2, readerKey }
+}
+
+export const sealKeyShares = (
+  holderKey: Uint8Array,
+  place: KeyPlace,
+  shares: readonly bigint[],
+): Promise<Uint8Array> => seal(holderKey, contextOf(place, holderKey), encodeScalars(shares))
+
+/** Throws `SEAL_OPEN_FAILED` or CODEC_*. */
+export async function openKeyShares(
+  keys: SealKeyPair,
+  place: KeyPlace,
+  sealed: Uint8Array,
+): Promise<bigint[]> {
+  return decodeScalars(await open(keys.secretKey, contextOf(place, keys.publicKey), sealed))
+}
+
+/** Feldman's check. Throws `SEARCH_POINT_INVALID` for a malformed commitment. */
+export function areSharesOf(
+  group: Group,
+  { threshold, commitments }: KeyDealing,
+  node: number,
+  shares: readonly bigint[],
+): boolean {
+  return commitments.every(
+    (list, i) =>
+      list.length === threshold &&
+      Scalar.isValidNot0(shares[i]!) &&
+      equalBytes(group.base(shares[i]!), publicShare(group, list, node)),
+  )
+}
