@@ -13,6 +13,7 @@ export const CLIENT_ERRORS = {
   CLIENT_WALLET_INVALID: 'the wallet is malformed or cannot be used for this action; the details give the field and the rule',
   CLIENT_CALL_INVALID: 'the contract call is unknown or has an invalid argument; the details give the argument and the rule',
   CLIENT_CONSENT_INVALID: 'the consent options are invalid; the details give the field and the rule',
+  CLIENT_CONSENT_UNSUPPORTED: 'the FHIR Consent is invalid or cannot be enforced exactly, so nothing was stored; the details give the path of the element and the rule',
   CLIENT_POLICY_UNKNOWN: 'the ledger has no such policy version or proposal; `stele policy show` names the newest version, and `stele policy list` the proposals',
   CLIENT_RECORD_INVALID: 'the record is empty, too large or wrongly labelled; the details give the field and the rule',
   CLIENT_TX_FAILED: 'the contract rejected the transaction, so it is in a block but had no effect; `result` in the details gives the reason',

@@ -14,6 +14,7 @@ export { createClient, type Client, type ClientOptions, type SignedOptions } fro
 export { compileDirective, type ActorChoice, type RuleChoices } from './directives/choices.ts'
 export type { DataChoices } from './directives/data-choices.ts'
 export { BaseError, CLIENT_ERRORS, isRetryable, toBaseError } from './errors.ts'
+export * from './fhir-consent/index.ts'
 export { prepareRecord, type PreparedRecord, type RecordInput, type SectionInput } from './record-input.ts'
 export { buildTransaction, decodeEvents, type DecodedEvent } from './transaction.ts'
 export { fallback } from './transports/fallback.ts'
