@@ -54,6 +54,8 @@ export interface RpcAuditEntry {
   readonly details: string | null
   /** the encoded `opened` event of a request for packed entries; it outlasts a pruned block */
   readonly opened?: string
+  /** absent for an ordinary request; `family` is a guardian or a representative; in a denial it is only claimed */
+  readonly capacity?: 'emergency' | 'guardian' | 'representative' | 'family'
   /** receipt bundle: verifies offline; null until final, and where this node has pruned the block */
   readonly bundle: string | null
 }
@@ -744,6 +746,41 @@ export interface RpcSubjectPlace {
   readonly position: number
 }
 
+export interface RpcExplained {
+  /** transaction id */
+  readonly request: string
+  /** block height; 0 is genesis */
+  readonly height: number
+  /** account id */
+  readonly subject: string
+  /** account id */
+  readonly requester: string
+  readonly decision: 'permit' | 'deny'
+  /** null for a decision of protocol 1, which recorded no reasons */
+  readonly explanation: {
+    readonly capacity: 'self' | 'recovery' | 'custodian' | 'guardian' | 'emergency' | 'anonymous'
+    /** 0 is the default policy; null if policy was not asked */
+    readonly policyVersion: number | null
+    readonly findings: readonly RpcFinding[]
+  } | null
+}
+
+export interface RpcFinding {
+  readonly cause: 'own' | 'directory' | 'custodian-recovery' | 'consent' | 'implicit' | 'break-glass' | 'guardian' | 'representative' | 'refusal' | 'policy' | 'no-consent' | 'restricted' | 'not-in-summary' | 'no-capacity' | 'requester-suspended' | 'subject-suspended' | 'reader-key-in-use' | 'action' | 'not-found'
+  readonly consent: {
+    /** consent id: the id of the granting transaction */
+    readonly id: string
+    /** the version that was in force */
+    readonly version: number
+    /** position of the deciding rule; 0 is the main provision */
+    readonly rule: number
+  } | null
+  /** policy rules that permitted or forbade */
+  readonly policyRules: readonly string[]
+  /** selected records that this decided; 0 if it is about the whole request */
+  readonly entries: number
+}
+
 export interface RpcAccount {
   /** account id */
   readonly id: string
@@ -1249,6 +1286,16 @@ export interface SignedMethods {
       readonly atHeight?: number
     }
     readonly result: ProvenPage<RpcAuditEntry>
+  }
+  /** Tells which consent and which policy decided a request. */
+  access_explain: {
+    readonly params: {
+      /** transaction id */
+      readonly request: string
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcExplained
   }
   /** Lists the patients of the caller's institution who have an audit trail. */
   access_patients: {

@@ -14,6 +14,7 @@ import { collect, hexBytes, integer, openPerson, personOptions } from '../suppor
 import type { PersonOptions } from '../support/command-options.ts'
 import { EXIT, print, printJson } from '../support/output.ts'
 import { patientId, recordId } from '../support/references.ts'
+import { registerExplain } from './access-explain.ts'
 
 export interface AskOptions extends PersonOptions, DetailsOptions {
   readonly subject: Uint8Array
@@ -43,9 +44,10 @@ export function accessInput(options: AskOptions): AccessInput {
 }
 
 export function register(program: Command): void {
-  const access = program.command('access').description('request access to a record without downloading it').addHelpText('after', `
+  const access = program.command('access').description('request access to a record without downloading it, or explain a decision').addHelpText('after', `
 Examples:
-  stele access request --wallet rao.json --subject HEX --record HEX --details asking.json --rpc http://127.0.0.1:8500`)
+  stele access request --wallet rao.json --subject HEX --record HEX --details asking.json --rpc http://127.0.0.1:8500
+  stele access explain 3fa9c1 --wallet ana.json`)
   askOptions(access.command('request').description('request access and print the decision, which is recorded in the patient\'s audit trail; exits with 1 if denied'))
     .addHelpText('after', `
 Examples:
@@ -60,4 +62,5 @@ Examples:
       else print(decision.decision === 'permit' ? `permitted until ${new Date(Number(decision.until)).toISOString()}` : 'access denied, or the record does not exist')
       if (decision.decision === 'deny') process.exitCode = EXIT.failure
     })
+  registerExplain(access)
 }

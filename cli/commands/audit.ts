@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { InvalidArgumentError, Option } from 'commander'
+import { Option } from 'commander'
 import type { Command } from 'commander'
 import { describeAudit, getProof, listAudit } from '../../client/actions/index.ts'
 import type { DescribedEntry } from '../../client/actions/index.ts'
-import type { AuditEntry, AuditOptions as TrailOptions, AuditTrail, AuditWarning } from '../../client/actions/list-audit.ts'
+import { capacityOf } from '../../client/audit/capacity.ts'
 import type { Client } from '../../client/create-client.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { decisionEvent } from '../../primitives/calls/access.ts'
@@ -15,8 +15,9 @@ import { receiptBundle } from '../../primitives/receipt.ts'
 import { entryText, gapText, openedEntryText, warningText } from '../support/audit-text.ts'
 import { integer, openPerson, personOptions, signingAs } from '../support/command-options.ts'
 import type { PersonOptions } from '../support/command-options.ts'
+import { findRequest, requestPrefix } from '../support/find-request.ts'
 import { print, printJson, say, suggest } from '../support/output.ts'
-import { ownAccountId, prefixOf } from '../support/references.ts'
+import { ownAccountId } from '../support/references.ts'
 import { hospitalName, isRelationGiven } from '../support/patient-accounts.ts'
 import { ownAccounts } from '../../client/charts/own-accounts.ts'
 import { mustBeWritable } from '../../host/files.ts'
@@ -27,7 +28,7 @@ interface AuditOptions extends PersonOptions { readonly subject?: Uint8Array; re
 export function register(program: Command): void {
   const audit = personOptions(program.command('audit')
     .description('show who requested your records, and whether access was allowed')
-    .option('--subject <patient>', 'the patient\'s name or account id, for auditors (default: your own account)', ownAccountId)
+    .option('--subject <patient>', 'the patient\'s name or account id, for auditors and legal representatives (default: your own account)', ownAccountId)
     .option('--limit <n>', 'approximate number of entries to show, newest first (default: 200)', integer(1, 10_000))
     .option('--to <height>', 'show entries up to this block, to page back (default: the latest block)', integer(1, Number.MAX_SAFE_INTEGER))
     .addOption(new Option('--request <id>', 'show one entry with every record that it opened, by its request id or a prefix').argParser(requestPrefix).conflicts('limit'))
@@ -69,7 +70,7 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
     else print(entries.map(request === undefined ? entryText : openedEntryText).join('\n\n'))
     const chosen = hospital === undefined ? '' : ` --relation ${hospital}`
     if (next !== undefined) say(`there are older entries: see them with --to ${next}${chosen}`)
-    else if (request === undefined && entries.length > 0) suggest(`see the records of an entry with --request ID${chosen}`)
+    else if (request === undefined && entries.length > 0) suggest(`see the records of an entry with --request ID${chosen}, and its reasons with \`stele access explain ID\``)
   }
   await client.transport.close()
   if (options.json === true) printJson(json)
@@ -97,29 +98,10 @@ async function readTrail(client: Client, tagKey: Uint8Array | undefined, options
   return { entries, next }
 }
 
-function entryJson({ height, timeMs, decision, opened, details, detailsState, bundle, requester, count, sentence }: DescribedEntry): object {
+function entryJson(entry: DescribedEntry): object {
+  const { height, timeMs, decision, opened, details, detailsState, bundle, requester, count, sentence } = entry
   return {
     height, timeMs: timeMs ?? null, final: bundle !== undefined, institution: requester?.memberName ?? null, detailsState, details: details ?? null, decision: toJson(decisionEvent, decision),
-    sentence, requester, count, opened: opened === undefined ? null : toJson(openedEvent, opened),
+    sentence, requester, count, capacity: capacityOf(entry), opened: opened === undefined ? null : toJson(openedEvent, opened),
   }
-}
-
-function requestPrefix(value: string): string {
-  const prefix = prefixOf(value)
-  if (prefix === undefined) throw new InvalidArgumentError('Expected a request id, or at least its first 4 digits.')
-  return prefix
-}
-
-/** A prefix is looked for in the whole trail, because an older entry may share it. */
-async function findRequest(client: Client, prefix: string, options: TrailOptions): Promise<AuditTrail> {
-  const entries: AuditEntry[] = []
-  const warnings = new Map<string, AuditWarning>()
-  for (let part = await listAudit(client, options); ; part = await listAudit(client, { ...options, atHeight: part.next })) {
-    entries.push(...part.entries.filter(({ decision }) => toHex(decision.request).startsWith(prefix)))
-    for (const warning of part.warnings) warnings.set(`${warning.node} ${warning.kind}`, warning)
-    if (part.next === undefined || (prefix.length === 64 && entries.length > 0)) break
-  }
-  if (entries.length === 1) return { entries, warnings: [...warnings.values()] }
-  const message = entries.length === 0 ? 'the audit trail has no request with this id' : 'several requests begin with these digits; give more of them'
-  throw new SteleError({ code: 'USAGE_REQUEST', message, details: { request: prefix, matches: entries.length } })
 }

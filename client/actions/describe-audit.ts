@@ -3,6 +3,7 @@ import { forEachBounded } from '../../primitives/bounded.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { ChartRow } from '../../primitives/calls/chart-log.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
+import { errorCode } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { RpcRecordVersion } from '../../primitives/rpc-types.ts'
 import { attemptInto } from '../audit/attempt.ts'
@@ -86,8 +87,14 @@ async function findRecords(
   options: SignedOptions,
 ): Promise<[AuditEntry, AuditRecord[]][]> {
   const { subject } = permits[0]!.decision
+  const isOwn = equalBytes(subject, client.signer(options.account).id)
+  // A representative may read the trail but not the labels of the records, and gets counts only.
+  const unlessClosed = (error: unknown): [] => {
+    if (isOwn || errorCode(error) !== 'RPC_NOT_FOUND') throw error
+    return []
+  }
   const rows = permits.some(({ opened }) => opened !== undefined)
-    ? await attempt('records', () => rowsInForce(client, subject, options))
+    ? await attempt('records', () => rowsInForce(client, subject, options).catch(unlessClosed))
     : []
   const singles = permits.filter((entry) => entry.opened === undefined && countOf(entry) === 1)
   const ids = new Set(singles.map(({ decision }) => toHex(decision.record)))
@@ -95,7 +102,9 @@ async function findRecords(
   await forEachBounded([...ids], HISTORIES_AT_ONCE, async (id) => {
     histories.set(
       id,
-      await attempt('records', () => listRecordHistory(client, fromHex(id), options)),
+      await attempt('records', () =>
+        listRecordHistory(client, fromHex(id), options).catch(unlessClosed),
+      ),
     )
   })
   const records = new OpenedRecords(subject, rows ?? [], tagKey)

@@ -36,6 +36,8 @@ export interface AuditEntry {
   readonly decision: DecisionEvent
   /** The packed entries that the decision opened, proven by `bundle` where there is one. Undefined for a record of format 1. */
   readonly opened?: OpenedEvent
+  /** The node's word on an emergency or a family member's request. It adds to `opened.capacity`, which format 1 lacks. */
+  readonly capacity?: RpcAuditEntry['capacity']
   /** Proof verified offline against the client's chain; undefined while the block is not final, and where the node has pruned it: another member may still have it. */
   readonly bundle?: ReceiptBundle
   readonly details?: AuditDetails
@@ -167,7 +169,7 @@ async function readEntry(client: Client, entry: RpcAuditEntry, keys: SealKeyPair
     const decision = decisionFromRpc(entry.decision)
     const opened = entry.opened === undefined ? undefined : decode(openedEvent, bytesOf('opened', entry.opened))
     if (opened !== undefined && !equalBytes(opened.request, decision.request)) throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: entry.decision.request } })
-    return { height: entry.height, ...(entry.timeMs !== null && { timeMs: entry.timeMs }), decision, ...(opened && { opened }), ...(await readDetails(client, decision, entry.details, keys)) }
+    return { height: entry.height, ...(entry.timeMs !== null && { timeMs: entry.timeMs }), decision, ...(opened && { opened }), ...(entry.capacity && { capacity: entry.capacity }), ...(await readDetails(client, decision, entry.details, keys)) }
   }
   const bundle = decode(receiptBundle, bytesOf('bundle', entry.bundle))
   const { receipt, header } = await provenReceipt(client, bundle, bytesOf('request', entry.decision.request, 32))
@@ -176,7 +178,7 @@ async function readEntry(client: Client, entry: RpcAuditEntry, keys: SealKeyPair
   if (decision === undefined || !sameDecision(decision, entry.decision)) throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: entry.decision.request } })
   const proven = receipt.events.find(({ contract, name }) => contract === 'access' && name === 'opened')?.data
   if (entry.opened !== undefined && entry.opened !== (proven && toHex(proven))) throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: entry.decision.request, field: 'opened' } })
-  return { height: Number(header.height), timeMs: Number(header.timeMs), decision, ...(proven && { opened: decode(openedEvent, proven) }), bundle, ...(await readDetails(client, decision, entry.details, keys)) }
+  return { height: Number(header.height), timeMs: Number(header.timeMs), decision, ...(proven && { opened: decode(openedEvent, proven) }), ...(entry.capacity && { capacity: entry.capacity }), bundle, ...(await readDetails(client, decision, entry.details, keys)) }
 }
 
 async function readDetails(client: Client, decision: DecisionEvent, sealed: string | null, keys: SealKeyPair | undefined): Promise<Pick<AuditEntry, 'details' | 'detailsState'>> {

@@ -4,7 +4,7 @@ import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { ExportedEntry } from '../actions/export-audit.ts'
 import { CHART_URLS } from '../charts/bundle.ts'
-import { capacityOf } from './capacity.ts'
+import { capacityOf, FAMILY_WORDS } from './capacity.ts'
 import type { AuditCapacity } from './capacity.ts'
 import { descriptionOf, oneLine, proofOf, statedReasonOf } from './export-facts.ts'
 import type { Requester } from './requesters.ts'
@@ -35,15 +35,24 @@ const detailsOf = (values: Readonly<Record<string, string>>): object[] =>
     valueString === '' ? [] : [{ type, valueString }],
   )
 
-const CAPACITY_ROLES: Readonly<Partial<Record<AuditCapacity, object>>> = {
-  guardian: { ...concept('v3-RoleClass', 'GUARD'), text: 'guardian' },
-  representative: { ...concept('v3-RoleCode', 'RESPRSN'), text: 'legal representative' },
+const FAMILY_ROLES: Readonly<Partial<Record<AuditCapacity, object>>> = {
+  guardian: concept('v3-RoleClass', 'GUARD'),
+  representative: concept('v3-RoleCode', 'RESPRSN'),
+}
+
+/** Anyone can name a capacity in a request, so a denial gets no code for it. */
+function familyRole(entry: ExportedEntry): object | undefined {
+  const capacity = capacityOf(entry)
+  const text = FAMILY_WORDS[capacity]
+  if (text === undefined) return undefined
+  if (entry.decision.decision === 'deny') return { text: `claimed to be a ${text}` }
+  return { ...FAMILY_ROLES[capacity], text }
 }
 
 export function auditEventOf(entry: ExportedEntry): AuditEvent {
   const { decision, requester, source } = entry
   const isPermit = decision.decision === 'permit'
-  const isEmergency = capacityOf(entry) === 'emergency'
+  const isEmergency = capacityOf(entry) === 'emergency' || decision.purpose === 'BTG'
   const interaction = {
     system: 'http://hl7.org/fhir/restful-interaction',
     code: equalBytes(decision.record, WHOLE_CHART) ? 'search' : 'read',
@@ -88,7 +97,7 @@ function requestingAgent(entry: ExportedEntry): object {
   const { decision, requester, opened } = entry
   const isOwn = equalBytes(decision.requester, decision.subject)
   const role = [
-    isOwn ? concept('v3-RoleClass', 'PAT') : CAPACITY_ROLES[capacityOf(entry)],
+    isOwn ? concept('v3-RoleClass', 'PAT') : familyRole(entry),
     requester?.role ? { text: requester.role } : undefined,
   ].filter(Boolean)
   const bases = decision.decision === 'deny' || isOwn ? [] : (opened?.bases ?? [decision.basis])

@@ -2,8 +2,21 @@
 import type { Capacity } from '../../primitives/calls/chart-requests.ts'
 import type { SentenceFacts } from './sentence.ts'
 
-export type AuditCapacity = Capacity | 'representative'
+/** `family`: a guardian or a representative. In a denial, a capacity is only a claim. */
+export type AuditCapacity = Capacity | 'representative' | 'family'
 
-export function capacityOf({ opened }: Pick<SentenceFacts, 'opened'>): AuditCapacity {
-  return opened?.capacity ?? 'self'
+/** The receipt decides. The node's word only adds to it. */
+export function capacityOf({
+  opened,
+  capacity,
+}: Pick<SentenceFacts, 'opened' | 'capacity'>): AuditCapacity {
+  if (opened === undefined) return capacity ?? 'self'
+  if (opened.capacity !== 'guardian') return opened.capacity
+  return capacity === 'guardian' || capacity === 'representative' ? capacity : 'family'
+}
+
+export const FAMILY_WORDS: Readonly<Partial<Record<AuditCapacity, string>>> = {
+  guardian: 'guardian',
+  representative: 'legal representative',
+  family: 'guardian or representative',
 }

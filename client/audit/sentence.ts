@@ -5,7 +5,10 @@ import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import type { OpenedEvent } from '../../primitives/calls/chart-requests.ts'
 import type { Action } from '../../primitives/calls/labels.ts'
 import { groupBy } from '../../primitives/group-by.ts'
+import type { RpcAuditEntry } from '../../primitives/rpc-types.ts'
 import { printable } from '../../primitives/staff-directory.ts'
+import { capacityOf, FAMILY_WORDS } from './capacity.ts'
+import type { AuditCapacity } from './capacity.ts'
 import type { AuditRecord } from './opened-records.ts'
 import type { Requester } from './requesters.ts'
 import { PURPOSE_WORDS, regular, typeNoun } from './words.ts'
@@ -14,6 +17,7 @@ import type { Noun } from './words.ts'
 export interface SentenceFacts {
   readonly decision: DecisionEvent
   readonly opened?: Pick<OpenedEvent, 'capacity'>
+  readonly capacity?: RpcAuditEntry['capacity']
   readonly requester: Requester | null
   readonly count: number | null
   readonly records: readonly AuditRecord[]
@@ -34,21 +38,27 @@ const VERBS: Readonly<Record<Action, { readonly ask: string; readonly did: strin
 
 /** `viewer` is the account that reads the trail. The subject is addressed as "you". */
 export function auditSentence(facts: SentenceFacts, viewer: Uint8Array): string {
-  const { decision, opened, count } = facts
+  const { decision, count } = facts
   const isYours = equalBytes(viewer, decision.subject)
   const isOwn = equalBytes(decision.requester, decision.subject)
   const patient = isYours ? 'You' : 'The patient'
-  const who = isOwn ? patient : requesterWords(decision.requester, facts.requester)
   const conjugate = (text: string): string =>
     isOwn && isYours ? text.replace(/^was /, 'were ') : text
   const whose = isYours ? 'your' : "the patient's"
+  const capacity = capacityOf(facts)
+  const name = isOwn ? patient : requesterWords(decision.requester, facts.requester)
+  const aside = capacityWords(capacity, whose, decision.decision === 'deny')
+  const who = aside === undefined ? name : `${name.replace(/,$/, '')}, ${aside},`
   const isChart = equalBytes(decision.record, WHOLE_CHART)
   const asked = isChart ? `${whose} chart` : 'a record'
   const isListing =
     ['read', 'decrypt'].includes(decision.action) && decision.sections.every((each) => each === 0)
   const verb = VERBS[isListing ? 'query' : decision.action]
-  const isRecovery = opened?.capacity === 'recovery'
-  const needsNoPurpose = isRecovery || (isOwn && decision.purpose === 'PATRQT')
+  const isRecovery = capacity === 'recovery'
+  const needsNoPurpose =
+    isRecovery ||
+    (isOwn && decision.purpose === 'PATRQT') ||
+    (aside !== undefined && decision.decision === 'permit')
   const purpose = needsNoPurpose ? '' : ` for ${PURPOSE_WORDS[decision.purpose]}`
   const wish = `${isRecovery ? 'recover the keys of' : verb.ask} ${asked}${purpose}`
 
@@ -59,6 +69,18 @@ export function auditSentence(facts: SentenceFacts, viewer: Uint8Array): string 
   const records = recordWords(count, facts.records)
   if (isRecovery) return `${who}, as ${whose} custodian, recovered the keys of ${records}.`
   return `${who} ${conjugate(verb.did)} ${records}${purpose}.`
+}
+
+/** Anyone can name a capacity in a request, so a denial shows it as a claim. */
+function capacityWords(
+  capacity: AuditCapacity,
+  whose: string,
+  isDenial: boolean,
+): string | undefined {
+  if (capacity === 'emergency')
+    return isDenial ? 'claiming an emergency' : 'in a declared emergency (break-glass)'
+  const family = FAMILY_WORDS[capacity]
+  return family && `${isDenial ? 'claiming to be' : 'as'} ${whose} ${family}`
 }
 
 /** The subject of a sentence. It ends with a comma if it ends with a role. */

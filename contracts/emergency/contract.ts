@@ -8,6 +8,7 @@ import {
 import type { Emergency } from '../../primitives/calls/emergency.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { Schema } from '../../primitives/codec.ts'
+import { activityRows } from '../access/activity.ts'
 import { custodianMember } from '../charts/read.ts'
 import { everyoneAround, institutionOf, noticeRows } from '../guardians/notices.ts'
 import { familyOf, isGuardian, representationOf } from '../guardians/read.ts'
@@ -107,7 +108,14 @@ function indexRows(event: IndexedEvent, reader: Reader): IndexRow[] {
   const schema = emergencyEvents[event.name as keyof typeof emergencyEvents] as Schema<Parties>
   const { subject, clinician } = decode(schema, event.data)
   const around = everyoneAround(reader, subject, event.timeMs)
-  return noticeRows('emergency', event, [...around, clinician, institutionOf(reader, clinician)])
+  const rows = noticeRows('emergency', event, [
+    ...around,
+    clinician,
+    institutionOf(reader, clinician),
+  ])
+  if (event.name !== 'declared') return rows
+  const declared = { timeMs: Number(event.timeMs), requester: clinician, subject }
+  return [...rows, ...activityRows({ act: 'break-glass', ...declared }, reader)]
 }
 
 export const emergency = defineContract({

@@ -11,10 +11,11 @@ import { isPageCursor, PAGE_LIMITS, readPage } from '../../state/db/indexes.ts'
 import type { AuditReader } from '../../rpc/methods/access.ts'
 import type { Caller, PageQuery, ProvenPageOf } from '../../rpc/ports.ts'
 import type { AuditedPatients, AuditEntry, Decision, Permit, Permits } from '../../rpc/shapes/access.ts'
+import type { Explained } from '../../rpc/shapes/explanation.ts'
 import type { VaultService } from '../records/vault-service.ts'
 import { auditedPatients } from './audited-patients.ts'
 import { isCustodian } from './caller-rights.ts'
-import { maySeeChart } from './chart.ts'
+import { capacityOf, explain, maySeeTrail } from './explanations.ts'
 import type { Head } from './head.ts'
 import { Turns } from './turns.ts'
 import type { NodeView } from './node-view.ts'
@@ -50,6 +51,10 @@ export class NodeAudit implements AuditReader {
     return { items, next, firstHeight: this.#node.parts.store.floor, asOf: this.#head.at(height) }
   }
 
+  explain(request: string, caller: Caller): Promise<Explained> {
+    return explain(this.#node.parts, request, caller)
+  }
+
   patients(query: { readonly sinceMs: number; readonly below: number | undefined }, caller: Caller): Promise<AuditedPatients> {
     return auditedPatients(this.#node.parts.world, query, caller)
   }
@@ -70,6 +75,7 @@ export class NodeAudit implements AuditReader {
   async entry(height: number, position: number, decision: DecisionEvent): Promise<AuditEntry> {
     const { store, world } = this.#node.parts
     const { rows: [opened] } = await readPage(world.rows(), { space: 'openedByRequest', owner: decision.request, order: 'oldest', atHeight: height, limit: 1 })
+    const capacity = await capacityOf(this.#node.parts, decision.request, height)
     const kept = store.keeps(height)
     const bundle = kept ? await store.receiptBundle({ height, position }) : undefined
     const details = await this.#vault.office.get({ request: decision.request, section: 0, kind: 'details' }).catch((error: unknown) => {
@@ -79,7 +85,7 @@ export class NodeAudit implements AuditReader {
     return {
       height, position, timeMs: kept ? Number(store.block(height)!.header.timeMs) : null, decision: decisionJson(decision), final: height <= store.finalHeight,
       details: details === undefined ? null : toHex(details.sealed), bundle: bundle === undefined ? null : toHex(encode(receiptBundle, bundle)),
-      ...(opened !== undefined && { opened: toHex(opened.value) }),
+      ...(opened !== undefined && { opened: toHex(opened.value) }), ...(capacity !== undefined && { capacity }),
     }
   }
 
@@ -89,10 +95,8 @@ export class NodeAudit implements AuditReader {
     if (after !== null && !isPageCursor(after)) throw new SteleError({ code: 'RPC_CURSOR_INVALID', message: 'the cursor is none of an audit trail' })
   }
 
-  /** The subject and the auditors of its custodian. */
   mustSee(subject: string, caller: Caller): void {
-    if (caller.account === subject) return
-    if (caller.kind !== 'auditor' || !maySeeChart(readerOf(this.#node.parts.world.view()), fromHex(subject), caller)) throw new SteleError({ code: 'RPC_NOT_FOUND', message: 'there is no such thing, or it is not for the caller to know' })
+    if (!maySeeTrail(this.#node.parts, fromHex(subject), caller)) throw new SteleError({ code: 'RPC_NOT_FOUND', message: 'there is no such thing, or it is not for the caller to know' })
   }
 
   /** As `mustSee`, for who was let in a while ago: the account may have been suspended since. */

@@ -5,6 +5,8 @@ import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF, SAMPLE_TIME_MS } from '../samples.ts'
 import { accountId, auth, cursor, hash, height, limit, order, provenPage, timeMs, transactionId } from '../schema.ts'
 import { auditedPatients, auditEntry, permits, releaseCheck } from '../shapes/access.ts'
+import { explained } from '../shapes/explanation.ts'
+import type { Explained } from '../shapes/explanation.ts'
 import { callerOf } from '../signed.ts'
 import type { AuditedPatients, AuditEntry, Permits, ReleaseCheck } from '../shapes/access.ts'
 import type { Caller, PageQuery, ProvenPageOf, ReadBarrier } from '../ports.ts'
@@ -12,6 +14,7 @@ import type { Caller, PageQuery, ProvenPageOf, ReadBarrier } from '../ports.ts'
 export interface AuditReader {
   /** Decisions about a subject, permits and denials alike, with proofs where final. */
   audit(subject: string, page: PageQuery, caller: Caller): Promise<ProvenPageOf<AuditEntry>>
+  explain(request: string, caller: Caller): Promise<Explained>
   patients(query: { readonly sinceMs: number; readonly below: number | undefined }, caller: Caller): Promise<AuditedPatients>
   /**
    * Final permits over records this caller is custodian of, in block order, strictly after `after`. Waits up to `waitMs` for the first when there is none.
@@ -44,7 +47,7 @@ const decision = {
 const accessAudit = defineMethod({
   name: 'access_audit',
   summary: 'Lists the access requests for the records of a subject, with their decisions.',
-  description: 'The subject and the auditors of its institution may call this. The list includes permits and denials, with their sealed details and a proof for each final decision. If the node has pruned a block, it lists that block\'s decisions without time and proof, and returns its lowest block as `firstHeight`. `atHeight` leaves out the decisions after that block.',
+  description: 'The subject, its current representatives and the auditors of its institution may call this. The list includes permits and denials, with their sealed details and a proof for each final decision. If the node has pruned a block, it lists that block\'s decisions without time and proof, and returns its lowest block as `firstHeight`. `atHeight` leaves out the decisions after that block.',
   params: { subject: accountId, limit: Type.Optional(limit), cursor: Type.Optional(cursor), order: Type.Optional(order), atHeight: Type.Optional(height), auth },
   result: provenPage(auditEntry),
   errors: ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', 'RPC_CURSOR_INVALID'],
@@ -57,6 +60,28 @@ const accessAudit = defineMethod({
   handle: async (ports, params, context) => {
     const key = { method: 'access_audit', of: params.subject, order: params.order ?? 'newest' }
     return toProvenPage(key, await ports.audit.audit(params.subject, toPageQuery(key, params), callerOf(context)))
+  },
+})
+
+const accessExplain = defineMethod({
+  name: 'access_explain',
+  summary: 'Tells which consent and which policy decided a request.',
+  description: 'The subject, its current representatives and the auditors of its institution may call this, but only the subject may ask about a request of its own. Anyone else gets the same `RPC_NOT_FOUND` as for an unknown request. So does a decision of protocol 1 whose block the node has pruned. The answer has no proof.',
+  params: { request: transactionId, auth, consistency },
+  result: explained,
+  errors: ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', ...FRESHNESS_ERRORS],
+  examples: [{
+    name: 'a permit', params: { request: SAMPLE.transaction, auth: SAMPLE.auth },
+    result: {
+      request: SAMPLE.transaction, height: 1000, subject: SAMPLE.patient, requester: SAMPLE.clinician, decision: 'permit',
+      explanation: { capacity: 'self', policyVersion: 0, findings: [{ cause: 'consent', consent: { id: SAMPLE.consent, version: 1, rule: 0 }, policyRules: ['purpose-TREAT'], entries: 71 }] },
+    },
+  }],
+  access: 'signed',
+  rateClass: 'read',
+  handle: async (ports, params, context) => {
+    await fresh(ports, params.consistency, context)
+    return ports.audit.explain(params.request, callerOf(context))
   },
 })
 
@@ -117,4 +142,4 @@ const accessPermits = defineMethod({
     ports.audit.permits({ after: { height: afterHeight, position: afterPosition ?? 0xffff_ffff }, limit: items, waitMs }, callerOf(context), context.signal),
 })
 
-export const accessMethods = [accessAudit, accessPatients, accessReleaseCheck, accessPermits] as const
+export const accessMethods = [accessAudit, accessExplain, accessPatients, accessReleaseCheck, accessPermits] as const

@@ -16,6 +16,7 @@ export const auditEntry = record({
   height, position: Type.Integer({ minimum: 0 }), timeMs: described(nullable(timeMs), 'block time in ms; null when the node has pruned the block'), decision, final: Type.Boolean(),
   details: nullable(hexUpTo(64 * 1024, 'who, device and reason, sealed to patient and auditor; null when erased or not yet delivered')),
   opened: Type.Optional(hexUpTo(64 * 1024, 'the encoded `opened` event of a request for packed entries; it outlasts a pruned block')),
+  capacity: Type.Optional(oneOf(['emergency', 'guardian', 'representative', 'family'], 'absent for an ordinary request; `family` is a guardian or a representative; in a denial it is only claimed')),
   bundle: nullable(hexUpTo(2 * 1024 * 1024, 'receipt bundle: verifies offline; null until final, and where this node has pruned the block')),
 })
 export type AuditEntry = Static<typeof auditEntry>

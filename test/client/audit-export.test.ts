@@ -98,6 +98,18 @@ t.test('break-glass has the DICOM codes', async (t) => {
   })
 })
 
+t.test('guardians and representatives have their role, unless they were refused', async (t) => {
+  const family = (capacity, changes) => ({
+    ...entry({ capacity: 'guardian', ...changes }),
+    capacity,
+  })
+  const roleOf = (each) => auditEventOf(each).agent[0].role[0]
+  t.match(roleOf(family('guardian')), { coding: [{ code: 'GUARD' }] })
+  t.match(roleOf(family('representative')), { coding: [{ code: 'RESPRSN' }] })
+  t.same(roleOf(family('family', DENIED)), { text: 'claimed to be a guardian or representative' })
+  t.equal(disclosureOf(family('representative')).capacity, 'representative')
+})
+
 t.test('the accounting has only what was opened to someone else', async (t) => {
   const others = [
     DENIED,

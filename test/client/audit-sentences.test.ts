@@ -166,3 +166,26 @@ t.test('missing details, proofs and records are said', async (t) => {
   t.match(entryText(pruned), /^block 5 .*\n.*not proven \(block pruned\)/)
   t.match(openedEntryText(pruned), /This list is incomplete/)
 })
+
+t.test('emergencies and family are marked, and a refused capacity is only a claim', async (t) => {
+  const sentence = (changes) => auditSentence(facts(changes), PATIENT)
+  const parent = { requester: { kind: 'patient' }, opened: { capacity: 'guardian' } }
+  const emergency =
+    'Dr Rao, physician at Lakeside Clinic, in a declared emergency (break-glass), read 1 test result.'
+  t.equal(sentence({ opened: { capacity: 'emergency' } }), emergency)
+  t.equal(sentence({ capacity: 'emergency' }), emergency, 'a format 1 read')
+  t.equal(
+    sentence({ ...parent, capacity: 'representative' }),
+    'A patient of Lakeside Clinic, as your legal representative, read 1 test result.',
+  )
+  t.match(sentence({ ...parent, capacity: 'guardian' }), ', as your guardian, read')
+  t.match(
+    sentence({ ...parent, capacity: 'emergency' }),
+    ', as your guardian or representative, read',
+    'a node cannot contradict the receipt',
+  )
+  t.match(
+    sentence({ ...parent, decision: { decision: 'deny' } }),
+    ', claiming to be your guardian or representative, asked',
+  )
+})

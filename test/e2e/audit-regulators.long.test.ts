@@ -4,18 +4,22 @@ import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
 import t from 'tap'
 import {
+  certifyAttribute,
   enrolAccount,
   exportAudit,
   listAlerts,
   listAudit,
   publishDirectory,
   requestChart,
+  sendAndWait,
   storeEntries,
   watchAlerts,
+  watchAudit,
 } from '../../client/actions/index.ts'
 import { RESOURCE_TYPE_SYSTEM } from '../../client/consent-choices.ts'
 import { withTransport } from '../../client/create-client.ts'
 import { http } from '../../client/transports/http.ts'
+import { webSocket } from '../../client/transports/web-socket.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { systemRandom } from '../../host/system.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
@@ -227,4 +231,59 @@ await t.test('an export goes on past the first page of a trail', async (t) => {
   const options = { subject: 'all', onWarning: t.fail, onGap: t.fail }
   const all = await Array.fromAsync(exportAudit(okafor.client, options))
   t.same([all.length, new Set(all.map(({ decision }) => toHex(decision.request))).size], [224, 224])
+})
+
+await t.test('the patient and the auditor learn why a request was decided', async (t) => {
+  const id = toHex(permit.request)
+  const text = await stele('access', 'explain', id.slice(0, 8), ...ana.as)
+  t.match(text, /2 records were allowed because the main provision of consent .* "purpose-TREAT"/)
+  t.match(text, '1 record stayed closed because no consent permits it.')
+  t.equal(await stele('access', 'explain', id, ...okafor.as), text)
+  t.match(await commands.run('access', 'explain', id, ...stranger.as), {
+    code: 1,
+    stderr: /RPC_NOT_FOUND/,
+  })
+})
+
+await t.test(
+  'break-glass is marked in the export, and raises an alert when repeated',
+  async (t) => {
+    const licence = { attribute: 'licence', value: 'active', untilMs: Date.now() + 86_400_000 }
+    await certifyAttribute(institutions[1], { account: rao.id, ...licence })
+    for (const { id: subject } of [ben, ben, ana])
+      await sendAndWait(rao.client, { contract: 'emergency', call: 'declare', args: { subject } })
+    await settled(ana, await ask(rao, ana, { purpose: 'BTG', capacity: 'emergency' }))
+    t.match(JSON.parse(await stele('audit', 'export', ...ana.as)).entry[0].resource, {
+      text: { div: /in a declared emergency \(break-glass\), read 2 test results/ },
+      subtype: [{ code: '110127' }],
+      outcome: '0',
+    })
+    t.match(
+      await stele('alerts', ...okafor.as),
+      /repeated-break-glass: .* 3 emergencies, for 2 patients/,
+    )
+  },
+)
+
+await t.test('a representative lists and follows the trail, and shows in it', async (t) => {
+  const trail = ['audit', ...ben.as, '--subject', toHex(ana.id)]
+  t.match(await commands.run(...trail), { code: 1, stderr: /RPC_NOT_FOUND/ })
+  const args = { seq: 2n, representative: ben.id, until: BigInt(Date.now() + 86_400_000) }
+  await sendAndWait(ana.client, { contract: 'guardians', call: 'appoint', args })
+  await eventually(
+    () => listAudit(atNode(ben.client, 0), { subject: ana.id }),
+    () => true,
+  )
+  const socket = webSocket(`${cluster.nodes[0].rpc.replace('http', 'ws')}/ws`)
+  t.teardown(() => socket.close())
+  const { promise, resolve: onEvent, reject: onError } = Promise.withResolvers()
+  await watchAudit(withTransport(ben.client, socket), { onEvent, onError }, { subject: ana.id })
+  await settled(ana, await ask(ben, ana, { purpose: 'FAMRQT', capacity: 'guardian' }))
+  t.match(await promise, { capacity: 'representative' })
+  t.match(await commands.run(...trail), {
+    code: 0,
+    stdout: /as the patient's legal representative, read 3 records\./,
+    stderr: /^$/,
+  })
+  t.match(await stele('audit', ...ana.as), 'as your legal representative, read 3 test results.')
 })

@@ -1,0 +1,104 @@
+/** Decides who may see an audit trail, and reads why its requests were decided as they were. */
+import { representationOf } from '../../contracts/guardians/read.ts'
+import { readerOf } from '../../contracts/index.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { decisionEvent } from '../../primitives/calls/access.ts'
+import { explanation } from '../../primitives/calls/explanations.ts'
+import type { Explanation } from '../../primitives/calls/explanations.ts'
+import { decode } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { receiptSchema } from '../../primitives/receipt.ts'
+import type { Caller } from '../../rpc/ports.ts'
+import type { AuditEntry } from '../../rpc/shapes/access.ts'
+import type { Explained } from '../../rpc/shapes/explanation.ts'
+import { readPage } from '../../state/db/indexes.ts'
+import { maySeeChart } from './chart.ts'
+import type { NodeView } from './node-view.ts'
+
+type Parts = NodeView<'clock' | 'store' | 'world'>['parts']
+
+interface Decided extends Pick<Explanation, 'subject' | 'requester' | 'decision'> {
+  readonly height: number
+  readonly reasons?: Explanation
+}
+
+/** The subject, the auditors of its custodian, and its current representatives. */
+export function maySeeTrail({ clock, world }: Parts, subject: Uint8Array, caller: Caller): boolean {
+  if (caller.account === toHex(subject)) return true
+  const reader = readerOf(world.view())
+  if (caller.kind === 'auditor' && maySeeChart(reader, subject, caller)) return true
+  const now = BigInt(clock.nowMs())
+  return representationOf(reader, subject, fromHex(caller.account), now) !== undefined
+}
+
+async function explanationOf(
+  { world }: Parts,
+  request: Uint8Array,
+  atHeight: number,
+): Promise<Decided | undefined> {
+  const query = { owner: request, order: 'oldest', atHeight, limit: 1 } as const
+  const { rows } = await readPage(world.rows(), { space: 'explanationByRequest', ...query })
+  if (rows[0] === undefined) return undefined
+  const reasons = decode(explanation, rows[0].value)
+  return { ...reasons, height: rows[0].height, reasons }
+}
+
+/** A decision of protocol 1 has only its receipt. */
+function olderDecision({ store }: Parts, request: Uint8Array): Decided | undefined {
+  const place = store.locate(request)
+  const bytes = place && store.keeps(place.height) ? store.receipt(place) : undefined
+  const event = (bytes && decode(receiptSchema, bytes))?.events.find(
+    ({ contract, name }) => contract === 'access' && name === 'decision',
+  )
+  return event && { ...decode(decisionEvent, event.data), height: place!.height }
+}
+
+/** Throws the same `RPC_NOT_FOUND` for an unknown request and for one that the caller may not see. */
+export async function explain(parts: Parts, id: string, caller: Caller): Promise<Explained> {
+  const request = fromHex(id)
+  const found =
+    (await explanationOf(parts, request, parts.store.height)) ?? olderDecision(parts, request)
+  // A requester who could ask why could probe the patient's refusals, whatever office it holds.
+  const isAllowed =
+    found !== undefined &&
+    maySeeTrail(parts, found.subject, caller) &&
+    (caller.account !== toHex(found.requester) || caller.account === toHex(found.subject))
+  if (!isAllowed) {
+    const message = 'there is no such request, or the caller may not ask why it was decided'
+    throw new SteleError({ code: 'RPC_NOT_FOUND', message })
+  }
+  const { height, subject, requester, decision, reasons } = found
+  return {
+    request: id,
+    height,
+    subject: toHex(subject),
+    requester: toHex(requester),
+    decision,
+    explanation: reasons === undefined ? null : reasonsJson(reasons),
+  }
+}
+
+function reasonsJson({ capacity, policyVersion, findings }: Explanation): Explained['explanation'] {
+  return {
+    capacity,
+    policyVersion,
+    findings: findings.map(({ consent, policyRules, ...finding }) => ({
+      ...finding,
+      consent: consent && { ...consent, id: toHex(consent.id) },
+      policyRules: [...policyRules],
+    })),
+  }
+}
+
+/** Undefined for an ordinary request. `family`: the decision does not tell which kind of family. */
+export async function capacityOf(
+  parts: Parts,
+  request: Uint8Array,
+  height: number,
+): Promise<AuditEntry['capacity']> {
+  const reasons = (await explanationOf(parts, request, height))?.reasons
+  if (reasons?.capacity === 'emergency') return 'emergency'
+  if (reasons?.capacity !== 'guardian') return undefined
+  const causes = new Set(reasons.findings.map(({ cause }) => cause))
+  return (['representative', 'guardian'] as const).find((each) => causes.has(each)) ?? 'family'
+}
