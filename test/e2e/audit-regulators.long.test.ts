@@ -1,6 +1,9 @@
 // Exports, proofs, alerts and explanations on a network of node processes, through the commands.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { parse } from 'csv-parse/sync'
 import t from 'tap'
 import {
@@ -264,6 +267,36 @@ await t.test(
     )
   },
 )
+
+await t.test('--follow prints the earlier alerts, then bulk reading as it happens', async (t) => {
+  const { NODE_OPTIONS: _, ...env } = process.env
+  const executable = join(import.meta.dirname, '../../node/stele')
+  const child = spawn(executable, ['alerts', ...okafor.as, '--follow', '--json'], {
+    cwd: folder,
+    env: { ...env, STELE_PASSPHRASE: PASSPHRASE },
+  })
+  const closed = once(child, 'close')
+  t.teardown(async () => {
+    child.kill()
+    await closed
+  })
+  const alerts = []
+  createInterface(child.stdout).on('line', (line) => alerts.push(JSON.parse(line)))
+  const printed = (wanted) =>
+    eventually(async () => alerts.find(({ kind }) => kind === wanted), Boolean)
+  await printed('repeated-break-glass')
+  const reader = await enrol(2, 'clinician')
+  const open = async () => {
+    const patient = await enrol(1, 'patient')
+    await grant(patient, reader)
+    await ask(reader, patient)
+  }
+  await Promise.all(Array.from({ length: 50 }, open))
+  t.match(await printed('bulk-reading'), {
+    requester: toHex(reader.id),
+    sentence: /records of 50 patients/,
+  })
+})
 
 await t.test('a representative lists and follows the trail, and shows in it', async (t) => {
   const trail = ['audit', ...ben.as, '--subject', toHex(ana.id)]
