@@ -15,6 +15,8 @@ export { compileDirective, type ActorChoice, type RuleChoices } from './directiv
 export type { DataChoices } from './directives/data-choices.ts'
 export { BaseError, CLIENT_ERRORS, isRetryable, toBaseError } from './errors.ts'
 export * from './fhir-consent/index.ts'
+export type { Notice, NoticeEvent } from './notices/notice.ts'
+export type { NoticeStep } from './notices/next-steps.ts'
 export { prepareRecord, type PreparedRecord, type RecordInput, type SectionInput } from './record-input.ts'
 export { buildTransaction, decodeEvents, type DecodedEvent } from './transaction.ts'
 export { fallback } from './transports/fallback.ts'

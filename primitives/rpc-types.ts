@@ -858,6 +858,32 @@ export interface RpcNoteStored {
   readonly sequence: number
 }
 
+export interface RpcNotice {
+  /** transaction id */
+  readonly transaction: string
+  /** block height; 0 is genesis */
+  readonly height: number
+  readonly position: number
+  /** ms since the epoch, UTC */
+  readonly timeMs: number
+  readonly contract: 'consent' | 'emergency' | 'guardians' | 'search'
+  readonly name: string
+  /** the encoded event `contract`.`name` */
+  readonly data: string
+  /** it is addressed to the caller's institution */
+  readonly asOfficer: boolean
+}
+
+export interface RpcNotices {
+  readonly items: readonly RpcNotice[]
+  /** the list is complete up to here; pass it as `after` */
+  readonly next: string
+  /** the node has later notices */
+  readonly more: boolean
+  /** the committed block whose state the response shows */
+  readonly asOf: AsOf
+}
+
 export interface RpcRecordVersion {
   /** record id */
   readonly record: string
@@ -1238,6 +1264,19 @@ export interface SignedMethods {
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: RpcNoteList
+  }
+  /** Lists the caller's notices about emergencies, guardians and representatives. */
+  notice_list: {
+    readonly params: {
+      /** ms since the epoch, UTC */
+      readonly sinceMs?: number
+      /** `next` of the previous response */
+      readonly after?: string
+      readonly waitMs?: number
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcNotices
   }
   /** Lists the records of a subject, each with its current version. */
   record_list: {

@@ -17,7 +17,7 @@ export function dateRangeOptions(command: Command, defaultSince: string): Comman
     .option('--until <date>', 'last day, included (default: today)', day)
 }
 
-function day(text: string): number {
+export function day(text: string): number {
   if (maybeDayNumber(text) === undefined)
     throw new InvalidArgumentError('Expected a date that exists, as YYYY-MM-DD.')
   return Date.parse(text)

@@ -131,8 +131,15 @@ export class ChartReading {
     selection: Selection,
   ): Promise<{ readonly entries: OpenedEntry[]; readonly next: ChartDecision['next'] }> {
     const [client, signed] = [this.#client, this.#signed]
-    const { subject, purpose, details, action = 'read', auditors = [] } = this.#input
-    const asked = { subject, purpose, details, action, auditors, ...selection }
+    const {
+      subject,
+      purpose,
+      details,
+      action = 'read',
+      auditors = [],
+      capacity = 'self',
+    } = this.#input
+    const asked = { subject, purpose, details, action, auditors, capacity, ...selection }
     const { decided, deposit } = await decideChart(client, asked, this.#options)
     const { request, decision, next } = decided
     this.#requests.push(request)

@@ -13,10 +13,10 @@ import { familyOf } from './read.ts'
 
 export function noticeRows(
   contract: Notice['contract'],
-  { name, data, transactionId }: IndexedEvent,
+  { name, data, transactionId, timeMs }: IndexedEvent,
   recipients: readonly Uint8Array[],
 ): IndexRow[] {
-  const value = encode(notice, { transaction: transactionId, contract, name, data })
+  const value = encode(notice, { transaction: transactionId, timeMs, contract, name, data })
   const distinct = new Map(recipients.map((account) => [bytesToText(account), account]))
   return [...distinct.values()].map((owner) => ({ index: 'noticeByAccount', owner, value }))
 }

@@ -19,6 +19,7 @@ import { NodeDirectory } from './directory.ts'
 import { NodeEvents } from './events.ts'
 import { Head } from './head.ts'
 import { NodeNotes } from './notes.ts'
+import { NodeNotices } from './notices.ts'
 import { NodeReads } from './reads.ts'
 import { NodeReaders } from './readers.ts'
 import { NodeRequests } from './requests.ts'
@@ -41,6 +42,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     consents: { list: (patient, page, caller) => readers.consents(patient, page, caller), directives: (patient, page, caller) => readers.directives(patient, page, caller) },
     note: new NodeNotes(node, charts.notes),
     vault: new NodeVault(node, vault, head), mailbox: new NodeMailbox(node, vault, release),
+    notice: new NodeNotices(node, head),
     alert: new NodeAlerts(node, alerts, head),
     chart: new NodeChart(node, charts, head),
     directory: new NodeDirectory(node, directories),

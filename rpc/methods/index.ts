@@ -12,6 +12,7 @@ import { custodyMethods, type CustodyPorts } from './custody.ts'
 import { directoryMethods, type DirectoryPorts } from './directory.ts'
 import { identityMethods, type IdentityPorts } from './identity.ts'
 import { noteMethods, type NotePorts } from './note.ts'
+import { noticeMethods, type NoticePorts } from './notice.ts'
 import { recordMethods, type RecordPorts } from './record.ts'
 import { subscriptionMethods, type SubscriptionPorts } from './subscription.ts'
 import { txMethods, type TxPorts } from './tx.ts'
@@ -25,6 +26,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & DirectoryPorts
   & ConsentPorts
   & NotePorts
+  & NoticePorts
   & RecordPorts
   & AccessPorts
   & AlertPorts
@@ -41,6 +43,7 @@ const methods = [
   ...directoryMethods,
   ...consentMethods,
   ...noteMethods,
+  ...noticeMethods,
   ...recordMethods,
   ...accessMethods,
   ...alertMethods,

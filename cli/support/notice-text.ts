@@ -1,0 +1,50 @@
+/** Notices for people: the command for each next step, and what may be missing. */
+import type { DescribedNotice, NoticeList } from '../../client/actions/notices.ts'
+import type { SilentNode } from '../../client/notices/sources.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { timeText } from './audit-text.ts'
+import { dim } from './output.ts'
+
+const short = (id: Uint8Array): string => toHex(id).slice(0, 12)
+
+function advice({ next, kind, event, subject }: DescribedNotice): string | undefined {
+  if (next === 'veto') return 'if you do not want this, stop it with `stele guardians veto`'
+  if (kind === 'emergency.declared' && next === 'review')
+    return `see the reason with \`stele emergency reviews\`, then \`stele emergency review ${short(event.emergency)} justified|unjustified\``
+  if (next === 'check') {
+    return kind === 'emergency.declared'
+      ? 'see what was opened, and why, with `stele audit`'
+      : 'see your consents with `stele consent list`'
+  }
+  if (kind !== 'guardians.approved' || next === null) return undefined
+  if (next === 'read')
+    return `from then on, read it with \`stele guardians read ${toHex(subject)}\``
+  return next === 'approve'
+    ? `confirm it with the person who asked, then \`stele guardians approve ${toHex(event.petition)}\``
+    : `from then on, finish it with \`stele guardians complete ${toHex(event.petition)}\``
+}
+
+/** `place` names the account, for a wallet that has several. */
+export function noticeText(notice: DescribedNotice, place: string | undefined): string {
+  const step = advice(notice)
+  return [
+    `${timeText(notice.timeMs)}  ${place === undefined ? '' : `[${place}] `}${notice.sentence}`,
+    ...(notice.disputed ? [dim('  most nodes do not list this notice; it may be very new')] : []),
+    ...(step === undefined ? [] : [`  → ${step}`]),
+  ].join('\n')
+}
+
+export const silenceText = ({ node, error }: SilentNode): string =>
+  `warning: ${node} gave no notices: ${error.code}`
+
+export function noticeWarnings({
+  silent,
+  unread,
+  stale,
+}: Pick<NoticeList, 'silent' | 'unread' | 'stale'>): string[] {
+  return [
+    ...new Set(silent.map(silenceText)),
+    ...(stale ? ['warning: the nodes have no leader, so the newest notices may be missing'] : []),
+    ...unread.map((id) => `incomplete: no node gave the notices of account ${short(id)}`),
+  ]
+}

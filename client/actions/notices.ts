@@ -1,0 +1,164 @@
+/** Lists, follows and words the notices about emergencies and family (docs/emergency.md). */
+import { groupBy } from '../../primitives/group-by.ts'
+import { REQUEST_TOLERANCE_MS } from '../../primitives/request.ts'
+import { attemptInto } from '../audit/attempt.ts'
+import type { AuditGap } from '../audit/attempt.ts'
+import { loadRequesters } from '../audit/requesters.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { nextSteps } from '../notices/next-steps.ts'
+import type { NoticeStep } from '../notices/next-steps.ts'
+import { oldestFirst } from '../notices/notice.ts'
+import type { Notice } from '../notices/notice.ts'
+import { noticeSentence, peopleOf } from '../notices/sentence.ts'
+import { allOf, pageOf, silenceOf, sourcesOf } from '../notices/sources.ts'
+import type { ReaderOptions, SilentNode, Source } from '../notices/sources.ts'
+import { sleep } from '../platform.ts'
+import type { Subscription } from '../transports/transport.ts'
+
+export interface NoticeOptions extends ReaderOptions {
+  readonly sinceMs?: number | undefined
+}
+
+export interface NoticeList {
+  /** Oldest first. */
+  readonly notices: Notice[]
+  /** The start that was used. */
+  readonly sinceMs: number
+  readonly silent: SilentNode[]
+  /** The accounts for which no node answered. If this is not empty, the list is incomplete. */
+  readonly unread: Uint8Array[]
+  /** No node that answered had a leader, so the newest notices may be missing. */
+  readonly stale: boolean
+}
+
+export interface NoticeHandlers {
+  readonly onEvent: (notice: Notice) => void
+  /** The watch has ended for good: every node refuses one of the accounts. */
+  readonly onError: (error: unknown) => void
+  /** A node has stopped answering. The watch keeps trying it. */
+  readonly onSilent?: (silent: SilentNode) => void
+}
+
+export type DescribedNotice = Notice & {
+  readonly sentence: string
+  /** What the reader can do about it, unless a later notice of the same list has settled that. */
+  readonly next: NoticeStep | null
+}
+
+/** Longer than any petition can stay open. */
+const DEFAULT_SPAN_MS = 180 * 86_400_000
+/** Below the time that a transport allows a request. */
+const WAIT_MS = 10_000
+const RETRY_MS = 2_000
+
+/**
+ * Merges what all nodes of the transport list, by default for the last 180 days. It also works for
+ * a suspended patient. Throws only if no node answers for any account.
+ */
+export async function listNotices(
+  client: Client,
+  options: NoticeOptions = {},
+): Promise<NoticeList> {
+  const { signal } = options
+  const sinceMs = Math.max(0, options.sinceMs ?? client.nowMs() - DEFAULT_SPAN_MS)
+  const silent: SilentNode[] = []
+  const unread: Uint8Array[] = []
+  const read = async (sources: readonly Source[]): ReturnType<typeof allOf> => {
+    const answers = await Promise.all(
+      sources.map((source) =>
+        allOf(source, sinceMs, signal).catch((error: unknown) => {
+          signal?.throwIfAborted()
+          silent.push(silenceOf(source, error))
+        }),
+      ),
+    )
+    const lists = answers.filter((each) => each !== undefined)
+    if (lists.length === 0) unread.push(sources[0]!.account.id)
+    // A node that repeats a notice still counts once.
+    const copies = lists.flatMap(({ notices }) => [
+      ...new Map(notices.map((each) => [each.id, each])).values(),
+    ])
+    const notices = [...groupBy(copies, ({ id }) => id).values()].map((same) => ({
+      ...same[0]!,
+      disputed: 2 * same.length <= lists.length,
+    }))
+    return { notices, stale: lists.length > 0 && lists.every(({ stale }) => stale) }
+  }
+  const lists = await Promise.all(sourcesOf(client, options).map(read))
+  if (unread.length === lists.length)
+    throw (silent.find(({ error }) => !error.retryable) ?? silent[0]!).error
+  const notices = lists.flatMap((list) => list.notices).sort(oldestFirst)
+  return { notices, sinceMs, silent, unread, stale: lists.some(({ stale }) => stale) }
+}
+
+/**
+ * Gives each notice from `sinceMs` on once, as soon as any node has it, over any transport. The
+ * default start is a minute ago, because clocks differ. To resume, pass the last `timeMs`.
+ */
+export async function watchNotices(
+  client: Client,
+  { onEvent, onError, onSilent }: NoticeHandlers,
+  options: NoticeOptions = {},
+): Promise<Subscription> {
+  const sinceMs = Math.max(0, options.sinceMs ?? client.nowMs() - REQUEST_TOLERANCE_MS)
+  const closing = new AbortController()
+  const signal = AbortSignal.any([closing.signal, ...(options.signal ? [options.signal] : [])])
+  const seen = new Set<string>()
+  const failures = new Map<Source, SilentNode>()
+
+  const follow = async (source: Source, peers: readonly Source[]): Promise<void> => {
+    for (let after: string | undefined; ;) {
+      const params = after === undefined ? { sinceMs } : { after, waitMs: WAIT_MS }
+      const page = await pageOf(source, params, signal).catch((error: unknown) => {
+        signal.throwIfAborted()
+        const [silence, isNew] = [silenceOf(source, error), !failures.has(source)]
+        failures.set(source, silence)
+        if (peers.every((each) => failures.get(each)?.error.retryable === false)) throw error
+        if (isNew) onSilent?.(silence)
+        return sleep(RETRY_MS, signal).then(() => undefined)
+      })
+      if (page === undefined) continue
+      failures.delete(source)
+      after = page.next
+      for (const notice of page.notices) {
+        signal.throwIfAborted()
+        if (seen.has(notice.id)) continue
+        seen.add(notice.id)
+        onEvent(notice)
+      }
+    }
+  }
+  const end = (error: unknown): void => {
+    if (signal.aborted) return
+    closing.abort()
+    onError(error)
+  }
+  const running = sourcesOf(client, options).flatMap((peers) =>
+    peers.map((source) => follow(source, peers).catch(end)),
+  )
+  return {
+    close: async () => {
+      closing.abort()
+      await Promise.all(running)
+    },
+  }
+}
+
+/** Adds a sentence and the next step. A failed lookup of names hides no notice: `gaps` names it. */
+export async function describeNotices(
+  client: Client,
+  notices: readonly Notice[],
+  options: SignedOptions = {},
+): Promise<{ readonly notices: DescribedNotice[]; readonly gaps: readonly AuditGap[] }> {
+  const gaps: AuditGap[] = []
+  const attempt = attemptInto(gaps, options.signal)
+  const ids = notices.flatMap(peopleOf)
+  const personAt = await attempt('requesters', () => loadRequesters(client, ids, attempt, options))
+  const steps = nextSteps(notices, client.nowMs())
+  const described = notices.map((notice) => ({
+    ...notice,
+    sentence: noticeSentence(notice, personAt),
+    next: steps.get(notice) ?? null,
+  }))
+  return { notices: described, gaps }
+}

@@ -1,0 +1,71 @@
+/** Finds the notices that their reader can still act on. */
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { PETITION_TIMES } from '../../primitives/calls/guardians.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import type { Notice } from './notice.ts'
+
+/** `check` asks a patient to look at the audit trail or the consents. */
+export type NoticeStep = 'veto' | 'approve' | 'complete' | 'read' | 'review' | 'check'
+
+type Approval = Extract<Notice, { kind: 'guardians.approved' }>
+
+const VOIDING = new Set(['guardians.vetoed', 'guardians.named', 'guardians.completed'])
+
+/** `notices` are oldest first. A disputed notice settles nothing, so one node cannot hide a step. */
+export function nextSteps(notices: readonly Notice[], nowMs: number): Map<Notice, NoticeStep> {
+  const steps = new Map<Notice, NoticeStep>()
+  const groups = groupBy(notices, ({ account, subject }) => toHex(account) + toHex(subject))
+  for (const group of groups.values()) {
+    const voidedAt = group.findLastIndex(({ kind, disputed }) => VOIDING.has(kind) && !disputed)
+    const approvals = group.slice(voidedAt + 1).filter((each) => each.kind === 'guardians.approved')
+    for (const ofOne of groupBy(approvals, ({ event }) => toHex(event.petition)).values()) {
+      const newest = ofOne.findLast(({ disputed }) => !disputed) ?? ofOne.at(-1)!
+      const step = petitionStep(newest, ofOne, nowMs)
+      if (step !== undefined) steps.set(newest, step)
+    }
+    const attestation = group.findLast(
+      ({ kind, disputed }) =>
+        !disputed && ['guardians.attested', 'guardians.vetoed'].includes(kind),
+    )
+    // A patient who reads this is neither dead nor incapable, and a veto withdraws the attestation.
+    const isAttested = attestation?.kind === 'guardians.attested' && attestation.event.attested
+    if (isAttested && equalBytes(attestation.account, attestation.subject))
+      steps.set(attestation, 'veto')
+    const reviewed = new Set(
+      group.flatMap(({ kind, event, disputed }) =>
+        kind === 'emergency.reviewed' && !disputed ? [toHex(event.emergency)] : [],
+      ),
+    )
+    for (const notice of group) {
+      const { kind, event, account, subject, asOfficer } = notice
+      const isPatient = equalBytes(account, subject)
+      if (kind === 'consent.directed' || kind === 'consent.revokedFor') steps.set(notice, 'check')
+      if (kind !== 'emergency.declared' || reviewed.has(toHex(event.emergency))) continue
+      if (isPatient) steps.set(notice, 'check')
+      else if (asOfficer && !equalBytes(account, event.clinician)) steps.set(notice, 'review')
+    }
+  }
+  return steps
+}
+
+function petitionStep(
+  { event: { aim, by, readyMs }, account, subject, asOfficer }: Approval,
+  all: readonly Approval[],
+  nowMs: number,
+): NoticeStep | undefined {
+  const { approvalMs, accessMs, completionMs } = PETITION_TIMES
+  const first = all.find(({ disputed }) => !disputed) ?? all.at(-1)!
+  const endMs =
+    readyMs === null
+      ? first.timeMs + Number(approvalMs)
+      : Number(readyMs + (aim === 'access' ? accessMs : completionMs))
+  if (nowMs >= endMs) return undefined
+  if (equalBytes(account, subject)) return 'veto'
+  if (all.some(({ event }) => equalBytes(event.approver, account))) {
+    if (readyMs === null) return undefined
+    return aim === 'access' ? 'read' : 'complete'
+  }
+  const isAsked = by === (asOfficer ? 'officers' : 'guardians')
+  // Only a guardian who has approved can read, so approving late still has a use.
+  return isAsked && (readyMs === null || aim === 'access') ? 'approve' : undefined
+}

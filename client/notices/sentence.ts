@@ -1,0 +1,88 @@
+/** Words a notice for its reader. It uses nothing that the sender typed. */
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import type { RequesterAt } from '../audit/requesters.ts'
+import { requesterWords } from '../audit/sentence.ts'
+import type { Notice } from './notice.ts'
+
+const LAST_DATE_MS = 253_402_300_800_000n
+
+const short = (id: Uint8Array): string => toHex(id).slice(0, 12)
+const capital = (text: string): string => text[0]!.toUpperCase() + text.slice(1)
+const timeWords = (ms: bigint): string =>
+  ms >= LAST_DATE_MS
+    ? 'further notice'
+    : `${new Date(Number(ms)).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+
+/** The accounts that the sentence names, besides the patient. */
+export function peopleOf({ event }: Notice): Uint8Array[] {
+  const fields = ['clinician', 'reviewer', 'approver', 'representative', 'author']
+  return Object.entries(event).flatMap(([name, id]) =>
+    fields.includes(name) ? [id as Uint8Array] : [],
+  )
+}
+
+export function noticeSentence(notice: Notice, personAt: RequesterAt | undefined): string {
+  return capital(words(notice, personAt).replace(/,\.$/, '.'))
+}
+
+function words(notice: Notice, personAt: RequesterAt | undefined): string {
+  const { kind, event, account, subject, timeMs } = notice
+  const isYours = equalBytes(account, subject)
+  const patient = isYours ? 'you' : `patient ${short(subject)}`
+  const their = (noun: string): string => (isYours ? `your ${noun}` : `the ${noun} of ${patient}`)
+  const who = (id: Uint8Array): string => {
+    if (equalBytes(id, account)) return 'you'
+    const person = personAt?.(id, timeMs) ?? null
+    // Family members have patients' accounts, which have no public name.
+    if (person === null || person.kind === 'patient') return `account ${short(id)}`
+    return requesterWords(id, person).replace(/^An unnamed/, 'an unnamed')
+  }
+  const aims = {
+    access: `emergency access to ${their('chart')}`,
+    recovery: `the recovery of ${their('account')} to a new wallet`,
+    takeover: `a takeover of ${their('account')} by the guardians`,
+    handover: `the hand-over of ${their('account')} to a new wallet`,
+  }
+  switch (kind) {
+    case 'emergency.declared':
+      return `${who(event.clinician)} used break-glass to ask for ${their('emergency summary')}. The access lasts until ${timeWords(event.until)}, and a review is due by ${timeWords(event.reviewDueMs)}.`
+    case 'emergency.extended':
+      return `${who(event.clinician)} took the second step of break-glass, to ask for the rest of ${their('chart')}.`
+    case 'emergency.reviewed':
+      return `${who(event.reviewer)} reviewed a use of break-glass on ${their('chart')}, and found it ${event.outcome}. It was used by ${who(event.clinician)}.`
+    case 'guardians.named':
+      return `${patient} changed ${isYours ? 'your' : 'their'} guardians. Any request in progress is void.`
+    case 'guardians.appointed':
+      return `${patient} appointed ${who(event.representative)} as a representative until ${timeWords(event.until)}.`
+    case 'guardians.dismissed':
+      return `${who(event.representative)} can no longer act for ${patient}.`
+    case 'guardians.attested':
+      return event.attested
+        ? `${their('institution')} attested death or incapacity. The guardians can now ask to take over.`
+        : `${their('institution')} withdrew its attestation of death or incapacity. Any takeover has ended.`
+    case 'guardians.approved': {
+      const { approver, aim, approvals, needed, by, readyMs } = event
+      const count =
+        by === 'representative'
+          ? 'as a representative'
+          : `${approvals} of the ${needed} ${by} needed`
+      const effect =
+        readyMs === null
+          ? 'Nothing happens without more approvals.'
+          : `Without a veto, it can take effect from ${timeWords(readyMs)}.`
+      return `${who(approver)} approved ${aims[aim]} (${count}). ${effect}`
+    }
+    case 'guardians.completed':
+      return `${aims[event.aim]} is complete. ${event.aim === 'takeover' ? 'They now act as representatives.' : 'The old wallet no longer works for it.'}`
+    case 'guardians.vetoed':
+      return `${patient} vetoed every request in progress. Guardians' access and any takeover have ended.`
+    case 'search.claimed':
+      return `member institution ${event.claimant} has enrolled someone under ${their('identifier')}, and asks whether that is the same person.`
+    case 'search.answered':
+      return `${patient} ${event.answer} that the person whom member institution ${event.claimant} enrolled is the same person.`
+    case 'consent.directed':
+      return `${who(event.author)} ${event.version === 1 ? 'wrote' : 'changed'} consent ${short(event.consent)} as your representative.`
+    case 'consent.revokedFor':
+      return `${who(event.author)} revoked consent ${short(event.consent)} as your representative.`
+  }
+}

@@ -1,0 +1,65 @@
+// Who gets which notices, and that pages neither skip nor repeat one.
+import t from 'tap'
+import { noticePage } from '../../../node/api/notice-page.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { notice } from '../../../primitives/calls/notices.ts'
+import { encode } from '../../../primitives/codec.ts'
+import { indexOperation, orderedWrite } from '../../../state/db/indexes.ts'
+import { memoryDatabase } from '../../../state/db/memory.ts'
+import { ConsentWorld } from '../../helpers/consent-world.ts'
+import { bytes32 } from '../../helpers/contract-world.ts'
+
+const chain = new ConsentWorld()
+const callerOf = ({ account }, kind, member = 1) => ({ account: toHex(account), kind, member })
+const staff = (role, member = 1) =>
+  callerOf(chain.staff(`${role} ${member}`, role, member), 'clinician', member)
+const administrator = staff('administrator')
+const db = memoryDatabase()
+const world = { height: 20, view: () => chain.state, rows: () => db.view() }
+
+async function notify(owner, name, height, ordinal = 0) {
+  const row = { transaction: bytes32(name), contract: 'guardians', name, data: bytes32(name) }
+  const value = encode(notice, { ...row, timeMs: BigInt(1000 * height) })
+  const write = orderedWrite('noticeByAccount', owner, { height, position: 0, ordinal }, value)
+  await db.write([indexOperation(write)], { sync: false })
+}
+const own = Buffer.from(administrator.account, 'hex')
+await notify(chain.hospital.account, 'a', 2)
+await notify(own, 'b', 2, 1)
+await notify(own, 'c', 5)
+await notify(own, 'd', 6)
+await notify(chain.hospital.account, 'e', 9)
+await notify(chain.patient.account, 'p', 9, 1)
+await notify(own, 'unflushed', 21)
+
+async function names(caller, query = { sinceMs: 0 }, limit) {
+  const { items, next, more } = await noticePage(world, query, caller, Number(chain.timeMs), limit)
+  const rest = more ? await names(caller, { after: next }, limit) : ''
+  return items.map(({ name, asOfficer }) => (asOfficer ? name.toUpperCase() : name)).join('') + rest
+}
+
+t.test("only officers get their institution's notices", async (t) => {
+  t.equal(await names(callerOf(chain.patient, 'patient')), 'p')
+  t.equal(await names(staff('privacy-officer')), 'AE')
+  t.equal(await names(callerOf(chain.enroll(1, 'auditor', 'auditor'), 'auditor')), 'AE')
+  t.equal(await names(staff('physician')), '')
+  t.equal(await names(staff('privacy-officer', 2)), '')
+})
+
+t.test('pages of any size, from any time', async (t) => {
+  for (const limit of [1, 2, 3, 5, 500]) {
+    for (const [sinceMs, expected] of [
+      [0, 'AbcdE'],
+      [2000, 'AbcdE'],
+      [2001, 'cdE'],
+      [9000, 'E'],
+      [9001, ''],
+    ])
+      t.equal(await names(administrator, { sinceMs }, limit), expected)
+  }
+})
+
+t.test('a cursor from a node that is ahead does not move back', async (t) => {
+  const after = '00000000000000ffffffffffffff'
+  t.match(await noticePage(world, { after }, administrator, 0), { next: after, more: false })
+})
