@@ -103,6 +103,7 @@ async function destroyPatients(
     signal.throwIfAborted()
     if (isErased(decodeTransaction(value, chain).id)) await keys.enrolments.delete(card)
   }
+  await keys.reviews.erase(subjects, onDamaged)
   await keys.patients.erase(subjects, onDamaged)
   for (const subject of subjects) await keys.deleteTagKey(subject)
 }

@@ -9,6 +9,7 @@ import { KeyedLock } from '../vault/disk/keyed-lock.ts'
 import { KeyStore } from './key-store.ts'
 import { PackKeyStore } from './pack-key-store.ts'
 import { PatientStore } from './patient-store.ts'
+import { ReviewStore } from './review-store.ts'
 import type { CustodianConfig } from './config.ts'
 import { newSeed } from '../keystore/keys.ts'
 import { openKeystoreFile, sealJson, writeKeystore } from '../keystore/keystore.ts'
@@ -56,6 +57,7 @@ export class CustodianKeys {
   /** Card → signed enrolment. */
   readonly enrolments: EncryptedFiles
   readonly patients: PatientStore
+  readonly reviews: ReviewStore
   /** Subject → digest of its last complete backup. */
   readonly backedUp: EncryptedFiles
   readonly #relations: EncryptedFiles
@@ -70,6 +72,7 @@ export class CustodianKeys {
     this.packs = new PackKeyStore(new EncryptedFiles({ directory: join(options.directory, 'packs') }, masterKey))
     this.enrolments = new EncryptedFiles({ directory: join(options.directory, 'enrolments') }, masterKey)
     this.patients = new PatientStore(options, masterKey)
+    this.reviews = new ReviewStore(options, masterKey)
     this.backedUp = new EncryptedFiles({ directory: join(options.directory, 'backed-up') }, masterKey)
     this.#relations = new EncryptedFiles({ directory: join(options.directory, 'relations') }, masterKey)
     this.#erased = new EncryptedFiles({ directory: join(options.directory, 'erased') }, masterKey)
@@ -83,6 +86,7 @@ export class CustodianKeys {
     await this.#relations.start()
     await this.#erased.start()
     await this.patients.start()
+    await this.reviews.start()
     await this.enrolments.start()
     await this.backedUp.start()
   }

@@ -11,12 +11,15 @@ import { EMPTY_PATIENT_FILE, encodePatientFile } from './patient-file.ts'
 import type { RememberedLabels } from './patient-file.ts'
 import type { PatientIdentity } from './patient-identity.ts'
 import type { ClaimMode, ClaimResult, PatientMatches } from './patient-store.ts'
+import type { AnswerOf, RequestOf, ReviewRequest } from './review-requests.ts'
 import { BODY_BYTES_MAX, doorAnswer, doorRequest } from './socket-server.ts'
 import type { DoorAnswer, DoorRequest } from './socket-server.ts'
 
 const TIMEOUT_MS = 10_000
 /** A backup waits for a transaction, and now and then for a second. */
 const BACKUP_TIMEOUT_MS = 120_000
+/** Some requests about reviews read every patient's file. */
+const REVIEWS_TIMEOUT_MS = 600_000
 const CONNECTIONS_MAX = 8
 
 /** The importer's side of the custodian's door. Give it to `registerRecord` as the key store. */
@@ -99,6 +102,13 @@ export class CustodianDoorClient implements SectionKeyStore {
     const answer = await this.#ask({ kind: 'claimIdentity', value: { subject, identity, mode } })
     invariant(answer.kind === 'claim', 'the response fits the request')
     return answer.value
+  }
+
+  /** Reads or changes the review queue, or the record of checks at other institutions. */
+  async reviews<Kind extends ReviewRequest['kind']>(kind: Kind, value: RequestOf<Kind>): Promise<AnswerOf<Kind>> {
+    const answer = await this.#ask({ kind: 'reviews', value: { kind, value } as ReviewRequest }, kind === 'unchecked' || kind === 'claimant' ? REVIEWS_TIMEOUT_MS : TIMEOUT_MS)
+    invariant(answer.kind === 'reviews' && answer.value.kind === kind, 'the response fits the request')
+    return answer.value.value as AnswerOf<Kind>
   }
 
   /** Adds to the labels remembered for an account, and returns them all. */

@@ -14,6 +14,7 @@ import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
 import { labelsSchema, PATIENT_FILE_BYTES_MAX } from './patient-file.ts'
 import { identitySchema } from './patient-identity.ts'
 import { accountList, claimMode, claimResult, isContradiction, patientMatches, searchText } from './patient-store.ts'
+import { answerReviewRequest, reviewAnswer, reviewRequest } from './review-requests.ts'
 
 /** Bytes of one request or response at most: a whole patient file. */
 export const BODY_BYTES_MAX = PATIENT_FILE_BYTES_MAX + 1024
@@ -35,6 +36,7 @@ export const doorRequest = variant({
   searchPatients: struct({ text: searchText }),
   identity: struct({ subject: fixedBytes(32) }),
   claimIdentity: struct({ subject: fixedBytes(32), identity: identitySchema, mode: claimMode }),
+  reviews: reviewRequest,
   rememberLabels: struct({ subject: fixedBytes(32), labels: labelsSchema }),
   forgetLabels: struct({ subject: fixedBytes(32) }),
   forgetRecords: struct({ subject: fixedBytes(32), records: array(fixedBytes(32), { max: 1_000_000 }) }),
@@ -44,7 +46,7 @@ export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
   kept: struct({}), relation: struct({ tagKey: optional(fixedBytes(32)) }), enrolment: struct({ transaction: optional(transaction) }), refused: struct({ code: text({ max: 64 }), message: text({ max: 256 }) }),
   keysFound: struct({ changedMs: optional(u64) }), noKeys: struct({}), packNotes: packNotesSchema,
-  patients: patientMatches,
+  patients: patientMatches, reviews: reviewAnswer,
   accounts: accountList, identity: identitySchema, claim: claimResult, labels: labelsSchema,
   backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
 })
@@ -190,6 +192,8 @@ export class CustodianDoor {
         }
         return { kind: 'claim', value: result }
       }
+      case 'reviews':
+        return { kind: 'reviews', value: await answerReviewRequest(this.#keys, this.#logger, asked.value) }
       case 'rememberLabels':
         return { kind: 'labels', value: await this.#keys.patients.rememberLabels(asked.value.subject, asked.value.labels) }
       case 'forgetRecords':

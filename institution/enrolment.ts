@@ -12,8 +12,10 @@ import { decodeTransaction } from '../primitives/transaction.ts'
 import type { Transaction } from '../primitives/transaction.ts'
 import { cardBytes } from './card-file.ts'
 import type { Card } from './card-file.ts'
-import { claimIdentity, mismatch } from './identity-check.ts'
+import { claimIdentity } from './identity-check.ts'
+import { reasonToStop, requireApproval } from './identity-review.ts'
 import type { PatientIdentity } from '../custodian/patient-identity.ts'
+import type { Doubt } from '../custodian/review-store.ts'
 import type { CustodianDoorClient } from '../custodian/socket-client.ts'
 
 export type EnrolledKind = (typeof ENROLLED_KINDS)[number]
@@ -48,25 +50,32 @@ export async function enrol(desk: EnrolDesk, kind: EnrolledKind, card: Card, onF
 }
 
 /**
- * Enrols a patient and tells the custodian who it is. Throws `PATIENT_MISMATCH` before it creates a
- * second account for an identifier, unless `samePerson` is set. Safe to repeat, like `enrol`.
+ * Enrols a patient and tells the custodian who it is. An identifier of another account, unless
+ * `samePerson` is set, or of a dead patient stops it before any account exists: it throws
+ * `PATIENT_MISMATCH` until that review is approved. Safe to repeat, like `enrol`.
  */
 export async function enrolPatient(
-  desk: EnrolDesk & { readonly door: Pick<CustodianDoorClient, 'claimIdentity'> },
+  desk: EnrolDesk & { readonly door: Pick<CustodianDoorClient, 'claimIdentity' | 'reviews'> },
   card: Card,
   identity: PatientIdentity,
   samePerson: boolean,
 ): Promise<Enrolled> {
   const { client, door } = desk
-  if (!samePerson) {
-    const earlier = await door.enrolment(cardId(card))
-    // A new card has no account yet, so its id stands in for one that nothing is known about.
-    const account = card.account ?? (earlier === undefined ? cardId(card) : decodeTransaction(earlier, client.chain.id).id)
-    const { owners } = await door.claimIdentity(account, identity, 'check')
-    if (owners.length > 0) throw mismatch({ differing: [], owners })
-  }
+  const about = cardId(card)
+  const earlier = await door.enrolment(about)
+  // A new card has no account yet, so its id stands in for one that nothing is known about.
+  const account = card.account ?? (earlier === undefined ? about : decodeTransaction(earlier, client.chain.id).id)
+  const result = await door.claimIdentity(account, identity, 'check')
+  const reason = reasonToStop(result, samePerson)
+  const doubts: Doubt[] = reason === undefined ? [] : [{ reason, about, account: null, identity, others: result.owners }]
+  for (const doubt of doubts) await requireApproval(door, doubt)
+
   const enrolled = await enrol(desk, 'patient', card)
-  await claimIdentity(door, enrolled.account, identity, samePerson ? 'confirm' : 'add')
+  // An erasure finds a review by its account.
+  for (const doubt of doubts) await door.reviews('open', { ...doubt, account: enrolled.account })
+  const isApproved = reason !== undefined && (samePerson || result.differing.length === 0)
+  if (isApproved) await door.claimIdentity(enrolled.account, identity, 'confirm')
+  else await claimIdentity(door, enrolled.account, identity, samePerson ? 'confirm' : 'add')
   return enrolled
 }
 

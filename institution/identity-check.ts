@@ -1,28 +1,43 @@
 /** Has the custodian compare a patient's identity with an account, and refuses a contradiction. */
 import type { Client } from '../client/create-client.ts'
+import { identityTerms, NO_IDENTITY } from '../custodian/patient-identity.ts'
 import type { PatientIdentity } from '../custodian/patient-identity.ts'
 import { isContradiction } from '../custodian/patient-store.ts'
 import type { ClaimMode, ClaimResult } from '../custodian/patient-store.ts'
 import type { CustodianDoorClient } from '../custodian/socket-client.ts'
 import { equalBytes, toHex } from '../primitives/bytes.ts'
 import { SteleError } from '../primitives/error.ts'
+import { reasonToStop, requireApproval } from './identity-review.ts'
 
-/** Throws `PATIENT_MISMATCH` for a contradiction, unless `mode` is `confirm`. */
+/**
+ * Throws `PATIENT_MISMATCH` for a contradiction, unless `mode` is `confirm`. Another account's
+ * identifier goes to the review queue, and passes once that is approved.
+ */
 export async function claimIdentity(
-  custodian: Pick<CustodianDoorClient, 'claimIdentity'>,
+  custodian: Pick<CustodianDoorClient, 'claimIdentity' | 'reviews'>,
   account: Uint8Array,
   identity: PatientIdentity,
   mode: ClaimMode,
 ): Promise<ClaimResult> {
-  const result = await custodian.claimIdentity(account, identity, mode)
-  if (mode !== 'confirm' && isContradiction(result)) throw mismatch(result, account)
-  return result
+  const samePerson = mode === 'confirm'
+  const result = await custodian.claimIdentity(account, identity, samePerson ? 'check' : mode)
+  if (!samePerson && !isContradiction(result)) return result
+  const isMixUp = result.differing.length > 0 || identityTerms(identity).length === 0
+  if (!samePerson && isMixUp) throw mismatch(result, account)
+  const reason = reasonToStop(result, samePerson)
+  if (reason !== undefined) {
+    const doubt = { reason, about: account, account, identity, others: result.owners }
+    await requireApproval(custodian, doubt)
+  }
+  if (mode === 'check') return result
+  if (mode === 'replace') await custodian.claimIdentity(account, NO_IDENTITY, mode)
+  return custodian.claimIdentity(account, identity, 'confirm')
 }
 
 /** Names fields and accounts but no values, because errors end up in logs. */
-export function mismatch(
+function mismatch(
   { differing, owners }: Pick<ClaimResult, 'differing' | 'owners'>,
-  account?: Uint8Array,
+  account: Uint8Array,
 ): SteleError {
   return new SteleError({
     code: 'PATIENT_MISMATCH',
@@ -31,7 +46,7 @@ export function mismatch(
         ? 'the patient differs from the person who owns this account'
         : 'the patient already has another account',
     details: {
-      ...(account !== undefined && { account: toHex(account) }),
+      account: toHex(account),
       ...(differing.length > 0 && { fields: differing }),
       ...(owners.length > 0 && { otherAccounts: owners.map(toHex) }),
     },

@@ -25,6 +25,7 @@ import { identityText, patientOptions, statedIdentity } from '../support/patient
 import type { PatientOptions } from '../support/patient-options.ts'
 import { nameToPublish } from '../support/staff-options.ts'
 import { accountId } from '../support/references.ts'
+import { registerReview } from './identity-review.ts'
 
 const DAY_MS = 86_400_000
 interface DeskOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean }
@@ -60,6 +61,7 @@ If the custodian was restored from an older backup and lost a tag key, enrol a c
 \`stele wallet card\` to restore the key.`)
     .action(enrol)
   registerPatient(identity)
+  registerReview(identity)
   institutionOptions(identity.command('certify')
     .description('certify an account\'s role, specialty, organisation, licence or declared attribute')
     .requiredOption('--account <person>', 'name, account id or id prefix', accountId)
