@@ -4,6 +4,7 @@ import { TAG_KINDS, type TagKind, type TagMeaning } from '../privacy/tags.ts'
 import { clientError } from './errors.ts'
 import { webRandom } from './platform.ts'
 import { checkHolder, type Holder } from './wallet-holder.ts'
+import { checkLabel, WARD_LIMITS, type WardState } from './wallet-wards.ts'
 import { createWallet, WALLET_LIMITS, type RelationState, type Wallet } from './wallet.ts'
 
 /** The JSON form of a wallet. It holds secrets in clear: whoever writes it to a disk encrypts it first. Bytes are lower-case hex. */
@@ -17,8 +18,17 @@ export interface WalletFile {
     readonly seed: string
     readonly account?: string
     readonly accountChecked?: true
+    readonly recovered?: true
     readonly tagKey?: string
     readonly meanings?: readonly { readonly kind: string; readonly system: string; readonly value: string }[]
+  }[]
+  readonly wards?: readonly {
+    readonly label: string
+    readonly account: string
+    readonly member: number
+    readonly relation: number
+    readonly tagKey?: string
+    readonly meanings?: readonly TagMeaning[]
   }[]
 }
 
@@ -34,22 +44,29 @@ export function exportBackup(wallet: Wallet): WalletFile {
 
 /** Reads either form. Strict: throws `CLIENT_WALLET_INVALID` naming the member and the rule. */
 export function importWallet(json: unknown, random: Random = webRandom): Wallet {
-  const file = members('', json, ['v', 'chain', 'holder', 'relations'])
+  const file = members('', json, ['v', 'chain', 'holder', 'wards', 'relations'])
   if (file['v'] !== 1) throw invalid('v', 'must be 1')
   const relations = list('relations', file['relations'], WALLET_LIMITS.relationsMax).map(readRelation)
   const wallet = createWallet({ chain: hex('chain', file['chain'], 32), relations }, random)
   if (file['holder'] !== undefined) wallet.setHolder(checkHolder(members('holder', file['holder'], ['name', 'birthDate'])))
+  list('wards', file['wards'] ?? [], WARD_LIMITS.wardsMax).forEach((item, at) => wallet.wards.set(readWard(`wards[${at}]`, item, relations.length)))
   return wallet
 }
 
 function toFile(wallet: Wallet, withTagKeys: boolean): WalletFile {
-  const relations = wallet.relations.map(({ index, member, seed, account, accountChecked, tagKey }) => ({
+  const relations = wallet.relations.map(({ index, member, seed, account, accountChecked, recovered, tagKey }) => ({
     index, member, seed: toHex(seed),
     ...(account && { account: toHex(account) }),
     ...(accountChecked && { accountChecked }),
+    ...(recovered && { recovered }),
     ...(tagKey && withTagKeys && { tagKey: toHex(tagKey), meanings: meaningsOf(wallet, index) }),
   }))
-  return { v: 1, chain: toHex(wallet.chain), ...(wallet.holder && { holder: wallet.holder }), relations }
+  const wards = wallet.wards.list().map(({ tagKey, account, ...ward }) => {
+    const meanings = withTagKeys ? wallet.wards.tags(account)?.meanings() : undefined
+    list('wards.meanings', meanings ?? [], WALLET_LIMITS.meaningsMax)
+    return { ...ward, account: toHex(account), ...(tagKey && meanings && { tagKey: toHex(tagKey), meanings }) }
+  })
+  return { v: 1, chain: toHex(wallet.chain), ...(wallet.holder && { holder: wallet.holder }), ...(wards.length > 0 && { wards }), relations }
 }
 
 function meaningsOf(wallet: Wallet, index: number): readonly TagMeaning[] {
@@ -60,16 +77,29 @@ function meaningsOf(wallet: Wallet, index: number): readonly TagMeaning[] {
 
 function readRelation(json: unknown, at: number): RelationState {
   const path = `relations[${at}]`
-  const { index, member, seed, account, accountChecked, tagKey, meanings } = members(path, json, ['index', 'member', 'seed', 'account', 'accountChecked', 'tagKey', 'meanings'])
+  const { index, member, seed, account, accountChecked, recovered, tagKey, meanings } = members(path, json, ['index', 'member', 'seed', 'account', 'accountChecked', 'recovered', 'tagKey', 'meanings'])
   if (index !== at) throw invalid(`${path}.index`, `must be ${at}`)
   if (typeof member !== 'number' || !Number.isInteger(member) || member < 1 || member > 0xffffffff) throw invalid(`${path}.member`, 'must be a member number from 1')
   if (accountChecked !== undefined && (accountChecked !== true || account === undefined)) throw invalid(`${path}.accountChecked`, 'must be true, beside an account, or missing')
+  if (recovered !== undefined && recovered !== true) throw invalid(`${path}.recovered`, 'must be true or missing')
   return {
     index, member, seed: hex(`${path}.seed`, seed, WALLET_LIMITS.seedBytes),
     ...(account !== undefined && { account: hex(`${path}.account`, account, 32) }),
     ...(accountChecked === true && { accountChecked }),
+    ...(recovered === true && { recovered }),
     ...(tagKey !== undefined && { tagKey: hex(`${path}.tagKey`, tagKey, WALLET_LIMITS.tagKeyBytes) }),
     ...(meanings !== undefined && { meanings: list(`${path}.meanings`, meanings, WALLET_LIMITS.meaningsMax).map((item, i) => readMeaning(`${path}.meanings[${i}]`, item)) }),
+  }
+}
+
+function readWard(path: string, json: unknown, relations: number): WardState {
+  const { label, account, member, relation, tagKey, meanings = [] } = members(path, json, ['label', 'account', 'member', 'relation', 'tagKey', 'meanings'])
+  if (typeof member !== 'number' || !Number.isInteger(member) || member < 1 || member > 0xffffffff) throw invalid(`${path}.member`, 'must be a member number from 1')
+  if (typeof relation !== 'number' || !Number.isInteger(relation) || relation < 0 || relation >= relations) throw invalid(`${path}.relation`, 'must be the number of a relation')
+  return {
+    label: checkLabel(label), account: hex(`${path}.account`, account, 32), member, relation,
+    ...(tagKey !== undefined && { tagKey: hex(`${path}.tagKey`, tagKey, WALLET_LIMITS.tagKeyBytes) }),
+    meanings: list(`${path}.meanings`, meanings, WALLET_LIMITS.meaningsMax).map((item, i) => readMeaning(`${path}.meanings[${i}]`, item)),
   }
 }
 

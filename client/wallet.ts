@@ -7,6 +7,7 @@ import { keysFromSeeds, type Account, type AccountKeys } from './account.ts'
 import { clientError } from './errors.ts'
 import { webRandom } from './platform.ts'
 import { checkHolder, type Holder } from './wallet-holder.ts'
+import { Wards } from './wallet-wards.ts'
 
 /** Lengths in bytes, and the most relations one wallet file holds. */
 export const WALLET_LIMITS = { seedBytes: 32, tagKeyBytes: 32, relationsMax: 1024, meaningsMax: 100_000 } as const
@@ -24,6 +25,8 @@ export interface Relation {
   readonly accountChecked?: true
   /** Opens the tags of this relation. Random, shared with the custodian only; undefined once erased, and after a restore from a backup. */
   readonly tagKey?: Uint8Array
+  /** These keys replace those of an existing account, by a recovery or a hand-over. */
+  readonly recovered?: true
 }
 
 /**
@@ -35,12 +38,18 @@ export interface Wallet {
   readonly relations: readonly Relation[]
   /** The name that the person's consents tell their grantees. */
   readonly holder: Holder | undefined
+  /** The people whom the person guards or represents. */
+  readonly wards: Wards
   /** Throws `CLIENT_WALLET_INVALID`. */
   setHolder(holder: Holder | undefined): void
   /** The keys of relation `index`; the same for the same seed and chain. */
   keys(index: number): AccountKeys
   /** Begins the relation with a member: next index, fresh keys, fresh tag key unless the member gave one. */
   addRelation(member: number, tagKey?: Uint8Array): Relation
+  /** Draws keys that are to replace those of an account at `member`. The relation has no tag key until `setTagKey`. */
+  addRecovery(member: number): Relation
+  /** Gives a relation the tag key that it lacks. Throws `CLIENT_WALLET_INVALID` if it has another. */
+  setTagKey(index: number, tagKey: Uint8Array): void
   /** Records the account that the institution has enrolled for relation `index`. That it was enrolled with these keys alone, only `checkAccount` knows; from then on the relation keeps it: without its id nobody could revoke there. */
   setAccount(index: number, account: Uint8Array, options?: { readonly checked?: boolean }): void
   /** The signing account of relation `index`. Throws `CLIENT_WALLET_INVALID` while it has none. */
@@ -63,6 +72,7 @@ export function createWallet(options: { readonly chain: Uint8Array; readonly rel
 
 class SeedWallet implements Wallet {
   readonly chain: Uint8Array
+  readonly wards: Wards = new Wards()
   readonly #random: Random
   readonly #relations: Relation[]
   readonly #dictionaries = new Map<number, TagDictionary>()
@@ -102,6 +112,23 @@ class SeedWallet implements Wallet {
     this.#relations.push(relation)
     this.#dictionaries.set(relation.index, createTagDictionary(tagKey))
     return relation
+  }
+
+  addRecovery(member: number): Relation {
+    const { index } = this.addRelation(member)
+    this.eraseTagKey(index)
+    return (this.#relations[index] = { ...this.#relation(index), recovered: true })
+  }
+
+  setTagKey(index: number, tagKey: Uint8Array): void {
+    checkLength('tagKey', tagKey, WALLET_LIMITS.tagKeyBytes)
+    const relation = this.#relation(index)
+    if (relation.tagKey !== undefined) {
+      if (!equalBytes(relation.tagKey, tagKey)) throw invalid(`relations[${index}].tagKey`, 'is another one, and an account keeps its tag key for life')
+      return
+    }
+    this.#relations[index] = { ...relation, tagKey }
+    this.#dictionaries.set(index, createTagDictionary(tagKey))
   }
 
   setAccount(index: number, account: Uint8Array, { checked = false }: { readonly checked?: boolean } = {}): void {

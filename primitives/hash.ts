@@ -12,7 +12,7 @@ export const DOMAINS = [
   'selection', 'original-row', 'row-opening', 'joint-session', 'joint-message', 'aggregate', 'release-document', 'dataset-definition', 'anonymized-release', 'overlap-part', 'contribution', 'aggregate-query', 'aggregate-mask', 'linkage',
   'account-card', 'staff-directory',
   'dealing', 'share-receipt', 'erasure-receipt', 'key-recovery', 'succession', 'slot-filler', 'entry', 'entry-key', 'share', 'share-root', 'share-key', 'share-release', 'holder-key', 'recovery-key', 'directory-key',
-  'patient-note',
+  'patient-note', 'key-fingerprint', 'tag-key',
   'local-purpose', 'staff-group', 'implicit-basis',
   'search-date', 'search-list', 'search-handle', 'search-segment', 'search-receipt', 'search-blinded', 'search-answer',
 ] as const

@@ -781,6 +781,20 @@ export interface RpcFinding {
   readonly entries: number
 }
 
+export interface RpcPetitionList {
+  /** petitions, newest first */
+  readonly items: readonly string[]
+  /** the committed block whose state the response shows */
+  readonly asOf: AsOf
+}
+
+export interface RpcWardList {
+  /** patient accounts, newest first */
+  readonly items: readonly string[]
+  /** the committed block whose state the response shows */
+  readonly asOf: AsOf
+}
+
 export interface RpcAccount {
   /** account id */
   readonly id: string
@@ -1264,6 +1278,24 @@ export interface SignedMethods {
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: RpcNoteList
+  }
+  /** Lists the petitions for access to a patient's account, or for its keys. */
+  family_petitions: {
+    readonly params: {
+      /** account id */
+      readonly subject: string
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcPetitionList
+  }
+  /** Lists the patient accounts of which the caller is a guardian or representative now. */
+  family_wards: {
+    readonly params: {
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcWardList
   }
   /** Lists the caller's notices about emergencies, guardians and representatives. */
   notice_list: {

@@ -113,6 +113,8 @@ export interface Person {
   readonly relation: number
   /** Adds to the wallet file what tags of the relation mean. */
   remember(meanings: readonly TagMeaning[], relation?: number): Promise<void>
+  /** Changes the wallet file, and `wallet` with it. */
+  change(change: (wallet: Wallet) => void): Promise<void>
   /** Removes the relation's tag key and meanings from the wallet file. */
   eraseTagKey(): Promise<void>
 }
@@ -150,6 +152,7 @@ export async function openPerson(options: PersonOptions): Promise<Person> {
   }
   return {
     client, wallet, relation,
+    change: (change) => changeWallet(options.wallet, passphrase, change).then(() => change(wallet)),
     eraseTagKey: () => changeWallet(options.wallet, passphrase, (now) => now.eraseTagKey(relation)),
     remember: async (meanings, index = relation) => {
       if (meanings.length > 0) await changeWallet(options.wallet, passphrase, (now) => { for (const meaning of meanings) now.tags(index).add(meaning) })

@@ -20,10 +20,10 @@ const RETRY_MS = 100
  */
 export async function checkAccount(client: Client, wallet: Wallet, relation: number, options: Omit<SignedOptions, 'account'> = {}): Promise<{ readonly laterKeys: number }> {
   const account = wallet.account(relation)
-  const { member, accountChecked } = wallet.relations[relation]!
+  const { member, accountChecked, recovered } = wallet.relations[relation]!
   if (accountChecked === true) return { laterKeys: 0 }
   const row = await newAccountRow(client, { ...options, account })
-  const rule = faultOf(row, wallet.keys(relation), member)
+  const rule = (recovered === true ? recoveryFaultOf : faultOf)(row, wallet.keys(relation), member)
   if (rule !== undefined) throw clientError('CLIENT_ACCOUNT_NOT_OWN', { details: { account: toHex(account.id), rule } })
   wallet.setAccount(relation, account.id, { checked: true })
   return { laterKeys: row.signKeys.length + row.sealKeys.length - 2 }
@@ -54,4 +54,11 @@ function faultOf({ member, createdHeight, signKeys, sealKeys }: AccountRow, { si
   if (!isFirst(signKeys, ed25519KeyId(signer.publicKey))) return 'must have been enrolled with the signing key of this wallet, and have it still'
   if (!isFirst(sealKeys, own.publicKey)) return 'must have been enrolled with the seal key of this wallet, and have it still'
   return undefined
+}
+
+/** A recovery replaces all keys. Whoever could only add the wallet's keys to an account would have kept one of their own. */
+function recoveryFaultOf({ kind, member, signKeys, sealKeys }: AccountRow, { signer, sealKeys: own }: AccountKeys, enroller: number): string | undefined {
+  if (kind !== 'patient' || member !== enroller) return `must be a patient's account at member ${enroller}`
+  const isOnly = (keys: AccountRow['signKeys'], key: Uint8Array): boolean => keys.length === 1 && equalBytes(keys[0]!.key, key)
+  return isOnly(signKeys, ed25519KeyId(signer.publicKey)) && isOnly(sealKeys, own.publicKey) ? undefined : 'must have the keys of this wallet and no others'
 }

@@ -74,7 +74,7 @@ export async function decideChart(
 }
 
 /** Under protocol 1 the contract only says that it does not know the call. */
-function explainMissingVote(cause: unknown): never {
+export function explainMissingVote(cause: unknown): never {
   if (!(cause instanceof SteleError) || cause.details['result'] !== 'CALL_UNKNOWN') throw cause
   throw new SteleError({
     code: 'UPGRADE_VOTE_MISSING',

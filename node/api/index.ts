@@ -17,6 +17,7 @@ import { NodeCluster } from './cluster.ts'
 import { NodeCustody } from './custody.ts'
 import { NodeDirectory } from './directory.ts'
 import { NodeEvents } from './events.ts'
+import { NodeFamily } from './family.ts'
 import { Head } from './head.ts'
 import { NodeNotes } from './notes.ts'
 import { NodeNotices } from './notices.ts'
@@ -40,6 +41,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
   const ports: RpcPorts = {
     requests, reads: new NodeReads(node), transactions, cancellations: cancel, chain, identity: readers, records: readers, audit, cluster,
     consents: { list: (patient, page, caller) => readers.consents(patient, page, caller), directives: (patient, page, caller) => readers.directives(patient, page, caller) },
+    family: new NodeFamily(node, head),
     note: new NodeNotes(node, charts.notes),
     vault: new NodeVault(node, vault, head), mailbox: new NodeMailbox(node, vault, release),
     notice: new NodeNotices(node, head),

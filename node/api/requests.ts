@@ -11,7 +11,7 @@ import type { NodeView } from './node-view.ts'
 type RequestsNode = NodeView<'clock' | 'executor' | 'rules' | 'verifier' | 'world'>
 
 /** Reads that stay open to a suspended patient, since revoking does: they tell the consents, and with them the sequence number that the next revocation needs. Notices stay open because a veto does. `mayProveAll` proves nothing to them but these and their own account. */
-const OPEN_WHILE_SUSPENDED: ReadonlySet<string> = new Set(['consent_list', 'consent_directives', 'chain_proof', 'notice_list'])
+const OPEN_WHILE_SUSPENDED: ReadonlySet<string> = new Set(['consent_list', 'family_petitions', 'consent_directives', 'chain_proof', 'notice_list'])
 
 /** Checks signed private reads: key of the account, fresh, used once. */
 export class NodeRequests implements RequestVerifier {

@@ -10,6 +10,7 @@ import { clusterMethods, type ClusterPorts } from './cluster.ts'
 import { consentMethods, type ConsentPorts } from './consent.ts'
 import { custodyMethods, type CustodyPorts } from './custody.ts'
 import { directoryMethods, type DirectoryPorts } from './directory.ts'
+import { familyMethods, type FamilyPorts } from './family.ts'
 import { identityMethods, type IdentityPorts } from './identity.ts'
 import { noteMethods, type NotePorts } from './note.ts'
 import { noticeMethods, type NoticePorts } from './notice.ts'
@@ -26,6 +27,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & DirectoryPorts
   & ConsentPorts
   & NotePorts
+  & FamilyPorts
   & NoticePorts
   & RecordPorts
   & AccessPorts
@@ -43,6 +45,7 @@ const methods = [
   ...directoryMethods,
   ...consentMethods,
   ...noteMethods,
+  ...familyMethods,
   ...noticeMethods,
   ...recordMethods,
   ...accessMethods,

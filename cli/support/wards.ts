@@ -1,0 +1,81 @@
+/** Resolves `--for NAME`: the accounts of a person whom the signer guards or represents. */
+import { Option } from 'commander'
+import { listWalletWards } from '../../client/actions/list-wallet-wards.ts'
+import { provenAccount } from '../../client/charts/sources.ts'
+import type { Ward } from '../../client/wallet-wards.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { plain } from './chart-text.ts'
+import type { Person, PersonOptions } from './command-options.ts'
+import { selectedContext } from './context-options.ts'
+import { onlyMatch, prefixOf, Reference } from './references.ts'
+
+export const forOption = (
+  help = 'act for this person, by your name for them or their account id',
+): Option => new Option('--for <name>', help)
+
+/**
+ * Looks among the wallet's labels, then the short names of the context, then account ids. Sign for
+ * each result with `wallet.account(relation)`. Its tags are `wallet.wards.tags(account)`.
+ */
+export async function findWards(
+  person: Person,
+  text: string,
+  options: PersonOptions,
+): Promise<Ward[]> {
+  const { client, wallet } = person
+  const labelled = wallet.wards.named(text)
+  if (labelled.length > 0) return labelled
+  const listed = (await listWalletWards(client, wallet)).map(
+    ({ subject: account, member, relation, label }): Ward => ({
+      account,
+      member,
+      relation,
+      label: label ?? text,
+    }),
+  )
+  const known = accountsInContext(person, text, options)
+  const named = listed.filter((ward) =>
+    known.some((each) => equalBytes(each.account, ward.account)),
+  )
+  if (named.length > 0) return named
+
+  // An officer is nobody's guardian, and acts at the officer's own institution.
+  const ownAt = (member: number): number | undefined =>
+    wallet.relations.find((each) => each.member === member && each.account)?.index
+  const atOwn = known.flatMap(({ account, member }) => {
+    const relation = ownAt(member)
+    return relation === undefined ? [] : [{ account, member, relation, label: text }]
+  })
+  if (atOwn.length > 0) return atOwn
+
+  const prefix = prefixOf(text)
+  const matches = listed
+    .map((ward) => ({ ...ward, id: toHex(ward.account) }))
+    .filter(({ id }) => prefix !== undefined && id.startsWith(prefix))
+  if (matches.length > 0) {
+    const { id: _, ...ward } = onlyMatch(new Reference('account', text), matches, '')
+    return [ward]
+  }
+  if (prefix?.length !== 64) {
+    throw new SteleError({
+      code: 'USAGE_NAME_UNKNOWN',
+      message: `you guard or represent nobody called "${plain(text)}"; \`stele guardian list\` shows who has named you`,
+    })
+  }
+  const account = fromHex(prefix)
+  await client.callSigned('identity_account', { account: prefix, consistency: 'linearizable' })
+  const { member } = await provenAccount(client, account, {})
+  return [{ account, member, relation: ownAt(member) ?? person.relation, label: text }]
+}
+
+/** The accounts of the person with this short name in the selected context. */
+export function accountsInContext(
+  { client }: Pick<Person, 'client'>,
+  name: string,
+  options: PersonOptions,
+): readonly { readonly account: Uint8Array; readonly member: number }[] {
+  const context = selectedContext(options)
+  const people = context && equalBytes(context.chain, client.chain.id) ? context.people : []
+  return people.find((each) => each.name === name.toLowerCase())?.accounts ?? []
+}

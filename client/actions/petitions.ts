@@ -1,0 +1,138 @@
+/** Starts, approves and completes petitions. Each of these actions is safe to repeat. */
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import type { PetitionAim } from '../../primitives/calls/guardians.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { signedOf } from '../charts/sources.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { clientError } from '../errors.ts'
+import { fingerprintOf, parseFingerprint } from '../family/fingerprint.ts'
+import type { PublicKeys } from '../family/fingerprint.ts'
+import { isRefusal, sendFamilyCall } from '../family/send.ts'
+import type { FamilyOptions } from '../family/send.ts'
+import { sleep } from '../platform.ts'
+import { getFamily, getPetition } from './get-family.ts'
+import type { PetitionView } from './get-family.ts'
+
+/** While it waits, a client looks this often for a veto. */
+const POLL_MS = { min: 200, max: 30_000 } as const
+/** The leader's clock may be a little behind the client's. */
+const EARLY = { attempts: 10, pauseMs: 1_000 } as const
+
+export type PetitionInput = { readonly subject: Uint8Array } & (
+  | { readonly aim: 'access' | 'takeover' }
+  | { readonly aim: 'recovery' | 'handover'; readonly keys: PublicKeys }
+)
+
+/**
+ * Asks for something, which counts as the first approval. If the same is being asked already, it
+ * approves that petition instead, so guardians need not agree on who goes first.
+ */
+export async function startPetition(
+  client: Client,
+  input: PetitionInput,
+  options: FamilyOptions = {},
+): Promise<PetitionView> {
+  const { subject } = input
+  const aim: PetitionAim =
+    'keys' in input
+      ? { kind: input.aim, value: { signKey: input.keys.signKey, sealKey: input.keys.sealKey } }
+      : { kind: input.aim, value: {} }
+  const fingerprint = 'keys' in input ? fingerprintOf(input.keys) : null
+  const { petitions } = await getFamily(client, { ...signedOf(options), subject })
+  const same = petitions.filter((each) => each.aim === aim.kind && each.fingerprint === fingerprint)
+  // A completed recovery counts, because these keys have the account already.
+  const done = fingerprint === null ? undefined : same.find(({ state }) => state === 'completed')
+  // Everyone picks the same of two that were started at once: the furthest, then the oldest.
+  const open = same.filter((each) => each.open)
+  const earlier = open.find(({ readyMs }) => readyMs !== null) ?? open.at(-1)
+  if (earlier !== undefined) return join(client, earlier, options)
+  if (done !== undefined) return done
+  const { id } = await sendFamilyCall(client, 'petition', { subject, aim }, options)
+  return getPetition(client, id, options)
+}
+
+/**
+ * Approves a petition. One for new keys needs their `fingerprint`, as heard from the patient and not
+ * as read from the petition. Throws `CLIENT_FINGERPRINT_DIFFERS`.
+ */
+export async function approvePetition(
+  client: Client,
+  { petition, fingerprint = '' }: { petition: Uint8Array; fingerprint?: string | undefined },
+  options: FamilyOptions = {},
+): Promise<PetitionView> {
+  const found = await getPetition(client, petition, options)
+  if (found.fingerprint !== null && found.fingerprint !== parseFingerprint(fingerprint))
+    throw clientError('CLIENT_FINGERPRINT_DIFFERS', { details: { petition: toHex(petition) } })
+  return join(client, found, options)
+}
+
+async function join(
+  client: Client,
+  petition: PetitionView,
+  options: FamilyOptions,
+): Promise<PetitionView> {
+  const own = client.signer(options.account).id
+  const hasApproved = petition.approvals.some((each) => equalBytes(each, own))
+  if (hasApproved && (petition.open || petition.state === 'completed')) return petition
+  await sendFamilyCall(client, 'approve', { petition: petition.id }, options)
+  return getPetition(client, petition.id, options)
+}
+
+/**
+ * Waits until the delay is over, however long that takes. Throws `CLIENT_PETITION_NOT_READY` if
+ * approvals are missing, or if the petition is vetoed or expires.
+ */
+export async function waitForPetition(
+  client: Client,
+  id: Uint8Array,
+  options: SignedOptions = {},
+): Promise<PetitionView> {
+  for (;;) {
+    const petition = await getPetition(client, id, options)
+    if (petition.state !== 'waiting') return requireReady(petition)
+    const leftMs = petition.readyMs! - client.nowMs()
+    await sleep(Math.min(Math.max(leftMs, POLL_MS.min), POLL_MS.max), options.signal)
+  }
+}
+
+/**
+ * Carries out a recovery, takeover or hand-over after its delay, and with `wait` waits for that.
+ * Any account can, but only those who may see the petition can wait. Access needs no completion,
+ * so for it this only checks or waits. Throws `CLIENT_PETITION_NOT_READY`.
+ */
+export async function completePetition(
+  client: Client,
+  id: Uint8Array,
+  { wait = false, ...options }: FamilyOptions & { readonly wait?: boolean } = {},
+): Promise<void> {
+  const look = (): Promise<PetitionView | undefined> =>
+    getPetition(client, id, options).then(requireReady, (error: unknown) => {
+      if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
+      return undefined
+    })
+  const petition = wait ? await waitForPetition(client, id, options) : await look()
+  if (petition?.state === 'completed' || petition?.aim === 'access') return
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await sendFamilyCall(client, 'complete', { petition: id }, options)
+      return
+    } catch (error) {
+      if (isRefusal(error, 'PETITION_CLOSED') && (await look())?.state === 'completed') return
+      const isEarly = petition !== undefined && isRefusal(error, 'PETITION_NOT_READY')
+      if (!isEarly || attempt === EARLY.attempts) throw error
+    }
+    await sleep(EARLY.pauseMs, options.signal)
+  }
+}
+
+function requireReady(petition: PetitionView): PetitionView {
+  const { id, state, approvals, needed, readyMs } = petition
+  if (state === 'ready' || state === 'completed') return petition
+  const details = {
+    petition: toHex(id),
+    state,
+    ...(state === 'collecting' && { approvals: approvals.length, needed }),
+    ...(state === 'waiting' && { ready: new Date(readyMs!).toISOString() }),
+  }
+  throw clientError('CLIENT_PETITION_NOT_READY', { details })
+}

@@ -1,0 +1,16 @@
+/** Where the `guardians` contract keeps its rows, for clients that prove them. */
+import { concatBytes } from './bytes.ts'
+import type { PetitionState } from './calls/guardians.ts'
+
+export const familyKey = (subject: Uint8Array): Uint8Array =>
+  concatBytes(Uint8Array.of(10, 1), subject)
+
+export const petitionKey = (petition: Uint8Array): Uint8Array =>
+  concatBytes(Uint8Array.of(10, 2), petition)
+
+/** Whether a petition has an effect, or can still get one. A veto ends exactly these. */
+export const isOpenPetition = (state: PetitionState): boolean =>
+  state === 'collecting' || state === 'waiting' || state === 'ready'
+
+/** The most that one node lists of a patient's petitions, and of the people in a guardian's care. */
+export const FAMILY_LIST_LIMITS = { openMax: 16, closedMax: 4, wardsMax: 256 } as const
