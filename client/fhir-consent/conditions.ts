@@ -139,7 +139,9 @@ function codePart({ system, code, at }: Coded, reading: Reading): Part {
     return { kinds: ['code'], tags: [at.child('code').hex(TAG_BYTES)] }
   if (system === RESOURCE_TYPE_SYSTEM || system === CONSENT_URIS.class)
     throw at.refusal('belongs in class, not in code')
-  if (currentSystem(system) === SYSTEMS.confidentiality)
+  const isTopic = [TOPICS, TOPIC_SYNONYMS, FOLDED_TOPICS].some((table) => table.has(code))
+  const current = currentSystem(system)
+  if (current === SYSTEMS.confidentiality || (current === SYSTEMS.actCode && isTopic))
     throw at.refusal('belongs in securityLabel, not in code')
   const kind = isCategorySystem(system) ? 'category' : 'code'
   return spelledPart({ kind, system, value: code }, at, reading)
