@@ -19,8 +19,8 @@ export class ChartWorld extends ContractWorld {
   readonly doctor = this.enroll(2, 'clinician', 'doctor')
   #count = 0
 
-  constructor() {
-    super(4, DEFAULT_PARAMETERS, 2)
+  constructor(genesis = {}) {
+    super(4, DEFAULT_PARAMETERS, 2, genesis)
     this.certify(2, this.doctor.account, 'role', ROLES.physician, this.timeMs + 365n * DAY_MS)
   }
 

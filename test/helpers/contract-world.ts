@@ -47,8 +47,9 @@ export class ContractWorld {
   timeMs = START_MS
   private salts = 0
 
-  constructor(members = 4, parameters: ChainParameters = DEFAULT_PARAMETERS, protocol = 1) {
-    this.genesis = { ...testGenesis(members, parameters), v: protocol }
+  constructor(members = 4, parameters: ChainParameters = DEFAULT_PARAMETERS, protocol = 1, changes: Partial<Genesis> = {}) {
+    this.genesis = { ...testGenesis(members, parameters), v: protocol, ...changes }
+    this.timeMs = this.genesis.timeMs
     this.chain = chainIdOf(this.genesis)
     genesisState(this.state, this.genesis)
   }
