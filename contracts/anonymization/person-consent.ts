@@ -8,6 +8,7 @@ import { consents, earlierTerms } from '../consent/tables.ts'
 import { readAccount, suspensions } from '../identity/accounts.ts'
 import type { Reader } from '../runtime/table.ts'
 import type { DatasetLevel } from './level.ts'
+import { directivesAsOf, permitsExport, refusesExport, type Party } from './person-directives.ts'
 
 /** What a person's consent has to carry to be in a release. */
 export interface ReleaseUse {
@@ -21,6 +22,10 @@ export interface ReleaseUse {
   /** The newest block whose consents the author went by, and the time of the release (u64 ms). */
   readonly readAtHeight: bigint
   readonly timeMs: bigint
+  /** The release is still being made, so a refusal that begins within `MAKING_MS` counts already. */
+  readonly isPlanned?: boolean
+  /** The result is the same for all who ask, so a refusal of anyone counts. */
+  readonly isForAnyone?: boolean
 }
 
 /** How long the making of a release may take, in ms: whoever withdrew earlier than that before it was claimed is not in it, whatever height its author names. */
@@ -48,16 +53,28 @@ export function termsAt(reader: Reader, { account, consent, consentVersion }: Se
  * Whether a person may be in a release: enrolled by the contributor and not suspended, with a consent that was live at `readAtHeight`, is in its period, carries the action
  * `export` and the purpose, and serves the contributor, the requester or the requester's institution. A consent that is narrowed to tags, to classes
  * without `research` or below the data set's level does not carry a table. A later suspension does not count, or a contributor could have an honest author named by it.
+ * The consent may be a directive. No directive that stood at `readAtHeight` may refuse the requester, or the contributor if the consent serves only that.
  */
-export function mayBeReleased(reader: Reader, person: SelectedPerson, { contributor, requester, requesterMember, purpose, level, readAtHeight, timeMs }: ReleaseUse): boolean {
+export function mayBeReleased(reader: Reader, person: SelectedPerson, use: ReleaseUse): boolean {
+  const { contributor, requester, requesterMember, purpose, level, readAtHeight, timeMs } = use
   const account = readAccount(reader, person.account)
   if (account?.kind !== 'patient' || account.member !== contributor) return false
   const suspension = account.suspended ? reader.get(suspensions, person.account) : undefined
   if (suspension !== undefined && !heldFor(suspension, readAtHeight, timeMs)) return false
-  const terms = termsAt(reader, person, readAtHeight, timeMs)
-  if (terms === undefined) return false
+  const directives = directivesAsOf(reader, person.account, (version) => heldFor(version, readAtHeight, timeMs))
+  const times = use.isPlanned === true ? [timeMs, timeMs + MAKING_MS] : [timeMs]
+  const isRefused = (party: Party): boolean => directives.some(({ terms }) => times.some((at) => refusesExport(terms, { party, purpose, level, timeMs: at })))
+  const asking = { account: requester, member: requesterMember }
+  if (isRefused(use.isForAnyone === true ? {} : asking)) return false
+  const cited = directives.find(({ id, version, sinceHeight }) => equalBytes(id, person.consent) && version === person.consentVersion && sinceHeight <= readAtHeight)
+  const terms = cited === undefined ? termsAt(reader, person, readAtHeight, timeMs) : undefined
+  const serves = (party: Party): boolean => (cited === undefined ? terms !== undefined && grantCarries(terms, party, use) : permitsExport(cited.terms, { party, purpose, level, timeMs }))
+  return serves(asking) || (serves({ member: contributor }) && !isRefused({ member: contributor }))
+}
+
+function grantCarries(terms: ConsentTerms, { account, member }: Party, { purpose, level, timeMs }: ReleaseUse): boolean {
   const { grantee } = terms
-  const serves = grantee.kind === 'account' ? equalBytes(grantee.value, requester) : grantee.value === contributor || grantee.value === requesterMember
+  const serves = grantee.kind === 'account' ? account !== undefined && equalBytes(grantee.value, account) : grantee.value === member
   const isNarrowed = terms.requires.length > 0 || (terms.classes.length > 0 && !terms.classes.includes('research')) || !isWithinConfidentiality(level, terms.confidentialityMax)
   return serves && !isNarrowed && coversUse(terms, { timeMs, action: 'export', purpose })
 }

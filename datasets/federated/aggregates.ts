@@ -138,7 +138,7 @@ async function linkedCells(client: Client, state: RemoteState, asked: Asked, fil
 async function consenting(client: Client, state: RemoteState, { spent, definition }: Asked, file: ContributionFile, contributor: number): Promise<readonly number[]> {
   const { committed } = await getHead(client)
   // Only consents to the institution itself count, so that the answer is the same whoever asks.
-  const use = { contributor, requester: new Uint8Array(32), requesterMember: contributor, purpose: spent.purpose, level: levelOf(definition), readAtHeight: BigInt(committed.height), timeMs: BigInt(committed.timeMs) }
+  const use = { contributor, requester: new Uint8Array(32), requesterMember: contributor, purpose: spent.purpose, level: levelOf(definition), readAtHeight: BigInt(committed.height), timeMs: BigInt(committed.timeMs), isForAnyone: true }
   const accounts = new Set((await findWilling(state, file.people, use)).map(({ person }) => toHex(person.account)))
   return file.people.flatMap(({ account }, at) => (accounts.has(toHex(account)) ? [at] : []))
 }

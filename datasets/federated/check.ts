@@ -11,9 +11,11 @@ import type { Release as LedgerRelease } from '../../contracts/anonymization/tab
 import { consents } from '../../contracts/consent/tables.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import type { SelectedPerson } from '../../primitives/calls/anonymization.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { committedRows } from './committed.ts'
 import { demandFiles } from './overlaps.ts'
+import { prefetchDirectives } from './prefetch-directives.ts'
 import { remoteState } from './remote-state.ts'
 import type { RemoteState } from './remote-state.ts'
 
@@ -27,7 +29,9 @@ export async function judgeRemotely(client: Client, release: Uint8Array, documen
   const claimed = await state.soon((reader) => reader.get(releases, release))
   if (claimed === undefined) throw new SteleError({ code: 'DATASET_NOT_FOUND', message: 'the release is not on the ledger, or is not final yet', details: { release: toHex(release) }, retryable: true })
   await demandEvidence(state, release, claimed, evidence)
-  await state.prefetch([...(await ledgerKeys(state, claimed)), ...personKeys(document)])
+  const persons = personsOf(document)
+  await state.prefetch([...(await ledgerKeys(state, claimed)), ...persons.flatMap(({ account, consent }) => [accounts.keyOf(account), consents.keyOf(consent)])])
+  await prefetchDirectives(state, persons)
   const judged = (await state.read((reader) => judgeRelease(reader, release, document, evidence)))!
   if (judged.verdict !== 'sound') return judged
   // A node that is a moment behind must not make its member blame the author, or ask for parts that are in hand.
@@ -61,10 +65,10 @@ async function ledgerKeys(state: RemoteState, { dataset, version, request }: Led
   return [datasetVersions.keyOf(dataset, version), ...contributors.map((member) => selections.keyOf(request, member))]
 }
 
-/** Keys of the persons that a document names; none when it cannot be read, which the judgement then says. */
-function personKeys(document: Uint8Array): Uint8Array[] {
+/** The persons that a document names; none when it cannot be read, which the judgement then says. */
+function personsOf(document: Uint8Array): SelectedPerson[] {
   try {
-    return readDocument(document).selections.flatMap(({ persons }) => persons.flatMap(({ account, consent }) => [accounts.keyOf(account), consents.keyOf(consent)]))
+    return readDocument(document).selections.flatMap(({ persons }) => persons)
   } catch (error) {
     if (error instanceof SteleError) return []
     throw error

@@ -17,6 +17,7 @@ import { accounts } from '../../contracts/identity/accounts.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { committedRows, committedSelections } from './committed.ts'
+import { prefetchDirectives } from './prefetch-directives.ts'
 import { remoteState } from './remote-state.ts'
 import type { RemoteState } from './remote-state.ts'
 import { refuseHiddenBreaches } from './row-spellings.ts'
@@ -72,6 +73,7 @@ async function openSelected(client: Client, form: DefinitionForm, selections: re
 
 async function checkConsents(client: Client, state: RemoteState, open: OpenRequest, selections: readonly SelectionFile[], readAtHeight: bigint): Promise<void> {
   await state.prefetch(selections.flatMap(({ persons }) => persons.flatMap(({ account, consent }) => [accounts.keyOf(account), consents.keyOf(consent)])))
+  await prefetchDirectives(state, selections.flatMap(({ persons }) => persons))
   for (const { member, persons } of selections) {
     const use = { ...(await useNow(client, open, member)), readAtHeight }
     for (const [at, person] of persons.entries()) if (!(await state.read((reader) => mayBeReleased(reader, person, use)))) throw new SteleError({ code: 'DATASET_CONSENT_ENDED', message: 'a selected person has withdrawn consent; make a new request and select again', details: { member, person: at + 1 } })

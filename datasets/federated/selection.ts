@@ -10,9 +10,11 @@ import type { OriginalRow } from '../../contracts/anonymization/originals.ts'
 import { mayBeReleased } from '../../contracts/anonymization/person-consent.ts'
 import type { ReleaseUse } from '../../contracts/anonymization/person-consent.ts'
 import { cells, DOCUMENT_LIMITS } from '../../contracts/anonymization/release-format.ts'
+import { directiveCounts, listDirectives } from '../../contracts/consent/directives.ts'
 import { consents, pairKey, pairs } from '../../contracts/consent/tables.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { prefetchDirectives } from './prefetch-directives.ts'
 import type { RemoteState } from './remote-state.ts'
 import type { OpenRequest } from './steps.ts'
 
@@ -42,7 +44,9 @@ function consentOf(reader: Reader, account: Uint8Array, use: ReleaseUse, salt: U
       if (found?.state === 'live' && mayBeReleased(reader, person, use)) return person
     }
   }
-  return undefined
+  const count = reader.get(directiveCounts, account) ?? 0
+  return listDirectives(reader, account, 0, count).filter(({ state }) => state === 'live')
+    .map(({ id, version }) => ({ salt, account, consent: id, consentVersion: version })).find((person) => mayBeReleased(reader, person, use))
 }
 
 /** A person whose consent carries the release, and that person's row. */
@@ -57,6 +61,7 @@ export async function findWilling(state: RemoteState, people: readonly PersonRow
   // Known by now, so that the consents themselves can be fetched many at a time too.
   const given = await state.read((reader) => people.flatMap(({ account }) => granteesOf(use).flatMap((grantee) => reader.get(pairs, ...pairKey(account, grantee)) ?? [])))
   await state.prefetch(given.map((consent) => consents.keyOf(consent)))
+  await prefetchDirectives(state, people)
   const willing: Willing[] = []
   for (const { account, row } of people) {
     const person = await state.read((reader) => consentOf(reader, account, use, new Uint8Array(randomBytes(32))))

@@ -47,7 +47,7 @@ export async function closeSelections(client: Client, request: Uint8Array): Prom
 /** What a contributor's persons must have consented to, as of now. */
 export async function useNow(client: Client, { asked, stored }: OpenRequest, contributor: number): Promise<ReleaseUse> {
   const { committed } = await getHead(client)
-  return { contributor, requester: asked.requester, requesterMember: asked.member, purpose: asked.purpose, level: levelOf(stored), readAtHeight: BigInt(committed.height), timeMs: BigInt(committed.timeMs) }
+  return { contributor, requester: asked.requester, requesterMember: asked.member, purpose: asked.purpose, level: levelOf(stored), readAtHeight: BigInt(committed.height), timeMs: BigInt(committed.timeMs), isPlanned: true }
 }
 
 /** What became of a release, and whose it is; one that stays unproven names nobody. */

@@ -1,0 +1,23 @@
+/** Fetches the directives of many people in a few requests, before they are judged one by one. */
+import { directiveCounts, directiveLists, directives } from '../../contracts/consent/directives.ts'
+import type { RemoteState } from './remote-state.ts'
+
+export async function prefetchDirectives(
+  state: RemoteState,
+  people: readonly { readonly account: Uint8Array }[],
+): Promise<void> {
+  await state.prefetch(people.map(({ account }) => directiveCounts.keyOf(account)))
+  const places = await state.read((reader) =>
+    people.flatMap(({ account }) =>
+      Array.from(
+        { length: reader.get(directiveCounts, account) ?? 0 },
+        (_, at) => [account, at] as const,
+      ),
+    ),
+  )
+  await state.prefetch(places.map((place) => directiveLists.keyOf(...place)))
+  const ids = await state.read((reader) =>
+    places.map((place) => reader.get(directiveLists, ...place)!),
+  )
+  await state.prefetch(ids.map((id) => directives.keyOf(id)))
+}
