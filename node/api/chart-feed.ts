@@ -7,7 +7,7 @@ import { readChart } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { liveConsents } from '../../contracts/consent/basis.ts'
 import { coversUse } from '../../contracts/consent/coverage.ts'
-import { liveDirectives } from '../../contracts/consent/directives.ts'
+import { actorFacts, liveDirectives } from '../../contracts/consent/directives.ts'
 import { consents } from '../../contracts/consent/tables.ts'
 import { readAccount, recordCount } from '../../contracts/index.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
@@ -115,5 +115,7 @@ function stampOf({ reader, timeMs }: UseSources, use: ChartUse): string {
       `${toHex(id)}/${version}/${terms.rules.map(({ from, until }) => from <= timeMs && timeMs < until).join()}`,
   )
   const counts = [reader.get(heads, subject)?.revision, recordCount(reader, subject)]
-  return [...counts, ...inForce, ...directives].join()
+  // An exception may name a role, a specialty or a group.
+  const { role, specialty, groups } = actorFacts(reader, requester, timeMs)
+  return [...counts, ...inForce, ...directives, role, specialty, ...groups.map(toHex)].join()
 }

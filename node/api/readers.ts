@@ -130,7 +130,7 @@ export class NodeReaders implements IdentityReader, RecordReader {
   async directives(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Directive>> {
     const reader = this.#reader
     const id = fromHex(patient)
-    this.#mustSee(patient, caller)
+    if (!maySeeChart(reader, id, caller)) this.#mustSee(patient, caller)
     requireCharts(this.#node.parts)
     return this.#page(page, reader.get(directiveCounts, id) ?? 0, (from, limit) => Promise.resolve(listDirectives(reader, id, from, limit).map(directiveJson)))
   }

@@ -1,16 +1,21 @@
 /** When a node may keep a patient's note. The ledger alone decides, so deleting needs no message. */
 import { heads } from '../../contracts/charts/tables.ts'
+import { directives } from '../../contracts/consent/directives.ts'
 import { consents } from '../../contracts/consent/tables.ts'
 import { readAccount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import type { ConsentTerms } from '../../primitives/calls/consent.ts'
+import { soleGrantee } from '../../primitives/calls/directive-grantee.ts'
 import { hasSignKey } from '../../privacy/patient-note.ts'
 import type { NoteHead } from './note-store.ts'
 
+/** What a note of a consent without an end gives as its end: the end of the year 9999. */
+const LATEST_MS = BigInt(Date.UTC(10_000, 0))
+
 export interface Standing {
   readonly grantee: string
-  readonly terms: ConsentTerms
+  readonly from: bigint
+  readonly until: bigint
 }
 
 /**
@@ -22,11 +27,20 @@ export function standingOf(
   { account, consent, signer }: Pick<NoteHead, 'account' | 'consent' | 'signer'>,
   nowMs: number,
 ): Standing | undefined {
-  const found = reader.get(consents, consent)
-  if (found?.state !== 'live' || !equalBytes(found.patient, account)) return undefined
-  const { terms } = found
-  if (terms.grantee.kind !== 'account' || terms.until <= BigInt(nowMs)) return undefined
+  const found = liveConsent(reader, account, consent)
+  if (found === undefined || found.until <= BigInt(nowMs)) return undefined
   if (reader.get(heads, account)?.erased === true) return undefined
-  if (!hasSignKey(readAccount(reader, account)!, signer)) return undefined
-  return { grantee: toHex(terms.grantee.value), terms }
+  return hasSignKey(readAccount(reader, account)!, signer) ? found : undefined
+}
+
+function liveConsent(reader: Reader, patient: Uint8Array, id: Uint8Array): Standing | undefined {
+  const found = reader.get(consents, id) ?? reader.get(directives, id)
+  if (found?.state !== 'live' || !equalBytes(found.patient, patient)) return undefined
+  const { terms } = found
+  if ('grantee' in terms) {
+    const { grantee, from, until } = terms
+    return grantee.kind === 'account' ? { grantee: toHex(grantee.value), from, until } : undefined
+  }
+  const [grantee, { from, until }] = [soleGrantee(terms), terms.rules[0]!]
+  return grantee && { grantee: toHex(grantee), from, until: until < LATEST_MS ? until : LATEST_MS }
 }

@@ -1,6 +1,7 @@
 /** Keeps patients' notes at every voter: it pushes new ones, polls for missed ones, and deletes. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { directives } from '../../contracts/consent/directives.ts'
 import { consents } from '../../contracts/consent/tables.ts'
 import { readAccount, readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
@@ -118,8 +119,9 @@ export class NoteService {
   ): AsyncGenerator<{ readonly note: PatientNote; readonly until: bigint }> {
     for (const consent of this.#store.consentsOf(grantee).filter((each) => each > after)) {
       const note = await this.#get(consent)
-      const terms = note && this.#standing(note)?.terms
-      if (terms === undefined || terms.from > BigInt(this.#parts.clock.nowMs())) continue
+      const terms = note && this.#standing(note)
+      // An amendment can give a directive to another person.
+      if (terms?.grantee !== grantee || terms.from > BigInt(this.#parts.clock.nowMs())) continue
       if (!readAccount(this.#reader, note!.body.account)!.suspended)
         yield { note: note!, until: terms.until }
     }
@@ -150,7 +152,7 @@ export class NoteService {
     const { signal } = this.#stopping
     const { consent } = note.body
     for (let n = 0; n < CATCH_UP.attempts && !signal.aborted; n++) {
-      if (this.#reader.get(consents, consent) !== undefined) break
+      if (this.#reader.get(consents, consent) ?? this.#reader.get(directives, consent)) break
       await sleep(CATCH_UP.pauseMs)
     }
     // This drops a held note whose key was removed, however high its number.
