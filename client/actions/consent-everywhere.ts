@@ -5,13 +5,15 @@ import type { RpcConsent } from '../../primitives/rpc-types.ts'
 import { NOTE_LIMITS } from '../../privacy/patient-note.ts'
 import { attempt, ownAccounts } from '../charts/own-accounts.ts'
 import type { OwnAccount, Retrying } from '../charts/own-accounts.ts'
-import { asListed, counterpartTest, hasSameTerms } from '../charts/same-consent.ts'
-import { isOpen, isSameGrantee, listedGrantee } from '../charts/same-consent.ts'
+import { asListed, counterpartTest, hasSameTerms, isOpen } from '../charts/same-consent.ts'
 import { signedOf } from '../charts/sources.ts'
 import { compileConsent } from '../consent-choices.ts'
 import type { ConsentChoices } from '../consent-choices.ts'
 import { sendUnlessWithdrawn } from '../consent-sequence.ts'
 import type { Client } from '../create-client.ts'
+import { storedDirectives, storedGrant } from '../directives/stored.ts'
+import { matchTarget } from '../directives/targets.ts'
+import type { AccountConsents, ConsentTarget } from '../directives/targets.ts'
 import { clientError } from '../errors.ts'
 import { collectPages } from '../pages.ts'
 import { checkHolder } from '../wallet-holder.ts'
@@ -119,41 +121,61 @@ export async function revokeConsentEverywhere(
   return summaryOf(outcomes)
 }
 
-export type RevocationTarget =
-  | { readonly consent: Uint8Array }
-  | { readonly grantee: ConsentChoices['grantee'] }
-  /** Every consent of whoever holds this one. */
-  | { readonly granteeOf: Uint8Array }
+export type RevocationTarget = ConsentTarget
 
-/** The consents that `revokeConsentEverywhere` would end, account by account. */
+/**
+ * The consents that `revokeConsentEverywhere` would end, account by account. A grantee's consents
+ * include the directives that permit that grantee alone, and never a refusal.
+ */
 export async function findConsents(
   client: Client,
   wallet: Wallet,
   target: RevocationTarget,
   options: Retrying = {},
 ): Promise<AccountOutcome[]> {
-  const own = await listAll(client, wallet, options)
+  const own = await Promise.all(
+    (await listAll(client, wallet, options)).map((each) =>
+      withStored(client, wallet, each, options),
+    ),
+  )
   const nowMs = client.nowMs()
-  const testFor = (to: number): ((consent: RpcConsent) => boolean) => {
-    if ('grantee' in target)
-      return ({ grantee }) => isSameGrantee(grantee, listedGrantee(target.grantee))
-    const wanted = toHex('consent' in target ? target.consent : target.granteeOf)
-    for (const { relation: from, consents } of own) {
-      const terms = consents.find(({ id }) => id === wanted)
-      if (terms === undefined) continue
-      if ('granteeOf' in target) return ({ grantee }) => isSameGrantee(grantee, terms.grantee)
-      return counterpartTest(wallet, { terms, from, to }, nowMs)
-    }
+  const matches = matchTarget(own, target, nowMs)
+  if (matches === undefined) {
     const details = { field: 'consent', rule: 'must be a consent of this wallet' }
     throw (
       own.find(({ error }) => error)?.error ?? clientError('CLIENT_CONSENT_INVALID', { details })
     )
   }
-  return own.map((each) => {
-    const open = each.consents.filter((consent) => isOpen(consent, nowMs))
-    const ids = open.filter(testFor(each.relation)).map(({ id }) => fromHex(id))
+  const wanted = 'consent' in target ? toHex(target.consent) : undefined
+  const [grant] = own.flatMap(({ relation: from, consents }) =>
+    consents.filter(({ id }) => id === wanted).map((terms) => ({ terms, from })),
+  )
+  return own.map((each, at) => {
+    // A grant's counterpart need not be certain: ending one too many opens nothing.
+    const ids =
+      grant === undefined
+        ? matches[at]!.map(({ id }) => id)
+        : each.consents
+            .filter((consent) => isOpen(consent, nowMs))
+            .filter(counterpartTest(wallet, { ...grant, to: each.relation }, nowMs))
+            .map(({ id }) => fromHex(id))
     return outcomeOf(each, ids, each.error)
   })
+}
+
+async function withStored(
+  client: Client,
+  wallet: Wallet,
+  own: Listed,
+  options: Retrying,
+): Promise<Listed & AccountConsents> {
+  const { relation, member, account } = own
+  const tags = wallet.relations[relation]!.tagKey && wallet.tags(relation)
+  const at = { patient: account.id, member, account, tags }
+  const grants = own.consents.map((each) => storedGrant(each, account.id, tags))
+  const listed = own.error ?? (await attempt(() => storedDirectives(client, at, options), options))
+  if (listed instanceof SteleError) return { ...own, tags, stored: grants, error: listed }
+  return { ...own, tags, stored: [...grants, ...listed] }
 }
 
 function outcomeOf(

@@ -3,10 +3,10 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { directiveTerms } from '../../primitives/calls/directives.ts'
 import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { decode } from '../../primitives/codec.ts'
-import { errorCode } from '../../primitives/error.ts'
 import { signedOf } from '../charts/sources.ts'
 import { sendUnlessWithdrawn, sendUntilAccepted } from '../consent-sequence.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
+import { explainMissingVote } from '../packs/decide-chart.ts'
 import { collectPages } from '../pages.ts'
 import type { ConsentOptions, ForPatient } from './consent.ts'
 import { sendAndWait } from './wait-for-receipt.ts'
@@ -60,13 +60,7 @@ export async function setDirective(
         { contract: 'consent', call: 'direct', args: { ...args, seq, replaces: replaces ?? null } },
         { everywhere, ...options, waitMs },
       ),
-  ).catch(async (error: unknown) => {
-    // Asked only now, so that no single node can stop a refusal.
-    const [listed] = await Promise.allSettled([listDirectives(client, signedOf(options))])
-    const isEarly =
-      listed.status === 'rejected' && errorCode(listed.reason) === 'UPGRADE_VOTE_MISSING'
-    throw isEarly ? listed.reason : error
-  })
+  ).catch(explainMissingVote)
   const version = (replaces?.version ?? 0) + 1
   return { consent: replaces?.consent ?? receipt.id, version, receipt }
 }

@@ -10,7 +10,9 @@ import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { collectConfirmations } from '../packs/erasure-receipts.ts'
 import { sleep } from '../platform.ts'
+import { hasEffect } from '../directives/stored.ts'
 import { listConsents, revokeConsent } from './consent.ts'
+import { listDirectives } from './directives.ts'
 import { getStateProof } from './get-state-proof.ts'
 import { getChartLog } from './store-entries.ts'
 import { sendAndWait } from './wait-for-receipt.ts'
@@ -104,6 +106,10 @@ export async function erasePatient(
   const revoked = consents
     .filter(({ status, until }) => status === 'active' && until > client.nowMs())
     .map(({ id }) => fromHex(id))
+  // A directive that only refuses stays. One that permits could still carry a data set release.
+  const directives = equalBytes(subject, own) ? await listDirectives(client, options) : []
+  for (const { id, status, terms } of directives)
+    if (status === 'active' && hasEffect(terms, 'permit')) revoked.push(id)
   for (const consent of revoked) await revokeConsent(client, consent, options)
   return { isNew, erasures: erasures.filter(({ all }) => all), revoked }
 }

@@ -134,12 +134,22 @@ export class ChartReading {
     const {
       subject,
       purpose,
+      localPurpose,
       details,
       action = 'read',
       auditors = [],
       capacity = 'self',
     } = this.#input
-    const asked = { subject, purpose, details, action, auditors, capacity, ...selection }
+    const asked = {
+      subject,
+      purpose,
+      details,
+      action,
+      auditors,
+      capacity,
+      ...(localPurpose && { localPurpose }),
+      ...selection,
+    }
     const { decided, deposit } = await decideChart(client, asked, this.#options)
     const { request, decision, next } = decided
     this.#requests.push(request)

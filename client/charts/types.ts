@@ -17,7 +17,10 @@ export const CHART_READ_DEFAULTS = {
 export interface ChartInput
   extends
     ChartFilter,
-    Pick<ChartRequestInput, 'subject' | 'purpose' | 'details' | 'action' | 'part' | 'auditors'> {
+    Pick<
+      ChartRequestInput,
+      'subject' | 'purpose' | 'localPurpose' | 'details' | 'action' | 'part' | 'auditors'
+    > {
   /**
    * Default: `self`, which is one's own chart or a consent. `emergency` needs the purpose BTG, and
    * `guardian` needs FAMRQT or PWATRNY. For format 1 records the ledger infers it from the purpose.

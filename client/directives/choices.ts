@@ -19,6 +19,9 @@ import { compilePeriod, dayStart, invalid } from '../consent-choices.ts'
 import { chosen, dataConditions, levelCondition } from './data-choices.ts'
 import type { Coding, DataChoices } from './data-choices.ts'
 
+/** The ledger has only a hash of a group's name, so the dictionary keeps the name under this system. */
+export const GROUP_SYSTEM = 'urn:stele:staff-group'
+
 export type ActorChoice =
   | { readonly account: Uint8Array }
   /** Every account that this institution enrolled, or with `group`, those in one of its groups. */
@@ -87,12 +90,14 @@ export function compileRule(
     parent,
     effect,
     ...periodOf(choices, nowMs),
-    actors: chosen('actors', choices.actors, 32).map(actorOf),
+    actors: chosen('actors', choices.actors, 32).map((each) => actorOf(each, tags)),
     actions: chosen('actions', choices.actions, RULE_ACTIONS.length, RULE_ACTIONS),
     purposes: chosen('purposes', choices.purposes, 16, PURPOSES),
-    localPurposes: chosen('localPurposes', choices.localPurposes, 16).map(({ system, code }) =>
-      localPurposeId(system, code),
-    ),
+    localPurposes: chosen('localPurposes', choices.localPurposes, 16).map(({ system, code }) => {
+      // As the FHIR compiler does, so that the purpose can be shown and exported by name.
+      tags?.add({ kind: 'category', system, value: code })
+      return localPurposeId(system, code)
+    }),
     labels: max === undefined ? null : levelsUpTo(max),
     filters: dataConditions(choices, tags),
   }
@@ -114,12 +119,21 @@ function periodOf({ from, days, until }: RuleChoices, nowMs: number): Pick<Rule,
   )
 }
 
-export function actorOf(choice: ActorChoice): Actor {
+/** A plain name stands for `Group/NAME`. Throws `CLIENT_CONSENT_INVALID`. */
+export function groupReference(name: string): string {
+  if (!/^[^\s\p{C}]{1,256}$/u.test(name))
+    throw invalid('group', 'must be a name or a FHIR reference, without spaces')
+  return /[/:?]/.test(name) ? name : `Group/${name}`
+}
+
+export function actorOf(choice: ActorChoice, tags?: TagDictionary): Actor {
   if ('account' in choice) return { kind: 'account', value: choice.account }
   if ('member' in choice) {
     const { member, group } = choice
     if (group === undefined) return { kind: 'member', value: member }
-    return { kind: 'group', value: { member, group: groupId(group) } }
+    const value = groupReference(group)
+    tags?.add({ kind: 'source', system: GROUP_SYSTEM, value })
+    return { kind: 'group', value: { member, group: groupId(value) } }
   }
   const [kind, table, name] =
     'role' in choice

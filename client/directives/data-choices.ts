@@ -2,18 +2,21 @@
 import type { Condition } from '../../primitives/calls/directives.ts'
 import { COARSE_CLASSES, CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
 import type { CoarseClass, Confidentiality } from '../../primitives/calls/labels.ts'
+import { SteleError } from '../../primitives/error.ts'
 import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
 import { withCanonicalCodes } from '../canonical-codes.ts'
 import { invalid, meaningsOf } from '../consent-choices.ts'
 import { findMisspelling } from '../consent-spelling.ts'
 import { clientError } from '../errors.ts'
+import { canonicalCondition, readDates, topicMeaning } from '../fhir-consent/conditions.ts'
+import { Element } from '../fhir-consent/element.ts'
+import type { Period } from '../fhir-consent/periods.ts'
+import { TAG_SYSTEMS } from '../fhir-consent/vocabulary.ts'
 
-export const TOPIC_SYSTEM = 'http://terminology.hl7.org/CodeSystem/v3-ActCode'
-const REFERENCE_SYSTEM = 'urn:stele:fhir-reference'
 const LIST_MAX = 64
 const FILTERS_MAX = 6
 
-/** The HL7 sensitivity category that stands for each topic. A category's first name is shown. */
+/** The HL7 sensitivity category that stands for each topic. */
 export const TOPIC_CODES = {
   hiv: 'HIV',
   sti: 'STD',
@@ -41,6 +44,9 @@ export interface DataChoices {
   readonly topics?: readonly Topic[] | undefined
   /** References as the records have them, such as `Practitioner/123`. */
   readonly authors?: readonly string[] | undefined
+  /** The first and last clinical date, as `YYYY-MM-DD`, `YYYY-MM` or `YYYY`. Either may be left out. */
+  readonly dataFrom?: string | undefined
+  readonly dataUntil?: string | undefined
 }
 
 /** The items without repeats. An empty list is refused, because in a rule it would mean "all". */
@@ -58,9 +64,30 @@ export function chosen<T>(
   return distinct
 }
 
-const EMPTY: Condition = { levels: [], classes: [], kinds: [], tags: [], doubtful: [] }
+export const NO_CONDITION: Condition = {
+  levels: [],
+  classes: [],
+  kinds: [],
+  tags: [],
+  doubtful: [],
+}
 
-export const levelCondition = (levels: Confidentiality[]): Condition => ({ ...EMPTY, levels })
+export const levelCondition = (levels: Confidentiality[]): Condition => ({
+  ...NO_CONDITION,
+  levels,
+})
+
+export const isAboutDates = ({ kinds }: Condition): boolean => kinds.includes('year')
+
+export function dateCondition(period: Period, tags: TagDictionary): Condition {
+  try {
+    return readDates(new Element(period, ''), { tagOf: tags.tagOf, warn() {} })
+  } catch (error) {
+    if (!(error instanceof SteleError) || error.code !== 'CLIENT_CONSENT_UNSUPPORTED') throw error
+    const { path, rule } = error.details
+    throw invalid(path === '.start' ? 'dataFrom' : 'dataUntil', String(rule))
+  }
+}
 
 export function dataConditions(choices: DataChoices, tags: TagDictionary | undefined): Condition[] {
   const [types, codes] = meaningsOf({
@@ -83,23 +110,33 @@ export function dataConditions(choices: DataChoices, tags: TagDictionary | undef
   const groups: TagMeaning[][] = [
     types,
     withCanonicalCodes(codes, 2 * LIST_MAX),
-    [...new Set(topics)].map((value) => ({ kind: 'topic', system: TOPIC_SYSTEM, value })),
-    authors.map((value) => ({ kind: 'author', system: REFERENCE_SYSTEM, value })),
+    [...new Set(topics)].map(topicMeaning),
+    authors.map((value) => ({ kind: 'author', system: TAG_SYSTEMS.reference, value })),
   ]
-  const tagOf = (meaning: TagMeaning): Uint8Array => {
-    if (tags !== undefined) return tags.add(meaning)
+  const dictionary = (): TagDictionary => {
+    if (tags !== undefined) return tags
     throw invalid('tags', "a rule about a kind of data needs the patient's tag key")
   }
+  // Topics are found again by trial, and release 0.1.0 cannot open a wallet that lists one.
+  const tagOf = (meaning: TagMeaning): Uint8Array =>
+    meaning.kind === 'topic' ? dictionary().tagOf(meaning) : dictionary().add(meaning)
   const classes = chosen('classes', choices.classes, LIST_MAX, COARSE_CLASSES)
   const levels = chosen('levels', choices.levels, LIST_MAX, CONFIDENTIALITIES)
+  const { dataFrom: start, dataUntil: end } = choices
+  const period = { ...(start !== undefined && { start }), ...(end !== undefined && { end }) }
   const conditions = [
     ...groups
       .filter((group) => group.length > 0)
-      .map((group) => ({ ...EMPTY, kinds: [group[0]!.kind], tags: group.map(tagOf) })),
-    ...(classes.length > 0 ? [{ ...EMPTY, classes }] : []),
+      .map((group) => ({
+        ...NO_CONDITION,
+        kinds: [group[0]!.kind],
+        tags: group.map(tagOf),
+      })),
+    ...((start ?? end) === undefined ? [] : [dateCondition(period, dictionary())]),
+    ...(classes.length > 0 ? [{ ...NO_CONDITION, classes }] : []),
     ...(levels.length > 0 ? [levelCondition(levels)] : []),
   ]
   if (conditions.length > FILTERS_MAX)
     throw invalid('data', `one rule can limit data in at most ${FILTERS_MAX} ways`)
-  return conditions
+  return conditions.map(canonicalCondition)
 }

@@ -1,0 +1,29 @@
+/** Looks up the names of the people and institutions that consents mention. */
+import { toHex } from '../../primitives/bytes.ts'
+import type { Actor, DirectiveTerms } from '../../primitives/calls/directives.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { getDirectories } from './get-directories.ts'
+
+/** For `describeConsent`. The names come from the verified staff directories. */
+export async function findActorNames(
+  client: Client,
+  consents: readonly DirectiveTerms[],
+  options: SignedOptions = {},
+): Promise<(actor: Actor) => string | undefined> {
+  const actors = consents.flatMap(({ rules }) => rules.flatMap((rule) => rule.actors))
+  if (actors.length === 0) return () => undefined
+  const wanted = new Set(
+    actors.flatMap(({ kind, value }) => (kind === 'account' ? toHex(value) : [])),
+  )
+  const filter = ({ account }: { account: Uint8Array }): boolean => wanted.has(toHex(account))
+  const names = new Map<string | number, string>()
+  for (const { member, memberName, staff } of await getDirectories(client, {
+    ...options,
+    filter,
+  })) {
+    names.set(member, memberName)
+    for (const { account, name } of staff) names.set(toHex(account), `${name} (${memberName})`)
+  }
+  return ({ kind, value }) =>
+    kind === 'account' ? names.get(toHex(value)) : kind === 'member' ? names.get(value) : undefined
+}

@@ -1,0 +1,88 @@
+/** Picks the consents that a revocation or an amendment means, at each of a patient's accounts. */
+import { equalBytes } from '../../primitives/bytes.ts'
+import type { Actor } from '../../primitives/calls/directives.ts'
+import type { ConsentChoices } from '../consent-choices.ts'
+import { actorOf } from './choices.ts'
+import { isCurrent, meansTheSame, translated } from './stored.ts'
+import type { PatientAccount, StoredConsent } from './stored.ts'
+
+export type ConsentTarget =
+  | { readonly consent: Uint8Array }
+  | { readonly grantee: ConsentChoices['grantee'] }
+  /** Every consent of whoever holds this one. */
+  | { readonly granteeOf: Uint8Array }
+
+export interface AccountConsents extends Pick<PatientAccount, 'tags'> {
+  readonly stored: readonly StoredConsent[]
+}
+
+/** The one person or institution that the root permits. A refusal has none. */
+export function granteeOf({ terms }: StoredConsent): ConsentChoices['grantee'] | undefined {
+  const { effect, actors } = terms.rules[0]!
+  if (effect !== 'permit' || actors.length !== 1) return undefined
+  const { kind, value } = actors[0]!
+  return kind === 'account' ? { account: value } : kind === 'member' ? { member: value } : undefined
+}
+
+const isSameActor = (a: Actor, b: Actor): boolean =>
+  a.kind === 'account' && b.kind === 'account'
+    ? equalBytes(a.value, b.value)
+    : a.kind === 'member' && b.kind === 'member' && a.value === b.value
+
+export function findById<T extends AccountConsents>(
+  accounts: readonly T[],
+  id: Uint8Array,
+): { readonly at: T; readonly consent: StoredConsent } | undefined {
+  for (const at of accounts) {
+    const consent = at.stored.find((each) => equalBytes(each.id, id))
+    if (consent !== undefined) return { at, consent }
+  }
+  return undefined
+}
+
+/**
+ * For each account, the current consents that the target means. A counterpart must be certain,
+ * because ending one refusal too many would open data. Undefined if no account has the id.
+ */
+export function matchTarget(
+  accounts: readonly AccountConsents[],
+  target: ConsentTarget,
+  nowMs: number,
+): StoredConsent[][] | undefined {
+  const select = (test: (each: StoredConsent, at: AccountConsents) => boolean): StoredConsent[][] =>
+    accounts.map((at) => at.stored.filter((each) => isCurrent(each, nowMs) && test(each, at)))
+  const ofGrantee = (wanted: ConsentChoices['grantee'] | undefined): StoredConsent[][] =>
+    select((each) => {
+      const grantee = granteeOf(each)
+      return Boolean(wanted && grantee && isSameActor(actorOf(wanted), actorOf(grantee)))
+    })
+  if ('grantee' in target) return ofGrantee(target.grantee)
+  const found = findById(accounts, 'consent' in target ? target.consent : target.granteeOf)
+  if (found === undefined) return undefined
+  if ('granteeOf' in target) return ofGrantee(granteeOf(found.consent))
+  const { terms, kind } = found.consent
+  const there = new Map(
+    accounts.map((at) => [at, at === found.at ? terms : translated(terms, found.at.tags, at.tags)]),
+  )
+  return select((each, at) => {
+    const wanted = there.get(at)
+    return each.kind === kind && wanted !== undefined && meansTheSame(each.terms, wanted, nowMs)
+  })
+}
+
+/** Current directives that permit this grantee among others, which revoking by grantee leaves. */
+export function sharedPermits(
+  stored: readonly StoredConsent[],
+  grantee: ConsentChoices['grantee'],
+  nowMs: number,
+): StoredConsent[] {
+  const wanted = actorOf(grantee)
+  return stored.filter(
+    (each) =>
+      isCurrent(each, nowMs) &&
+      each.terms.rules.some(
+        ({ effect, actors }) =>
+          effect === 'permit' && actors.some((actor) => isSameActor(actor, wanted)),
+      ),
+  )
+}
