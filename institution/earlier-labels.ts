@@ -50,7 +50,21 @@ export class EarlierLabels {
    * import and returns all of them in one step, so of two imports at once, one sees the other.
    */
   async apply(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
-    const labels = await this.#remember({
+    return this.#raise(resources, await this.#remember(this.#labelsOf(resources)))
+  }
+
+  /** As `apply`, but the custodian learns nothing. */
+  async preview(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
+    const earlier = await this.#remember({ verdicts: [], resources: [] })
+    const added = this.#labelsOf(resources)
+    return this.#raise(resources, {
+      verdicts: [...earlier.verdicts, ...added.verdicts],
+      resources: [...earlier.resources, ...added.resources],
+    })
+  }
+
+  #labelsOf(resources: readonly PlannedResource[]): RememberedLabels {
+    return {
       verdicts: resources.flatMap(({ leaves }) => leaves.map(toRemembered)),
       resources: resources.map(({ name, former, citedAs, cites }) => ({
         ...this.#entry(name, null),
@@ -60,10 +74,14 @@ export class EarlierLabels {
         citedAs: citedAs.map(wellFormed),
         cites: cites.map(wellFormed),
       })),
-    })
+    }
+  }
+
+  #raise(resources: readonly PlannedResource[], labels: RememberedLabels): PlannedResource[] {
     const inherited = new Map<string, number>()
     for (const [{ source, name }, level] of inheritedLevels(labels)) {
-      if (source === wellFormed(this.#scope.source.value)) inherited.set(name, level)
+      if (source === wellFormed(this.#scope.source.value))
+        inherited.set(name, level | (inherited.get(name) ?? 0))
     }
     return resources.map((resource) => {
       const planned = packLevel(resource)

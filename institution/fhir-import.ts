@@ -10,9 +10,10 @@ import { errorCode } from '../primitives/error.ts'
 import { groupBy } from '../primitives/group-by.ts'
 import { createTagDictionary } from '../privacy/tags.ts'
 import { closeEntries } from './close-entries.ts'
+import { collectable, resolverAmong } from './collection.ts'
 import { importDirectory, isForDirectory } from './directory.ts'
 import { EarlierLabels, type OpenRecord } from './earlier-labels.ts'
-import { resourceSelector, routePatients } from './import-routing.ts'
+import { findRoutes, resourceSelector, routePatients } from './import-routing.ts'
 import type { Route, RoutingOptions, UnroutedPatient } from './import-routing.ts'
 import type { Institution } from './institution.ts'
 import { importPacked, type PackImportOptions } from './pack-import.ts'
@@ -53,6 +54,8 @@ export interface FhirImportResult {
     readonly erased: number
     readonly directory: number
   }
+  /** How many resources were left out, because the patient has forbidden their collection. */
+  readonly refused: number
   readonly warnings: readonly string[]
 }
 
@@ -110,8 +113,8 @@ export async function importFhir(
     }
   }
   if (refusals.length > 0) throw refusals[0]
-  const { stillOpen, relabelled, skipped } = run
-  return { unrouted, stillOpen: stillOpen.flat(), relabelled, skipped, warnings: all }
+  const { stillOpen, relabelled, skipped, refused } = run
+  return { unrouted, stillOpen: stillOpen.flat(), relabelled, skipped, refused, warnings: all }
 }
 
 /** Stores the accounts of one import, and collects what its result reports. */
@@ -121,6 +124,7 @@ class ImportRun {
   /** The names of resources without a patient that went into a patient's account. */
   readonly placed = new Set<string>()
   relabelled = 0
+  refused = 0
   readonly #parts: Parts
   readonly #options: FhirImportOptions
   readonly #resolve: Resolver
@@ -134,7 +138,7 @@ class ImportRun {
   async storeFormatOne(route: Route, selected: readonly PlannedResource[]): Promise<void> {
     const { client, door, member } = this.#parts
     const scope = this.#scopeOf(route)
-    const { labels, resources } = await this.#begin(scope, selected)
+    const { labels, resources } = await this.#begin(scope, selected, 1)
     const levels = new Map<string, Confidentiality>()
     const given = { ...scope, custodian: member, resources, format: 1 } as const
     await importResources({ client, keyStore: door }, given, (stored, version) => {
@@ -147,12 +151,13 @@ class ImportRun {
 
   async storePacks(route: Route, selected: readonly PlannedResource[]): Promise<void> {
     const scope = this.#scopeOf(route)
-    const { labels, resources } = await this.#begin(
-      scope,
-      await this.#withoutDirectory(scope, selected),
-    )
+    const own = await this.#withoutDirectory(scope, selected)
+    const { labels, resources } = await this.#begin(scope, own, 2)
     const erasedBefore = this.skipped.erased
-    await importPacked(this.#parts, scope, recognise(resources), this.#callbacks(scope.subject))
+    await importPacked(this.#parts, scope, recognise(resources), {
+      ...this.#callbacks(scope.subject),
+      ...(resources.length < own.length && { resolve: resolverAmong(own, this.#resolve) }),
+    })
     const open = await closeEntries(this.#parts, scope, await labels.needs(), (count) => {
       this.relabelled += count
     })
@@ -200,10 +205,13 @@ class ImportRun {
   async #begin(
     scope: RecordScope,
     selected: readonly PlannedResource[],
+    format: 1 | 2,
   ): Promise<{ labels: EarlierLabels; resources: PlannedResource[] }> {
     for (const { owner, name } of selected) if (owner === 'directory') this.placed.add(name)
     const labels = new EarlierLabels(scope, this.#parts)
-    const resources = await labels.apply(selected)
+    const kept = await collectable(this.#parts, scope, selected, { format, resolve: this.#resolve })
+    this.refused += selected.length - kept.length
+    const resources = await labels.apply(kept)
     this.#options.onAccount?.(scope.subject, resources)
     return { labels, resources }
   }
@@ -221,4 +229,25 @@ class ImportRun {
       onProgress: (sent, total) => onProgress?.(subject, sent, total),
     }
   }
+}
+
+/** How many resources `importFhir` would leave out. It changes nothing. */
+export async function previewRefusals(
+  institution: Parts,
+  plan: ImportPlan,
+  options: RoutingOptions,
+): Promise<{ readonly refused: number; readonly unrouted: number }> {
+  const { client } = institution
+  const { routes, unrouted } = await findRoutes(institution, plan, options)
+  const isPacked = await canPack(client)
+  const [select, resolve] = [resourceSelector(plan, isPacked), resolverOf(plan.directory())]
+  let refused = 0
+  for (const route of routes) {
+    const { subject, tagKey } = route
+    const format = isPacked && (await canPack(client, { subject })) ? 2 : 1
+    const own = select(route).filter((each) => format === 1 || !isForDirectory(each))
+    const scope = { subject, tags: createTagDictionary(tagKey), source: options.source }
+    refused += own.length - (await collectable(institution, scope, own, { format, resolve })).length
+  }
+  return { refused, unrouted: unrouted.length }
 }

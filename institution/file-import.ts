@@ -5,6 +5,7 @@ import type { CustodianDoorClient } from '../custodian/socket-client.ts'
 import type { Coding } from '../interop/fhir/codings.ts'
 import { idInChart } from '../primitives/calls/pack-labels.ts'
 import { appendEntries, changeChart } from './chart-writes.ts'
+import { requireCollectable } from './collection.ts'
 import type { StoredRecord } from './record-import.ts'
 import type { RecordScope } from './record-lookup.ts'
 import { taggerOf, typeAndCodes } from './resource-entry.ts'
@@ -34,6 +35,8 @@ export async function importFile(
     tags: meanings.map(taggerOf(tags)),
     descriptor: encodeDescriptor({ resourceType, codes, confidentiality: rest.confidentiality }),
   }
+  const kinds = ['type', 'code', 'source'] as const
+  await requireCollectable(parts, subject, entry, kinds)
   // First, because a second run would store the file twice.
   await retry(parts.client, () => parts.door.backUp(subject))
   return changeChart(parts, subject, async (chart) => {
@@ -46,7 +49,7 @@ export async function importFile(
     }
     await withScratchSpools((spool) =>
       appendEntries(parts, chart, {
-        kinds: ['type', 'code', 'source'],
+        kinds,
         entries: [entry],
         spool,
         onStored: (_entry, result) => (stored = result),

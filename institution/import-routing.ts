@@ -43,15 +43,12 @@ export interface Routing {
   readonly warnings: readonly string[]
 }
 
-/**
- * When this returns, the custodian has accepted and remembered every routed patient.
- * Throws `FHIR_SEVERAL_PATIENTS`, `PATIENT_MISMATCH` or `USAGE_SUBJECT`.
- */
-export async function routePatients(
+/** Finds each patient's account. The custodian remembers nothing. */
+export async function findRoutes(
   { client, door }: Pick<Institution, 'client' | 'door'>,
   plan: ImportPlan,
-  { subject: given, samePerson, source }: RoutingOptions,
-): Promise<Routing> {
+  { subject: given, source }: RoutingOptions,
+): Promise<Omit<Routing, 'warnings'>> {
   const routes: Route[] = []
   const unrouted: UnroutedPatient[] = []
   const addRoute = async (subject: Uint8Array, patient?: PlannedPatient): Promise<void> => {
@@ -74,7 +71,20 @@ export async function routePatients(
       }
     }
   }
+  return { routes, unrouted }
+}
 
+/**
+ * When this returns, the custodian has accepted and remembered every routed patient.
+ * Throws `FHIR_SEVERAL_PATIENTS`, `PATIENT_MISMATCH` or `USAGE_SUBJECT`.
+ */
+export async function routePatients(
+  { client, door }: Pick<Institution, 'client' | 'door'>,
+  plan: ImportPlan,
+  options: RoutingOptions,
+): Promise<Routing> {
+  const { subject: given, samePerson, source } = options
+  const { routes, unrouted } = await findRoutes({ client, door }, plan, options)
   const warnings: string[] = []
   const mode = given !== undefined && samePerson === true ? 'confirm' : 'add'
   for (const { subject, patient } of routes) {

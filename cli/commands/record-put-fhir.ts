@@ -102,6 +102,7 @@ function countText(counts: Counts, result: FhirImportResult): string {
     part('; ', alreadyStored(counts, result), 'already stored'),
     part('; ', skipped.withdrawn, 'withdrawn earlier and not stored again'),
     part('; ', skipped.erased, 'erased earlier and not stored again'),
+    part('; ', result.refused, 'left out, because the patient forbids their collection'),
     part('; ', relabelled, 'of earlier imports closed, because they cite sensitive data'),
   ].join('')
 }
@@ -157,6 +158,7 @@ function resultJson(
     inDirectory,
     withdrawn: skipped.withdrawn,
     erased: skipped.erased,
+    refused: result.refused,
     relabelled,
     unrouted: unrouted.map(({ patient, accounts }) => ({
       reference: patient.reference,

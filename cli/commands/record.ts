@@ -21,6 +21,8 @@ import { mustBeWritable } from '../../host/files.ts'
 import { openInput } from '../../host/large-input.ts'
 import { importOptions, withPlan } from '../support/import-options.ts'
 import type { ImportOptions } from '../support/import-options.ts'
+import { requireCollectable } from '../../institution/collection.ts'
+import { typeAndCodes } from '../../institution/resource-entry.ts'
 import { importFile } from '../../institution/file-import.ts'
 import { requirePatient, requireTagKey } from '../../institution/identity-check.ts'
 import { storeRecord } from '../../institution/record-import.ts'
@@ -156,7 +158,9 @@ async function putFile(desk: Institution, { subject, file, type, code = [], clas
   const section: SectionInput = { plaintext: content, class: coarse, confidentiality, meanings: [{ kind: 'type', system: RESOURCE_TYPE_SYSTEM, value: type }, ...codes] }
   const descriptor = new TextEncoder().encode(JSON.stringify(described))
   const provenance = { activity: 'create', author: SOURCE, source: SOURCE, recordedAtMs: Date.now() } as const
-  const { record, version, height } = format !== 1 && await canPack(desk.client, { subject, isRequired: format === 2 })
+  const isPacked = format !== 1 && await canPack(desk.client, { subject, isRequired: format === 2 })
+  if (!isPacked) await requireCollectable(desk, subject, { ...section, tags: typeAndCodes(type, described.codes).map((meaning) => tags.tagOf(meaning)) }, ['type'])
+  const { record, version, height } = isPacked
     ? await importFile(desk, { subject, tags, source: SOURCE }, { ...described, content, class: coarse, confidentiality })
     : await storeRecord({ client: desk.client, keyStore: desk.door }, { subject, tags, descriptor, sections: [section], custodians: [desk.member], provenance })
   if (json === true) printJson({ record: toHex(record), version, height })
