@@ -38,6 +38,7 @@ interface ChartCommandOptions extends PersonOptions {
   readonly reason?: string
   readonly action: Action
   readonly purpose: Purpose
+  readonly localPurpose?: { readonly system: string; readonly code: string }
   readonly auditor?: readonly Uint8Array[]
   readonly type?: readonly string[]
   readonly code?: ChartFilter['codes']
@@ -84,6 +85,11 @@ export function register(program: Command): void {
         .default('TREAT'),
     )
     .option(
+      '--local-purpose <system|code>',
+      'a narrower purpose that the consent names, such as one study',
+      localCode,
+    )
+    .option(
       '--auditor <hex>',
       'public encryption key of a further auditor who may read --details, repeatable',
       collect(hexBytes(32)),
@@ -111,6 +117,12 @@ function code(text: string): { system?: string; code: string } {
   const at = text.lastIndexOf('|')
   if (at === text.length - 1) throw new InvalidArgumentError('Expected system|code, or a code.')
   return { ...(at > 0 && { system: text.slice(0, at) }), code: text.slice(at + 1) }
+}
+
+function localCode(text: string): { system: string; code: string } {
+  const at = text.lastIndexOf('|')
+  if (at < 1 || at === text.length - 1) throw new InvalidArgumentError('Expected system|code.')
+  return { system: text.slice(0, at), code: text.slice(at + 1) }
 }
 
 function date(text: string): string {
@@ -156,7 +168,15 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
             : await ownParts(person, isRelationGiven(command))
     const chart = await readMergedChart(
       client,
-      { accounts: parts, action, purpose, details, auditors, ...filter },
+      {
+        accounts: parts,
+        action,
+        purpose,
+        details,
+        auditors,
+        ...filter,
+        ...(options.localPurpose && { localPurpose: options.localPurpose }),
+      },
       { ...(wait !== undefined && { keyWaitMs: wait * 1000 }), onProgress },
     )
     report(chart, parts, options, isNarrowed(filter))

@@ -8,12 +8,17 @@ import {
 import type { Everywhere, RevocationTarget } from '../../client/actions/consent-everywhere.ts'
 import { sendPatientNote } from '../../client/actions/send-patient-note.ts'
 import { attempt } from '../../client/charts/own-accounts.ts'
+import { asListed } from '../../client/charts/same-consent.ts'
+import { compileConsent } from '../../client/consent-choices.ts'
 import type { ConsentChoices } from '../../client/consent-choices.ts'
+import { grantAsDirective } from '../../client/directives/stored.ts'
 import type { Holder } from '../../client/wallet-holder.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { counted } from '../support/chart-text.ts'
 import type { Person, PersonOptions } from '../support/command-options.ts'
+import { ownAccountsOf } from '../support/consent-accounts.ts'
+import { warningsAbout } from '../support/consent-text.ts'
 import { EXIT, explain, print, printJson, say, suggest, table } from '../support/output.ts'
 import { hospitalName } from '../support/patient-accounts.ts'
 
@@ -42,6 +47,8 @@ export async function grantEverywhere(
     )
     for (const [i, { index }] of tagged.entries())
       await person.remember(wallet.tags(index).meanings().slice(known[i]), index)
+    for (const { relation, consents } of result.accounts)
+      for (const id of consents) await warnOfRefusals(person, relation, id, choices)
     if ('member' in choices.grantee) say(NO_NOTE_FOR_MEMBERS)
     else if ((holder ?? wallet.holder) === undefined)
       say('note: the grantee sees no name for you; to add one, run this again with --name')
@@ -54,26 +61,25 @@ export async function grantEverywhere(
   }
 }
 
+/** Returns what it revoked. */
 export async function revokeEverywhere(
   person: Person,
   target: RevocationTarget,
   options: PersonOptions,
-): Promise<void> {
+): Promise<Uint8Array[]> {
   const { client, wallet } = person
-  try {
-    const result = await revokeConsentEverywhere(client, wallet, target).catch((error: unknown) => {
-      if (!(error instanceof SteleError) || error.code !== 'CLIENT_CONSENT_INVALID') throw error
-      const message = 'no account of this wallet has a consent with this id'
-      throw new SteleError({ code: 'CONSENT_NOT_FOUND', message, cause: error })
-    })
-    await report(person, result, options, (count, failed) =>
-      failed ? 'NOT fully revoked' : count === 0 ? 'nothing left to revoke' : 'revoked',
-    )
-    if (result.complete && 'consent' in target) await noteOtherConsents(person, target.consent)
-  } finally {
-    await client.transport.close()
-  }
+  const result = await revokeConsentEverywhere(client, wallet, target).catch((error: unknown) => {
+    if (!(error instanceof SteleError) || error.code !== 'CLIENT_CONSENT_INVALID') throw error
+    const message = 'no account of this wallet has a consent with this id'
+    throw new SteleError({ code: 'CONSENT_NOT_FOUND', message, cause: error })
+  })
+  await report(person, result, options, revocationStatus)
+  if (result.complete && 'consent' in target) await noteOtherConsents(person, target.consent)
+  return result.accounts.flatMap(({ consents }) => consents)
 }
+
+export const revocationStatus = (count: number, failed: boolean): string =>
+  failed ? 'NOT fully revoked' : count === 0 ? 'nothing left to revoke' : 'revoked'
 
 /** A counterpart that was amended no longer looks the same, so the patient is told what remains. */
 async function noteOtherConsents({ client, wallet }: Person, id: Uint8Array): Promise<void> {
@@ -85,7 +91,7 @@ async function noteOtherConsents({ client, wallet }: Person, id: Uint8Array): Pr
   )
 }
 
-async function report(
+export async function report(
   { client }: Person,
   { complete, accounts }: Everywhere,
   { json }: PersonOptions,
@@ -111,6 +117,19 @@ async function report(
   accounts.forEach(({ error }, i) => error && say(`${names[i]}: ${explain(error).split('\n')[0]}`))
   say('incomplete: run the same command again to finish; it repeats nothing that is done')
   process.exitCode = EXIT.incomplete
+}
+
+/** After a grant: a standing refusal wins over it. */
+export async function warnOfRefusals(
+  { client, wallet }: Person,
+  relation: number,
+  id: Uint8Array,
+  choices: ConsentChoices,
+): Promise<void> {
+  const at = ownAccountsOf(wallet).find((each) => each.relation === relation)!
+  const grant = asListed(compileConsent(choices, wallet.tags(relation), client.nowMs(), () => true))
+  const terms = grantAsDirective(grant, at.tags)
+  for (const warning of await warningsAbout(client, at, { id, terms })) say(`warning: ${warning}`)
 }
 
 /** After a grant at one account. The consent stands, so a note that fails is only a warning. */

@@ -24,6 +24,7 @@ import { print, printJson, say, suggest, table } from '../support/output.ts'
 import { identityText, patientOptions, statedIdentity } from '../support/patient-options.ts'
 import type { PatientOptions } from '../support/patient-options.ts'
 import { nameToPublish } from '../support/staff-options.ts'
+import { registerGroup } from './identity-group.ts'
 import { accountId } from '../support/references.ts'
 import { registerReview } from './identity-review.ts'
 
@@ -86,6 +87,7 @@ To record that a licence has ended, certify it as lapsed. A decertified licence 
 certified, and a policy may allow that.`)
     .action(({ account, attribute, ...options }: AccountOptions & { attribute: string }) => carryOut(options, (client) =>
       decertifyAttribute(client, { account, attribute }).catch(asUsage), `${attribute} is no longer certified`))
+  registerGroup(identity)
   registerSuspension(identity)
   institutionOptions(identity.command('history')
     .description('list the account changes signed with the institution\'s operator key, for example after the key was stolen')

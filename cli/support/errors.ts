@@ -20,6 +20,7 @@ export const COMMAND_ERRORS = {
   OUTPUT_UNWRITABLE: 'The output folder does not exist or is not writable. Nothing was requested or done. Create the folder, or choose another path.',
   DATA_NOT_OWNED: 'The data folder belongs to another user, whose node could not read files written by this command. Nothing was done. Run it as the `owner` in the details: `sudo -u OWNER stele …`.',
   CONSENT_NOT_FOUND: 'The consent was not found. If the id is wrong, your existing consents are still in force: the revocation only blocks a delayed grant with this id. Look up the id with `stele consent list`.',
+  CONSENT_OTHER_PATIENT: 'The FHIR Consent names another account, name or Patient id than the wallet and the chart know, so nothing was stored. Check the file. If it is this patient\'s, add --same-person.',
   CARD_ENROLLED: 'The card was already enrolled as another kind of account. Each card creates one account; ask the person for a new card (`stele wallet new --card FILE`).',
   CARD_FOREIGN: 'The ledger does not prove that this institution enrolled the card\'s account with the card\'s keys. Ask the person for the card that belongs to this institution (`stele wallet show`, `stele wallet card`).',
   CARD_INVALID: 'Expected the file written by `stele wallet new --card FILE`. Check the path, or ask the person for the card again.',

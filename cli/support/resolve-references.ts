@@ -1,10 +1,13 @@
 /** Replaces the names and id prefixes among a command's options and arguments by ids. */
 import type { Command } from 'commander'
-import { listConsents, listRecords } from '../../client/actions/index.ts'
+import { listRecords } from '../../client/actions/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { NO_END } from '../../primitives/calls/directives.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { signingAs, unlockWallet } from './command-options.ts'
+import { unlockWallet } from './command-options.ts'
 import type { PersonOptions } from './command-options.ts'
+import { listAt, ownAccountsOf, wardAccountsOf } from './consent-accounts.ts'
+import type { AccountsOptions } from './consent-accounts.ts'
 import type { ContextNeeds } from './context-options.ts'
 import { findAccount } from './find-account.ts'
 import { Lookup } from './lookup.ts'
@@ -81,13 +84,19 @@ async function relationOf(reference: Reference, lookup: Lookup): Promise<number>
 
 /** The consents of all the wallet's accounts, so that a prefix means the same with each. */
 async function consents(lookup: Lookup): Promise<Candidate[]> {
-  const { client, wallet } = await lookup.person()
-  const enrolled = wallet.relations.filter(({ account }) => account !== undefined)
-  const lists = enrolled.map(({ index }) => listConsents(signingAs(client, wallet, index)))
-  return (await Promise.all(lists)).flat().map(({ id, status, purposes, until }) => ({
-    id,
-    label: `${status}, ${purposes.join(',')}, until ${new Date(until).toISOString().slice(0, 10)}`,
-  }))
+  const person = await lookup.person()
+  const { for: ward } = lookup.options as AccountsOptions
+  const accounts =
+    ward === undefined ? ownAccountsOf(person.wallet) : (await wardAccountsOf(person, ward)).known
+  return (await listAt({ person }, accounts))
+    .flatMap(({ stored }) => stored)
+    .map(({ id, kind, status, terms }) => {
+      const { effect, purposes, until } = terms.rules[0]!
+      const end = until === NO_END ? 'revoked' : new Date(Number(until)).toISOString().slice(0, 10)
+      const what = purposes.join(',') || 'any purpose'
+      const label = `${status}, ${what}, until ${end}`
+      return { id: toHex(id), label: kind === 'grant' ? label : `${label} (directive: ${effect})` }
+    })
 }
 
 async function records(lookup: Lookup): Promise<Candidate[]> {

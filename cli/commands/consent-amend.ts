@@ -1,0 +1,104 @@
+/** `stele consent amend`: changes a grant or a directive, by options or from a FHIR Consent. */
+import { Option } from 'commander'
+import type { Command } from 'commander'
+import { amendTerms } from '../../client/directives/amend.ts'
+import { matchTarget } from '../../client/directives/targets.ts'
+import { RULE_ACTIONS } from '../../primitives/calls/directives.ts'
+import { CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
+import { PURPOSES } from '../../primitives/calls/purposes.ts'
+import { personOptions } from '../support/command-options.ts'
+import { findConsent, forOption, withPatient } from '../support/consent-accounts.ts'
+import type { Patient } from '../support/consent-accounts.ts'
+import { compileFile, fileOptions, readConsentFile } from '../support/consent-file.ts'
+import type { FileOptions } from '../support/consent-file.ts'
+import { choicesOf, dataOptions, exceptionOptions, hasAny } from '../support/consent-options.ts'
+import { periodOptions, usage } from '../support/consent-options.ts'
+import type { RuleOptions } from '../support/consent-options.ts'
+import { say } from '../support/output.ts'
+import { hospitalName } from '../support/patient-accounts.ts'
+import { consentId } from '../support/references.ts'
+import { dryRunOption, saveChanges } from './consent-directive.ts'
+import type { Change, SaveOptions } from './consent-directive.ts'
+import { allHospitalsOption } from './consent-everywhere.ts'
+
+interface AmendOptions extends SaveOptions, RuleOptions, FileOptions {
+  readonly file?: string
+  readonly clearExceptions?: boolean
+}
+
+const HELP = `
+Examples:
+  stele consent amend HEX --as ana --until 2027-06-30
+  stele consent amend HEX --as ana --except-topic psychiatry --all-hospitals
+  stele consent amend HEX --as ana --file consent.json --dry-run
+
+Each option replaces that part of the consent, and the rest stays. Exceptions are added to those it
+has. A file replaces everything. A grant that gains exceptions becomes a directive with a new id.`
+
+export function registerAmend(consent: Command): void {
+  const command = consent
+    .command('amend')
+    .description('change a grant or a directive, say what it now means, and print its id')
+    .argument('<consent>', 'consent id or its prefix, from `stele consent list`', consentId)
+  dataOptions(command)
+    .addOption(new Option('--purpose <code...>', 'the purposes').choices(PURPOSES))
+    .addOption(new Option('--action <verb...>', 'the actions').choices(RULE_ACTIONS))
+    .addOption(
+      new Option('--confidentiality-max <level>', 'the highest level').choices(CONFIDENTIALITIES),
+    )
+  exceptionOptions(periodOptions(command))
+    .option('--clear-exceptions', 'remove the exceptions that it has so far')
+    .option('--file <file>', 'a FHIR R4 Consent that replaces it, instead of the options above')
+  fileOptions(command).addOption(allHospitalsOption('also the same consent at the other hospitals'))
+  personOptions(forOption(dryRunOption(command)))
+    .addHelpText('after', HELP)
+    .action(amend)
+}
+
+async function amend(id: Uint8Array, options: AmendOptions, command: Command): Promise<void> {
+  const amendment = { ...choicesOf(options), clearExceptions: options.clearExceptions }
+  if (hasAny(amendment) === (options.file !== undefined))
+    throw usage('give either the options to change, or --file')
+  if (options.file === undefined && (options.actor ?? options.samePerson) !== undefined)
+    throw usage('--actor and --same-person need --file')
+  const file = options.file === undefined ? undefined : await readConsentFile(options.file)
+  await withPatient(options, command, async (patient) => {
+    const targets = await targetsOf(patient, id, options)
+    if (file === undefined) {
+      const nowMs = patient.person.client.nowMs()
+      const changes = targets.map((each) => ({
+        ...each,
+        terms: amendTerms(each.terms, amendment, each.at.tags, nowMs),
+      }))
+      return saveChanges(patient, { changes }, options)
+    }
+    const accounts = targets.map(({ at }) => at)
+    const { compiled, warnings } = await compileFile(patient, accounts, file, options)
+    const changes = targets.map((each, i) => ({ ...each, terms: compiled[i]!.terms }))
+    return saveChanges(patient, { changes, warnings }, options)
+  })
+}
+
+/** With `--all-hospitals` the counterparts, and last the consent itself, each with its present terms. */
+async function targetsOf(
+  patient: Patient,
+  id: Uint8Array,
+  { allHospitals }: AmendOptions,
+): Promise<Change[]> {
+  const { client } = patient.person
+  const { at, consent, all } = await findConsent(patient, id)
+  if (consent.status === 'revoked') throw usage('the consent was revoked; give a new one')
+  const named = { at, terms: consent.terms, replaces: consent }
+  if (allHospitals !== true) return [named]
+  const matches = matchTarget(all, { consent: id }, client.nowMs())!
+  const others: Change[] = []
+  for (const [i, other] of all.entries()) {
+    if (other === at) continue
+    others.push(...matches[i]!.map((each) => ({ at: other, terms: each.terms, replaces: each })))
+    if (matches[i]!.length === 0)
+      say(
+        `warning: the account at ${await hospitalName(client, other.member)} has no consent with the same terms, so nothing changes there`,
+      )
+  }
+  return [...others, named]
+}

@@ -1,0 +1,369 @@
+// The commands for refusals, exceptions and FHIR Consents, on three node processes and one custodian.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import * as stele from '../../client/index.ts'
+import { directives } from '../../contracts/consent/directives.ts'
+import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
+import { openWallet, saveWallet } from '../../keystore/wallet-store.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { DETAILS } from '../helpers/chart-network.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
+import { eventually } from '../helpers/dev.ts'
+import { startImportScene } from '../helpers/import-scene.ts'
+import { loadCustodianConfig } from '../../custodian/config.ts'
+import { openInstitution } from '../../institution/institution.ts'
+
+t.setTimeout(290_000)
+
+const { directory, network, hospital, run } = await startImportScene(t)
+const { chain, transport } = hospital.client
+const { folder } = network.nodes[1]
+const second = await openInstitution(
+  loadCustodianConfig(join(folder, 'custodian.yaml')),
+  readFileSync(join(folder, 'passphrase'), 'utf8').trim(),
+)
+t.teardown(() => second.close())
+const line = new CommandLine(directory, { STELE_PASSPHRASE: 'secret' })
+t.teardown(() => line.stop())
+const nodes = ['--genesis', network.genesis, '--rpc', ...network.nodes.map(({ rpc }) => rpc)]
+
+let people = 0
+async function person(kind, { at = [hospital], name, wards = [] } = {}) {
+  const wallet = stele.createWallet({ chain: chain.id })
+  for (const { client, member, door } of at) {
+    const { index, tagKey } = wallet.addRelation(member)
+    const { account } = await stele.enrolAccount(client, { kind, keys: wallet.keys(index) })
+    wallet.setAccount(index, account, { checked: true })
+    if (kind === 'patient' && member === hospital.member) await door.keepRelation(account, tagKey)
+  }
+  const account = wallet.account(0)
+  if (kind === 'clinician') {
+    const role = { attribute: 'role', value: 'physician', untilMs: Date.now() + 86_400_000 }
+    await stele.certifyAttribute(hospital.client, { account: account.id, ...role })
+    await stele.publishDirectory(hospital.client, { add: [{ account: account.id, name }] })
+  } else if (name !== undefined) wallet.setHolder({ name })
+  for (const ward of wards) wallet.wards.set(ward)
+  const file = join(directory, `wallet-${++people}.json`)
+  await saveWallet(file, wallet, 'secret', { cost: KEYSTORE_TEST_COST })
+  const attempt = (...args) => line.run(...args, '--wallet', file, ...nodes)
+  return {
+    wallet,
+    file,
+    id: toHex(account.id),
+    client: stele.createClient({ chain, transport, account }),
+    attempt,
+    /** Runs `stele consent …`, which must succeed. */
+    async consent(...args) {
+      const outcome = await attempt('consent', ...args)
+      if (outcome.code !== 0) throw new Error(`${args.join(' ')}: ${outcome.stderr}`)
+      return { ...outcome, id: outcome.stdout.trim() }
+    },
+  }
+}
+
+function write(name, json) {
+  writeFileSync(join(directory, name), JSON.stringify(json, undefined, 1))
+  return name
+}
+
+const SNOMED = 'http://snomed.info/sct'
+function bundle(patient, extra = []) {
+  const subject = { reference: `Patient/${patient}` }
+  const coded = (system, code) => ({ coding: [{ system, code }] })
+  const resources = [
+    { resourceType: 'Patient', id: patient },
+    ...[
+      ['old', '2015-02-03'],
+      ['new', '2024-05-06'],
+    ].map(([id, effectiveDateTime]) => ({
+      resourceType: 'Observation',
+      id,
+      effectiveDateTime,
+      status: 'final',
+      code: coded('http://loinc.org', '718-7'),
+    })),
+    { resourceType: 'Condition', id: 'psy', code: coded(SNOMED, '35489007') },
+    { resourceType: 'Condition', id: 'hiv', code: coded(SNOMED, '86406008') },
+    ...extra,
+  ]
+  const entry = resources.map((each, i) => ({ resource: i === 0 ? each : { ...each, subject } }))
+  return write(`${patient}.json`, { resourceType: 'Bundle', type: 'collection', entry })
+}
+
+async function patientWithChart(id, options, ...putOptions) {
+  const patient = await person('patient', options)
+  const put = await run(
+    'record',
+    'put',
+    '--subject',
+    patient.id,
+    '--fhir',
+    bundle(id),
+    ...putOptions,
+  )
+  if (put.code !== 0) throw new Error(put.stderr)
+  return patient
+}
+
+async function reads(reader, { id }, more = {}) {
+  const asked = { subject: fromHex(id), purpose: 'TREAT', details: DETAILS, ...more }
+  try {
+    const { resources } = await stele.readChart(reader.client, asked)
+    return resources
+      .map(({ descriptor }) => descriptor.id)
+      .sort()
+      .join(' ')
+  } catch (error) {
+    if (error.code !== 'CLIENT_ACCESS_DENIED') throw error
+    return 'denied'
+  }
+}
+
+const rao = await person('clinician', { name: 'Dr Asha Rao' })
+const lee = await person('clinician', { name: 'Dr Min Lee' })
+const TREAT = ['--purpose', 'TREAT', '--days', '30']
+const ALL_LEVELS = ['--confidentiality-max', 'V']
+
+t.test('a grant with an exception works like a grant, and hides the exception', async (t) => {
+  const ana = await patientWithChart('ana', { name: 'Ana Silva' })
+  const args = [
+    'grant',
+    '--account',
+    'rao',
+    ...TREAT,
+    ...ALL_LEVELS,
+    '--except-topic',
+    'psychiatry',
+  ]
+  const { id, stderr } = await ana.consent(...args)
+  t.match(stderr, /Dr Asha Rao .* may query and read data up to the very restricted level/)
+  t.match(stderr, 'But they may not access data about mental health.')
+  t.equal(await reads(rao, ana), 'ana hiv new old')
+  t.equal((await ana.consent(...args)).id, id, 'a repeat stores nothing')
+  t.match((await rao.attempt('patients')).stdout, 'Ana Silva')
+  const refusal = { code: /^RPC_(?:NOT_FOUND|FORBIDDEN)$/ }
+  await t.rejects(stele.listDirectives(rao.client, { patient: fromHex(ana.id) }), refusal)
+  await t.rejects(stele.getStateProof(rao.client, { key: directives.keyOf(fromHex(id)) }), refusal)
+
+  const socket = stele.webSocket(`${network.nodes[0].rpc.replace('http', 'ws')}/ws`)
+  t.teardown(() => socket.close())
+  const watcher = stele.createClient({ chain, transport: socket, account: rao.client.account })
+  const seen = { changes: 0 }
+  const handlers = { onEvent: () => seen.changes++, onError: (error) => (seen.error = error) }
+  await stele.watchChart(watcher, { subject: fromHex(ana.id), purpose: 'TREAT' }, handlers)
+  const amended = await ana.consent('amend', id.slice(0, 8), '--data-from', '2020')
+  t.equal(amended.id, id)
+  t.match(amended.stderr, 'dated from 2020-01-01 on')
+  t.equal(await reads(rao, ana), 'new')
+  await eventually(async () => seen.changes > 0, Boolean)
+
+  t.match((await ana.consent('list')).stdout, `directive ${id} (in force)`)
+  const json = await ana.consent('list', '--json')
+  t.same([JSON.parse(json.stdout), /1 directive not shown/.test(json.stderr)], [[], true])
+  t.match(JSON.parse((await ana.consent('list', '--json', '--directives')).stdout), [
+    { id, version: 2 },
+  ])
+
+  const kept = await ana.consent('deny', '--account', 'rao', '--topic', 'hiv')
+  t.match((await ana.consent('revoke', '--account', 'rao')).stdout, id)
+  t.equal(await reads(rao, ana), 'denied')
+  t.match((await ana.consent('list')).stdout, `directive ${kept.id} (in force)`, 'a refusal stays')
+  t.notMatch((await rao.attempt('patients')).stdout, 'Ana Silva')
+  t.equal((await eventually(async () => seen.error, Boolean)).code, 'CHART_NOT_PERMITTED')
+})
+
+t.test('refusals hold at all hospitals, win over grants, and can name a group', async (t) => {
+  const bo = await patientWithChart('bo', { at: [hospital, second] })
+  const list = async () =>
+    JSON.parse((await bo.consent('list', '--json', '--directives', '--all-hospitals')).stdout)
+  const args = ['deny', '--account', 'lee', '--all-hospitals', '--json']
+  const [id] = JSON.parse((await bo.consent(...args)).stdout).accounts[0].consents
+  await bo.consent(...args)
+  await bo.consent('deny', '--topic', 'hiv', '--data-until', '2019-06', '--all-hospitals')
+  t.equal((await list()).length, 4)
+  const granted = await bo.consent('grant', '--account', 'lee', ...TREAT)
+  t.match(granted.stderr, `opens nothing while an earlier refusal stands (directive ${id})`)
+  t.equal(await reads(lee, bo), 'denied')
+
+  await bo.consent('amend', (await list())[0].id, '--topic', 'genetics', '--all-hospitals')
+  t.match((await bo.consent('revoke', id, '--all-hospitals')).stderr, 'what it refused is now')
+  const left = (await list()).filter(({ status }) => status === 'active')
+  t.same(
+    left.map(({ meaning }) => meaning),
+    [1, 2].map(() => [
+      'Nobody may access data dated up to 2019-06-30 and about genetics, for any purpose, until it is revoked.',
+    ]),
+  )
+  t.equal(await reads(lee, bo), 'bo new old')
+
+  await bo.consent('deny', '--member', String(hospital.member), '--group', 'students')
+  t.equal((await run('identity', 'group', 'add', 'students', '--account', lee.id)).code, 0)
+  t.equal(await reads(lee, bo), 'denied')
+  t.equal((await run('identity', 'group', 'remove', 'students', '--account', lee.id)).code, 0)
+
+  t.equal((await bo.consent('amend', granted.id, '--type', 'Observation')).id, granted.id)
+  t.equal(await reads(lee, bo), 'new old')
+  const exported = JSON.parse((await bo.consent('export', granted.id)).stdout)
+  t.match(exported.provision, { type: 'permit', class: [{ code: 'Observation' }] })
+  const replaced = await bo.consent('amend', granted.id, '--except-code', 'http://loinc.org|718-7')
+  t.match(replaced.stderr, `has replaced the grant ${granted.id}`)
+  t.equal(await reads(lee, bo), '')
+  t.match(JSON.parse((await bo.consent('list', '--json')).stdout), [{ status: 'revoked' }])
+  t.match(await bo.attempt('consent', 'deny'), { code: 2, stderr: /--everything/ })
+})
+
+t.test('a FHIR Consent is imported once, for its own patient, and comes back whole', async (t) => {
+  const cy = await patientWithChart('cy')
+  const HL7 = 'http://terminology.hl7.org/CodeSystem'
+  const role = { coding: [{ system: `${HL7}/v3-ParticipationType`, code: 'IRCP' }] }
+  const document = {
+    resourceType: 'Consent',
+    id: 'form-7',
+    status: 'active',
+    scope: { coding: [{ system: `${HL7}/consentscope`, code: 'patient-privacy' }] },
+    patient: { reference: 'Patient/cy' },
+    sourceAttachment: { title: 'Signed on the ward' },
+    provision: {
+      type: 'permit',
+      actor: [
+        { role, reference: { reference: 'Practitioner/1', display: 'Asha Rao' } },
+        { role, reference: { reference: 'Practitioner/2' } },
+      ],
+      securityLabel: [{ system: `${HL7}/v3-Confidentiality`, code: 'N' }],
+      purpose: [{ system: 'urn:example:studies', code: 'iron' }],
+    },
+  }
+  const file = write('consent.json', document)
+  const actor = ['--actor', 'Practitioner/2=lee']
+  const fails = async (args, pattern) =>
+    t.match(await cy.attempt('consent', ...args), { stdout: /^$/, stderr: pattern })
+  await fails(['import', file], "--actor 'Practitioner/2=PERSON'")
+  const other = write('other.json', { ...document, patient: { reference: 'Patient/zed' } })
+  await fails(['import', other, ...actor], 'CONSENT_OTHER_PATIENT')
+  await fails(
+    ['import', write('bad.json', { ...document, status: 'x' }), ...actor],
+    'Consent.status',
+  )
+  const dry = await cy.consent('import', other, ...actor, '--same-person', '--dry-run')
+  t.match(dry.stdout, /Dr Asha Rao .* and Dr Min Lee .* may .*urn:example:studies\|iron/)
+  t.same(await stele.listDirectives(cy.client, { consistency: 'linearizable' }), [])
+
+  const { id } = await cy.consent('import', file, ...actor)
+  t.equal((await cy.consent('import', file, ...actor)).id, id)
+  t.equal((await cy.consent('export', id)).stdout, readFileSync(join(directory, file), 'utf8'))
+  t.equal(await reads(lee, cy), 'denied')
+  const study = ['--local-purpose', 'urn:example:studies|iron', '--reason', 'study', '--json']
+  t.equal(JSON.parse((await lee.attempt('chart', '--subject', cy.id, ...study)).stdout).count, 3)
+
+  // The wallet from before the import has the tag key, but not the file.
+  const withFile = await openWallet(cy.file, 'secret')
+  t.notMatch(JSON.stringify(stele.exportBackup(withFile)), 'on the ward')
+  const save = (wallet) =>
+    saveWallet(cy.file, wallet, 'secret', { cost: KEYSTORE_TEST_COST, replace: true })
+  await save(cy.wallet)
+  const rebuilt = await cy.consent('export', id)
+  t.match([JSON.parse(rebuilt.stdout).provision.type, rebuilt.stderr], ['permit', /rebuilt/])
+  t.equal((await cy.consent('import', write('back.json', JSON.parse(rebuilt.stdout)))).id, id)
+  await save(withFile)
+
+  const ended = write('ended.json', { ...document, status: 'inactive' })
+  await fails(['import', ended, ...actor], `stele consent amend ${id} --file`)
+  t.equal((await cy.consent('amend', id, '--file', ended, ...actor)).id, id)
+  t.equal((await lee.attempt('chart', '--subject', cy.id, ...study)).code, 1)
+  t.match((await cy.consent('revoke', id)).stdout, 'revoked')
+})
+
+t.test('an import leaves out what the patient forbids to collect', async (t) => {
+  const di = await patientWithChart('di', {}, '--format', '1')
+  const refusal = await di.consent('deny', '--topic', 'genetics')
+  t.match(refusal.stderr, 'older format 1 (5 records)')
+
+  const eva = await patientWithChart('eva')
+  await eva.consent('deny', '--collection', '--topic', 'hiv')
+  const hiv = { coding: [{ system: SNOMED, code: '86406008' }] }
+  const file = bundle('eva', [
+    { resourceType: 'Condition', id: 'forbidden', code: hiv },
+    {
+      resourceType: 'Procedure',
+      id: 'follows',
+      status: 'completed',
+      reasonReference: [{ reference: 'Condition/hiv' }],
+    },
+    { resourceType: 'Goal', id: 'allowed', description: { text: 'walk daily' } },
+  ])
+  // Only the earlier import says what the procedure is about.
+  const json = JSON.parse(readFileSync(join(directory, file), 'utf8'))
+  write(file, { ...json, entry: json.entry.filter(({ resource }) => resource.id !== 'hiv') })
+  const check = await run('record', 'check', file, '--subject', eva.id, '--json')
+  t.equal(JSON.parse(check.stdout).refused, 2)
+  const put = await run('record', 'put', '--subject', eva.id, '--fhir', file)
+  t.match(put, { code: 0, stdout: /^1 record stored; 4 already stored; 2 left out/ })
+  t.equal(await reads(eva, eva), 'allowed eva hiv new old psy')
+  const remembered = await hospital.door.rememberLabels(fromHex(eva.id), {
+    verdicts: [],
+    resources: [],
+  })
+  t.match(JSON.stringify(remembered), 'Goal/allowed')
+  t.notMatch(JSON.stringify(remembered), /forbidden|follows/)
+  for (const format of ['1', '2']) {
+    const one = await run('record', 'put', '--subject', eva.id, '--file', file, '--format', format)
+    t.match(one, { code: 1, stderr: /COLLECTION_REFUSED: .* nothing was stored/ })
+  }
+
+  await di.consent('deny', '--collection', '--type', 'Goal')
+  const goal = bundle('di', [{ resourceType: 'Goal', id: 'goal', description: { text: 'rest' } }])
+  const older = await run(
+    'record',
+    'put',
+    '--subject',
+    di.id,
+    '--fhir',
+    goal,
+    '--format',
+    '1',
+    '--json',
+  )
+  t.match(older, { code: 0, stderr: /"refused":1/ })
+})
+
+t.test(
+  "a representative acts under their own key, and cannot lift the patient's refusal",
+  async (t) => {
+    const fay = await patientWithChart('fay')
+    const { account, member, tagKey } = fay.wallet.relations[0]
+    const parent = await person('patient', {
+      wards: [{ label: 'Fay', account, member, tagKey, relation: 0 }],
+    })
+    const forFay = (...args) => parent.consent(...args, '--for', 'fay')
+    const refused = async (args, code) =>
+      t.match(await parent.attempt('consent', ...args, '--for', 'fay'), { code: 1, stderr: code })
+    await refused(['deny', '--everything'], 'NOT_REPRESENTATIVE')
+    await stele.appointRepresentative(fay.client, { representative: fromHex(parent.id) })
+
+    const { id } = await forFay(
+      'grant',
+      '--account',
+      'rao',
+      ...TREAT,
+      '--code',
+      'http://loinc.org|718-7',
+    )
+    t.equal(await reads(rao, fay), 'new old')
+    t.match(
+      (await forFay('list')).stdout,
+      /signed by a representative.*\n.*http:\/\/loinc.org\|718-7/,
+    )
+    await forFay('revoke', id.slice(0, 8))
+    t.equal(await reads(rao, fay), 'denied')
+
+    const own = await fay.consent('grant', '--account', 'rao', ...TREAT)
+    await forFay('amend', own.id, '--type', 'Patient')
+    t.equal(await reads(rao, fay), 'fay')
+    await forFay('revoke', '--account', 'rao')
+    t.equal(await reads(rao, fay), 'denied')
+    const refusal = await fay.consent('deny', '--purpose', 'HRESCH')
+    await refused(['revoke', refusal.id], 'REFUSAL_OF_PATIENT')
+    t.equal(JSON.parse((await forFay('export', refusal.id)).stdout).provision.type, 'deny')
+  },
+)
