@@ -23,6 +23,7 @@ import { ErasureFollower } from './erasure-follower.ts'
 import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
 import { PackRepair } from './pack-repair.ts'
+import { Indexer } from './search/indexer.ts'
 import { provenVerdict } from './permit-proof.ts'
 import { CustodianKeys } from './master-key.ts'
 import type { ReleaseNode } from './key-release.ts'
@@ -52,6 +53,7 @@ export class Custodian {
   /** Await `applied()` before any key leaves. */
   readonly #erasures: ErasureFollower
   readonly #backups: Backups
+  readonly #indexer: Indexer
   readonly #repair: PackRepair
   readonly #door: CustodianDoor
   readonly #follower: CustodianFollower
@@ -68,9 +70,10 @@ export class Custodian {
     this.#transport = transport
     this.#keys = new CustodianKeys({ directory: config.dataDir }, masterKey)
     const backups = this.#backups = new Backups({ member: config.member }, { client, keys: this.#keys, logger })
-    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, onApplied: (subject) => backups.changed(subject) })
+    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => backups.changed(subject) })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
-    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, logger })
+    const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, indexer, logger })
     this.#repair = new PackRepair({ client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {
       chain, logger, followMembers: () => followMembers(client), cursor: new CustodianCursor(join(config.dataDir, 'cursor')),
@@ -90,11 +93,13 @@ export class Custodian {
     this.#unlock ??= await takeLock(join(config.dataDir, 'lock'))
     try {
       await this.#keys.start()
+      await this.#indexer.open()
       await this.#erasures.start()
       await this.#door.start()
       await this.#follower.start()
       this.#backups.start()
       this.#repair.start()
+      this.#indexer.start()
     } catch (error) {
       await this.stop() // An open door would keep the process alive, which then looks sound and releases nothing.
       throw error
@@ -105,7 +110,7 @@ export class Custodian {
 
   async stop(): Promise<void> {
     await this.#erasures.stop()
-    await Promise.all([this.#backups.stop(), this.#repair.stop()])
+    await Promise.all([this.#backups.stop(), this.#repair.stop(), this.#indexer.stop()])
     await this.#door.stop()
     await this.#follower.stop()
     await this.#transport.close()

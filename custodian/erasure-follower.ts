@@ -9,6 +9,7 @@ import type { Client } from '../client/create-client.ts'
 import { collectConfirmations } from '../client/packs/erasure-receipts.ts'
 import { CLEANUP_SCHEDULE, repeat } from '../host/repeat.ts'
 import { fromHex, toHex } from '../primitives/bytes.ts'
+import type { ErasureScope } from '../primitives/calls/erasures.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import { ErasureCursor } from '../vault/disk/erasure-cursor.ts'
@@ -35,6 +36,8 @@ export interface ErasureFollowerParts {
   readonly client: Client
   readonly keys: CustodianKeys
   readonly logger: Logger
+  /** Destroys what is kept outside `keys`, before the erasures are confirmed. */
+  readonly alsoErase?: (erasures: readonly ErasureScope[]) => Promise<void>
   /** Called for each erasure once it is applied. */
   readonly onApplied?: (subject: Uint8Array) => void
   /** Default: proofs from the client's node. */
@@ -45,6 +48,7 @@ export class ErasureFollower {
   readonly #options: ErasureFollowerOptions
   readonly #client: Client
   readonly #onApplied: ErasureFollowerParts['onApplied']
+  readonly #alsoErase: ErasureFollowerParts['alsoErase']
   readonly #parts: DestroyParts
   readonly #cursor: ErasureCursor
   readonly #stop = new AbortController()
@@ -55,11 +59,12 @@ export class ErasureFollower {
 
   constructor(
     options: ErasureFollowerOptions,
-    { client, keys, logger, onApplied, state }: ErasureFollowerParts,
+    { client, keys, logger, alsoErase, onApplied, state }: ErasureFollowerParts,
   ) {
     this.#options = options
     this.#client = client
     this.#onApplied = onApplied
+    this.#alsoErase = alsoErase
     this.#parts = {
       chain: client.chain.id,
       keys,
@@ -168,6 +173,7 @@ export class ErasureFollower {
     const count = Math.min(end, from + BATCH)
     const erasures = await proveErasures(this.#parts.state.values, from, count)
     await destroyErased(this.#parts, erasures)
+    await this.#alsoErase?.(erasures)
     for (const { subject } of erasures) this.#onApplied?.(subject)
     const ids = erasures.map(({ id }) => id)
     await this.#cursor.update(({ unconfirmed }) => ({

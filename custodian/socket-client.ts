@@ -12,6 +12,7 @@ import type { RememberedLabels } from './patient-file.ts'
 import type { PatientIdentity } from './patient-identity.ts'
 import type { ClaimMode, ClaimResult, PatientMatches } from './patient-store.ts'
 import type { AnswerOf, RequestOf, ReviewRequest } from './review-requests.ts'
+import type { IndexCommand, IndexStatus } from './search/status.ts'
 import { BODY_BYTES_MAX, doorAnswer, doorRequest } from './socket-server.ts'
 import type { DoorAnswer, DoorRequest } from './socket-server.ts'
 
@@ -135,6 +136,13 @@ export class CustodianDoorClient implements SectionKeyStore {
     if (answer.kind !== 'backupPending') return
     const { code, retryable } = answer.value
     throw new SteleError({ code: 'CUSTODIAN_BACKUP_PENDING', message: 'the custodian has not backed up the patient file yet', details: { reason: code }, retryable })
+  }
+
+  /** Asks the indexer. Importers use `flushIndex`. */
+  async index(command: IndexCommand): Promise<IndexStatus> {
+    const answer = await this.#ask({ kind: 'index', value: { command } }, BACKUP_TIMEOUT_MS)
+    invariant(answer.kind === 'index', 'the response fits the request')
+    return answer.value
   }
 
   close(): void {

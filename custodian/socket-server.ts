@@ -15,6 +15,8 @@ import { labelsSchema, PATIENT_FILE_BYTES_MAX } from './patient-file.ts'
 import { identitySchema } from './patient-identity.ts'
 import { accountList, claimMode, claimResult, isContradiction, patientMatches, searchText } from './patient-store.ts'
 import { answerReviewRequest, reviewAnswer, reviewRequest } from './review-requests.ts'
+import type { Indexer } from './search/indexer.ts'
+import { indexCommand, indexStatus, NO_INDEX } from './search/status.ts'
 
 /** Bytes of one request or response at most: a whole patient file. */
 export const BODY_BYTES_MAX = PATIENT_FILE_BYTES_MAX + 1024
@@ -41,6 +43,7 @@ export const doorRequest = variant({
   forgetLabels: struct({ subject: fixedBytes(32) }),
   forgetRecords: struct({ subject: fixedBytes(32), records: array(fixedBytes(32), { max: 1_000_000 }) }),
   backUp: struct({ subject: fixedBytes(32) }),
+  index: struct({ command: indexCommand }),
 })
 export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
@@ -49,6 +52,7 @@ export const doorAnswer = variant({
   patients: patientMatches, reviews: reviewAnswer,
   accounts: accountList, identity: identitySchema, claim: claimResult, labels: labelsSchema,
   backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
+  index: indexStatus,
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
 
@@ -60,6 +64,7 @@ interface DoorParts {
   readonly erasuresApplied?: () => Promise<void>
   /** Absent where there is no ledger to back up to. */
   readonly backups?: Pick<Backups, 'backUp' | 'busy' | 'changed'>
+  readonly indexer?: Pick<Indexer, 'carryOut' | 'identityChanged' | 'packKept'>
   readonly logger: Logger
 }
 
@@ -73,11 +78,12 @@ export class CustodianDoor {
   readonly #keys: CustodianKeys
   readonly #isRegistered: DoorParts['isRegistered']
   readonly #backups: DoorParts['backups']
+  readonly #indexer: DoorParts['indexer']
   readonly #erasuresApplied: DoorParts['erasuresApplied']
   readonly #logger: Logger
   #server: Server | undefined
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, indexer, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -87,6 +93,7 @@ export class CustodianDoor {
     this.#isRegistered = isRegistered
     this.#erasuresApplied = erasuresApplied
     this.#backups = backups
+    this.#indexer = indexer
     this.#logger = logger
   }
 
@@ -124,6 +131,8 @@ export class CustodianDoor {
 
   async #answer(request: IncomingMessage): Promise<DoorAnswer> {
     const asked = decode(doorRequest, await readBody(request), { maxBytes: BODY_BYTES_MAX })
+    // The indexer waits for erasures itself, and a status must not hold up the backups.
+    if (asked.kind === 'index') return { kind: 'index', value: (await this.#indexer?.carryOut(asked.value.command)) ?? NO_INDEX }
     if (!ONLY_STORING.has(asked.kind)) await this.#erasuresApplied?.()
     const account = accountStoredFor(asked)
     if (account !== undefined) await this.#keys.requireNotErased(account)
@@ -131,6 +140,8 @@ export class CustodianDoor {
     const answer = await this.#carryOut(asked)
     const changed = changedSubject(asked)
     if (changed !== undefined) this.#backups?.changed(changed)
+    if (changed !== undefined && asked.kind === 'claimIdentity') this.#indexer?.identityChanged(changed)
+    if (asked.kind === 'keepPack') this.#indexer?.packKept(asked.value.subject, asked.value.entries.length)
     return answer
   }
 
@@ -147,7 +158,7 @@ export class CustodianDoor {
     }
   }
 
-  async #carryOut(asked: DoorRequest): Promise<DoorAnswer> {
+  async #carryOut(asked: Exclude<DoorRequest, { kind: 'index' }>): Promise<DoorAnswer> {
     switch (asked.kind) {
       case 'backUp':
         return this.#backUp(asked.value.subject)

@@ -13,6 +13,7 @@ import { closeEntries } from './close-entries.ts'
 import { collectable, resolverAmong } from './collection.ts'
 import { importDirectory, isForDirectory } from './directory.ts'
 import { EarlierLabels, type OpenRecord } from './earlier-labels.ts'
+import { flushIndex } from './flush-index.ts'
 import { findRoutes, resourceSelector, routePatients } from './import-routing.ts'
 import type { Route, RoutingOptions, UnroutedPatient } from './import-routing.ts'
 import type { Institution } from './institution.ts'
@@ -33,6 +34,8 @@ const OF_ONE_ACCOUNT: ReadonlySet<string | undefined> = new Set([
 export interface FhirImportOptions extends RoutingOptions {
   /** Default: 2 (packs) where the network takes them and this institution keeps the chart, else 1. */
   readonly format?: 1 | 2 | undefined
+  /** Default: true, which returns once the records can be searched. With false, end with `flushIndex`. */
+  readonly flush?: boolean
   /** Called with each account's resources at their final levels, before they are stored. */
   readonly onAccount?: (subject: Uint8Array, resources: readonly PlannedResource[]) => void
   /** Called for each new record version, once it is committed and visible. */
@@ -112,6 +115,7 @@ export async function importFhir(
       )
     }
   }
+  if (isPacked && options.flush !== false) all.push(...(await flushIndex(institution.door)))
   if (refusals.length > 0) throw refusals[0]
   const { stillOpen, relabelled, skipped, refused } = run
   return { unrouted, stillOpen: stillOpen.flat(), relabelled, skipped, refused, warnings: all }

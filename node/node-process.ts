@@ -23,6 +23,8 @@ import { PackMonitor } from './charts/pack-monitor.ts'
 import { lateBoundPorts } from './api/late-bound.ts'
 import { bareReadings } from './api/startup-readings.ts'
 import { ReleaseCheck } from './records/release-check.ts'
+import { ledgerStateOf } from './records/final-state.ts'
+import { IndexCleanup } from './search/index-cleanup.ts'
 import { SearchKeyHolder } from './search/key-holder.ts'
 import { SteleNode } from './runtime/stele-node.ts'
 import { systemClock } from '../host/system.ts'
@@ -43,6 +45,7 @@ export class NodeProcess {
   #rpc: RpcServer | undefined
   #cluster: NodeCluster | undefined
   #charts: ChartService | undefined
+  #indexCleanup: IndexCleanup | undefined
   #monitor: PackMonitor | undefined
   #alerts: AlertService | undefined
   #restarting: Promise<void> | undefined
@@ -132,6 +135,8 @@ export class NodeProcess {
     await charts.start()
     const searchKeys = new SearchKeyHolder(keys.attestation, this.#node.parts, this.#logger)
     await searchKeys.start()
+    this.#indexCleanup = new IndexCleanup({ world: this.#node.parts.world, ledger: ledgerStateOf(this.#node.parts), blobs: this.#vault.copies, keys: searchKeys.store, clock: this.#node.parts.clock, logger: this.#logger })
+    this.#indexCleanup.start()
     this.#monitor = new PackMonitor(this.#node, { store: charts.store, logger: this.#logger, metrics: this.#register })
     this.#monitor.start()
     this.#directories = new DirectoryService(keys, { parts: this.#node.parts, logger: this.#logger })
@@ -150,6 +155,7 @@ export class NodeProcess {
     if (this.#stopping !== undefined) this.#node.announceStop()
     if (this.#rpc !== undefined) await ended('rpc', this.#rpc.stop(), this.#logger)
     if (this.#directories !== undefined) await ended('directories', this.#directories.stop(), this.#logger)
+    if (this.#indexCleanup !== undefined) await ended('search index', this.#indexCleanup.stop(), this.#logger)
     if (this.#charts !== undefined) await ended('charts', this.#charts.stop(), this.#logger)
     if (this.#vault !== undefined) await ended('vault', this.#vault.stop(), this.#logger)
     this.#rpc = undefined

@@ -949,6 +949,35 @@ export interface RpcSection {
   readonly tags: readonly string[]
 }
 
+export interface RpcIndexCharts {
+  readonly items: ReadonlyArray<{
+    /** of the chart */
+    readonly revision: number
+    /** format 1 records */
+    readonly originals: number
+  } | null>
+}
+
+export interface RpcIndexPacks {
+  readonly items: ReadonlyArray<{
+    /** blob id */
+    readonly blob: string
+    /** in bytes */
+    readonly size: number
+  } | null>
+}
+
+export interface RpcIndexState {
+  /** the encoded row of the index */
+  readonly row: string | null
+  /** the present voters */
+  readonly voters: readonly number[]
+  /** with `survey`: the voters that answered */
+  readonly answering: readonly number[]
+  /** with `survey`: those that have shares of the current dealing */
+  readonly holding: readonly number[]
+}
+
 export interface RpcTxCancellation {
   /** transaction id */
   readonly id: string
@@ -1547,6 +1576,46 @@ export interface SignedMethods {
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: RpcCustodySubjects
+  }
+  /** Returns the caller's search index, and who holds shares of its keys. */
+  index_state: {
+    readonly params: {
+      /** ask every voter; default: false */
+      readonly survey?: boolean
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcIndexState
+  }
+  /** Delivers sealed shares of the search keys, and returns the holders' receipts. */
+  index_deal: {
+    readonly params: {
+      /** the encoded dealing */
+      readonly dealing: string
+      readonly shares: readonly {
+        /** node, from 1; never reused */
+        readonly node: number
+        /** sealed shares */
+        readonly sealed: string
+      }[]
+    }
+    readonly result: RpcShareReceipts
+  }
+  /** Returns the revisions of patients' charts. */
+  index_charts: {
+    readonly params: {
+      readonly subjects: readonly string[]
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcIndexCharts
+  }
+  /** Returns the blobs of packs. */
+  index_packs: {
+    readonly params: {
+      readonly packs: readonly string[]
+    }
+    readonly result: RpcIndexPacks
   }
   /** Starts or resumes the upload of a ciphertext blob. */
   vault_begin: {

@@ -20,6 +20,7 @@ import { enrol as enrolOnce, enrolPatient } from '../../institution/enrolment.ts
 import type { EnrolledKind } from '../../institution/enrolment.ts'
 import { claimIdentity, requireTagKey } from '../../institution/identity-check.ts'
 import { isEmptyIdentity, NO_IDENTITY } from '../../custodian/patient-identity.ts'
+import { flushOrWarn } from '../support/flush-index.ts'
 import { print, printJson, say, suggest, table } from '../support/output.ts'
 import { identityText, patientOptions, statedIdentity } from '../support/patient-options.ts'
 import type { PatientOptions } from '../support/patient-options.ts'
@@ -172,6 +173,7 @@ async function patient({ account, replace, forgetLabels, deceased, ...options }:
     if (deceased === false) await desk.door.claimIdentity(account, NO_IDENTITY, 'alive')
     if (forgetLabels === true) await desk.door.forgetLabels(account)
     if (replace === true || forgetLabels === true || deceased !== undefined || !isEmptyIdentity(statedIdentity(options))) await backUpOrWarn(desk, account)
+    if (replace === true || deceased !== undefined || !isEmptyIdentity(statedIdentity(options))) await flushOrWarn(desk)
     const known = await desk.door.identity(account)
     if (options.json === true) printJson({ account, ...known })
     else print(identityText(known))
@@ -258,6 +260,7 @@ async function enrol({ kind, card: path, ...options }: DeskOptions & PatientOpti
   const enrolling = isEmptyIdentity(stated) ? enrolOnce(desk, kind, card, forgetful) : enrolPatient(desk, card, stated, options.samePerson === true)
   const { account, height, isNew } = await enrolling.then(async (enrolled) => {
     if (kind === 'patient') await backUpOrWarn(desk, enrolled.account)
+    if (stated.identifiers.length > 0) await flushOrWarn(desk)
     if (staff === undefined) return enrolled
     await publishDirectory(desk.client, { add: [{ account: enrolled.account, ...staff }] }).catch((error: unknown) => {
       say(`the account is enrolled, but its name is not published; finish with \`stele staff add --account ${toHex(enrolled.account)} --name NAME\``)

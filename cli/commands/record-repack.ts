@@ -12,6 +12,7 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import { institutionOptions, passphraseOf } from '../support/command-options.ts'
 import { countOf } from '../support/erasure-report.ts'
 import { importOptions, labellerOf, type ImportOptions } from '../support/import-options.ts'
+import { flushOrWarn } from '../support/flush-index.ts'
 import { print, printJson, say, table } from '../support/output.ts'
 import { accountId } from '../support/references.ts'
 
@@ -99,6 +100,7 @@ async function repack(options: RepackOptions): Promise<void> {
         },
       )
     }
+    if (summary.repacked > 0) await flushOrWarn(institution)
   } catch (error) {
     if (summary.repacked > 0)
       say(

@@ -16,6 +16,7 @@ import type { TagDictionary } from '../../privacy/tags.ts'
 import { institutionOptions, integer, openDesk, openPerson, personOptions } from '../support/command-options.ts'
 import type { PersonOptions } from '../support/command-options.ts'
 import type { Institution } from '../../institution/institution.ts'
+import { flushOrWarn } from '../support/flush-index.ts'
 import { print, printJson, say, table } from '../support/output.ts'
 import { mustBeWritable } from '../../host/files.ts'
 import { openInput } from '../../host/large-input.ts'
@@ -165,6 +166,7 @@ async function putFile(desk: Institution, { subject, file, type, code = [], clas
     : await storeRecord({ client: desk.client, keyStore: desk.door }, { subject, tags, descriptor, sections: [section], custodians: [desk.member], provenance })
   if (json === true) printJson({ record: toHex(record), version, height })
   else print(toHex(record))
+  if (isPacked) await flushOrWarn(desk)
 }
 
 async function get(options: AskOptions & { readonly out?: string; readonly wait: number }): Promise<void> {

@@ -134,7 +134,7 @@ function dateFacets(date: string): Facet[] {
   ]
 }
 
-function categoryFacets(resourceType: string, json: JsonObject): Facet[] {
+export function categoryFacets(resourceType: string, json: JsonObject): Facet[] {
   const isAllergy = resourceType === 'AllergyIntolerance'
   const codings = isAllergy
     ? valuesAt(json, 'category').map((code) => ({ system: ALLERGY_CATEGORY_SYSTEM, code }))

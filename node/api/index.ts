@@ -19,6 +19,7 @@ import { NodeDirectory } from './directory.ts'
 import { NodeEvents } from './events.ts'
 import { NodeFamily } from './family.ts'
 import { Head } from './head.ts'
+import { NodeIndex } from './search-index.ts'
 import { NodeNotes } from './notes.ts'
 import { NodeNotices } from './notices.ts'
 import { NodeReads } from './reads.ts'
@@ -48,6 +49,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     alert: new NodeAlerts(node, alerts, head),
     chart: new NodeChart(node, charts, head),
     directory: new NodeDirectory(node, directories),
+    index: new NodeIndex(node, searchKeys),
     custody: new NodeCustody(node, monitor, head),
     events: new NodeEvents(node, { chain, transactions, audit }),
   }

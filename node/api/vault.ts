@@ -1,6 +1,7 @@
 import { concatBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { blobId, chunkHash } from '../../privacy/blob.ts'
+import { beginsSegment } from '../../privacy/search/segment.ts'
 import { isOfItsInstitution, readerOf, takesPart } from '../../contracts/index.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { MailboxPort, VaultPort } from '../../rpc/methods/vault.ts'
@@ -22,14 +23,17 @@ type VaultNode = NodeView<'config' | 'rules'>
 type MailboxNode = NodeView<'config' | 'rules' | 'store' | 'world'>
 
 const MISSING_RANGES_MAX = 1024
+const KNOWN_BLOBS_MAX = 1024
 const forbidden = (): SteleError => new SteleError({ code: 'RPC_FORBIDDEN', message: 'the account that signed may not do this' })
 const notFound = (): SteleError => new SteleError({ code: 'RPC_NOT_FOUND', message: 'there is no such thing, or it is not for the caller to know' })
 
-/** Ciphertext in and out. Writing is for this node's own institution, which alone registers what lies here; ciphertext may be read by any account in good standing. */
+/** Ciphertext in and out. Writing is for this node's own institution, which alone registers what lies here; ciphertext may be read by any account in good standing, a segment of the search index by institutions only. */
 export class NodeVault implements VaultPort {
   readonly #node: VaultNode
   readonly #vault: VaultService
   readonly #head: Head
+  /** Blobs whose first chunk need not be read again. */
+  readonly #noSegments = new Set<string>()
 
   constructor(node: VaultNode, vault: VaultService, head: Head) {
     this.#node = node
@@ -56,8 +60,15 @@ export class NodeVault implements VaultPort {
     return this.#vault.store.putChunk(fromHex(blob), index, bytes)
   }
 
-  getChunk(blob: string, index: number): Promise<Uint8Array> {
-    return this.#vault.blobs.chunk(fromHex(blob), index)
+  async getChunk(blob: string, index: number, caller: Caller): Promise<Uint8Array> {
+    const id = fromHex(blob)
+    const chunk = await this.#vault.blobs.chunk(id, index)
+    if (caller.kind === 'institution' || (index > 0 && this.#noSegments.has(blob))) return chunk
+    // A segment lists accounts in the clear, and opens to a token without any check of consent.
+    if (beginsSegment(index === 0 ? chunk : await this.#vault.blobs.chunk(id, 0))) throw forbidden()
+    if (this.#noSegments.size >= KNOWN_BLOBS_MAX) this.#noSegments.clear()
+    if (index > 0) this.#noSegments.add(blob)
+    return chunk
   }
 
   async hashes(blob: string): Promise<BlobHashes> {

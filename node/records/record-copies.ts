@@ -6,6 +6,8 @@ import { readVersion, readerOf } from '../../contracts/index.ts'
 import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { versions } from '../../contracts/records/tables.ts'
+import { segments } from '../../contracts/search/tables.ts'
+import { segmentRecord } from '../../primitives/calls/search.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
 import type { BlobReader } from '../../vault/replication/blob-reader.ts'
 import { BlobSieve } from '../../vault/blobs/bloom-filter.ts'
@@ -13,6 +15,7 @@ import { fetchBlob, holdersOf } from '../../vault/replication/copies.ts'
 import type { StoredVersion } from '../../vault/replication/copies.ts'
 import type { BlobStore, VaultNode } from '../../vault/ports.ts'
 import { storedPacks } from '../chain/stored-packs.ts'
+import { isSegmentNeeded, segmentAt } from '../chain/stored-segments.ts'
 import { tableKeys } from './table-keys.ts'
 
 /** How long a blob that no version names waits for its registration, which follows its receipts within minutes. */
@@ -30,6 +33,8 @@ export interface RecordCopiesPorts {
   readonly copies: () => number
   /** Block time of the state: what was registered up to then is in it. */
   readonly timeMs: () => number
+  /** The node's clock. Default: `timeMs`. */
+  readonly nowMs?: () => number
   /** Resolves when the state as it is now is final. Without it, the state counts as final. */
   readonly whenFinal?: (signal: AbortSignal) => Promise<void>
   readonly logger: Logger
@@ -101,7 +106,7 @@ export class RecordCopies {
     for (const blob of unnamed.values()) await store.delete(blob)
   }
 
-  /** Every version of format 1, then every pack, without what was erased. */
+  /** Every version of format 1, then every pack, without what was erased; then the segments of the search index. */
   async* #stored(signal: AbortSignal, pause: () => Promise<void>): AsyncGenerator<StoredVersion> {
     const { world } = this.#ports
     for await (const key of tableKeys(world, versions, signal, pause)) {
@@ -111,5 +116,12 @@ export class RecordCopies {
       if (found !== undefined) yield { record, nodes: found.nodes, custodians: found.custodians, blobs: found.sections.map(({ blob }) => blob) }
     }
     for await (const subject of tableKeys(world, heads, signal, pause)) yield* storedPacks(readerOf(world.view()), subject)
+    // The ledger's time stands still without transactions, and a retired segment must go all the same.
+    const nowMs = this.#ports.nowMs?.() ?? this.#ports.timeMs()
+    for await (const key of tableKeys(world, segments, signal, pause)) {
+      const reader = readerOf(world.view())
+      const { member, id, row } = segmentAt(reader, key)
+      if (isSegmentNeeded(reader, member, row, nowMs)) yield { record: segmentRecord(member, id), nodes: row.nodes, custodians: [member], blobs: [row.blob] }
+    }
   }
 }

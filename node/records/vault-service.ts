@@ -73,6 +73,7 @@ export class VaultService {
     this.copies = new RecordCopies({
       world, store: this.store, reader, self: config.node, nodes: () => rules.members.voters, copies: () => rules.limits.replication, logger,
       timeMs: () => Number(node.parts.store.block(world.height)?.header.timeMs ?? 0n),
+      nowMs: () => clock.nowMs(),
       whenFinal: (signal) => whenFinal(node.parts, signal),
     })
     this.blobs = new BlobRepair(BLOB_REPAIR_DEFAULTS, { store: this.store, reader, repair: new VaultRepair({ store: this.store, client, logger }), copies: this.copies, clock, logger })

@@ -1,15 +1,19 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
+import { readAccount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { segments } from '../../contracts/search/tables.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { chartsCalls } from '../../primitives/calls/charts.ts'
 import { recordsCalls } from '../../primitives/calls/records.ts'
+import { searchCalls } from '../../primitives/calls/search.ts'
 import { attestationSchema } from '../../primitives/certificate.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { ExecutedBlock } from '../chain/executed-block.ts'
 import { storedPacks } from '../chain/stored-packs.ts'
+import { isSegmentNeeded } from '../chain/stored-segments.ts'
 import { recordAt } from './ledger.ts'
 import type { ScannedLedger } from './ledger.ts'
 import type { VerifyJournal } from './report.ts'
@@ -60,6 +64,11 @@ export class CustodyCheck {
     const keptByChart = new Map<string, ReadonlySet<string>>()
     const isNeeded = ({ subject, named }: StoragePromise, blob: Uint8Array): boolean => {
       if ('record' in named) return !isErasedInFormatOne(reader, fromHex(named.record))
+      if ('segment' in named) {
+        const { member } = readAccount(reader, subject)!
+        // A retired segment is not needed for long, so it is never missed.
+        return isSegmentNeeded(reader, member, reader.get(segments, member, fromHex(named.segment))!, Infinity)
+      }
       const kept = keptByChart.get(toHex(subject)) ?? new Set(storedPacks(reader, subject).flatMap(({ blobs }) => blobs.map(toHex)))
       keptByChart.set(toHex(subject), kept)
       return kept.has(toHex(blob))
@@ -73,15 +82,19 @@ export class CustodyCheck {
 
 interface StoragePromise {
   readonly subject: Uint8Array
-  readonly named: { readonly record: string; readonly version: number } | { readonly pack: string }
+  readonly named: { readonly record: string; readonly version: number } | { readonly pack: string } | { readonly segment: string }
   readonly blobs: readonly Uint8Array[]
   readonly receipts: readonly { readonly node: number }[]
 }
 
-function promiseOf({ contract, call, args }: ExecutedBlock['transactions'][number]['body']): StoragePromise | undefined {
+function promiseOf({ contract, call, args, account }: ExecutedBlock['transactions'][number]['body']): StoragePromise | undefined {
   if (contract === 'records' && call === 'register') {
     const { subject, receipts, sections, record, version } = decode(recordsCalls.register, args)
     return { subject, receipts, named: { record: toHex(record), version }, blobs: sections.map(({ blob }) => blob) }
+  }
+  if (contract === 'search' && call === 'publish') {
+    const { segment } = decode(searchCalls.publish, args)
+    return segment === null ? undefined : { subject: account, receipts: segment.receipts, named: { segment: toHex(segment.id) }, blobs: [segment.blob] }
   }
   if (contract !== 'charts' || call !== 'registerPack') return undefined
   const { subject, receipts, pack, blob, files } = decode(chartsCalls.registerPack, args)

@@ -173,6 +173,17 @@ export function loadPack(pack: Uint8Array, blob: Uint8Array): StoredPack {
   }
 }
 
+/** The entries of a blob by slot, for the custodian, who has their keys. Throws CODEC_*. */
+export function entriesInPack(blob: Uint8Array): Map<number, ServedEntry> {
+  const { entries } = decode(packBlob, blob, { maxBytes: PACK_BYTES.blobMax, share: true })
+  return new Map(
+    entries.map(({ slot, body, ...rest }) => [
+      slot,
+      { ...rest, body: { kind: 'ciphertext', value: body } },
+    ]),
+  )
+}
+
 /** The entries of a served pack, if they are exactly those that the decision opened. */
 export function verifyServedPack(
   { pack, root, slots }: OpenedPack,

@@ -1,13 +1,14 @@
 /** An index segment: the encrypted posting lists of a set of records (docs/spec/search.md). */
-import { bytesToText, compareBytes, concatBytes, utf8Bytes } from '../../primitives/bytes.ts'
+import { bytesToText, compareBytes, concatBytes, equalBytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import type { SearchField } from '../../primitives/calls/policy.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
-import { bytes, decode, encode, struct } from '../../primitives/codec.ts'
+import { bytes, decode, encode, fixedBytes, struct } from '../../primitives/codec.ts'
 import { hash } from '../../primitives/hash.ts'
 import { memoize } from '../../primitives/memoize.ts'
 import type { Random } from '../../primitives/ports.ts'
+import { chunkCount } from '../blob.ts'
 import { bucketsOf, DATE_TAG_BYTES, dateTag, RANGE_TAGS } from './dates.ts'
 import { searchError } from './errors.ts'
 
@@ -46,9 +47,23 @@ const BYTES = { subject: 32, item: 24, label: 16, entry: 24, posting: 22 } as co
 const FLAG = 0x8000_0000
 /** A term takes about a third of a millisecond. */
 const TERMS_PER_PAUSE = 32
+const ITEMS_PER_PAUSE = 2048
 
 const part = bytes({ max: SEARCH_LIMITS.segmentBytesMax })
-const segmentSchema = struct({ subjects: part, items: part, directory: part, lists: part })
+/** Lets a vault tell a segment from other blobs, which begin with random bytes. */
+const MARK = utf8Bytes('stele/segment/v1')
+const segmentSchema = struct({
+  mark: fixedBytes(MARK.length),
+  subjects: part,
+  items: part,
+  directory: part,
+  lists: part,
+  /** The last chunk of a blob has at least 16 bytes. */
+  padding: bytes({ max: 16 }),
+})
+
+export const beginsSegment = (chunk: Uint8Array): boolean =>
+  equalBytes(chunk.subarray(0, MARK.length), MARK)
 
 const viewOf = (data: Uint8Array): DataView =>
   new DataView(data.buffer, data.byteOffset, data.length)
@@ -85,22 +100,23 @@ function noise(length: number, random: Pick<Random, 'bytes'>): Uint8Array {
   return encryptOnce(random.bytes(32), new Uint8Array(length)).subarray(0, length)
 }
 
-function postingList(
+async function postingList(
   items: readonly IndexedItem[],
   positions: readonly number[],
   dateKey: Uint8Array,
-): Uint8Array {
+  { bucketsOn, pause }: Pick<SegmentSources, 'pause'> & { bucketsOn: typeof bucketsOf },
+): Promise<Uint8Array> {
   const list = new Uint8Array(positions.length * BYTES.posting)
   const view = viewOf(list)
-  const tagsOn = memoize((date: string | undefined) => {
-    const buckets = bucketsOf(date)
-    return concatBytes(...[0, 1, 2].map((i) => dateTag(dateKey, buckets[i] ?? `none ${i}`)))
-  })
-  positions.forEach((position, i) => {
+  const tagOf = memoize((bucket: string) => dateTag(dateKey, bucket))
+  for (const [i, position] of positions.entries()) {
     const { flagged, date } = items[position]!
     view.setUint32(i * BYTES.posting, position + (flagged === true ? FLAG : 0))
-    list.set(tagsOn(date), i * BYTES.posting + 4)
-  })
+    const buckets = bucketsOn(date)
+    for (let n = 0; n < 3; n++)
+      list.set(tagOf(buckets[n] ?? `none ${n}`), i * BYTES.posting + 4 + n * DATE_TAG_BYTES)
+    if ((i + 1) % ITEMS_PER_PAUSE === 0) await pause?.()
+  }
   return list
 }
 
@@ -141,22 +157,24 @@ export async function buildSegment(
     (a, b) => compareBytes(a.subject, b.subject) || compareBytes(a.key, b.key),
   )
   const byTerm = new Map<string, Term & { positions: number[] }>()
-  items.forEach(({ terms }, position) => {
+  for (const [position, { terms }] of items.entries()) {
     for (const term of terms) {
       const name = `${term.field} ${term.value}`
       const found = byTerm.get(name) ?? { ...term, positions: [] }
       byTerm.set(name, found)
       if (found.positions.at(-1) !== position) found.positions.push(position)
     }
-  })
+    if ((position + 1) % ITEMS_PER_PAUSE === 0) await pause?.()
+  }
 
+  const helpers = { bucketsOn: memoize(bucketsOf), ...(pause && { pause }) }
   const sealed: { mask: Uint8Array; list: Uint8Array }[] = []
   for (const { field, value, positions } of byTerm.values()) {
     const output = outputOf(field, termInput(id, value))
     const { mask, list } = keysOf(field, output.subarray(0, 32))
     sealed.push({
       mask,
-      list: encryptOnce(list, postingList(items, positions, output.subarray(32))),
+      list: encryptOnce(list, await postingList(items, positions, output.subarray(32), helpers)),
     })
     if (sealed.length % TERMS_PER_PAUSE === 0) await pause?.()
   }
@@ -179,7 +197,11 @@ export async function buildSegment(
   for (let at = entries.length * BYTES.entry; at < directory.length; at += BYTES.entry)
     entries.push(directory.slice(at, at + BYTES.entry))
   entries.sort(compareBytes).forEach((entry, i) => directory.set(entry, i * BYTES.entry))
-  return encode(segmentSchema, { ...itemTables(items), directory, lists })
+  const parts = { mark: MARK, ...itemTables(items), directory, lists }
+  const withPadding = (length: number): Uint8Array =>
+    encode(segmentSchema, { ...parts, padding: new Uint8Array(length) })
+  const blob = withPadding(0)
+  return chunkCount(BigInt(blob.length)) === 0 ? withPadding(16) : blob
 }
 
 const damaged = (): Error => searchError('SEARCH_SEGMENT_DAMAGED', 'an index segment is malformed')

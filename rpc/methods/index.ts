@@ -15,6 +15,7 @@ import { identityMethods, type IdentityPorts } from './identity.ts'
 import { noteMethods, type NotePorts } from './note.ts'
 import { noticeMethods, type NoticePorts } from './notice.ts'
 import { recordMethods, type RecordPorts } from './record.ts'
+import { indexMethods, type IndexPorts } from './search-index.ts'
 import { subscriptionMethods, type SubscriptionPorts } from './subscription.ts'
 import { txMethods, type TxPorts } from './tx.ts'
 import { vaultMethods, type VaultPorts } from './vault.ts'
@@ -34,6 +35,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & AlertPorts
   & ChartPorts
   & CustodyPorts
+  & IndexPorts
   & VaultPorts
   & ClusterPorts
   & SubscriptionPorts
@@ -52,6 +54,7 @@ const methods = [
   ...alertMethods,
   ...chartMethods,
   ...custodyMethods,
+  ...indexMethods,
   ...vaultMethods,
   ...clusterMethods,
   ...subscriptionMethods,

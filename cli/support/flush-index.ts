@@ -1,0 +1,8 @@
+/** Ends a command that stored records or identifiers by making them searchable. */
+import { flushIndex } from '../../institution/flush-index.ts'
+import type { Institution } from '../../institution/institution.ts'
+import { say } from './output.ts'
+
+export async function flushOrWarn({ door }: Pick<Institution, 'door'>): Promise<void> {
+  for (const warning of await flushIndex(door)) say(`warning: ${warning}`)
+}

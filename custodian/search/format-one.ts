@@ -1,0 +1,23 @@
+/** Counts the format 1 records that cannot be indexed until they are repacked. */
+import { getChartLog } from '../../client/actions/store-entries.ts'
+import type { Client } from '../../client/create-client.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { historyOf } from '../../primitives/calls/chart-log.ts'
+
+export async function countFormatOne(
+  client: Client,
+  subject: string,
+  signal: AbortSignal,
+): Promise<number> {
+  const { chart, originals } = await getChartLog(client, fromHex(subject), { signal })
+  let count = 0
+  for (let from = 0; from < originals;) {
+    const { items } = await client.callSigned('chart_originals', { subject, from }, { signal })
+    if (items.length === 0) break
+    from += items.length
+    count += items.filter(
+      ({ record, state }) => state === 'live' && historyOf(chart, fromHex(record)).length === 0,
+    ).length
+  }
+  return count
+}

@@ -1,0 +1,149 @@
+/** The custodian's requests and transactions for its index: dealings and segments. */
+import { uploadRecord } from '../../client/actions/register-record.ts'
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import { memorySpool } from '../../client/cipher-spool.ts'
+import type { Client } from '../../client/create-client.ts'
+import { clientError } from '../../client/errors.ts'
+import { bytesOf } from '../../client/hex.ts'
+import { findHolders } from '../../client/packs/deal-keys.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import {
+  indexRow,
+  keyDealing,
+  keyReceiptBytes,
+  SEGMENT_RECEIPT_VERSION,
+  segmentRecord,
+} from '../../primitives/calls/search.ts'
+import type { searchCalls, SearchIndex } from '../../primitives/calls/search.ts'
+import { decode, encode } from '../../primitives/codec.ts'
+import type { Infer } from '../../primitives/codec.ts'
+import { rootOfHashes } from '../../primitives/merkle.ts'
+import { isRepairable } from '../../primitives/pack-health.ts'
+import type { RpcIndexCharts } from '../../primitives/rpc-types.ts'
+import { verify } from '../../primitives/signature.ts'
+import { BLOB_LIMITS, blobId, chunkCount, chunkHash } from '../../privacy/blob.ts'
+import { loadGroup } from '../../privacy/search/group.ts'
+import { sealKeyShares } from '../../privacy/search/key-messages.ts'
+import { splitKey } from '../../privacy/search/oprf.ts'
+
+/** Accounts in one request. */
+export const CHARTS_AT_ONCE = 1_000
+
+export type ChartState = RpcIndexCharts['items'][number]
+type DealArgs = Infer<typeof searchCalls.deal>
+type PublishArgs = Infer<typeof searchCalls.publish>
+
+const parseRow = (row: string | null): SearchIndex | undefined =>
+  row === null ? undefined : decode(indexRow, bytesOf('row', row))
+
+export async function areKeysOf(keys: readonly bigint[], row: SearchIndex): Promise<boolean> {
+  const group = await loadGroup()
+  return keys.every((key, i) => equalBytes(group.base(key), row.dealing.commitments[i]![0]!))
+}
+
+export class IndexLedger {
+  readonly #client: Client
+  readonly #member: number
+  readonly #call: { readonly signal: AbortSignal }
+
+  constructor(client: Client, member: number, signal: AbortSignal) {
+    this.#client = client
+    this.#member = member
+    this.#call = { signal }
+  }
+
+  async row(): Promise<SearchIndex | undefined> {
+    const params = { consistency: 'linearizable' } as const
+    const options = { ...this.#call, retries: 1 }
+    return parseRow((await this.#client.callSigned('index_state', params, options)).row)
+  }
+
+  /** Null for an account that is not to be indexed. */
+  async charts(subjects: readonly string[]): Promise<Map<string, ChartState>> {
+    const states = new Map<string, ChartState>()
+    for (let at = 0; at < subjects.length; at += CHARTS_AT_ONCE) {
+      const batch = subjects.slice(at, at + CHARTS_AT_ONCE)
+      const params = { subjects: batch, consistency: 'linearizable' } as const
+      const options = { ...this.#call, retries: 1 }
+      const { items } = await this.#client.callSigned('index_charts', params, options)
+      batch.forEach((name, i) => states.set(name, items[i] ?? null))
+    }
+    return states
+  }
+
+  /** A test for a new dealing's holders, if one would be better than the dealing on the ledger. */
+  async survey(): Promise<((holders: readonly number[]) => boolean) | undefined> {
+    const options = { ...this.#call, retries: 0 }
+    const state = await this.#client.callSigned('index_state', { survey: true }, options)
+    const row = parseRow(state.row)
+    if (row === undefined) return undefined
+    const { holders, dealing } = row
+    // A holder that does not answer is taken to have its shares still.
+    const isLive = (node: number): boolean =>
+      state.voters.includes(node) &&
+      (state.holding.includes(node) || !state.answering.includes(node))
+    const holding = { threshold: dealing.threshold, holders, live: holders.filter(isLive) }
+    const helps = (answering: readonly number[]): boolean =>
+      isRepairable(holding, { voters: state.voters, answering })
+    return helps(state.answering) ? helps : undefined
+  }
+
+  /** Gives the voters fresh shares. They take effect with `deal`. Throws `CLIENT_HOLDERS_TOO_FEW`. */
+  async deliver(keys: readonly bigint[], number: number): Promise<DealArgs> {
+    const client = this.#client
+    const { threshold, nodes } = await findHolders(client, this.#call)
+    const [group, ids] = [await loadGroup(), nodes.map(({ node }) => node)]
+    const splits = keys.map((key) => splitKey(group, key, threshold, ids, client.random))
+    const dealing = { number, threshold, commitments: splits.map((each) => each.commitments) }
+    const place = { chain: client.chain.id, member: this.#member, dealing }
+    const shares = await Promise.all(
+      nodes.map(async ({ node, key }, i) => {
+        const own = splits.map((each) => each.shares[i]!)
+        return { node, sealed: toHex(await sealKeyShares(key, place, own)) }
+      }),
+    )
+    const params = { dealing: toHex(encode(keyDealing, dealing)), shares }
+    const answer = await client.callSigned('index_deal', params, this.#call)
+    const message = keyReceiptBytes(place.chain, place.member, dealing)
+    const receipts = nodes
+      .flatMap(({ node, attestationKey }) => {
+        const found = answer.receipts.find((each) => each.node === node)
+        const signature = found && bytesOf('signature', found.signature, 64)
+        return signature && verify(attestationKey, message, signature) ? [{ node, signature }] : []
+      })
+      .sort((a, b) => a.node - b.node)
+    if (receipts.length >= threshold)
+      return { dealing, receipts, handleKey: client.random.bytes(32) }
+    const details = { answered: receipts.length, needed: threshold, refusals: answer.refusals }
+    throw clientError('CLIENT_HOLDERS_TOO_FEW', { retryable: true, details })
+  }
+
+  async deal(args: DealArgs): Promise<void> {
+    await sendAndWait(this.#client, { contract: 'search', call: 'deal', args }, this.#call)
+  }
+
+  async upload(id: Uint8Array, bytes: Uint8Array): Promise<NonNullable<PublishArgs['segment']>> {
+    const size = BigInt(bytes.length)
+    const { chunkBytes } = BLOB_LIMITS
+    const chunks = Array.from({ length: chunkCount(size) }, (_, i) =>
+      bytes.subarray(i * chunkBytes, (i + 1) * chunkBytes),
+    )
+    const root = rootOfHashes(chunks.map(chunkHash))
+    const blob = blobId(root, size)
+    const register = {
+      record: segmentRecord(this.#member, id),
+      version: SEGMENT_RECEIPT_VERSION,
+      sections: [{ blob, size }],
+      custodians: [this.#member],
+    }
+    const spool = memorySpool()
+    for (const [i, chunk] of chunks.entries()) await spool.put(0, i, chunk)
+    const upload = { register, chunkRoots: [root] }
+    return { id, blob, size, receipts: await uploadRecord(this.#client, upload, spool, this.#call) }
+  }
+
+  /** Resolves when it is final, because searchers prove the row. */
+  async publish(args: PublishArgs): Promise<void> {
+    await sendAndWait(this.#client, { contract: 'search', call: 'publish', args }, this.#call)
+  }
+}

@@ -1,0 +1,95 @@
+/** One patient's items in one segment, as the custodian keeps them for later merges. */
+import { bytesToText, equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
+import { bytes, fixedBytes, optional, struct, u32 } from '../../primitives/codec.ts'
+import type { Infer } from '../../primitives/codec.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import { PATIENT_KEY } from '../../privacy/search/segment.ts'
+import type { IndexedItem, Item } from '../../privacy/search/segment.ts'
+import { weightOf } from './item-terms.ts'
+import type { ItemTerms } from './item-terms.ts'
+
+export const TERMS_FILE_BYTES_MAX: number = 384 * 1024 * 1024
+const VERSION_BYTES = 20
+
+const part = bytes({ max: TERMS_FILE_BYTES_MAX })
+
+export const patientBlock = struct({
+  subject: fixedBytes(32),
+  /** At this revision of the chart, each record was current. */
+  revision: u32,
+  weight: u32,
+  /** The entry key and the version of each record. */
+  versions: part,
+  /** The digest of the patient item, if the block has one. */
+  identity: optional(fixedBytes(32)),
+  /** `StoredItem[]` as JSON. */
+  items: part,
+})
+export type PatientBlock = Infer<typeof patientBlock>
+
+/** Each term is the digit of its field, then its value. */
+type StoredItem = [key: string, version: number, date: string | null, flag: 0 | 1, terms: string[]]
+
+export const isPatientItem = ({ key }: Pick<Item, 'key'>): boolean => equalBytes(key, PATIENT_KEY)
+
+export const identityDigest = ({ terms, flagged }: ItemTerms): Uint8Array =>
+  sha256(utf8Bytes(JSON.stringify([terms.map(({ value }) => value), flagged === true])))
+
+export const versionName = ({ key, version }: Omit<Item, 'subject'>): string =>
+  `${bytesToText(key)}${version}`
+
+export const recordsIn = ({ versions }: Pick<PatientBlock, 'versions'>): number =>
+  versions.length / VERSION_BYTES
+
+export function versionNames({ versions }: Pick<PatientBlock, 'versions'>): string[] {
+  const view = new DataView(versions.buffer, versions.byteOffset, versions.length)
+  return Array.from({ length: recordsIn({ versions }) }, (_, i) => {
+    const at = i * VERSION_BYTES
+    return versionName({ key: versions.subarray(at, at + 16), version: view.getUint32(at + 16) })
+  })
+}
+
+export function blockOf(
+  subject: Uint8Array,
+  revision: number,
+  items: readonly IndexedItem[],
+): PatientBlock {
+  const records = items.filter((item) => !isPatientItem(item))
+  const versions = new Uint8Array(records.length * VERSION_BYTES)
+  const view = new DataView(versions.buffer)
+  records.forEach(({ key, version }, i) => {
+    versions.set(key, i * VERSION_BYTES)
+    view.setUint32(i * VERSION_BYTES + 16, version)
+  })
+  const patient = items.find(isPatientItem)
+  const stored = items.map(
+    ({ key, version, date, flagged, terms }): StoredItem => [
+      toHex(key),
+      version,
+      date ?? null,
+      flagged === true ? 1 : 0,
+      terms.map(({ field, value }) => `${SEARCH_FIELDS.indexOf(field)}${value}`),
+    ],
+  )
+  return {
+    subject,
+    revision,
+    weight: items.reduce((sum, item) => sum + weightOf(item), 0),
+    versions,
+    identity: patient === undefined ? null : identityDigest(patient),
+    items: utf8Bytes(JSON.stringify(stored)),
+  }
+}
+
+export function itemsIn({ subject, items }: PatientBlock): IndexedItem[] {
+  const stored = JSON.parse(new TextDecoder().decode(items)) as StoredItem[]
+  return stored.map(([key, version, date, flag, terms]) => ({
+    subject,
+    key: fromHex(key),
+    version,
+    date: date ?? undefined,
+    flagged: flag === 1,
+    terms: terms.map((term) => ({ field: SEARCH_FIELDS[Number(term[0])]!, value: term.slice(1) })),
+  }))
+}

@@ -1,0 +1,96 @@
+/** The `index` methods: what this node's custodian needs to keep its search index. */
+import { heads, packs } from '../../contracts/charts/tables.ts'
+import { readerOf, recordCount } from '../../contracts/index.ts'
+import type { Reader } from '../../contracts/index.ts'
+import { indexedPatient } from '../../contracts/search/hits.ts'
+import { indexes } from '../../contracts/search/tables.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { indexRow, keyDealing } from '../../primitives/calls/search.ts'
+import type { KeyDealing } from '../../primitives/calls/search.ts'
+import { decode, encode } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { IndexPort, SealedKeyShares } from '../../rpc/methods/search-index.ts'
+import type { Caller } from '../../rpc/ports.ts'
+import type { ShareReceipts } from '../../rpc/shapes/chart.ts'
+import type { IndexCharts, IndexPacks, IndexState } from '../../rpc/shapes/search-index.ts'
+import type { SearchKeyHolder } from '../search/key-holder.ts'
+import { requireCharts } from './chart.ts'
+import type { NodeView } from './node-view.ts'
+
+type IndexNode = NodeView<'config' | 'executor' | 'rules' | 'world'>
+
+export class NodeIndex implements IndexPort {
+  readonly #node: IndexNode
+  readonly #holder: SearchKeyHolder
+
+  constructor(node: IndexNode, holder: SearchKeyHolder) {
+    this.#node = node
+    this.#holder = holder
+  }
+
+  async state(survey: boolean, caller: Caller): Promise<IndexState> {
+    const row = this.#readerFor(caller).get(indexes, caller.member)
+    const answers = survey && row ? (await this.#holder.survey(row.dealing)).answers : []
+    return {
+      row: row === undefined ? null : toHex(encode(indexRow, row)),
+      voters: this.#node.parts.rules.members.voters.map(({ node }) => node),
+      answering: answers.map(({ node }) => node),
+      holding: answers.filter(({ value }) => value).map(({ node }) => node),
+    }
+  }
+
+  async deal(
+    dealing: string,
+    shares: readonly SealedKeyShares[],
+    caller: Caller,
+  ): Promise<ShareReceipts> {
+    this.#readerFor(caller)
+    const { answers, refusals } = await this.#holder.deliver(
+      parseDealing(dealing),
+      shares.map(({ node, sealed }) => ({ node, sealed: fromHex(sealed) })),
+    )
+    const receipts = answers.map(({ node, value }) => ({ node, signature: toHex(value) }))
+    return { receipts, refusals: [...refusals] }
+  }
+
+  async charts(subjects: readonly string[], caller: Caller): Promise<IndexCharts> {
+    const reader = this.#readerFor(caller)
+    const items = subjects.map((hex) => {
+      const subject = fromHex(hex)
+      if (indexedPatient(reader, caller.member, subject) === undefined) return null
+      const revision = reader.get(heads, subject)?.revision ?? 0
+      return { revision, originals: recordCount(reader, subject) }
+    })
+    return { items }
+  }
+
+  async packs(ids: readonly string[], caller: Caller): Promise<IndexPacks> {
+    const reader = this.#readerFor(caller)
+    const items = ids.map((hex) => {
+      const row = reader.get(packs, fromHex(hex))
+      return row && indexedPatient(reader, caller.member, row.subject)
+        ? { blob: toHex(row.blob), size: Number(row.size) }
+        : null
+    })
+    return { items }
+  }
+
+  /** Throws unless the caller is this node's institution. */
+  #readerFor({ kind, member }: Caller): Reader {
+    const { config, rules, world } = this.#node.parts
+    requireCharts(this.#node.parts)
+    const own = rules.members.voters.find(({ node }) => node === config.node)?.member
+    if (kind === 'institution' && member === own) return readerOf(world.view())
+    const message = 'only the institution that runs this node may keep its index through it'
+    throw new SteleError({ code: 'RPC_FORBIDDEN', message })
+  }
+}
+
+function parseDealing(hex: string): KeyDealing {
+  try {
+    return decode(keyDealing, fromHex(hex))
+  } catch (cause) {
+    const message = 'the parameter `dealing` is not an encoded dealing'
+    throw new SteleError({ code: 'RPC_INVALID_PARAMS', message, cause })
+  }
+}

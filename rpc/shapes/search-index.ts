@@ -1,0 +1,32 @@
+/** Results of the `index` methods. */
+import { Type } from 'typebox'
+import type { Static } from 'typebox'
+import { hash, hexUpTo, nodeNumber, record } from '../schema.ts'
+
+const count = (description: string) => Type.Integer({ minimum: 0, description })
+const nodes = (description: string) => Type.Array(nodeNumber, { description })
+
+export const indexState = record({
+  row: Type.Union([hexUpTo(32 * 1024, 'the encoded row of the index'), Type.Null()]),
+  voters: nodes('the present voters'),
+  answering: nodes('with `survey`: the voters that answered'),
+  holding: nodes('with `survey`: those that have shares of the current dealing'),
+})
+export type IndexState = Static<typeof indexState>
+
+export const indexCharts = record({
+  items: Type.Array(
+    Type.Union([
+      record({ revision: count('of the chart'), originals: count('format 1 records') }),
+      Type.Null(),
+    ]),
+  ),
+})
+export type IndexCharts = Static<typeof indexCharts>
+
+export const indexPacks = record({
+  items: Type.Array(
+    Type.Union([record({ blob: hash('blob id'), size: count('in bytes') }), Type.Null()]),
+  ),
+})
+export type IndexPacks = Static<typeof indexPacks>
