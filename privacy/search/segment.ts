@@ -4,7 +4,7 @@ import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import type { SearchField } from '../../primitives/calls/policy.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
-import { bytes, decode, encode, fixedBytes, struct } from '../../primitives/codec.ts'
+import { bytes, decode, encode, struct } from '../../primitives/codec.ts'
 import { hash } from '../../primitives/hash.ts'
 import { memoize } from '../../primitives/memoize.ts'
 import type { Random } from '../../primitives/ports.ts'
@@ -53,7 +53,6 @@ const part = bytes({ max: SEARCH_LIMITS.segmentBytesMax })
 /** Lets a vault tell a segment from other blobs, which begin with random bytes. */
 const MARK = utf8Bytes('stele/segment/v1')
 const segmentSchema = struct({
-  mark: fixedBytes(MARK.length),
   subjects: part,
   items: part,
   directory: part,
@@ -197,9 +196,9 @@ export async function buildSegment(
   for (let at = entries.length * BYTES.entry; at < directory.length; at += BYTES.entry)
     entries.push(directory.slice(at, at + BYTES.entry))
   entries.sort(compareBytes).forEach((entry, i) => directory.set(entry, i * BYTES.entry))
-  const parts = { mark: MARK, ...itemTables(items), directory, lists }
+  const parts = { ...itemTables(items), directory, lists }
   const withPadding = (length: number): Uint8Array =>
-    encode(segmentSchema, { ...parts, padding: new Uint8Array(length) })
+    concatBytes(MARK, encode(segmentSchema, { ...parts, padding: new Uint8Array(length) }))
   const blob = withPadding(0)
   return chunkCount(BigInt(blob.length)) === 0 ? withPadding(16) : blob
 }
@@ -215,7 +214,9 @@ export class Segment {
   /** Throws CODEC_* or `SEARCH_SEGMENT_DAMAGED`. */
   constructor(data: Uint8Array) {
     const limits = { maxBytes: SEARCH_LIMITS.segmentBytesMax, share: true }
-    const { items, directory } = (this.#parts = decode(segmentSchema, data, limits))
+    if (!beginsSegment(data)) throw damaged()
+    this.#parts = decode(segmentSchema, data.subarray(MARK.length), limits)
+    const { items, directory } = this.#parts
     if (items.length % BYTES.item !== 0 || directory.length % BYTES.entry !== 0) throw damaged()
     this.#items = viewOf(items)
     this.size = items.length / BYTES.item

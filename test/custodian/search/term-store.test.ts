@@ -1,0 +1,80 @@
+// The terms that a custodian derives, keeps and destroys.
+import t from 'tap'
+import { recordTerms } from '../../../custodian/search/item-terms.ts'
+import { blockOf, itemsIn } from '../../../custodian/search/patient-block.ts'
+import { TermStore } from '../../../custodian/search/term-store.ts'
+import { concatBytes, utf8Bytes } from '../../../primitives/bytes.ts'
+import { PATIENT_KEY } from '../../../privacy/search/segment.ts'
+import { testDirectory } from '../../helpers/directory.ts'
+
+const filled = (length, value) => new Uint8Array(length).fill(value)
+const [ana, ben, id] = [filled(32, 1), filled(32, 2), filled(16, 9)]
+const item = (subject, key, value) => ({
+  subject,
+  key,
+  version: 1,
+  date: '2024-03',
+  flagged: false,
+  terms: [{ field: 'code', value }],
+})
+const [first, second] = [item(ana, filled(16, 3), '|é1'), item(ana, filled(16, 4), '|a2')]
+const [patient, other] = [item(ana, PATIENT_KEY, 'mrn|1'), item(ben, filled(16, 3), '|b1')]
+const blocks = () => [blockOf(ana, 1, [patient, first, second]), blockOf(ben, 1, [other])]
+const ofFirst = { subject: ana, all: false, records: [concatBytes(first.key, filled(16, 1))] }
+
+async function open(directory) {
+  const store = new TermStore(directory, filled(32, 7))
+  await store.start((error) => t.error(error))
+  return store
+}
+const valuesIn = async (store) =>
+  (await store.blocks(id)).flatMap(itemsIn).map(({ terms }) => terms[0].value)
+
+t.test('an erasure destroys its terms only, and the mark outlasts a restart', async (t) => {
+  const directory = testDirectory(t)
+  const store = await open(directory)
+  await store.add(id, blocks())
+  t.same(itemsIn(blocks()[0]), [patient, first, second])
+  await store.erase([{ ...ofFirst, records: [filled(32, 8)] }])
+  t.equal(store.get(id).stale, false, 'a record that is not indexed changes nothing')
+  await store.erase([ofFirst])
+  const again = await open(directory)
+  t.match(again.get(id), { stale: true, records: 2 })
+  t.same(await valuesIn(again), ['mrn|1', '|a2', '|b1'])
+  await again.erase([{ subject: ana, all: true, records: [] }])
+  t.same(await valuesIn(again), ['|b1'])
+})
+
+t.test('terms that were read before an erasure are not written after it', async (t) => {
+  const store = await open(testDirectory(t))
+  await store.reading(async () => {
+    await store.erase([ofFirst])
+    await store.add(id, blocks())
+  })
+  t.same(await valuesIn(store), ['mrn|1', '|a2', '|b1'])
+  t.equal(store.get(id).stale, true, 'its segment has them, so it must be rewritten')
+})
+
+t.test('a record has the terms of its type, codes, components, drug and category', async (t) => {
+  const concept = (code) => ({ coding: [{ system: 'urn:s', code }] })
+  const termsOf = (resourceType, content) =>
+    recordTerms({ resourceType, codes: [{ system: 'urn:s', code: 'a' }] }, utf8Bytes(content))
+      .terms.map(({ field, value }) => `${field} ${value}`)
+      .filter((term) => !term.includes(' |'))
+  const resource = JSON.stringify({
+    resourceType: 'Observation',
+    category: [concept('vital')],
+    component: [{ code: concept('b') }, { code: concept('a') }, null],
+    medicationCodeableConcept: concept('drug'),
+  })
+  t.same(termsOf('Observation', resource), [
+    'date any',
+    'type Observation',
+    'category urn:s|vital',
+    'code urn:s|a',
+    'code urn:s|drug',
+    'code urn:s|b',
+  ])
+  for (const content of [resource, '%PDF', 'null'])
+    t.same(termsOf('Binary', content), ['date any', 'type Binary', 'code urn:s|a'])
+})

@@ -1,0 +1,174 @@
+// A custodian keeps its index on a real network. The test opens the published segments itself,
+// with the custodian's keys, so it also sees postings that a search would hide.
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import * as stele from '../../client/index.ts'
+import { indexes, segments } from '../../contracts/search/tables.ts'
+import { readerOf } from '../../contracts/runtime/table.ts'
+import { loadCustodianConfig } from '../../custodian/config.ts'
+import { openMasterKey } from '../../custodian/master-key.ts'
+import { readProven } from '../../custodian/proven-state.ts'
+import { IndexFiles } from '../../custodian/search/index-files.ts'
+import { SMALL_SEGMENTS_MAX } from '../../custodian/search/merge-plan.ts'
+import { withImportPlan } from '../../institution/fhir-import-plan.ts'
+import { importFhir } from '../../institution/fhir-import.ts'
+import { IMPORTER } from '../../institution/record-lookup.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
+import { loadGroup } from '../../privacy/search/group.ts'
+import { evaluate } from '../../privacy/search/oprf.ts'
+import { Segment, termInput, tokenOf } from '../../privacy/search/segment.ts'
+import { parseTerm } from '../../privacy/search/terms.ts'
+import { eventually } from '../helpers/dev.ts'
+import { startImportScene } from '../helpers/import-scene.ts'
+
+t.setTimeout(290_000)
+const scene = await startImportScene(t)
+const { client, door } = scene.hospital
+const config = loadCustodianConfig(scene.config)
+const passphrase = readFileSync(join(scene.network.nodes[0].folder, 'passphrase'), 'utf8').trim()
+const master = await openMasterKey(config.keystore, passphrase)
+const group = await loadGroup()
+const [ana, ben] = [await scene.newPatient(), await scene.newPatient()]
+
+const published = () =>
+  readProven(client, (view) => {
+    const row = readerOf(view).get(indexes, 1)
+    return { ...row, blobs: row.segments.map((id) => readerOf(view).get(segments, 1, id).blob) }
+  })
+
+function download(who, blob) {
+  const path = `/vault/${toHex(blob)}/0`
+  const headers = () => who.signedHeaders(`GET ${path}`, {})
+  return who.transport.bytes({ verb: 'GET', path, headers, bytesMax: 2 ** 21 }, {})
+}
+
+/** Every posting of a term, oldest segment first, as "ana 1". A dead patient has a cross. */
+async function postings(field, text) {
+  const keys = await new IndexFiles(join(config.dataDir, 'search'), master).keys()
+  const { segments: ids, blobs } = await published()
+  const found = []
+  for (const [i, id] of ids.entries()) {
+    const segment = new Segment(await download(client, blobs[i]))
+    const input = termInput(id, parseTerm(field, text).value)
+    const token = tokenOf(evaluate(group, keys[SEARCH_FIELDS.indexOf(field)], input))
+    for (const [position, flagged] of segment.find(field, token)) {
+      const { subject, version } = segment.item(position)
+      found.push(`${toHex(subject) === ana.id ? 'ana' : 'ben'} ${version}${flagged ? '†' : ''}`)
+    }
+  }
+  return found
+}
+
+const concept = (code) => ({ coding: [{ system: 'http://loinc.org', code }] })
+
+async function put(patient, id, code, options = {}) {
+  const path = join(scene.directory, `${id}.json`)
+  const resource = {
+    ...{ resourceType: 'Observation', id, status: 'final', code: concept(code) },
+    ...{ category: [concept('lab')], component: [{ code: concept(`${code}-part`) }] },
+    subject: { reference: `Patient/${patient.id.slice(0, 8)}` },
+  }
+  writeFileSync(path, JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry: [{ resource }] }))
+  let record
+  const onStored = (_subject, _resource, stored) => (record = stored.record)
+  const { warnings } = await withImportPlan([path], { labeller: createLabeller() }, (plan) =>
+    importFhir(scene.hospital, plan, { subject: patient.account, source: IMPORTER, onStored, ...options }),
+  )
+  return { record, warnings: warnings.filter((each) => each.includes('search')) }
+}
+
+const settled = () => eventually(() => door.index('status'), (s) => !s.busy && s.waiting === 0)
+const until = (field, text, expected) =>
+  eventually(() => postings(field, text), (found) => found.join() === expected.join())
+const run = async (...args) => {
+  const { code, stdout, stderr } = await scene.run(...args)
+  if (code !== 0) throw new Error(stderr)
+  return stdout
+}
+
+t.test('records and identifiers are in the index when the import returns', async (t) => {
+  t.same((await put(ana, 'a1', 'first')).warnings, [])
+  for (const term of [['code', 'http://loinc.org|first'], ['code', 'first-part'], ['category', 'lab'], ['type', 'Observation']])
+    t.same(await postings(...term), ['ana 1'], term.join(' '))
+  await run('identity', 'patient', '--account', ana.id, '--identifier', 'urn:mrn|47-11')
+  t.same(await postings('identifier', 'urn:mrn|4711'), ['ana 0'])
+  await run('identity', 'patient', '--account', ana.id, '--deceased')
+  t.same(await postings('identifier', 'urn:mrn|4711'), ['ana 0', 'ana 0†'])
+
+  const { revision, blobs } = await published()
+  await put(ana, 'a1', 'first')
+  t.equal((await published()).revision, revision, 'an import that adds nothing publishes nothing')
+  t.match(await door.index('status'), { records: 1 }, 'backups are not indexed')
+  for (const who of [ana, scene.doctor])
+    await t.rejects(download(who.client, blobs[0]), { code: 'RPC_FORBIDDEN' })
+})
+
+t.test('merges drop corrected and withdrawn versions, and an older identity', async (t) => {
+  const { record } = await put(ben, 'b1', 'wrong')
+  await stele.withdrawRecords(client, { subject: ben.account, records: [record], reason: 'entered-in-error' })
+  await put(ana, 'a1', 'second')
+  await put(ben, 'b2', 'second')
+  t.ok((await settled()).segments <= SMALL_SEGMENTS_MAX)
+  t.same((await postings('code', 'second')).sort(), ['ana 2', 'ben 1'])
+  t.same([await postings('code', 'first'), await postings('code', 'wrong')], [[], []])
+  t.same(await postings('identifier', 'urn:mrn|4711'), ['ana 0†'])
+})
+
+t.test('an erasure rewrites the segment', async (t) => {
+  const { record } = await put(ben, 'b3', 'secret')
+  t.same(await postings('code', 'secret'), ['ben 1'])
+  await stele.eraseRecords(ben.client, [record])
+  await until('code', 'secret', [])
+  t.same((await postings('code', 'second')).sort(), ['ana 2', 'ben 1'])
+})
+
+t.test('after a crash, it indexes what was not flushed, and segments that it lost', async (t) => {
+  await settled()
+  await put(ben, 'b4', 'late', { flush: false })
+  const terms = join(config.dataDir, 'search', 'terms', 'files')
+  const [lost] = readdirSync(terms, { recursive: true }).filter((name) => name.length > 2)
+  writeFileSync(join(terms, lost), 'damaged')
+  await scene.crashCustodian()
+  t.match(await settled(), { records: 3, unreadable: 0, failure: null })
+  t.same((await postings('type', 'Observation')).sort(), ['ana 2', 'ben 1', 'ben 1'])
+})
+
+t.test('a holder that lost its shares gets new ones, and the segments stay', async (t) => {
+  const before = await published()
+  const { folder } = scene.network.nodes[1]
+  const [files] = readdirSync(folder, { recursive: true }).filter((name) => name.endsWith('search/files'))
+  rmSync(join(folder, files), { recursive: true })
+  const after = await eventually(published, ({ dealing }) => dealing.number > before.dealing.number)
+  t.same([after.holders, after.segments], [[1, 2, 3], before.segments])
+  t.same((await client.callSigned('index_state', { survey: true })).holding, [1, 2, 3])
+  await t.rejects(ana.client.callSigned('index_state', {}), { code: 'RPC_FORBIDDEN' })
+})
+
+t.test('lost keys start a new index', async (t) => {
+  const before = await published()
+  rmSync(join(config.dataDir, 'search', 'keys'), { recursive: true })
+  await scene.crashCustodian()
+  await settled()
+  t.notSame((await published()).dealing.commitments[0][0], before.dealing.commitments[0][0])
+  t.same(await postings('code', 'late'), ['ben 1'])
+  t.same(await postings('identifier', 'urn:mrn|4711'), ['ana 0†'])
+})
+
+t.test('the command counts format 1 records, and rebuilds', async (t) => {
+  await put(ben, 'b5', 'old', { format: 1 })
+  t.match(await run('search', 'index'), /3 records indexed[^]*1 record in format 1/)
+  await run('record', 'repack', '--subject', ben.id)
+  t.same(await postings('code', 'old-part'), ['ben 2'])
+  const { dealing } = JSON.parse(await run('search', 'index', '--status', '--json'))
+  const rebuilt = JSON.parse(await run('search', 'index', '--rebuild', '--json'))
+  t.match(rebuilt, { records: 4, segments: 1, formatOne: 0, dealing: dealing + 1 })
+})
+
+t.test('an erased patient leaves the index', async (t) => {
+  await stele.erasePatient(ana.client)
+  await until('identifier', 'urn:mrn|4711', [])
+  t.same(await postings('code', 'second'), ['ben 1'])
+})
