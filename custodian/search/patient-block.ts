@@ -63,15 +63,13 @@ export function blockOf(
     view.setUint32(i * VERSION_BYTES + 16, version)
   })
   const patient = items.find(isPatientItem)
-  const stored = items.map(
-    ({ key, version, date, flagged, terms }): StoredItem => [
-      toHex(key),
-      version,
-      date ?? null,
-      flagged === true ? 1 : 0,
-      terms.map(({ field, value }) => `${SEARCH_FIELDS.indexOf(field)}${value}`),
-    ],
-  )
+  const stored = items.map(({ key, version, date, flagged, terms }): StoredItem => [
+    toHex(key),
+    version,
+    date ?? null,
+    flagged === true ? 1 : 0,
+    terms.map(({ field, value }) => `${SEARCH_FIELDS.indexOf(field)}${value}`),
+  ])
   return {
     subject,
     revision,

@@ -11,8 +11,7 @@ import { Scalar } from './group.ts'
 import type { Group } from './group.ts'
 import { publicShare } from './oprf.ts'
 
-export const SEALED_KEY_SHARES_BYTES_MAX = 512
-export const sealedKeyShares = bytes({ max: SEALED_KEY_SHARES_BYTES_MAX })
+export const sealedKeyShares = bytes({ max: 512 })
 
 const scalars = array(fixedBytes(32), { min: SEARCH_FIELDS.length, max: SEARCH_FIELDS.length })
 

@@ -1,5 +1,11 @@
 /** An index segment: the encrypted posting lists of a set of records (docs/spec/search.md). */
-import { bytesToText, compareBytes, concatBytes, equalBytes, utf8Bytes } from '../../primitives/bytes.ts'
+import {
+  bytesToText,
+  compareBytes,
+  concatBytes,
+  equalBytes,
+  utf8Bytes,
+} from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import type { SearchField } from '../../primitives/calls/policy.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'

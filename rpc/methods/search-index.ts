@@ -1,6 +1,5 @@
 /** Methods with which a custodian keeps its institution's search index. */
 import { Type } from 'typebox'
-import { SEALED_KEY_SHARES_BYTES_MAX } from '../../privacy/search/key-messages.ts'
 import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import type { Caller, ReadBarrier } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
@@ -72,10 +71,10 @@ const deal = defineMethod({
   description: `${FOR_WHOM} A holder signs once its shares match the commitments and are on disk.`,
   params: {
     dealing: hexUpTo(32 * 1024, 'the encoded dealing'),
-    shares: Type.Array(
-      record({ node: nodeNumber, sealed: hexUpTo(SEALED_KEY_SHARES_BYTES_MAX, 'sealed shares') }),
-      { minItems: 1, maxItems: 64 },
-    ),
+    shares: Type.Array(record({ node: nodeNumber, sealed: hexUpTo(512, 'sealed shares') }), {
+      minItems: 1,
+      maxItems: 64,
+    }),
     auth,
   },
   result: shareReceipts,

@@ -71,18 +71,33 @@ async function put(patient, id, code, options = {}) {
     ...{ category: [concept('lab')], component: [{ code: concept(`${code}-part`) }] },
     subject: { reference: `Patient/${patient.id.slice(0, 8)}` },
   }
-  writeFileSync(path, JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry: [{ resource }] }))
+  writeFileSync(
+    path,
+    JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry: [{ resource }] }),
+  )
   let record
   const onStored = (_subject, _resource, stored) => (record = stored.record)
   const { warnings } = await withImportPlan([path], { labeller: createLabeller() }, (plan) =>
-    importFhir(scene.hospital, plan, { subject: patient.account, source: IMPORTER, onStored, ...options }),
+    importFhir(scene.hospital, plan, {
+      subject: patient.account,
+      source: IMPORTER,
+      onStored,
+      ...options,
+    }),
   )
   return { record, warnings: warnings.filter((each) => each.includes('search')) }
 }
 
-const settled = () => eventually(() => door.index('status'), (s) => !s.busy && s.waiting === 0)
+const settled = () =>
+  eventually(
+    () => door.index('status'),
+    (s) => !s.busy && s.waiting === 0,
+  )
 const until = (field, text, expected) =>
-  eventually(() => postings(field, text), (found) => found.join() === expected.join())
+  eventually(
+    () => postings(field, text),
+    (found) => found.join() === expected.join(),
+  )
 const run = async (...args) => {
   const { code, stdout, stderr } = await scene.run(...args)
   if (code !== 0) throw new Error(stderr)
@@ -91,7 +106,12 @@ const run = async (...args) => {
 
 t.test('records and identifiers are in the index when the import returns', async (t) => {
   t.same((await put(ana, 'a1', 'first')).warnings, [])
-  for (const term of [['code', 'http://loinc.org|first'], ['code', 'first-part'], ['category', 'lab'], ['type', 'Observation']])
+  for (const term of [
+    ['code', 'http://loinc.org|first'],
+    ['code', 'first-part'],
+    ['category', 'lab'],
+    ['type', 'Observation'],
+  ])
     t.same(await postings(...term), ['ana 1'], term.join(' '))
   await run('identity', 'patient', '--account', ana.id, '--identifier', 'urn:mrn|47-11')
   t.same(await postings('identifier', 'urn:mrn|4711'), ['ana 0'])
@@ -108,7 +128,11 @@ t.test('records and identifiers are in the index when the import returns', async
 
 t.test('merges drop corrected and withdrawn versions, and an older identity', async (t) => {
   const { record } = await put(ben, 'b1', 'wrong')
-  await stele.withdrawRecords(client, { subject: ben.account, records: [record], reason: 'entered-in-error' })
+  await stele.withdrawRecords(client, {
+    subject: ben.account,
+    records: [record],
+    reason: 'entered-in-error',
+  })
   await put(ana, 'a1', 'second')
   await put(ben, 'b2', 'second')
   t.ok((await settled()).segments <= SMALL_SEGMENTS_MAX)
@@ -139,7 +163,9 @@ t.test('after a crash, it indexes what was not flushed, and segments that it los
 t.test('a holder that lost its shares gets new ones, and the segments stay', async (t) => {
   const before = await published()
   const { folder } = scene.network.nodes[1]
-  const [files] = readdirSync(folder, { recursive: true }).filter((name) => name.endsWith('search/files'))
+  const [files] = readdirSync(folder, { recursive: true }).filter((name) =>
+    name.endsWith('search/files'),
+  )
   rmSync(join(folder, files), { recursive: true })
   const after = await eventually(published, ({ dealing }) => dealing.number > before.dealing.number)
   t.same([after.holders, after.segments], [[1, 2, 3], before.segments])

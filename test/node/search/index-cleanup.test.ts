@@ -31,7 +31,11 @@ t.test('a retired segment goes after its last permit, and a live one stays', asy
   const [live, retired] = [makeBlob(0, 100), makeBlob(0, 200)]
   const now = BigInt(clock.nowMs())
   // The last row names a blob that is still in use.
-  for (const [blob, retiredMs] of [[live, null], [retired, now], [live, now]]) {
+  for (const [blob, retiredMs] of [
+    [live, null],
+    [retired, now],
+    [live, now],
+  ]) {
     await putAll(vaults[1].store, blob)
     writer.put(segments, [1, random.bytes(16)], { ...blob.ref, nodes: [2], revision: 1, retiredMs })
   }
