@@ -91,6 +91,6 @@ function parseDealing(hex: string): KeyDealing {
     return decode(keyDealing, fromHex(hex))
   } catch (cause) {
     const message = 'the parameter `dealing` is not an encoded dealing'
-    throw new SteleError({ code: 'RPC_INVALID_PARAMS', message, cause })
+    throw new SteleError({ code: 'RPC_PARAMS_INVALID', message, cause })
   }
 }

@@ -78,7 +78,7 @@ const deal = defineMethod({
     auth,
   },
   result: shareReceipts,
-  errors: [...errors, 'RPC_INVALID_PARAMS'],
+  errors,
   examples: [
     {
       name: 'one holder',
