@@ -12,7 +12,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Patients:': ['wallet', 'consent', 'audit', 'notices', 'patient'],
   'Clinicians:': ['patients', 'chart', 'record', 'access'],
   'Hospital staff:': ['identity', 'staff', 'custodian', 'custody'],
-  'Researchers and data stewards:': ['dataset', 'deidentify', 'anonymize'],
+  'Researchers and data stewards:': ['search', 'dataset', 'deidentify', 'anonymize'],
   'Node operators:': ['keygen', 'init', 'start', 'status', 'member', 'policy', 'snapshot', 'archive', 'hold', 'recovery'],
   'Auditors and developers:': ['alerts', 'verify', 'proof', 'tx'],
 }
@@ -92,8 +92,8 @@ function fromSystem(error: unknown): unknown {
 
 function exitCodeOf(error: unknown): number {
   const code = error instanceof SteleError ? error.code : ''
-  if (code.startsWith('USAGE_')) return EXIT.usage
-  if (code === 'NO_LEADER' || code === 'CLIENT_UNREACHABLE' || code === 'CLIENT_TIMED_OUT') return EXIT.notReady
+  if (code.startsWith('USAGE_') || code === 'SEARCH_TERM_INVALID') return EXIT.usage
+  if (code === 'NO_LEADER' || code === 'CLIENT_UNREACHABLE' || code === 'CLIENT_TIMED_OUT' || code === 'CLIENT_SEARCH_UNANSWERED') return EXIT.notReady
   if (code.startsWith('PROOF_') || code.startsWith('CERTIFICATE_') || code === 'VERIFY_DAMAGED') return EXIT.verificationFailed
   return EXIT.failure
 }

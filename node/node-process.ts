@@ -21,9 +21,11 @@ import { ChartService } from './charts/chart-service.ts'
 import { DirectoryService } from './directory/directory-service.ts'
 import { PackMonitor } from './charts/pack-monitor.ts'
 import { lateBoundPorts } from './api/late-bound.ts'
+import { NodeReads } from './api/reads.ts'
 import { bareReadings } from './api/startup-readings.ts'
 import { ReleaseCheck } from './records/release-check.ts'
 import { ledgerStateOf } from './records/final-state.ts'
+import { startAnswering } from './search/answering.ts'
 import { IndexCleanup } from './search/index-cleanup.ts'
 import { SearchKeyHolder } from './search/key-holder.ts'
 import { SteleNode } from './runtime/stele-node.ts'
@@ -135,6 +137,7 @@ export class NodeProcess {
     await charts.start()
     const searchKeys = new SearchKeyHolder(keys.attestation, this.#node.parts, this.#logger)
     await searchKeys.start()
+    const searches = startAnswering(keys.attestation, { parts: this.#node.parts, keys: searchKeys.store, blobs: this.#vault.blobs, reads: new NodeReads(this.#node), logger: this.#logger, metrics: this.#register })
     this.#indexCleanup = new IndexCleanup({ world: this.#node.parts.world, ledger: ledgerStateOf(this.#node.parts), blobs: this.#vault.copies, keys: searchKeys.store, clock: this.#node.parts.clock, logger: this.#logger })
     this.#indexCleanup.start()
     this.#monitor = new PackMonitor(this.#node, { store: charts.store, logger: this.#logger, metrics: this.#register })
@@ -143,7 +146,7 @@ export class NodeProcess {
     await this.#directories.start()
     this.#alerts = new AlertService(this.#node.parts, { logger: this.#logger, metrics: this.#register })
     this.#alerts.start()
-    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, this.#directories, this.#monitor, this.#alerts.log, searchKeys, this.#logger)
+    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, this.#directories, this.#monitor, this.#alerts.log, searchKeys, searches, this.#logger)
     cluster.start()
     served = ports
     this.#cluster = cluster

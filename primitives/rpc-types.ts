@@ -978,6 +978,24 @@ export interface RpcIndexState {
   readonly holding: readonly number[]
 }
 
+export interface RpcSearchAnswers {
+  readonly answers: readonly string[]
+  readonly refusals: readonly {
+    /** node, from 1; never reused */
+    readonly node: number
+    readonly code: string
+  }[]
+}
+
+export interface RpcSearchLogEntry {
+  /** block height; 0 is genesis */
+  readonly height: number
+  /** ms since the epoch, UTC */
+  readonly timeMs: number | null
+  /** the encoded `searched` event */
+  readonly event: string
+}
+
 export interface RpcTxCancellation {
   /** transaction id */
   readonly id: string
@@ -1547,6 +1565,38 @@ export interface SignedMethods {
       readonly after?: string
     }
     readonly result: RpcChartRecords
+  }
+  /** Has the holders of the index keys evaluate a search's blinded terms. */
+  search_evaluate: {
+    readonly params: {
+      /** the encoded question (docs/spec/search.md) */
+      readonly question: string
+      /** nodes that have answered already; the node then waits for all others */
+      readonly without?: readonly number[]
+    }
+    readonly result: RpcSearchAnswers
+  }
+  /** Returns one page of sealed hits from each of a quorum of nodes. */
+  search_lookup: {
+    readonly params: {
+      /** the encoded question (docs/spec/search.md) */
+      readonly question: string
+      /** nodes that have answered already; the node then waits for all others */
+      readonly without?: readonly number[]
+    }
+    readonly result: RpcSearchAnswers
+  }
+  /** Lists the searches by the accounts of the caller's institution, and those of its index. */
+  search_log: {
+    readonly params: {
+      /** items per page; default: 50 */
+      readonly limit?: number
+      /** opaque cursor of the next page, from `nextCursor` */
+      readonly cursor?: string
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: Page<RpcSearchLogEntry>
   }
   /** Returns who holds the key shares of all packs, and the recoveries and successors. */
   custody_status: {

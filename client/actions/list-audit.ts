@@ -2,6 +2,7 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { decode, toJson } from '../../primitives/codec.ts'
 import { openedEvent, type OpenedEvent } from '../../primitives/calls/chart-requests.ts'
 import { decisionEvent, type DecisionEvent } from '../../primitives/calls/index.ts'
+import { foundEvent } from '../../primitives/calls/search.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { receiptBundle, type ReceiptBundle } from '../../primitives/receipt.ts'
 import type { RpcAuditEntry, RpcDecision } from '../../primitives/rpc-types.ts'
@@ -38,6 +39,8 @@ export interface AuditEntry {
   readonly opened?: OpenedEvent
   /** The node's word on an emergency or a family member's request. It adds to `opened.capacity`, which format 1 lacks. */
   readonly capacity?: RpcAuditEntry['capacity']
+  /** The search that found the subject. Known only from `bundle`. */
+  readonly search?: Uint8Array
   /** Proof verified offline against the client's chain; undefined while the block is not final, and where the node has pruned it: another member may still have it. */
   readonly bundle?: ReceiptBundle
   readonly details?: AuditDetails
@@ -178,7 +181,8 @@ async function readEntry(client: Client, entry: RpcAuditEntry, keys: SealKeyPair
   if (decision === undefined || !sameDecision(decision, entry.decision)) throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: entry.decision.request } })
   const proven = receipt.events.find(({ contract, name }) => contract === 'access' && name === 'opened')?.data
   if (entry.opened !== undefined && entry.opened !== (proven && toHex(proven))) throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: entry.decision.request, field: 'opened' } })
-  return { height: Number(header.height), timeMs: Number(header.timeMs), decision, ...(proven && { opened: decode(openedEvent, proven) }), ...(entry.capacity && { capacity: entry.capacity }), bundle, ...(await readDetails(client, decision, entry.details, keys)) }
+  const found = receipt.events.find(({ contract, name }) => contract === 'access' && name === 'found')?.data
+  return { height: Number(header.height), timeMs: Number(header.timeMs), decision, ...(found && { search: decode(foundEvent, found).search }), ...(proven && { opened: decode(openedEvent, proven) }), ...(entry.capacity && { capacity: entry.capacity }), bundle, ...(await readDetails(client, decision, entry.details, keys)) }
 }
 
 async function readDetails(client: Client, decision: DecisionEvent, sealed: string | null, keys: SealKeyPair | undefined): Promise<Pick<AuditEntry, 'details' | 'detailsState'>> {

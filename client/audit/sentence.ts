@@ -18,6 +18,7 @@ export interface SentenceFacts {
   readonly decision: DecisionEvent
   readonly opened?: Pick<OpenedEvent, 'capacity'>
   readonly capacity?: RpcAuditEntry['capacity']
+  readonly search?: Uint8Array
   readonly requester: Requester | null
   readonly count: number | null
   readonly records: readonly AuditRecord[]
@@ -64,6 +65,12 @@ export function auditSentence(facts: SentenceFacts, viewer: Uint8Array): string 
 
   if (decision.decision === 'deny')
     return `${who} asked to ${wish}, and ${conjugate('was refused')}.`
+  if (facts.search !== undefined && count !== null) {
+    // A search of the kind `emergency` needs no declared emergency, and opens nothing.
+    const why = `for ${PURPOSE_WORDS[decision.purpose]}`
+    if (count > 0) return `${name} found ${recordWords(count, facts.records)} in a search ${why}.`
+    return `${name} found ${whose} account in a search by identifier ${why}.`
+  }
   if (count === null) return `${who} ${conjugate('was allowed')} to ${wish}.`
   if (count === 0) return `${who} ${conjugate('was allowed')} to ${wish}, but no record matched.`
   const records = recordWords(count, facts.records)

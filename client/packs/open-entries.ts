@@ -65,6 +65,17 @@ export async function openEntries(
   return { entries, faults: shares.faults }
 }
 
+/** The records and versions that a permit opened. It needs no key. */
+export async function listEntries(
+  client: Client,
+  permit: Permit,
+  { keyWaitMs = OPEN_DEFAULTS.waitMs, ...signed }: OpenOptions = {},
+): Promise<Pick<OpenedEntry, 'record' | 'version'>[]> {
+  const signal = signed.signal ?? new AbortController().signal
+  const ask = (node: Client): ReturnType<typeof fetchServed> => fetchServed(node, permit, signed)
+  return (await atAnyNode(client, keyWaitMs, signal, ask)).flat()
+}
+
 async function fetchServed(
   client: Client,
   { opened, part }: Permit,

@@ -8,6 +8,7 @@ import type { ReleaseCheck } from '../records/release-check.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import type { VaultService } from '../records/vault-service.ts'
 import type { SearchKeyHolder } from '../search/key-holder.ts'
+import type { SearchRelay } from '../search/relay.ts'
 import { NodeAlerts } from './alerts.ts'
 import { NodeAudit } from './audit.ts'
 import { NodeCancel } from './cancel.ts'
@@ -25,11 +26,12 @@ import { NodeNotices } from './notices.ts'
 import { NodeReads } from './reads.ts'
 import { NodeReaders } from './readers.ts'
 import { NodeRequests } from './requests.ts'
+import { NodeSearch } from './search.ts'
 import { NodeTransactions } from './transactions.ts'
 import { NodeMailbox, NodeVault } from './vault.ts'
 
 /** Everything RPC asks of a node. */
-export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: DirectoryService, monitor: PackMonitor, alerts: AlertLog, searchKeys: SearchKeyHolder, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
+export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: DirectoryService, monitor: PackMonitor, alerts: AlertLog, searchKeys: SearchKeyHolder, searches: SearchRelay, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
   const head = new Head(node)
   const readers = new NodeReaders(node, head)
   const transactions = new NodeTransactions(node, head)
@@ -47,6 +49,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     vault: new NodeVault(node, vault, head), mailbox: new NodeMailbox(node, vault, release),
     notice: new NodeNotices(node, head),
     alert: new NodeAlerts(node, alerts, head),
+    search: new NodeSearch(node, searches, head),
     chart: new NodeChart(node, charts, head),
     directory: new NodeDirectory(node, directories),
     index: new NodeIndex(node, searchKeys),

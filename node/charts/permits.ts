@@ -8,6 +8,7 @@ import { openedEvent } from '../../primitives/calls/chart-requests.ts'
 import type { OpenedEvent } from '../../primitives/calls/chart-requests.ts'
 import { decode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
+import type { Receipt } from '../../primitives/receipt.ts'
 import { committedReceipt } from '../chain/chain-store.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 
@@ -35,8 +36,11 @@ export function releaseRefused(request: Uint8Array, reason: string, retryable = 
   })
 }
 
-/** The final decision on a request, if it is about packed entries. Throws `RELEASE_REFUSED`. */
-export async function finalPermit(parts: PermitParts, request: Uint8Array): Promise<EntryPermit> {
+/** The events of a transaction, once it is final and applied here. Undefined if that takes too long. */
+export async function finalEvents(
+  parts: PermitParts,
+  request: Uint8Array,
+): Promise<Receipt['events'] | undefined> {
   const { applier, book, finality, store } = parts
   const id = toHex(request)
   const finalHeight = (): number | undefined => {
@@ -57,9 +61,15 @@ export async function finalPermit(parts: PermitParts, request: Uint8Array): Prom
     })
   }
   const height = finalHeight()
-  if (height === undefined) throw releaseRefused(request, 'RELEASE_NOT_FINAL', true)
+  if (height === undefined) return undefined
   await applier.reached(height)
-  const events = committedReceipt(store, request)?.receipt.events ?? []
+  return committedReceipt(store, request)?.receipt.events ?? []
+}
+
+/** The final decision on a request, if it is about packed entries. Throws `RELEASE_REFUSED`. */
+export async function finalPermit(parts: PermitParts, request: Uint8Array): Promise<EntryPermit> {
+  const events = await finalEvents(parts, request)
+  if (events === undefined) throw releaseRefused(request, 'RELEASE_NOT_FINAL', true)
   const [decision, opened] = ['decision', 'opened'].map(
     (wanted) => events.find(({ contract, name }) => contract === 'access' && name === wanted)?.data,
   )

@@ -16,6 +16,7 @@ import { noteMethods, type NotePorts } from './note.ts'
 import { noticeMethods, type NoticePorts } from './notice.ts'
 import { recordMethods, type RecordPorts } from './record.ts'
 import { indexMethods, type IndexPorts } from './search-index.ts'
+import { searchMethods, type SearchPorts } from './search.ts'
 import { subscriptionMethods, type SubscriptionPorts } from './subscription.ts'
 import { txMethods, type TxPorts } from './tx.ts'
 import { vaultMethods, type VaultPorts } from './vault.ts'
@@ -34,6 +35,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & AccessPorts
   & AlertPorts
   & ChartPorts
+  & SearchPorts
   & CustodyPorts
   & IndexPorts
   & VaultPorts
@@ -53,6 +55,7 @@ const methods = [
   ...accessMethods,
   ...alertMethods,
   ...chartMethods,
+  ...searchMethods,
   ...custodyMethods,
   ...indexMethods,
   ...vaultMethods,

@@ -1,0 +1,35 @@
+/** Has the ledger open one handle, which enters the search in that patient's audit trail. */
+import { SteleError } from '../../primitives/error.ts'
+import { detailsHash } from '../../privacy/audit-details.ts'
+import { createSealKeyPair } from '../../privacy/seal.ts'
+import { checkAuditors, decisionOf, depositDetails, openedOf } from '../actions/request-access.ts'
+import type { ChartDecision } from '../actions/request-chart.ts'
+import { sendAndWait } from '../actions/wait-for-receipt.ts'
+import type { Client } from '../create-client.ts'
+import type { DisclosureInput, SearchHandle, SearchOptions } from './types.ts'
+
+/**
+ * `decision.subject` is the account. Undefined if the hit has closed since the nodes gave it, as
+ * after a revocation. Handles of the kind `enrolment` are always closed.
+ */
+export async function discloseHandle(
+  client: Client,
+  { search, member, handle }: Omit<SearchHandle, 'flagged'>,
+  input: DisclosureInput,
+  options: SearchOptions = {},
+): Promise<Omit<ChartDecision, 'next'> | undefined> {
+  checkAuditors(input)
+  const [readerKeys, salt] = [createSealKeyPair(client.random), client.random.bytes(32)]
+  const hash = detailsHash(salt, input.details)
+  const args = { search, member, handle, readerKey: readerKeys.publicKey, detailsHash: hash }
+  const call = { contract: 'access', call: 'requestHit', args } as const
+  const receipt = await sendAndWait(client, call, { ...options, until: 'final' }).catch(
+    (error: unknown) => {
+      if (!(error instanceof SteleError) || error.details['result'] !== 'HIT_CLOSED') throw error
+    },
+  )
+  if (receipt === undefined) return undefined
+  const decision = decisionOf(receipt)
+  await depositDetails(client, decision, receipt, salt, input, options)
+  return { request: receipt.id, decision, receipt, readerKeys, opened: openedOf(receipt)! }
+}

@@ -1,0 +1,52 @@
+/** Proves which hospitals have an index, and what it consists of now. */
+import { concatBytes, u32Bytes } from '../../primitives/bytes.ts'
+import { memberRow } from '../../primitives/calls/membership.ts'
+import { indexRow } from '../../primitives/calls/search.ts'
+import type { SearchIndex } from '../../primitives/calls/search.ts'
+import { stateKeyOf } from '../../primitives/state-key.ts'
+import type { ChartSource } from '../charts/types.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { clientError } from '../errors.ts'
+import { provenPolicyRows } from '../policy-rows.ts'
+
+export interface Hospital {
+  readonly source: ChartSource
+  readonly index: SearchIndex | undefined
+}
+
+const indexKey = (member: number): Uint8Array =>
+  concatBytes(Uint8Array.of(0x0b, 1), u32Bytes(member))
+const memberKey = (id: number): Uint8Array => stateKeyOf({ kind: 'member', id })
+
+const ascending = (members: readonly number[]): number[] =>
+  [...new Set(members)].sort((a, b) => a - b)
+
+/** Ascending by member. A departed member is listed only if it was asked for or left an index. */
+export async function provenHospitals(
+  client: Client,
+  wanted: readonly number[] | undefined,
+  options: SignedOptions,
+): Promise<Hospital[]> {
+  const refuse = (rule: string): Error =>
+    clientError('CLIENT_CALL_INVALID', { details: { path: 'hospitals', rule } })
+  if (wanted?.length === 0 || wanted?.some((id) => id !== id >>> 0))
+    throw refuse('must be one or more member numbers')
+  const { chain } = client
+  const known = (): number[] =>
+    ascending(wanted ?? chain.periods.flatMap(({ set }) => set.voters.map(({ member }) => member)))
+  const members = known()
+  const keys = members.flatMap((member) => [indexKey(member), memberKey(member)])
+  const read = await provenPolicyRows(client, keys, options)
+  // Verifying the proof may have brought news of further members.
+  if (known().length > members.length) return provenHospitals(client, wanted, options)
+  return members.flatMap((member) => {
+    const named =
+      read(memberRow, memberKey(member)) ??
+      chain.genesis.members.find((each) => each.member === member)
+    if (named === undefined && wanted !== undefined) throw refuse(`there is no member ${member}`)
+    const index = read(indexRow, indexKey(member))
+    const isPresent = chain.members.voters.some((voter) => voter.member === member)
+    const source = { member, name: named?.name ?? `member ${member}` }
+    return isPresent || index !== undefined || wanted !== undefined ? [{ source, index }] : []
+  })
+}

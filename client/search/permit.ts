@@ -1,0 +1,78 @@
+/** Blinds the terms of a search, and gets the ledger's permit for exactly those elements. */
+import { toHex } from '../../primitives/bytes.ts'
+import { blindedHash } from '../../primitives/calls/search.ts'
+import type { SearchedEvent, SearchIndex } from '../../primitives/calls/search.ts'
+import { createSigner } from '../../primitives/signature.ts'
+import type { Signer } from '../../primitives/signature.ts'
+import type { Group } from '../../privacy/search/group.ts'
+import { permitHash } from '../../privacy/search/messages.ts'
+import { blind } from '../../privacy/search/oprf.ts'
+import type { Blinded } from '../../privacy/search/oprf.ts'
+import { termInput } from '../../privacy/search/segment.ts'
+import { sendAndWait } from '../actions/wait-for-receipt.ts'
+import type { Client } from '../create-client.ts'
+import { searchClientError } from './errors.ts'
+import { planTerms } from './query.ts'
+import type { ParsedQuery, PlannedTerm } from './query.ts'
+import type { OpenSearchInput, SearchOptions } from './types.ts'
+
+export interface Target extends SearchIndex {
+  readonly member: number
+}
+
+export interface Permit {
+  readonly event: SearchedEvent
+  readonly targets: readonly Target[]
+  readonly terms: readonly PlannedTerm[]
+  readonly cover: ParsedQuery['cover']
+  /** By target, then by term, then by segment. */
+  readonly blinded: readonly Blinded[]
+  /** The `blindedHash` of their elements. */
+  readonly elements: Uint8Array
+  /** Signs the permit's one query. */
+  readonly signer: Signer
+}
+
+/** Throws `CLIENT_SEARCH_FORBIDDEN`, `CLIENT_SEARCH_BUDGET_SPENT` and `CLIENT_TX_FAILED`. */
+export async function requestPermit(
+  client: Client,
+  group: Group,
+  asked: Pick<OpenSearchInput, 'kind' | 'purpose'> & {
+    readonly query: ParsedQuery
+    readonly targets: readonly Target[]
+  },
+  options: SearchOptions,
+): Promise<Permit> {
+  const { kind = 'records', purpose, query, targets } = asked
+  const terms = planTerms(query, targets.flatMap(({ segments }) => segments).length)
+  const blinded = targets.flatMap(({ segments }) =>
+    terms.flatMap(({ value }) =>
+      segments.map((id) => blind(group, termInput(id, value), client.random)),
+    ),
+  )
+  const signer = createSigner(client.random.bytes(32))
+  const elements = blindedHash(blinded.map(({ element }) => element))
+  const args = {
+    kind,
+    purpose,
+    targets: targets.map(({ member, dealing, segments }) => ({
+      member,
+      dealing: dealing.number,
+      segments,
+    })),
+    fields: terms.map(({ field }) => field),
+    dated: query.cover !== undefined,
+    blinded: permitHash(signer.publicKey, elements),
+  }
+  const call = { contract: 'search', call: 'request', args } as const
+  const { events } = await sendAndWait(client, call, { ...options, until: 'final' })
+  const event = events.find(({ name }) => name === 'searched')!.data as SearchedEvent
+  const details = { search: toHex(event.search), purpose }
+  if (event.outcome === 'forbidden') throw searchClientError('CLIENT_SEARCH_FORBIDDEN', details)
+  if (event.outcome === 'budget-spent')
+    throw searchClientError('CLIENT_SEARCH_BUDGET_SPENT', {
+      ...details,
+      remaining: event.remaining,
+    })
+  return { event, targets, terms, cover: query.cover, blinded, elements, signer }
+}

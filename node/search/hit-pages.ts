@@ -1,0 +1,120 @@
+/** Turns the matches of a query into one page of handles, with only what the ledger would disclose. */
+import type { UseSources } from '../../contracts/access/verdict.ts'
+import { grantOf } from '../../contracts/access/chart-decision.ts'
+import { disclosureOf, indexedPatient } from '../../contracts/search/hits.ts'
+import type { Disclosure } from '../../contracts/search/hits.ts'
+import { handleKeys } from '../../contracts/search/tables.ts'
+import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { openHandle, sealHandle } from '../../privacy/search/handle.ts'
+import type { Hits } from '../../privacy/search/handle.ts'
+import type { HitPage, LookUpQuestion, PageCursor } from '../../privacy/search/messages.ts'
+import type { Match } from './matches.ts'
+import type { Pause } from './pacer.ts'
+import type { SearchPermit } from './permit.ts'
+
+/** Hits are ordered by member, then by account, then by entry key. */
+interface Place extends Hits {
+  readonly member: number
+}
+
+function placeOf({ reader }: UseSources, { search, member, handle }: PageCursor): Place {
+  const key = reader.get(handleKeys, member)
+  const hits = key && openHandle(key, search, handle)
+  if (hits !== undefined) return { member, ...hits }
+  throw new SteleError({ code: 'RPC_CURSOR_INVALID', message: 'no search gave this cursor' })
+}
+
+/** Splits entries, which are in the order of the chart, so that one decision opens each part. */
+function decisionsOf(sources: UseSources, { authority, entries }: Disclosure): Uint8Array[][] {
+  const parts: Uint8Array[][] = []
+  for (let at = 0; at < entries.length; at += parts.at(-1)!.length) {
+    const next = entries.slice(at, at + SEARCH_LIMITS.handleKeysMax)
+    const count = grantOf(sources, authority, next).packs.flatMap(({ slots }) => slots).length
+    parts.push(next.slice(0, count).map(({ key }) => key))
+  }
+  return parts
+}
+
+/** Undefined if nothing of the account may be disclosed. A patient alone has no `Disclosure`. */
+function permitted(
+  sources: UseSources,
+  { requester, open }: SearchPermit,
+  member: number,
+  { subject, items }: Match,
+): Disclosure | 'patient' | undefined {
+  if (open.kind === 'enrolment') return indexedPatient(sources.reader, member, subject) && 'patient'
+  const keys = items.map(({ key }) => key)
+  const disclosure = disclosureOf(sources, requester, open, member, { subject, keys })
+  if (open.kind !== 'records' || disclosure === undefined) return disclosure && 'patient'
+  const name = ({ key, version }: Pick<ChartEntry, 'key' | 'version'>): string =>
+    bytesToText(key) + version
+  const indexed = new Set(items.map(name))
+  const entries = disclosure.entries.filter((entry) => indexed.has(name(entry)))
+  return entries.length === 0 ? undefined : { ...disclosure, entries }
+}
+
+/** The part of a match that follows `after`, which is a place of the same member. */
+function following(match: Match, after: Place | undefined): Match | undefined {
+  const order = after === undefined ? 1 : compareBytes(match.subject, after.subject)
+  if (order > 0) return match
+  const last = order === 0 ? after?.keys.at(-1) : undefined
+  return last && { ...match, items: match.items.filter(({ key }) => compareBytes(key, last) > 0) }
+}
+
+/**
+ * The page depends only on the permitted hits: it is full unless it is the last, and has a cursor
+ * only if a further permitted hit exists. `matchesOf` is undefined for an index that cannot be read.
+ */
+export async function pageOf(
+  sources: UseSources,
+  permit: SearchPermit,
+  { after: cursor, limit }: Pick<LookUpQuestion, 'after' | 'limit'>,
+  matchesOf: (target: number) => Promise<readonly Match[] | undefined>,
+  pause: Pause,
+): Promise<HitPage> {
+  const { search } = permit
+  const after = cursor === null ? undefined : placeOf(sources, cursor)
+  const handles: HitPage['handles'] = []
+  const skipped: number[] = []
+  const seal = ({ member, ...hits }: Place): Uint8Array[] =>
+    sealHandle(sources.reader.get(handleKeys, member)!, search, hits)
+  let last: Place | undefined
+  let room = limit
+  const full = (): HitPage => {
+    return { handles, skipped, next: { search, member: last!.member, handle: seal(last!) } }
+  }
+
+  for (const [target, { member }] of permit.targets.entries()) {
+    if (member < (after?.member ?? 0)) continue
+    const matches = await matchesOf(target)
+    if (matches === undefined) skipped.push(member)
+    for (const whole of matches ?? []) {
+      const match = following(whole, after?.member === member ? after : undefined)
+      if (match === undefined) continue
+      await pause()
+      const found = permitted(sources, permit, member, match)
+      if (found === undefined) continue
+      if (room === 0) return full()
+      const { subject } = match
+      if (found === 'patient') {
+        last = { member, subject, keys: [] }
+        const flagged = permit.kind === 'enrolment' && match.flagged
+        handles.push({ member, handle: seal(last), flagged })
+        room--
+        continue
+      }
+      const taken = found.entries.toSorted((a, b) => compareBytes(a.key, b.key)).slice(0, room)
+      const onPage = new Set(taken)
+      const entries = found.entries.filter((entry) => onPage.has(entry))
+      for (const keys of decisionsOf(sources, { ...found, entries }))
+        handles.push({ member, handle: seal({ member, subject, keys }), flagged: false })
+      last = { member, subject, keys: [taken.at(-1)!.key] }
+      room -= taken.length
+      if (taken.length < found.entries.length) return full()
+    }
+  }
+  return { handles, skipped, next: null }
+}
