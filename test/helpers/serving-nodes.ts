@@ -26,7 +26,11 @@ ChartService.prototype.start = function () {
 }
 
 /** Fits `startChartNetwork`. */
-export async function startServingNodes(directory, count, options = {}) {
+export async function startServingNodes(
+  directory,
+  count,
+  { loggerOf = () => silentLogger, ...options } = {},
+) {
   const ports = await freePorts(3 * count)
   const files = await createNetwork({
     network: 'test',
@@ -45,7 +49,7 @@ export async function startServingNodes(directory, count, options = {}) {
       const passphrase = readFileSync(passphraseFile, 'utf8').trim()
       const keys = await readKeys(join(folder, 'node.json'), 'node', passphrase)
       const settings = { config: { ...loadConfig(path), consensus }, genesis: files.genesis, keys }
-      const running = new NodeProcess(settings, silentLogger, (error) =>
+      const running = new NodeProcess(settings, loggerOf(folder), (error) =>
         process.nextTick(() => {
           throw error
         }),
