@@ -1,0 +1,83 @@
+// A node's matches in segments, and the pages that it makes of them.
+import t from 'tap'
+import { readParameters } from '../../../contracts/membership/members.ts'
+import { openSearchOf } from '../../../contracts/search/hits.ts'
+import { handleKeys } from '../../../contracts/search/tables.ts'
+import { pageOf } from '../../../node/search/hit-pages.ts'
+import { matchesIn } from '../../../node/search/matches.ts'
+import { pacer } from '../../../node/search/pacer.ts'
+import { concatBytes, toHex } from '../../../primitives/bytes.ts'
+import { sha256 } from '../../../primitives/hash.ts'
+import { openHandle } from '../../../privacy/search/handle.ts'
+import {
+  buildSegment,
+  PATIENT_KEY,
+  Segment,
+  termInput,
+  tokenOf,
+} from '../../../privacy/search/segment.ts'
+import { SearchWorld, seededBytes } from '../../helpers/search-world.ts'
+
+const random = seededBytes('segments')
+const outputOf = (_, input) => concatBytes(sha256(input), sha256(sha256(input)))
+
+t.test('only the newest segment with a patient speaks for the identifiers', async (t) => {
+  const patient = (n, value, flagged) => {
+    const terms = [{ field: 'identifier', value }]
+    return { subject: new Uint8Array(32).fill(n), key: PATIENT_KEY, version: 0, terms, flagged }
+  }
+  const load = async (revision, items) => {
+    const id = random.bytes(16)
+    const segment = new Segment(await buildSegment(id, items, { outputOf, random }))
+    return { segment, revision, tokens: [tokenOf(outputOf('', termInput(id, 'a|1')))] }
+  }
+  const segments = [
+    await load(2, [patient(1, 'a|2'), patient(2, 'a|1', true)]),
+    await load(
+      1,
+      [1, 2, 3].map((n) => patient(n, 'a|1')),
+    ),
+  ]
+  const found = await matchesIn(segments, [{ field: 'identifier', clause: 0 }], pacer())
+  t.same(
+    found.map(({ subject, flagged }) => [subject[0], flagged]),
+    [
+      [2, true],
+      [3, false],
+    ],
+  )
+})
+
+t.test('pages hold permitted, current hits, and one decision opens each handle', async (t) => {
+  const world = new SearchWorld()
+  const names = Array.from({ length: 50 }, (_, i) => `lab ${i}`)
+  for (const name of names) world.store([name])
+  world.store(['stale', { name: 'psy', confidentiality: 'R' }])
+  world.grant()
+  const event = world.search()
+  const { reader, timeMs, patient } = world
+  const sources = { reader, timeMs, parameters: readParameters(reader) }
+  const permit = { ...event, open: openSearchOf(sources, event.requester, event.search) }
+  const item = (name, version = 1) => ({ key: world.recordId(name).subarray(0, 16), version })
+  const permitted = names.map((name) => item(name))
+  const page = (items, after, limit) => {
+    const matchesOf = async () => [{ subject: patient.account, items, flagged: false }]
+    return pageOf(sources, permit, { after, limit }, matchesOf, pacer())
+  }
+  const keysOf = ({ handle }) => openHandle(reader.get(handleKeys, 1), event.search, handle).keys
+  const all = [...permitted, item('psy'), item('stale', 0)]
+  t.same(
+    (await page(all, null, 50)).handles.map((each) => keysOf(each).length),
+    [48, 2],
+  )
+
+  for (const limit of [1, 7, 25, 50, 51]) {
+    const pages = []
+    do pages.push(await page(all, pages.at(-1)?.next ?? null, limit))
+    while (pages.at(-1).next !== null)
+    const keys = pages.flatMap(({ handles }) => handles.flatMap(keysOf)).map(toHex)
+    t.same(keys.sort(), permitted.map(({ key }) => toHex(key)).sort())
+    t.equal(pages.length, Math.ceil(50 / limit))
+    t.same(pages[0], await page(permitted, null, limit), 'closed matches leave no trace')
+  }
+})
