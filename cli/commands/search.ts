@@ -21,6 +21,7 @@ import type { PersonOptions } from '../support/command-options.ts'
 import { EXIT, print, printJson, say } from '../support/output.ts'
 import { memberNumber } from '../support/references.ts'
 import { alternatives, hitTable, searchSummary, searchWarnings } from '../support/search-text.ts'
+import { registerSearchIndex } from './search-index.ts'
 import { registerLog } from './search-log.ts'
 
 type Conditions = readonly (readonly string[])[]
@@ -95,6 +96,7 @@ export function register(program: Command): void {
     .addHelpText('after', HELP)
     .action(run)
   registerLog(command)
+  registerSearchIndex(command)
 }
 
 async function run(options: SearchCommandOptions): Promise<void> {

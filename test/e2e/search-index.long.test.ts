@@ -183,6 +183,16 @@ t.test('lost keys start a new index', async (t) => {
   t.same(await postings('identifier', 'urn:mrn|4711'), ['ana 0†'])
 })
 
+t.test('the command counts format 1 records, and rebuilds', async (t) => {
+  await put(ben, 'b5', 'old', { format: 1 })
+  t.match(await run('search', 'index'), /3 records indexed[^]*1 record in format 1/)
+  await run('record', 'repack', '--subject', ben.id)
+  t.same(await postings('code', 'old-part'), ['ben 2'])
+  const { dealing } = JSON.parse(await run('search', 'index', '--status', '--json'))
+  const rebuilt = JSON.parse(await run('search', 'index', '--rebuild', '--json'))
+  t.match(rebuilt, { records: 4, segments: 1, formatOne: 0, dealing: dealing + 1 })
+})
+
 t.test('an erased patient leaves the index', async (t) => {
   await stele.erasePatient(ana.client)
   await until('identifier', 'urn:mrn|4711', [])
