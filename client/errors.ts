@@ -28,6 +28,8 @@ export const CLIENT_ERRORS = {
   CLIENT_PETITION_UNKNOWN: 'the ledger has no such request of a guardian, officer or representative; `stele guardian status` lists them',
   CLIENT_PETITION_NOT_READY: 'the request cannot take effect now: it needs more approvals (`collecting`), its delay is running (`waiting`), it was vetoed or overtaken (`void`), or it has expired. The details say which',
   CLIENT_FINGERPRINT_DIFFERS: 'the request is not for the keys with this fingerprint, so nothing was approved. Ask the patient to read it out again. If it still differs, someone else is trying to take the account',
+  CLIENT_NO_EMERGENCY: 'the second step of break-glass needs your open emergency for this patient; take the first step with `stele emergency open` or breakGlass',
+  CLIENT_CARD_INVALID: 'this is not an emergency card of this network; the details give the rule. Scan it again, or give the account ids',
   CLIENT_KEY_NOT_RELEASED: 'access was permitted, but the record\'s key did not arrive in time; check that the custodian of the institution that stored it is running, then request access again',
   CLIENT_CHUNK_UNAVAILABLE: 'no node returned ciphertext that matches the commitment on the ledger; try again when more nodes are up',
   CLIENT_HISTORY_FORKED: 'the node\'s proof contradicts your checkpoint or an earlier proof of membership changes, so the members signed two histories or the checkpoint is wrong; keep both and inform the members',

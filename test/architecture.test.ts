@@ -134,6 +134,7 @@ const HOMES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^classic-level$/, ['state']],
   [/^(?:libp2p|@libp2p\/.*|@chainsafe\/libp2p-noise|@multiformats\/.*)$/, ['p2p']],
   [/^(?:fastify|@fastify\/.*|prom-client)$/, ['rpc']],
+  [/^uqr$/, ['client']],
   [/^(?:csv-parse|read-excel-file|fflate)(?:\/.*)?$/, ['interop']],
   [/^@cedar-policy\//, ['cedar']],
   [/^pino$/, ['host']],

@@ -46,8 +46,10 @@ export function chartBundle(chart: {
   readonly resources: readonly ChartResource[]
   readonly missing?: readonly unknown[]
   readonly failed?: readonly unknown[]
+  /** That of break-glass. It becomes the text of a tag. */
+  readonly caution?: string
 }): Uint8Array {
-  const { resources, missing = [], failed = [] } = chart
+  const { resources, missing = [], failed = [], caution } = chart
   const cited = new Map<string, string>()
   const items = resources.map((resource) => {
     const { bytes } = resource
@@ -64,10 +66,13 @@ export function chartBundle(chart: {
     return { resource, parts: [bytes], name }
   })
 
-  const tag = { system: CHART_URLS.tag, code: 'incomplete' }
+  const tag = [
+    ...(missing.length + failed.length > 0 ? [{ code: 'incomplete' }] : []),
+    ...(caution === undefined ? [] : [{ code: 'break-glass', display: caution }]),
+  ].map((each) => ({ system: CHART_URLS.tag, ...each }))
   const head = JSON.stringify({
     resourceType: 'Bundle',
-    ...(missing.length + failed.length > 0 && { meta: { tag: [tag] } }),
+    ...(tag.length > 0 && { meta: { tag } }),
     type: 'collection',
   })
   // FHIR allows no empty list.

@@ -1,0 +1,106 @@
+/** Break-glass for a clinician: the emergency summary, then the rest (docs/emergency.md). */
+import { toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { DETAILS_LIMITS } from '../../privacy/audit-details.ts'
+import { checkFilter } from '../charts/filter.ts'
+import type { ChartFilter } from '../charts/filter.ts'
+import type { ChartInput, ChartOptions } from '../charts/types.ts'
+import type { Client } from '../create-client.ts'
+import { CARD_ACCOUNTS_MAX } from '../emergency/card.ts'
+import { EMERGENCY_CAUTION, SUMMARY_CAUTION } from '../emergency/caution.ts'
+import { catchUp, firstStep, secondStep } from '../emergency/declaration.ts'
+import type { Declaration } from '../emergency/declaration.ts'
+import { clientError } from '../errors.ts'
+import { readMergedChart } from './read-chart.ts'
+import type { MergedChart } from './read-chart.ts'
+import { checkAuditors } from './request-access.ts'
+
+export interface BreakGlassInput extends ChartFilter, Pick<ChartInput, 'details' | 'auditors'> {
+  /** The accounts of one patient, for example from `parseEmergencyCard`. */
+  readonly subjects: readonly Uint8Array[]
+}
+
+export interface EmergencyChart extends MergedChart {
+  readonly emergencies: readonly Declaration[]
+  /** Show this with the resources, also when there are none. */
+  readonly caution: string
+}
+
+export interface BreakGlassOptions extends ChartOptions {
+  /** Called before the reading, which may still be denied. */
+  readonly onDeclared?: (emergency: Declaration) => void
+}
+
+/**
+ * Declares an emergency at each account and reads the summary. An open emergency is used again, so
+ * a retry is safe. `details.reason` must not be empty. Check `failed` and `missing`. Only if no
+ * account could be read, it throws as `readChart`, or `CLIENT_TX_FAILED` for the declaration.
+ */
+export function breakGlass(
+  client: Client,
+  input: BreakGlassInput,
+  options: BreakGlassOptions = {},
+): Promise<EmergencyChart> {
+  return readAfter(firstStep, client, input, options)
+}
+
+/**
+ * The second step: reads the rest of the chart too, and notifies everyone again. It is safe to
+ * repeat. Throws as `breakGlass`, and `CLIENT_NO_EMERGENCY` without the first step.
+ */
+export function extendBreakGlass(
+  client: Client,
+  input: BreakGlassInput,
+  options: BreakGlassOptions = {},
+): Promise<EmergencyChart> {
+  return readAfter(secondStep, client, input, options)
+}
+
+/** A declaration cannot be taken back, so all input is checked before it. */
+function checkInput(input: BreakGlassInput): void {
+  const { subjects, details } = input
+  const refuse = (path: string, rule: string): Error =>
+    clientError('CLIENT_CALL_INVALID', { details: { path, rule } })
+  const fits = subjects.length > 0 && subjects.length <= CARD_ACCOUNTS_MAX
+  if (!fits || subjects.some(({ length }) => length !== 32))
+    throw refuse('subjects', `must be 1 to ${CARD_ACCOUNTS_MAX} account ids`)
+  for (const field of ['who', 'device', 'reason'] as const) {
+    const [text, max] = [details[field], DETAILS_LIMITS[`${field}Max`]]
+    if (typeof text !== 'string' || text.length > max || /\p{Cs}/u.test(text))
+      throw refuse(`details.${field}`, `must be text of at most ${max} characters`)
+  }
+  if (!/[\p{L}\p{N}]/u.test(details.reason))
+    throw refuse('details.reason', 'must state why this is an emergency')
+  checkFilter(input)
+  checkAuditors(input)
+}
+
+async function readAfter(
+  step: typeof firstStep,
+  client: Client,
+  input: BreakGlassInput,
+  { onDeclared, ...options }: BreakGlassOptions,
+): Promise<EmergencyChart> {
+  checkInput(input)
+  const { subjects, ...asked } = input
+  await catchUp(client, options)
+  const failed: MergedChart['failed'][number][] = []
+  const distinct = new Map(subjects.map((subject) => [toHex(subject), subject]))
+  const results = await Promise.all(
+    [...distinct.values()].map((subject) =>
+      step(client, subject, options).catch((error: unknown) => {
+        if (options.signal?.aborted === true || !(error instanceof SteleError)) throw error
+        failed.push({ subject, error })
+      }),
+    ),
+  )
+  const emergencies = results.filter((each) => each !== undefined)
+  if (emergencies.length === 0) throw failed[0]!.error
+  for (const each of emergencies) onDeclared?.(each)
+  const accounts = emergencies.map(({ subject }) => ({ subject }))
+  const use = { action: 'read', purpose: 'BTG', capacity: 'emergency' } as const
+  const chart = await readMergedChart(client, { ...asked, ...use, accounts }, options)
+  const isFull = emergencies.every(({ full }) => full)
+  const caution = isFull ? EMERGENCY_CAUTION : `${EMERGENCY_CAUTION} ${SUMMARY_CAUTION}`
+  return { ...chart, failed: [...failed, ...chart.failed], emergencies, caution }
+}

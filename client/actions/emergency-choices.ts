@@ -1,0 +1,114 @@
+/** A patient's choices for break-glass. Each is a directive that stands beside all other consents. */
+import { equalBytes } from '../../primitives/bytes.ts'
+import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
+import { directiveTerms } from '../../primitives/calls/directives.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { purposeCovers } from '../../primitives/calls/purposes.ts'
+import { encode } from '../../primitives/codec.ts'
+import { invalid } from '../consent-choices.ts'
+import type { Client } from '../create-client.ts'
+import { compileDirective } from '../directives/choices.ts'
+import type { RuleChoices } from '../directives/choices.ts'
+import { revokeConsent } from './consent.ts'
+import type { ConsentOptions, ForPatient } from './consent.ts'
+import { listDirectives, setDirective } from './directives.ts'
+import type { ListedDirective } from './directives.ts'
+
+export interface EmergencyChoices {
+  /** Break-glass opens nothing. */
+  readonly optedOut: boolean
+  /** The highest level that break-glass opens. `N` is the default: no restricted data. */
+  readonly level: 'N' | 'R' | 'V'
+}
+
+export interface ShownEmergencyChoices extends EmergencyChoices {
+  /** Other directives that name an emergency purpose. They may open or close more. */
+  readonly others: readonly Uint8Array[]
+}
+
+type Options = ConsentOptions & ForPatient
+
+/** The permits cover only the restricted levels, since break-glass needs no consent for the others. */
+const RULES = {
+  optOut: { effect: 'deny', purposes: ['BTG'] },
+  R: { effect: 'permit', purposes: ['BTG'], levels: ['R'], confidentialityMax: 'R' },
+  V: { effect: 'permit', purposes: ['BTG'], levels: ['R', 'V'], confidentialityMax: 'V' },
+} as const satisfies Record<string, RuleChoices>
+type Choice = keyof typeof RULES
+
+const termsOf = (choice: Choice): DirectiveTerms => compileDirective(RULES[choice], undefined, 0)
+
+const choiceOf = ({ terms }: ListedDirective): Choice | undefined =>
+  (Object.keys(RULES) as Choice[]).find((choice) =>
+    equalBytes(encode(directiveTerms, terms), encode(directiveTerms, termsOf(choice))),
+  )
+
+async function inForce(client: Client, options: Options): Promise<ListedDirective[]> {
+  const listed = await listDirectives(client, { ...options, consistency: 'linearizable' })
+  const nowMs = BigInt(client.nowMs())
+  return listed.filter(({ status, terms }) => status === 'active' && isInForce(terms, nowMs))
+}
+
+/** The choices at one account. Throws `UPGRADE_VOTE_MISSING`. */
+export async function getEmergencyChoices(
+  client: Client,
+  options: Options = {},
+): Promise<ShownEmergencyChoices> {
+  const directives = await inForce(client, options)
+  const anyone = { account: new Uint8Array(32), member: 0, role: undefined, specialty: undefined }
+  // An imported Consent can be an opt-out too, so this asks the rules that the ledger applies.
+  const { overall } = directiveMatcher(
+    directives.map(({ terms }) => terms),
+    {
+      timeMs: BigInt(client.nowMs()),
+      action: 'read',
+      purpose: 'BTG',
+      localPurpose: null,
+      declared: true,
+      scope: 'emergency',
+      requester: { ...anyone, groups: [] },
+    },
+  )
+  const made = directives.map(choiceOf)
+  const others = directives.filter(
+    ({ terms }, i) =>
+      made[i] === undefined &&
+      terms.rules.some(({ purposes }) => purposes.some((each) => purposeCovers('ETREAT', each))),
+  )
+  return {
+    optedOut: overall.some(({ effect }) => effect === 'deny'),
+    level: made.includes('V') ? 'V' : made.includes('R') ? 'R' : 'N',
+    others: others.map(({ id }) => id),
+  }
+}
+
+/**
+ * Changes the given choices at one account, and is safe to repeat. It leaves other directives
+ * alone, so check the result: one of them may still be an opt-out.
+ */
+export async function setEmergencyChoices(
+  client: Client,
+  { optedOut, level }: Partial<EmergencyChoices>,
+  options: Options = {},
+): Promise<ShownEmergencyChoices> {
+  if (level !== undefined && !['N', 'R', 'V'].includes(level))
+    throw invalid('level', 'must be N, R or V')
+  const directives = await inForce(client, options)
+  const signer = client.signer(options.account).id
+  const ensure = async (choice: Choice, isWanted: boolean): Promise<void> => {
+    const found = directives.filter((each) => choiceOf(each) === choice)
+    // A representative can revoke their own refusal, so it does not stand in for the patient's.
+    const authors = [signer, options.patient ?? signer]
+    const exists = found.some(({ author }) => authors.some((each) => equalBytes(each, author)))
+    if (isWanted && !exists) await setDirective(client, termsOf(choice), options)
+    if (!isWanted) for (const { id } of found) await revokeConsent(client, id, options)
+  }
+  // What closes data comes first, in case a later step fails.
+  if (optedOut === true) await ensure('optOut', true)
+  if (level !== undefined) {
+    for (const other of ['V', 'R'] as const) if (other !== level) await ensure(other, false)
+    if (level !== 'N') await ensure(level, true)
+  }
+  if (optedOut === false) await ensure('optOut', false)
+  return getEmergencyChoices(client, options)
+}
