@@ -10,7 +10,7 @@ import { STELE_VERSION } from '../host/version.ts'
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Getting started:': ['up', 'demo', 'dev', 'context'],
   'Patients:': ['wallet', 'consent', 'audit', 'notices', 'patient'],
-  'Clinicians:': ['patients', 'chart', 'record', 'access'],
+  'Clinicians:': ['patients', 'chart', 'emergency', 'record', 'access'],
   'Hospital staff:': ['identity', 'staff', 'custodian', 'custody'],
   'Researchers and data stewards:': ['search', 'dataset', 'deidentify', 'anonymize'],
   'Node operators:': ['keygen', 'init', 'start', 'status', 'member', 'policy', 'snapshot', 'archive', 'hold', 'recovery'],

@@ -5,7 +5,6 @@ import type { NoticeList } from '../../client/actions/notices.ts'
 import type { Notice } from '../../client/notices/notice.ts'
 import type { Wallet } from '../../client/wallet.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { gapText } from '../support/audit-text.ts'
 import { plain } from '../support/chart-text.ts'
 import { openPerson, personOptions } from '../support/command-options.ts'
 import type { Person, PersonOptions } from '../support/command-options.ts'
@@ -83,7 +82,7 @@ async function show(
   { json, follow: isFollowing }: NoticesOptions,
 ): Promise<void> {
   const { notices, gaps } = await describeNotices(client, listed)
-  for (const gap of gaps) say(gapText(gap))
+  if (gaps.length > 0) say(`note: some names could not be looked up (${gaps[0]!.error.code})`)
   if (json === true) return isFollowing === true ? notices.forEach(printJson) : printJson(notices)
   const enrolled = wallet.relations.filter(({ account }) => account !== undefined)
   const places = new Map<string, string>()

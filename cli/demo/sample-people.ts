@@ -63,13 +63,15 @@ export const SAMPLE_PEOPLE: readonly SamplePerson[] = [
   staff('castellano', STRANGER),
   staff('lindqvist', RESEARCHER),
   { name: 'weber', fullName: 'Jo Weber', kind: 'auditor', members: [1], attributes: [] },
+  // Each hospital that has patients needs a privacy officer to review break-glass.
+  { name: 'novak', fullName: 'Sam Novak', kind: 'auditor', members: [3], attributes: [] },
 ]
 
 /** A generated FHIR bundle about this patient, as the member of `relation` holds it. */
 export function sampleBundle(patient: SamplePatient, relation: number): Uint8Array {
   const generated = generatePatientBundle(GENERATED.seed, patient.histories[relation]!)
   const bundle = JSON.parse(new TextDecoder().decode(generated)) as {
-    entry: { resource: { resourceType: string; id: string } }[]
+    entry: { fullUrl?: string; request?: object; resource: { resourceType: string; id: string } }[]
   }
   const [given, family] = patient.fullName.split(' ')
   const entry = bundle.entry.find(({ resource }) => resource.resourceType === 'Patient')!
@@ -82,5 +84,19 @@ export function sampleBundle(patient: SamplePatient, relation: number): Uint8Arr
     birthDate: patient.birthDate,
   }
   entry.resource = { resourceType: 'Patient', id: entry.resource.id, ...details }
+  // The generator makes no allergies, and an emergency summary should have one to show.
+  const allergy = {
+    resourceType: 'AllergyIntolerance',
+    id: `allergy-${patient.name}`,
+    patient: { reference: entry.fullUrl },
+    criticality: 'high',
+    code: {
+      coding: [
+        { system: 'http://snomed.info/sct', code: '91936005', display: 'Allergy to penicillin' },
+      ],
+    },
+  }
+  const request = { method: 'POST', url: allergy.resourceType }
+  if (relation === 0) bundle.entry.push({ resource: allergy, request })
   return utf8Bytes(`${JSON.stringify(bundle, null, 2)}\n`)
 }

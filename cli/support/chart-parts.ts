@@ -46,13 +46,17 @@ export async function partsOfPatient(
 }
 
 /** Throws `USAGE_PATIENT` unless exactly one patient matches. It never picks the closest. */
-async function partsOfNotes(client: Client, match: string): Promise<ChartPart[]> {
+export async function partsOfNotes(
+  client: Client,
+  match: string,
+  otherwise = 'give an account id with --subject',
+): Promise<ChartPart[]> {
   const { patients } = await listPatients(client, { match })
   const [patient] = patients
   if (patient === undefined || patients.length > 1) {
     const message =
       patient === undefined
-        ? `none of your patients matches "${plain(match)}"; see \`stele patients\`, or give an account id with --subject`
+        ? `none of your patients matches "${plain(match)}"; see \`stele patients\`, or ${otherwise}`
         : `${patients.length} of your patients match "${plain(match)}"; give the ID instead:\n${patientsTable(patients)}`
     throw new SteleError({ code: 'USAGE_PATIENT', message })
   }

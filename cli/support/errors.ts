@@ -6,6 +6,7 @@ export const COMMAND_ERRORS = {
   USAGE_GENESIS_MISSING: 'Verification needs the genesis file. Give --genesis FILE, from a source you trust rather than from the node.',
   USAGE_ADDRESS: 'An address is missing or invalid. Give a multiaddress that other nodes can reach, such as /ip4/203.0.113.5/tcp/9000 or /dns4/node.example.org/tcp/9000.',
   USAGE_REQUEST: 'The audit trail has no request with this id, or several that begin with it. Copy the id from `stele audit`.',
+  EMERGENCY_DENIED: 'Break-glass opened nothing. The patient may have opted out or excluded you, or the policy may forbid it; the ledger does not say which. The attempt is still reviewed.',
   USAGE_PATIENT: 'The name matches none of your patients, or more than one. `stele patients` lists them, each with an id that you can give instead.',
   USAGE_CHOICE: 'Options conflict, or a required one is missing. See --help for this command.',
   USAGE_NOT_CONFIRMED: 'The step cannot be undone and was not confirmed, so nothing was done. Confirm it at a terminal, or add --yes.',

@@ -8,7 +8,7 @@ import { dim } from './output.ts'
 const short = (id: Uint8Array): string => toHex(id).slice(0, 12)
 
 function advice({ next, kind, event, subject }: DescribedNotice): string | undefined {
-  if (next === 'veto') return 'if you do not want this, stop it with `stele guardians veto`'
+  if (next === 'veto') return 'if you do not want this, stop it with `stele guardian veto`'
   if (kind === 'emergency.declared' && next === 'review')
     return `see the reason with \`stele emergency reviews\`, then \`stele emergency review ${short(event.emergency)} justified|unjustified\``
   if (next === 'check') {
@@ -17,11 +17,11 @@ function advice({ next, kind, event, subject }: DescribedNotice): string | undef
       : 'see your consents with `stele consent list`'
   }
   if (kind !== 'guardians.approved' || next === null) return undefined
-  if (next === 'read')
-    return `from then on, read it with \`stele guardians read ${toHex(subject)}\``
+  const [petition, ward] = [toHex(event.petition), `--for ${toHex(subject)}`]
+  if (next === 'read') return `from then on, read it with \`stele chart ${ward} --reason TEXT\``
   return next === 'approve'
-    ? `confirm it with the person who asked, then \`stele guardians approve ${toHex(event.petition)}\``
-    : `from then on, finish it with \`stele guardians complete ${toHex(event.petition)}\``
+    ? `confirm it with the person who asked, then \`stele guardian approve ${short(event.petition)} ${ward}\``
+    : `from then on, finish it with \`stele guardian complete ${petition}\``
 }
 
 /** `place` names the account, for a wallet that has several. */

@@ -19,6 +19,7 @@ export type ReferenceKind =
   | 'relation'
   | 'consent'
   | 'record'
+  | 'emergency'
   | 'proposal'
 
 export class Reference {

@@ -1,0 +1,186 @@
+// Break-glass, its review, a patient's choices and notices, by command on the network of `stele up`.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { EMERGENCY_CAUTION, SUMMARY_CAUTION } from '../../client/emergency/caution.ts'
+import { appointRepresentative, createClient, fetchChain, http } from '../../client/index.ts'
+import { openWallet } from '../../keystore/wallet-store.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
+import { shortFolder } from '../helpers/custodian-door.ts'
+import { eventually } from '../helpers/dev.ts'
+import { startUp } from '../helpers/up.ts'
+
+t.setTimeout(290_000)
+const SLOW = { timeout: 280_000 }
+
+const folder = shortFolder(t)
+const env = { STELE_CONTEXTS: join(folder, 'contexts.json'), NO_COLOR: '1' }
+const up = startUp(t, ['--data', join(folder, 'data'), '--json'], env)
+const { people, nodes } = JSON.parse(await up.printed(/\n/))
+const cli = new CommandLine(folder, env)
+t.teardown(() => cli.stop())
+
+async function stele(...args) {
+  const { code, stdout, stderr } = await cli.run(...args)
+  if (code !== 0) throw new Error(`stele ${args.join(' ')}: ${stderr}${stdout}`)
+  return stdout
+}
+const json = async (...args) => JSON.parse(await stele(...args, '--json'))
+const step = (name, patient, as = 'rao') => [
+  'emergency',
+  name,
+  patient,
+  '--as',
+  as,
+  '--reason',
+  'a fall',
+]
+const ben = people.find(({ name }) => name === 'ben').accounts[0].account
+
+const bensBundle = JSON.parse(readFileSync(join(folder, 'data/people/ben/city-hospital.fhir.json')))
+const allergy = (id, security) => ({
+  resourceType: 'AllergyIntolerance',
+  id,
+  ...(security && {
+    meta: {
+      security: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }],
+    },
+  }),
+  code: { text: id },
+  patient: { reference: bensBundle.entry[0].fullUrl },
+})
+async function put(resource, ...options) {
+  writeFileSync(join(folder, `${resource.id}.json`), JSON.stringify(resource))
+  await stele('record', 'put', '--fhir', `${resource.id}.json`, '--subject', 'ben', ...options)
+}
+
+t.test(
+  'the card opens the summary at both hospitals, and a retry declares nothing',
+  SLOW,
+  async (t) => {
+    const { text } = await json('emergency', 'card', '--as', 'ana', '--out', 'card.svg')
+    t.match(readFileSync(join(folder, 'card.svg'), 'utf8'), 'Ana Silva')
+    t.match(await cli.run(...step('extend', text)), { code: 1, stderr: /CLIENT_NO_EMERGENCY/ })
+    const shown = await stele(...step('open', text))
+    t.match(shown, /Record of Ana Silva, born 1984-06-02, at city-hospital/)
+    t.match(shown, `${EMERGENCY_CAUTION} ${SUMMARY_CAUTION}`)
+    const again = await json(...step('open', 'ana'))
+    t.match(again.emergencies, { length: 2, 0: { isNew: false }, 1: { isNew: false, full: false } })
+    const types = again.resources.map(({ descriptor }) => descriptor.resourceType)
+    t.ok(types.includes('AllergyIntolerance'), 'the sample patient has something to find')
+    t.same(
+      types.filter((type) => !/^(?:Patient|Allergy|Medication|Condition)/.test(type)),
+      [],
+    )
+    t.match(await stele('emergency', 'status', '--as', 'rao'), /summary +3 h 5\d min +due by/)
+    const notices = await stele('notices', '--as', 'ana')
+    for (const hospital of ['city-hospital', 'st-brigid'])
+      t.match(notices, `[${hospital}] Dr Rao, physician at Lakeside Clinic, used break-glass`)
+  },
+)
+
+t.test('the officer sees the name and the reason, and can end the access', SLOW, async (t) => {
+  const queue = await stele('emergency', 'reviews', '--as', 'weber')
+  t.match(queue, /Dr Rao, physician at Lakeside Clinic\n[^]*reason +"a fall"\n +due .* in 71 h/)
+  const id = queue.slice(0, 12)
+  t.match(await cli.run('emergency', 'review', id, 'justified', '--as', 'rao'), {
+    code: 1,
+    stderr: /EMERGENCY_UNKNOWN/,
+  })
+  await stele('emergency', 'review', id, 'unjustified', '--as', 'weber')
+  t.same(await json('emergency', 'reviews', '--as', 'weber'), [])
+  const [other] = await json('emergency', 'reviews', '--as', 'novak')
+  await stele('emergency', 'review', other.id, 'justified', '--as', 'novak')
+  const partly = await cli.run(...step('extend', 'ana'), '--json')
+  t.equal(partly.code, 5)
+  t.match(JSON.parse(partly.stdout), {
+    failed: [{ code: 'CLIENT_NO_EMERGENCY' }],
+    emergencies: { length: 1, 0: { isNew: true, full: true } },
+  })
+})
+
+t.test('older records need the second step, and restricted ones the patient', SLOW, async (t) => {
+  await put(allergy('latex'), '--format', '1')
+  await put(allergy('iodine', 'R'))
+  let files = 0
+  const opened = async (name) => {
+    const { out } = await json(...step(name, ben), '--out', `bundle-${++files}.json`)
+    const bundle = readFileSync(join(folder, out), 'utf8')
+    t.match(JSON.parse(bundle).meta.tag, [{ code: 'break-glass', display: EMERGENCY_CAUTION }])
+    return ['latex', 'iodine'].filter((id) => bundle.includes(`"id":"${id}"`))
+  }
+  t.same(await opened('open'), [])
+  await stele('emergency', 'allow-restricted', '--as', 'ben')
+  t.same(await opened('open'), ['iodine'])
+  t.match(await json('emergency', 'deny-restricted', '--as', 'ben'), [{ level: 'N' }])
+  t.same(await opened('extend'), ['latex'])
+})
+
+t.test('an opt-out closes an open emergency until the patient opts in', SLOW, async (t) => {
+  await stele('emergency', 'opt-out', '--as', 'ben')
+  t.match(await stele('emergency', 'status', '--as', 'ben'), /city-hospital: opted out/)
+  const denied = await cli.run(...step('open', 'ben'))
+  t.match(denied, { code: 1, stderr: /EMERGENCY_DENIED: .*says nothing about allergies/ })
+  t.match(await json('emergency', 'opt-in', '--as', 'ben'), [{ optedOut: false }])
+})
+
+t.test(
+  "a representative chooses for the patient, but cannot undo the patient's opt-out",
+  SLOW,
+  async (t) => {
+    const { wallet, passphraseFile } = people.find(({ name }) => name === 'ben')
+    const own = await openWallet(wallet, readFileSync(passphraseFile, 'utf8').trim())
+    const transport = http(nodes[0].rpc)
+    t.teardown(() => transport.close())
+    const client = createClient({
+      transport,
+      chain: await fetchChain(transport),
+      account: own.account(0),
+    })
+    await appointRepresentative(client, { representative: fromHex(people[0].accounts[0].account) })
+    const forBen = ['--as', 'ana', '--for', 'ben']
+    t.match(await json('emergency', 'card', ...forBen), { accounts: { length: 1, 0: ben } })
+    t.match(await json('emergency', 'allow-restricted', '--very-restricted', ...forBen), [
+      { account: ben, level: 'V' },
+    ])
+    await stele('emergency', 'opt-out', '--as', 'ben')
+    t.match(await cli.run('emergency', 'opt-in', ...forBen), {
+      code: 1,
+      stderr: /REFUSAL_OF_PATIENT/,
+    })
+    await stele('emergency', 'opt-in', '--as', 'ben')
+    t.match(await json('emergency', 'status', ...forBen), {
+      choices: [{ level: 'V', optedOut: false }],
+    })
+    t.match(await stele('notices', '--as', 'ben'), /wrote consent .* as your representative/)
+  },
+)
+
+t.test('a suspended patient follows notices', SLOW, async (t) => {
+  await stele('identity', 'suspend', '--account', 'ben')
+  const { NODE_OPTIONS: _preloads, ...inherited } = process.env
+  const executable = join(import.meta.dirname, '../../node/stele')
+  const child = spawn(executable, ['notices', '--as', 'ben', '--follow'], {
+    env: { ...inherited, ...env },
+  })
+  const closed = once(child, 'close')
+  t.teardown(async () => {
+    child.kill()
+    await closed
+  })
+  let output = ''
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text))
+  const printed = (pattern) =>
+    eventually(
+      async () => output,
+      (text) => pattern.test(text),
+      120_000,
+    )
+  t.match(await printed(/waiting for new notices/), /second step/)
+  await stele(...step('open', 'ben', 'castellano'))
+  await printed(/waiting for new notices[^]*used break-glass.*\n.*stele audit/)
+  t.equal(output.match(/used break-glass/g).length, 2, 'no notice is printed twice')
+})
