@@ -1,0 +1,60 @@
+/** Ana's made-up chart. The steps name its resources by their ids. */
+const SNOMED = 'http://snomed.info/sct'
+const TERMINOLOGY = 'http://terminology.hl7.org/CodeSystem'
+
+const concept = (system: string, code: string, display = code): object => ({
+  coding: [{ system, code, display }],
+})
+const ana = { reference: 'Patient/ana' }
+const condition = (id: string, code: string, display: string): object => ({
+  resourceType: 'Condition',
+  id,
+  subject: ana,
+  clinicalStatus: concept(`${TERMINOLOGY}/condition-clinical`, 'active'),
+  code: concept(SNOMED, code, display),
+})
+
+const RESOURCES = [
+  {
+    resourceType: 'Patient',
+    id: 'ana',
+    name: [{ family: 'Silva', given: ['Ana'] }],
+    birthDate: '1984-06-02',
+  },
+  {
+    resourceType: 'AllergyIntolerance',
+    id: 'penicillin-allergy',
+    patient: ana,
+    code: concept(SNOMED, '91936005', 'Allergy to penicillin'),
+  },
+  condition('asthma', '195967001', 'Asthma'),
+  {
+    resourceType: 'MedicationStatement',
+    id: 'salbutamol',
+    status: 'active',
+    subject: ana,
+    medicationCodeableConcept: concept(SNOMED, '372897005', 'Salbutamol'),
+  },
+  {
+    resourceType: 'Observation',
+    id: 'haemoglobin',
+    status: 'final',
+    subject: ana,
+    code: concept('http://loinc.org', '718-7', 'Hemoglobin'),
+    valueQuantity: { value: 13.4, unit: 'g/dL' },
+  },
+  {
+    ...condition('depression', '370143000', 'Major depressive disorder'),
+    meta: { security: [{ system: `${TERMINOLOGY}/v3-Confidentiality`, code: 'R' }] },
+  },
+]
+
+export const BUNDLE = {
+  resourceType: 'Bundle',
+  type: 'collection',
+  entry: RESOURCES.map((resource) => ({ resource })),
+}
+
+export const SUMMARY = ['ana', 'asthma', 'penicillin-allergy', 'salbutamol']
+export const NORMAL = [...SUMMARY, 'haemoglobin']
+export const EVERYTHING = [...NORMAL, 'depression']
