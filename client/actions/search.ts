@@ -7,7 +7,6 @@ import type { Client } from '../create-client.ts'
 import { parseDescriptor } from '../packs/descriptor.ts'
 import { listEntries, openEntries } from '../packs/open-entries.ts'
 import { discloseHandle } from '../search/disclose.ts'
-import { parsePage } from '../search/look-up.ts'
 import { openSearch } from '../search/open-search.ts'
 import type { OpenedSearch, SearchHandle, SearchHit } from '../search/types.ts'
 import type { SearchInput, SearchOptions, SearchResult } from '../search/types.ts'
@@ -46,11 +45,12 @@ export async function* searchPages(
 }
 
 /** Refuses bad input before it costs budget. */
-function openChecked(
+async function openChecked(
   client: Client,
   input: SearchInput,
   options: SearchOptions,
 ): Promise<OpenedSearch> {
+  const { parsePage } = await import('../search/look-up.ts')
   parsePage(input)
   checkAuditors(input)
   detailsHash(new Uint8Array(32), input.details)

@@ -1,11 +1,11 @@
 /** The ristretto255 group, by libsodium. Points are 32 bytes, and scalars are bigints. */
-import { ristretto255 } from '@noble/curves/ed25519.js'
+import { Field } from '@noble/curves/abstract/modular.js'
 import { bytesToNumberLE } from '@noble/curves/utils.js'
 import type { Random } from '../../primitives/ports.ts'
 import { searchError } from './errors.ts'
 
-/** Arithmetic modulo the group's order. */
-export const Scalar = ristretto255.Point.Fn
+/** Arithmetic modulo the group's order (RFC 9496). Importing it with the curve would grow every bundle. */
+export const Scalar = Field(2n ** 252n + 27742317777372353535851937790883648493n, { isLE: true })
 
 export interface Group {
   fromHash(uniform: Uint8Array): Uint8Array

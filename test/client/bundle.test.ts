@@ -8,6 +8,17 @@ import { seed } from './fake-node.ts'
 
 const root = join(import.meta.dirname, '../..')
 
+/** What a page loads before its first search: the entry, and the chunks that it imports statically. */
+async function bytesAtStart(): Promise<number> {
+  const { metafile: { outputs } } = await build({
+    entryPoints: [join(root, 'client/index.ts')], absWorkingDir: root, outdir: 'out', bundle: true, write: false, metafile: true, format: 'esm', splitting: true, platform: 'browser', conditions: ['browser'],
+    target: 'es2022', logLevel: 'silent', minify: true,
+  })
+  const loaded = new Set(['out/index.js'])
+  for (const name of loaded) for (const { path, kind } of outputs[name]!.imports) if (kind !== 'dynamic-import') loaded.add(path)
+  return [...loaded].reduce((sum, name) => sum + outputs[name]!.bytes, 0)
+}
+
 t.test('the client bundles for browsers with no Node built-in and with the portable cryptography', async (t) => {
   const result = await build({
     entryPoints: [join(root, 'client/index.ts')], bundle: true, write: false, metafile: true, format: 'iife', globalName: 'stele', platform: 'browser', conditions: ['browser'],
@@ -20,8 +31,10 @@ t.test('the client bundles for browsers with no Node built-in and with the porta
   t.ok(inputs.some((path) => path.endsWith('hash-browser.ts')))
   t.notOk(inputs.some((path) => path.endsWith('-native.ts') || path.includes('sodium-native')))
   t.same(inputs.filter((path) => /^(rpc|node|state|p2p|vault|consensus|contracts|interop)\//.test(path)), [], 'only client, primitives and privacy')
-  const bytes = result.outputFiles[0]!.contents.length
+  const bytes = await bytesAtStart()
   t.ok(bytes < 400_000, `${bytes} bytes minified`)
+  const onSearch = result.outputFiles[0]!.contents.length - bytes
+  t.ok(onSearch < 600_000, `${onSearch} bytes more for a search`)
 
   // The browser's globals and nothing else: a reference to Buffer or process would fail here.
   const page = createContext({ TextEncoder, TextDecoder, crypto, URL, AbortSignal, AbortController, fetch, setTimeout, clearTimeout, WebSocket, Uint8Array })
@@ -41,4 +54,13 @@ t.test('stele/consent bundles for browsers too', async (t) => {
   const entryPoints = [join(root, 'client/directives/index.ts')]
   const { metafile } = await build({ entryPoints, bundle: true, write: false, metafile: true, platform: 'browser', conditions: ['browser'], logLevel: 'silent' })
   t.same(Object.keys(metafile.inputs).filter((path) => !/^(client|primitives|privacy|node_modules)\//.test(path)), [])
+})
+
+t.test('the group of a search works with a browser\'s globals', async (t) => {
+  const entryPoints = [join(root, 'privacy/search/group.ts')]
+  const { outputFiles } = await build({ entryPoints, bundle: true, write: false, format: 'iife', globalName: 'search', platform: 'browser', conditions: ['browser'], logLevel: 'silent' })
+  const page = createContext({ TextEncoder, TextDecoder, crypto, URL, atob, console, setTimeout, clearTimeout, Uint8Array })
+  runInContext(`var window = globalThis, self = globalThis;${outputFiles[0]!.text}`, page)
+  const point = await runInContext('search.loadGroup().then((group) => group.base(1n))', page) as Uint8Array
+  t.equal(toHex(point), 'e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76', 'the generator of RFC 9496')
 })

@@ -1,0 +1,93 @@
+/** A search up to its handles: the permit, the tokens and the pages (docs/spec/search.md). */
+import { SteleError } from '../../primitives/error.ts'
+import { searchError } from '../../privacy/search/errors.ts'
+import { loadGroup } from '../../privacy/search/group.ts'
+import { queryBytes } from '../../privacy/search/messages.ts'
+import { signedOf } from '../charts/sources.ts'
+import type { ChartSource } from '../charts/types.ts'
+import type { Client } from '../create-client.ts'
+import { provenHospitals } from './indexes.ts'
+import { cursorText, lookUp, parsePage } from './look-up.ts'
+import { requestPermit } from './permit.ts'
+import { parseQuery } from './query.ts'
+import type { ParsedQuery } from './query.ts'
+import { deriveQuery } from './tokens.ts'
+import type { OpenedSearch, OpenSearchInput, SearchOptions } from './types.ts'
+
+const ATTEMPTS = 4
+
+export async function runSteps(
+  client: Client,
+  input: OpenSearchInput,
+  options: SearchOptions,
+): Promise<OpenedSearch> {
+  const query = parseQuery(input)
+  const isForRecords = (input.kind ?? 'records') === 'records'
+  const misfit = query.clauses.flat().find(({ field }) => (field === 'identifier') === isForRecords)
+  if (misfit !== undefined) {
+    const rule = isForRecords ? 'finds patients, not records' : 'finds records, not patients'
+    const { field } = misfit
+    throw searchError('SEARCH_TERM_INVALID', `the ${field} ${rule}`, { field, rule })
+  }
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await openOnce(client, input, query, options)
+    } catch (error) {
+      const hasChanged = error instanceof SteleError && error.details['result'] === 'INDEX_CHANGED'
+      if (!hasChanged || attempt === ATTEMPTS) throw error
+    }
+  }
+}
+
+async function openOnce(
+  client: Client,
+  input: OpenSearchInput,
+  parsed: ParsedQuery,
+  options: SearchOptions,
+): Promise<OpenedSearch> {
+  const signed = signedOf(options)
+  const [all, group] = await Promise.all([
+    provenHospitals(client, input.hospitals, signed),
+    loadGroup(),
+  ])
+  const hospitals = all.flatMap(({ source, index }) => (index === undefined ? [] : [source]))
+  const unindexed = all.flatMap(({ source, index }) => (index === undefined ? [source] : []))
+  const targets = all.flatMap(({ source: { member }, index }) =>
+    index === undefined || index.segments.length === 0 ? [] : [{ member, ...index }],
+  )
+  if (targets.length === 0) {
+    const page: OpenedSearch['page'] = async () => ({
+      handles: [],
+      next: null,
+      failed: [],
+      faults: [],
+    })
+    return { search: null, remaining: null, hospitals, unindexed, page }
+  }
+
+  const permit = await requestPermit(client, group, { ...input, query: parsed, targets }, options)
+  const { query, faults } = await deriveQuery(client, group, permit, signed)
+  const { signer, elements, event } = permit
+  const { search, remaining } = event
+  const signature = signer.sign(queryBytes(search, query))
+  const question = { search, queryKey: signer.publicKey, elements, query, signature }
+  const sourceOf = (id: number): ChartSource => hospitals.find(({ member }) => member === id)!
+  const page: OpenedSearch['page'] = async (place = {}) => {
+    const found = await lookUp(client, { ...question, ...parsePage(place) }, signed)
+    const { handles, next, skipped } = found.page
+    const failed = targets.flatMap(({ member }, i) => {
+      if (query.tokens[i] === null)
+        return [{ ...sourceOf(member), code: 'CLIENT_SEARCH_UNANSWERED' }]
+      return skipped.includes(member)
+        ? [{ ...sourceOf(member), code: 'SEARCH_INDEX_UNREADABLE' }]
+        : []
+    })
+    return {
+      handles: handles.map((each) => ({ search, ...each })),
+      next: next && cursorText(next),
+      failed,
+      faults: [...faults, ...found.faults],
+    }
+  }
+  return { search, remaining, hospitals, unindexed, page }
+}
