@@ -13,9 +13,12 @@ import type { Transaction } from '../primitives/transaction.ts'
 import { cardBytes } from './card-file.ts'
 import type { Card } from './card-file.ts'
 import { claimIdentity } from './identity-check.ts'
+import { deathElsewhere, lookElsewhere, tellPatients } from './identity-elsewhere.ts'
+import type { CheckResult } from './identity-elsewhere.ts'
 import { reasonToStop, requireApproval } from './identity-review.ts'
+import { identityTerms } from '../custodian/patient-identity.ts'
 import type { PatientIdentity } from '../custodian/patient-identity.ts'
-import type { Doubt } from '../custodian/review-store.ts'
+import type { Doubt, Review } from '../custodian/review-store.ts'
 import type { CustodianDoorClient } from '../custodian/socket-client.ts'
 
 export type EnrolledKind = (typeof ENROLLED_KINDS)[number]
@@ -52,14 +55,15 @@ export async function enrol(desk: EnrolDesk, kind: EnrolledKind, card: Card, onF
 /**
  * Enrols a patient and tells the custodian who it is. An identifier of another account, unless
  * `samePerson` is set, or of a dead patient stops it before any account exists: it throws
- * `PATIENT_MISMATCH` until that review is approved. Safe to repeat, like `enrol`.
+ * `PATIENT_MISMATCH` until that review is approved. A patient who has the identifier at another
+ * institution is told; `elsewhere` says if that check could not run. Safe to repeat, like `enrol`.
  */
 export async function enrolPatient(
-  desk: EnrolDesk & { readonly door: Pick<CustodianDoorClient, 'claimIdentity' | 'reviews'> },
+  desk: EnrolDesk & { readonly door: Pick<CustodianDoorClient, 'claimIdentity' | 'reviews' | 'identity'> },
   card: Card,
   identity: PatientIdentity,
   samePerson: boolean,
-): Promise<Enrolled> {
+): Promise<Enrolled & { readonly elsewhere: CheckResult }> {
   const { client, door } = desk
   const about = cardId(card)
   const earlier = await door.enrolment(about)
@@ -69,6 +73,14 @@ export async function enrolPatient(
   const reason = reasonToStop(result, samePerson)
   const doubts: Doubt[] = reason === undefined ? [] : [{ reason, about, account: null, identity, others: result.owners }]
   for (const doubt of doubts) await requireApproval(door, doubt)
+  const lookup = await lookElsewhere(desk, account, identity)
+  // An outage must not let through what an earlier attempt has stopped.
+  const wasStopped = (review: Review): boolean =>
+    review.reason === 'deceased-elsewhere' && identityTerms(review.identity).some((term) => lookup.terms.includes(term))
+  if (lookup.isDead || (lookup.deferred !== undefined && (await door.reviews('list', {})).some(wasStopped))) {
+    doubts.push(deathElsewhere(about, null, identity))
+    await requireApproval(door, doubts.at(-1)!)
+  }
 
   const enrolled = await enrol(desk, 'patient', card)
   // An erasure finds a review by its account.
@@ -76,7 +88,7 @@ export async function enrolPatient(
   const isApproved = reason !== undefined && (samePerson || result.differing.length === 0)
   if (isApproved) await door.claimIdentity(enrolled.account, identity, 'confirm')
   else await claimIdentity(door, enrolled.account, identity, samePerson ? 'confirm' : 'add')
-  return enrolled
+  return { ...enrolled, elsewhere: await tellPatients(desk, enrolled.account, lookup) }
 }
 
 /** The account that a card says it became, if the ledger proves it and the account has signed the tag key: whoever writes another one's account on a card would get records under an own tag key. */

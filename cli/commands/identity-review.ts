@@ -6,7 +6,8 @@ import { REASON_TEXT } from '../../institution/identity-review.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { hexBytes, institutionOptions, openDesk } from '../support/command-options.ts'
-import { print, printJson } from '../support/output.ts'
+import { collectDisputesOrWarn } from '../support/identity-checks.ts'
+import { EXIT, print, printJson } from '../support/output.ts'
 import { identityText } from '../support/patient-options.ts'
 
 interface Options {
@@ -61,6 +62,7 @@ export function registerReview(identity: Command): void {
 async function list(options: Options & { readonly all?: boolean }): Promise<void> {
   const institution = await openDesk(options)
   try {
+    if (!(await collectDisputesOrWarn(institution))) process.exitCode = EXIT.incomplete
     const all = await institution.door.reviews('list', {})
     const reviews = all.filter(({ status }) => options.all === true || status === 'pending')
     if (options.json === true) printJson({ reviews: reviews.map(reviewJson) })
@@ -85,7 +87,9 @@ async function decide(id: Uint8Array, status: ReviewDecision, options: Options):
 
 function nextStepAfter({ status, reason, account }: Review): string {
   if (status === 'approved')
-    return reason === 'disputed' ? '' : '; repeat the command that was stopped'
+    return reason === 'disputed' || (reason === 'deceased-elsewhere' && account !== null)
+      ? ''
+      : '; repeat the command that was stopped'
   return account === null || reason === 'duplicate' || reason === 'deceased'
     ? ''
     : `; the account still works until you run \`stele identity suspend --account ${toHex(account)}\``

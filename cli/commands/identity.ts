@@ -27,6 +27,9 @@ import type { PatientOptions } from '../support/patient-options.ts'
 import { nameToPublish } from '../support/staff-options.ts'
 import { registerGroup } from './identity-group.ts'
 import { accountId } from '../support/references.ts'
+import { checkElsewhere } from '../../institution/identity-elsewhere.ts'
+import { sayCheck } from '../support/identity-checks.ts'
+import { registerCheck } from './identity-check.ts'
 import { registerReview } from './identity-review.ts'
 
 const DAY_MS = 86_400_000
@@ -53,7 +56,8 @@ Examples:
 For staff, --name is published in the institution's directory. See \`stele staff --help\`.
 
 A patient's identifiers, name and birth date go to the custodian, never to the ledger. See
-\`stele identity patient --help\`.
+\`stele identity patient --help\`. An identifier of another account here, or of a patient who is
+recorded as dead anywhere, stops the enrolment: see \`stele identity review --help\`.
 
 To enrol a patient, the custodian must be running: it stores the patient's tag key, which hides
 record types and codes on the ledger. It also remembers each card, so enrolling the same card again
@@ -64,6 +68,7 @@ If the custodian was restored from an older backup and lost a tag key, enrol a c
     .action(enrol)
   registerPatient(identity)
   registerReview(identity)
+  registerCheck(identity)
   institutionOptions(identity.command('certify')
     .description('certify an account\'s role, specialty, organisation, licence or declared attribute')
     .requiredOption('--account <person>', 'name, account id or id prefix', accountId)
@@ -172,8 +177,10 @@ async function patient({ account, replace, forgetLabels, deceased, ...options }:
     await claimIdentity(desk.door, account, { ...statedIdentity(options), deceased: deceased === true }, mode)
     if (deceased === false) await desk.door.claimIdentity(account, NO_IDENTITY, 'alive')
     if (forgetLabels === true) await desk.door.forgetLabels(account)
-    if (replace === true || forgetLabels === true || deceased !== undefined || !isEmptyIdentity(statedIdentity(options))) await backUpOrWarn(desk, account)
-    if (replace === true || deceased !== undefined || !isEmptyIdentity(statedIdentity(options))) await flushOrWarn(desk)
+    const isStated = replace === true || deceased !== undefined || !isEmptyIdentity(statedIdentity(options))
+    const isBackedUp = (isStated || forgetLabels === true) && await backUpOrWarn(desk, account)
+    if (isStated && isBackedUp) await flushOrWarn(desk)
+    if (options.identifier !== undefined) sayCheck(await checkElsewhere(desk, account))
     const known = await desk.door.identity(account)
     if (options.json === true) printJson({ account, ...known })
     else print(identityText(known))
@@ -182,11 +189,12 @@ async function patient({ account, replace, forgetLabels, deceased, ...options }:
   }
 }
 
-/** Enrolment needs fewer nodes than a backup, so it must not fail for want of one. */
-async function backUpOrWarn({ door }: Awaited<ReturnType<typeof openDesk>>, account: Uint8Array): Promise<void> {
-  await door.backUp(account).catch((error: unknown) => {
+/** Enrolment needs fewer nodes than a backup, so it must not fail for want of one. After a failure, waiting for the index would take minutes and fail too. */
+async function backUpOrWarn({ door }: Awaited<ReturnType<typeof openDesk>>, account: Uint8Array): Promise<boolean> {
+  return door.backUp(account).then(() => true, (error: unknown) => {
     if (!(error instanceof SteleError)) throw error
     say(`warning: this patient's details are not backed up yet (${String(error.details['reason'] ?? error.code)}); the custodian keeps trying`)
+    return false
   })
 }
 
@@ -257,10 +265,13 @@ async function enrol({ kind, card: path, ...options }: DeskOptions & PatientOpti
   const card = await readCard(path)
   const desk = await openDesk(options)
   const forgetful = (): void => say('note: the custodian is not responding, so enrolling this card again would create a second account')
-  const enrolling = isEmptyIdentity(stated) ? enrolOnce(desk, kind, card, forgetful) : enrolPatient(desk, card, stated, options.samePerson === true)
+  const enrolling = isEmptyIdentity(stated) ? enrolOnce(desk, kind, card, forgetful) : enrolPatient(desk, card, stated, options.samePerson === true).then(({ elsewhere, ...enrolled }) => {
+    sayCheck(elsewhere)
+    return enrolled
+  })
   const { account, height, isNew } = await enrolling.then(async (enrolled) => {
-    if (kind === 'patient') await backUpOrWarn(desk, enrolled.account)
-    if (stated.identifiers.length > 0) await flushOrWarn(desk)
+    const isBackedUp = kind === 'patient' && await backUpOrWarn(desk, enrolled.account)
+    if (isBackedUp && stated.identifiers.length > 0) await flushOrWarn(desk)
     if (staff === undefined) return enrolled
     await publishDirectory(desk.client, { add: [{ account: enrolled.account, ...staff }] }).catch((error: unknown) => {
       say(`the account is enrolled, but its name is not published; finish with \`stele staff add --account ${toHex(enrolled.account)} --name NAME\``)

@@ -1,4 +1,4 @@
-/** `stele patient`: erases everything of a patient's account, and shows the state of erasures. */
+/** `stele patient`: finds a patient, erases everything of an account, and shows the state of erasures. */
 import type { Command } from 'commander'
 import { erasePatient, listErasures } from '../../client/actions/erase.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -10,20 +10,23 @@ import {
 } from '../support/erasure-options.ts'
 import type { Actor, ErasureOptions } from '../support/erasure-options.ts'
 import { countOf, reportErasures } from '../support/erasure-report.ts'
+import { registerFind } from './patient-find.ts'
 
 export function register(program: Command): void {
   const patient = program
     .command('patient')
-    .description("erase a patient's data, and see which members have confirmed")
+    .description("find a patient by identifier, or erase a patient's data")
     .addHelpText(
       'after',
       `
 Examples:
+  stele patient find 'https://hospital.example/mrn|4711' --wallet rao.json --reason referral
   stele patient erase --wallet ana.json
   stele patient erasures --wallet ana.json
 
 To erase single records, use \`stele record erase\`.`,
     )
+  registerFind(patient)
   erasureOptions(
     patient
       .command('erase')

@@ -11,6 +11,8 @@ function advice({ next, kind, event, subject }: DescribedNotice): string | undef
   if (next === 'veto') return 'if you do not want this, stop it with `stele guardian veto`'
   if (kind === 'emergency.declared' && next === 'review')
     return `see the reason with \`stele emergency reviews\`, then \`stele emergency review ${short(event.emergency)} justified|unjustified\``
+  if (kind === 'search.claimed' && next === 'answer')
+    return `answer with \`stele claim confirm ${short(event.claim)}\`, or \`stele claim dispute ${short(event.claim)}\` if it was someone else`
   if (next === 'check') {
     return kind === 'emergency.declared'
       ? 'see what was opened, and why, with `stele audit`'

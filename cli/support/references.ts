@@ -17,6 +17,7 @@ export type ReferenceKind =
   | 'staff account'
   | 'member'
   | 'relation'
+  | 'claim'
   | 'consent'
   | 'record'
   | 'emergency'

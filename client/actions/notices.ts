@@ -4,6 +4,7 @@ import { REQUEST_TOLERANCE_MS } from '../../primitives/request.ts'
 import { attemptInto } from '../audit/attempt.ts'
 import type { AuditGap } from '../audit/attempt.ts'
 import { loadRequesters } from '../audit/requesters.ts'
+import { sourceFinder } from '../charts/sources.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { nextSteps } from '../notices/next-steps.ts'
 import type { NoticeStep } from '../notices/next-steps.ts'
@@ -154,10 +155,17 @@ export async function describeNotices(
   const attempt = attemptInto(gaps, options.signal)
   const ids = notices.flatMap(peopleOf)
   const personAt = await attempt('requesters', () => loadRequesters(client, ids, attempt, options))
+  const members = new Map<number, string>()
+  const sourceOf = sourceFinder(client, options)
+  for (const { event } of notices) {
+    if (!('claimant' in event)) continue
+    const source = await attempt('names', () => sourceOf(event.claimant))
+    if (source !== undefined) members.set(source.member, source.name)
+  }
   const steps = nextSteps(notices, client.nowMs())
   const described = notices.map((notice) => ({
     ...notice,
-    sentence: noticeSentence(notice, personAt),
+    sentence: noticeSentence(notice, personAt, members),
     next: steps.get(notice) ?? null,
   }))
   return { notices: described, gaps }

@@ -5,7 +5,7 @@ import { groupBy } from '../../primitives/group-by.ts'
 import type { Notice } from './notice.ts'
 
 /** `check` asks a patient to look at the audit trail or the consents. */
-export type NoticeStep = 'veto' | 'approve' | 'complete' | 'read' | 'review' | 'check'
+export type NoticeStep = 'veto' | 'approve' | 'complete' | 'read' | 'review' | 'check' | 'answer'
 
 type Approval = Extract<Notice, { kind: 'guardians.approved' }>
 
@@ -36,10 +36,17 @@ export function nextSteps(notices: readonly Notice[], nowMs: number): Map<Notice
         kind === 'emergency.reviewed' && !disputed ? [toHex(event.emergency)] : [],
       ),
     )
+    const answered = new Set(
+      group.flatMap(({ kind, event, disputed }) =>
+        kind === 'search.answered' && !disputed ? [toHex(event.claim)] : [],
+      ),
+    )
     for (const notice of group) {
       const { kind, event, account, subject, asOfficer } = notice
       const isPatient = equalBytes(account, subject)
       if (kind === 'consent.directed' || kind === 'consent.revokedFor') steps.set(notice, 'check')
+      if (kind === 'search.claimed' && !answered.has(toHex(event.claim)))
+        steps.set(notice, 'answer')
       if (kind !== 'emergency.declared' || reviewed.has(toHex(event.emergency))) continue
       if (isPatient) steps.set(notice, 'check')
       else if (asOfficer && !equalBytes(account, event.clinician)) steps.set(notice, 'review')

@@ -21,11 +21,17 @@ export function peopleOf({ event }: Notice): Uint8Array[] {
   )
 }
 
-export function noticeSentence(notice: Notice, personAt: RequesterAt | undefined): string {
-  return capital(words(notice, personAt).replace(/,\.$/, '.'))
+type MemberNames = ReadonlyMap<number, string>
+
+export function noticeSentence(
+  notice: Notice,
+  personAt: RequesterAt | undefined,
+  members?: MemberNames,
+): string {
+  return capital(words(notice, personAt, members).replace(/,\.$/, '.'))
 }
 
-function words(notice: Notice, personAt: RequesterAt | undefined): string {
+function words(notice: Notice, personAt: RequesterAt | undefined, members?: MemberNames): string {
   const { kind, event, account, subject, timeMs } = notice
   const isYours = equalBytes(account, subject)
   const patient = isYours ? 'you' : `patient ${short(subject)}`
@@ -37,6 +43,8 @@ function words(notice: Notice, personAt: RequesterAt | undefined): string {
     if (person === null || person.kind === 'patient') return `account ${short(id)}`
     return requesterWords(id, person).replace(/^An unnamed/, 'an unnamed')
   }
+  const institution = (member: number): string =>
+    members?.get(member)?.replaceAll(/[\p{Cc}\p{Cf}]/gu, ' ') ?? `member institution ${member}`
   const aims = {
     access: `emergency access to ${their('chart')}`,
     recovery: `the recovery of ${their('account')} to a new wallet`,
@@ -77,9 +85,9 @@ function words(notice: Notice, personAt: RequesterAt | undefined): string {
     case 'guardians.vetoed':
       return `${patient} vetoed every request in progress. Guardians' access and any takeover have ended.`
     case 'search.claimed':
-      return `member institution ${event.claimant} has enrolled someone under ${their('identifier')}, and asks whether that is the same person.`
+      return `${institution(event.claimant)} has enrolled someone under ${their('identifier')}, and asks whether that is the same person.`
     case 'search.answered':
-      return `${patient} ${event.answer} that the person whom member institution ${event.claimant} enrolled is the same person.`
+      return `${patient} ${event.answer} that the person whom ${institution(event.claimant)} enrolled is the same person.`
     case 'consent.directed':
       return `${who(event.author)} ${event.version === 1 ? 'wrote' : 'changed'} consent ${short(event.consent)} as your representative.`
     case 'consent.revokedFor':

@@ -20,6 +20,7 @@ import { bytes32 } from '../helpers/contract-world.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { openDoor } from '../helpers/custodian-door.ts'
 
+t.setTimeout(290_000)
 const SSN = 'http://hl7.org/fhir/sid/us-ssn'
 const person = (value, more = {}) => toIdentity({ identifiers: [{ system: SSN, value }], ...more })
 const card = (name) => ({

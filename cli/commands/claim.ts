@@ -1,0 +1,67 @@
+/** `stele claim`: a patient answers whether another institution's enrolment is their own. */
+import type { Command } from 'commander'
+import { answerClaim } from '../../client/actions/find-patient.ts'
+import type { ClaimAnswer } from '../../client/actions/find-patient.ts'
+import { listNotices } from '../../client/actions/notices.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { plain } from '../support/chart-text.ts'
+import { personOptions } from '../support/command-options.ts'
+import type { PersonOptions } from '../support/command-options.ts'
+import { print, printJson } from '../support/output.ts'
+import { hospitalName, openWholeWallet } from '../support/patient-accounts.ts'
+import { onlyMatch, prefixOf, Reference } from '../support/references.ts'
+
+const HELP = `
+Examples:
+  stele claim confirm 3fa85c01d2e7 --as ana
+  stele claim dispute 3fa85c01d2e7 --wallet ana.json
+
+\`stele notices\` tells you when another institution enrols someone under your identifier. A dispute
+goes to that institution for review. Neither answer gives anyone access, and you can change it.`
+
+export function register(program: Command): void {
+  const claim = program
+    .command('claim')
+    .description('confirm or dispute an enrolment under your identifier at another institution')
+    .addHelpText('after', HELP)
+  const add = (name: string, description: string, answer: ClaimAnswer['answer']): Command =>
+    personOptions(claim.command(name))
+      .description(description)
+      .argument('<claim>', 'its id or id prefix, from `stele notices`')
+      .addHelpText('after', HELP)
+      .action((text: string, options: PersonOptions) => run(text, answer, options))
+  add('confirm', 'say that the person who was enrolled is you', 'confirmed')
+  add('dispute', 'say that it was someone else', 'disputed')
+}
+
+async function run(
+  text: string,
+  answer: ClaimAnswer['answer'],
+  options: PersonOptions,
+): Promise<void> {
+  const { client, wallet } = await openWholeWallet(options)
+  try {
+    const prefix = prefixOf(text)
+    const { notices } = await listNotices(client, { wallet, sinceMs: 0 })
+    const matches = notices.flatMap(({ kind, event, account }) =>
+      kind === 'search.claimed' && prefix !== undefined && toHex(event.claim).startsWith(prefix)
+        ? [{ ...event, account, id: toHex(event.claim), label: `member ${event.claimant}` }]
+        : [],
+    )
+    const hint = '`stele notices` lists yours'
+    const { claim, claimant, account } = onlyMatch(new Reference('claim', text), matches, hint)
+    const { index } = wallet.relations.find(
+      (each) => each.account !== undefined && equalBytes(wallet.account(each.index).id, account),
+    )!
+    const { height } = await answerClaim(
+      client,
+      { claim, answer },
+      { account: wallet.account(index) },
+    )
+    if (options.json === true) return printJson({ claim, answer, height })
+    const name = plain(await hospitalName(client, claimant))
+    print(`${answer} the enrolment at ${name} (block ${height})`)
+  } finally {
+    await client.transport.close()
+  }
+}

@@ -1,0 +1,238 @@
+// Finding a patient, and identity checks across two hospitals, on a network of real processes.
+import { createHash } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { startChild } from '../../cli/devnet/children.ts'
+import * as stele from '../../client/index.ts'
+import { loadCustodianConfig } from '../../custodian/config.ts'
+import { identityTerms } from '../../custodian/patient-identity.ts'
+import { cardOf } from '../../institution/card-file.ts'
+import { openInstitution } from '../../institution/institution.ts'
+import { saveWallet } from '../../keystore/wallet-store.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
+import { shortFolder } from '../helpers/custodian-door.ts'
+import { eventually, startProcesses } from '../helpers/dev.ts'
+
+t.setTimeout(290_000)
+const SSN = 'http://hl7.org/fhir/sid/us-ssn'
+const NUMBERS = { ana: '999-41-7305', ben: '999-52-8416', cem: '999-63-9527', none: '999-74-0638' }
+const ssn = (name) => `${SSN}|${NUMBERS[name]}`
+const PASSPHRASE = 'correct horse battery staple'
+const details = { who: 'Dr Rao', device: 'ward 3', reason: 'referral' }
+
+const directory = shortFolder(t)
+const network = await startProcesses(join(directory, 'n'), 3)
+t.teardown(() => network.stop())
+const shell = new CommandLine(directory, { STELE_PASSPHRASE: PASSPHRASE })
+t.teardown(() => shell.stop())
+
+async function startHospital({ folder }) {
+  const config = join(folder, 'custodian.yaml')
+  const custodian = await startChild(
+    'custodian',
+    ['custodian', '--config', config, '--json'],
+    folder,
+  )
+  t.teardown(() => custodian.stop())
+  const passphrase = readFileSync(join(folder, 'passphrase'), 'utf8').trim()
+  const institution = await openInstitution(loadCustodianConfig(config), passphrase)
+  t.teardown(() => institution.close())
+  const identity = (...args) => shell.run('identity', ...args, '--config', config)
+  const reviews = async () =>
+    JSON.parse((await identity('review', 'list', '--json')).stdout).reviews
+  const indexed = () =>
+    eventually(
+      () => institution.door.index('flush'),
+      ({ failure, waiting }) => failure === null && waiting === 0,
+    )
+  return { ...institution, identity, reviews, indexed }
+}
+const [city, lake] = await Promise.all(network.nodes.slice(0, 2).map(startHospital))
+const { chain, transport } = city.client
+
+/** Somebody with a card for this hospital. */
+function newPerson(name, hospital, kind = 'patient') {
+  const wallet = stele.createWallet({ chain: chain.id })
+  wallet.addRelation(hospital.member)
+  writeFileSync(join(directory, `${name}.card`), cardOf(wallet, 0))
+  const nodes = ['--genesis', network.genesis, '--rpc', ...network.nodes.map(({ rpc }) => rpc)]
+  const person = {
+    wallet,
+    async enrol(...args) {
+      const outcome = await hospital.identity(
+        'enrol',
+        '--kind',
+        kind,
+        '--card',
+        `${name}.card`,
+        ...args,
+      )
+      if (outcome.code !== 0) return outcome
+      person.id = outcome.stdout.trim()
+      wallet.setAccount(0, fromHex(person.id))
+      person.client = stele.createClient({ chain, transport, account: wallet.account(0) })
+      return outcome
+    },
+    save: () => saveWallet(join(directory, `${name}.json`), wallet, PASSPHRASE),
+    run: (...args) => shell.run(...args, '--wallet', `${name}.json`, ...nodes),
+  }
+  return person
+}
+
+const [ana, ben, cem] = ['ana', 'ben', 'cem'].map((name) => newPerson(name, city))
+const rao = newPerson('rao', lake, 'clinician')
+const claimsOf = async ({ client }) =>
+  (await stele.listNotices(client)).notices.filter(({ kind }) => kind === 'search.claimed')
+
+t.test('the first hospital enrols three patients, of whom one dies', async (t) => {
+  for (const [name, person] of Object.entries({ ana, ben, cem })) {
+    const { code, stderr } = await person.enrol('--identifier', ssn(name))
+    t.equal(code, 0)
+    t.notMatch(stderr, /not yet checked/, 'no other index is no cause for a warning')
+  }
+  const died = await city.identity('patient', '--account', ben.id, '--deceased')
+  t.match(died, { code: 0, stdout: /deceased +yes/ })
+  await city.indexed()
+  await rao.enrol()
+  for (const [attribute, value] of Object.entries({ role: 'physician', licence: 'active' })) {
+    const untilMs = Date.now() + 86_400_000
+    await stele.certifyAttribute(lake.client, {
+      account: fromHex(rao.id),
+      attribute,
+      value,
+      untilMs,
+    })
+  }
+  await Promise.all([ana.save(), rao.save()])
+})
+
+t.test('a physician finds a patient under a consent, or in an emergency', async (t) => {
+  const find = (...args) => rao.run('patient', 'find', ...args, '--reason', 'referral')
+  const text = ({ code, stdout, stderr }) => ({ code, stdout, stderr })
+  const unknown = text(await find(ssn('none')))
+  t.match(unknown, { code: 0, stdout: /^no patient found/ })
+  t.same(text(await find(ssn('ana'))), unknown, 'without a consent it looks the same')
+  t.match(await find('4711'), { stderr: /SEARCH_TERM_INVALID.*system\|value/ })
+
+  const terms = { grantee: { account: fromHex(rao.id) }, purposes: ['TREAT'], days: 30 }
+  await stele.grantConsent(ana.client, terms, ana.wallet.tags(0))
+  const respelled = `${SSN}|${NUMBERS.ana.replaceAll('-', ' ')}`
+  const found = await find(respelled, '--hospital', 'city-hospital')
+  t.match(found, { code: 0, stdout: new RegExp(`^${ana.id}  city-hospital$`, 'm') })
+
+  const urgent = await stele.findPatient(rao.client, {
+    identifier: ssn('cem'),
+    emergency: true,
+    details,
+  })
+  t.same(
+    urgent.accounts.map(({ subject }) => toHex(subject)),
+    [cem.id],
+  )
+  const { entries } = await eventually(
+    () => stele.listAudit(cem.client),
+    (trail) => trail.entries.length > 0,
+  )
+  t.same(
+    entries.map(({ decision }) => toHex(decision.request)),
+    [toHex(urgent.accounts[0].request)],
+    'it is in the audit trail',
+  )
+
+  for (let left = urgent.remaining; left > 0;) {
+    const identifier = Array.from({ length: Math.min(left, 16) }, (_, i) => `${SSN}|${i}`)
+    const guesses = { kind: 'emergency', purpose: 'BTG', where: [{ identifier }] }
+    left = (await stele.openSearch(rao.client, guesses)).remaining
+  }
+  t.match(await find(ssn('cem'), '--emergency'), {
+    code: 1,
+    stderr: /today's 20 emergency lookups/,
+  })
+})
+
+t.test("another hospital's patient is told, and a dispute reaches the review queue", async (t) => {
+  const eve = newPerson('eve', lake)
+  t.match(await eve.enrol('--identifier', ssn('ana')), { code: 0, stderr: /asked to confirm/ })
+  t.match(await eve.enrol('--identifier', ssn('ana')), { code: 0, stderr: /^note: this card/ })
+  const claims = await claimsOf(ana)
+  t.equal(claims.length, 1)
+  const { claim } = claims[0].event
+  const prefix = toHex(claim).slice(0, 12)
+  t.match(
+    (await ana.run('notices')).stdout,
+    new RegExp(`lake-clinic[^]*claim dispute ${prefix}`, 'i'),
+  )
+  await t.rejects(stele.answerClaim(eve.client, { claim, answer: 'confirmed' }), {
+    details: { result: 'CLAIM_UNKNOWN' },
+  })
+  await stele.answerClaim(ana.client, { claim, answer: 'confirmed' })
+  t.same(await lake.reviews(), [])
+
+  t.match(await ana.run('claim', 'dispute', prefix), { code: 0, stdout: /disputed.*lake-clinic/ })
+  t.notMatch((await ana.run('notices')).stdout, /stele claim/)
+  const reviews = await lake.reviews()
+  t.match(reviews, { length: 1, 0: { reason: 'disputed', account: eve.id } })
+  t.same(await city.reviews(), [])
+  t.match(await lake.identity('review', 'reject', reviews[0].id), { stdout: /identity suspend/ })
+  t.same(await lake.reviews(), [])
+})
+
+t.test('a death elsewhere stops an enrolment, and an outage defers the check', async (t) => {
+  const [mal, kim, lee] = ['mal', 'kim', 'lee'].map((name) => newPerson(name, lake))
+  const STOPPED = { code: 1, stderr: /PATIENT_MISMATCH.*another institution records as dead/ }
+  t.match(await mal.enrol('--identifier', ssn('ben'), '--same-person'), STOPPED)
+  const [review] = await lake.reviews()
+  t.match(review, { reason: 'deceased-elsewhere', account: null })
+
+  // Two of three nodes can commit, but a search needs all three.
+  await network.kill(2)
+  t.match(await mal.enrol('--identifier', ssn('ben')), STOPPED)
+  t.match(await kim.enrol('--identifier', ssn('cem')), { code: 0, stderr: /not yet checked/ })
+  await network.restart(2)
+  t.same(await claimsOf(cem), [])
+  const checked = await eventually(
+    () => lake.identity('check', '--json'),
+    ({ code }) => code === 0,
+  )
+  t.match(JSON.parse(checked.stdout), { checked: 1, left: 0, claims: 1 })
+  t.equal((await claimsOf(cem)).length, 1)
+  t.match(JSON.parse((await lake.identity('check', '--json')).stdout), { checked: 0, claims: 0 })
+
+  await lee.enrol()
+  const stated = await lake.identity('patient', '--account', lee.id, '--identifier', ssn('ben'))
+  t.match(stated, { code: 0, stderr: /records as dead; see review/ })
+  await lake.identity('patient', '--account', lee.id, '--replace')
+
+  t.match(await lake.identity('review', 'approve', review.id), { code: 0 })
+  t.match(await mal.enrol('--identifier', ssn('ben')), { code: 0 })
+})
+
+t.test('no block holds an identifier or a plain hash of one', async (t) => {
+  const { committed } = await stele.getHead(lake.client)
+  let blocks = ''
+  for (let height = 1; height <= committed.height; height++)
+    blocks += JSON.stringify(await stele.getBlock(lake.client, { height }, { bodies: true }))
+  t.ok(
+    blocks.includes(toHex(ana.wallet.keys(0).sealKeys.publicKey)),
+    'the search finds what is there',
+  )
+
+  const spellings = Object.values(NUMBERS).flatMap((value) => [
+    value,
+    value.replaceAll('-', ''),
+    `${SSN}|${value}`,
+    ...identityTerms({ identifiers: [{ system: SSN, value }] }),
+  ])
+  const needles = spellings.flatMap((text) => [
+    Buffer.from(text).toString('hex'),
+    ...['md5', 'sha1', 'sha256', 'sha512'].map((name) =>
+      createHash(name).update(text).digest('hex').slice(0, 16),
+    ),
+  ])
+  t.same(
+    needles.filter((needle) => blocks.includes(needle)),
+    [],
+  )
+})
