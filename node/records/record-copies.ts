@@ -116,11 +116,11 @@ export class RecordCopies {
       if (found !== undefined) yield { record, nodes: found.nodes, custodians: found.custodians, blobs: found.sections.map(({ blob }) => blob) }
     }
     for await (const subject of tableKeys(world, heads, signal, pause)) yield* storedPacks(readerOf(world.view()), subject)
-    // The ledger's time stands still without transactions, and a retired segment must go all the same.
-    const nowMs = this.#ports.nowMs?.() ?? this.#ports.timeMs()
     for await (const key of tableKeys(world, segments, signal, pause)) {
       const reader = readerOf(world.view())
       const { member, id, row } = segmentAt(reader, key)
+      // The ledger's time stands still without transactions, and a retired segment must go all the same.
+      const nowMs = this.#ports.nowMs?.() ?? this.#ports.timeMs()
       if (isSegmentNeeded(reader, member, row, nowMs)) yield { record: segmentRecord(member, id), nodes: row.nodes, custodians: [member], blobs: [row.blob] }
     }
   }
