@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseResource } from '../../client/charts/bundle.ts'
+import * as emergency from '../../client/emergency/index.ts'
 import * as stele from '../../client/index.ts'
 import type { ChartContents, ChartInput, Client } from '../../client/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -49,9 +50,12 @@ async function expectChart(
 /** The newest notice of this kind, which must exist. */
 async function noticeOf(
   client: Client,
-  kind: stele.Notice['kind'],
-): Promise<stele.DescribedNotice> {
-  const { notices } = await stele.describeNotices(client, (await stele.listNotices(client)).notices)
+  kind: emergency.Notice['kind'],
+): Promise<emergency.DescribedNotice> {
+  const { notices } = await emergency.describeNotices(
+    client,
+    (await emergency.listNotices(client)).notices,
+  )
   const found = notices.findLast((each) => each.kind === kind)
   assert.ok(found, `no notice ${kind}`)
   return found
@@ -107,30 +111,30 @@ async function prepare(scene: Scene, say: Say): Promise<void> {
 
 async function breakGlass({ ana, rao, weber, guardians }: Scene, say: Say): Promise<void> {
   const chain = ana.client.chain.id
-  const scanned = stele.emergencyCardText({ chain, accounts: [ana.id] })
+  const scanned = emergency.emergencyCardText({ chain, accounts: [ana.id] })
   const reason = 'unconscious after a fall'
-  const { accounts: subjects } = stele.parseEmergencyCard(scanned, chain)
+  const { accounts: subjects } = emergency.parseEmergencyCard(scanned, chain)
   const input = { subjects, details: detailsOf(rao.name, reason) }
-  const summary = await stele.breakGlass(rao.client, input)
+  const summary = await emergency.breakGlass(rao.client, input)
   assert.deepEqual(idsOf(summary), SUMMARY.toSorted())
   say(`Dr Rao scans her card and reads ${idsOf(summary).join(', ')}`)
   say(summary.caution)
 
-  const { id: emergency } = summary.emergencies[0]!
+  const { id } = summary.emergencies[0]!
   for (const { name, client } of [ana, ...guardians, weber]) {
     const { transaction, sentence } = await noticeOf(client, 'emergency.declared')
-    assert.equal(toHex(transaction), toHex(emergency))
+    assert.equal(toHex(transaction), toHex(id))
     say(name === ana.name ? `${name} is told: ${sentence}` : `${name} is told too`)
   }
-  assert.deepEqual(idsOf(await stele.extendBreakGlass(rao.client, input)), NORMAL.toSorted())
+  assert.deepEqual(idsOf(await emergency.extendBreakGlass(rao.client, input)), NORMAL.toSorted())
   say('the second step opens the test result, but not the restricted diagnosis')
 
-  const { emergencies: queue } = await stele.listEmergencyReviews(weber.client)
+  const { emergencies: queue } = await emergency.listEmergencyReviews(weber.client)
   assert.deepEqual(
     queue.map(({ person, reasons, full }) => [person?.name, reasons, full]),
     [[rao.name, [reason], true]],
   )
-  await stele.reviewEmergency(weber.client, { emergency, outcome: 'justified' })
+  await emergency.reviewEmergency(weber.client, { emergency: id, outcome: 'justified' })
   say((await noticeOf(ana.client, 'emergency.reviewed')).sentence)
 }
 
@@ -180,7 +184,7 @@ async function approveNewWallet({
 }
 
 const expectRefused = (client: Client): Promise<void> =>
-  assert.rejects(stele.listNotices(client), { code: 'RPC_UNAUTHENTICATED' })
+  assert.rejects(emergency.listNotices(client), { code: 'RPC_UNAUTHENTICATED' })
 
 async function veto(scene: Scene, say: Say): Promise<void> {
   const { ana, guardians } = scene

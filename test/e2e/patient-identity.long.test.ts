@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
 import * as stele from '../../client/index.ts'
+import { listNotices } from '../../client/emergency/index.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { identityTerms } from '../../custodian/patient-identity.ts'
 import { cardOf } from '../../institution/card-file.ts'
@@ -84,7 +85,7 @@ function newPerson(name, hospital, kind = 'patient') {
 const [ana, ben, cem] = ['ana', 'ben', 'cem'].map((name) => newPerson(name, city))
 const rao = newPerson('rao', lake, 'clinician')
 const claimsOf = async ({ client }) =>
-  (await stele.listNotices(client)).notices.filter(({ kind }) => kind === 'search.claimed')
+  (await listNotices(client)).notices.filter(({ kind }) => kind === 'search.claimed')
 
 t.test('the first hospital enrols three patients, of whom one dies', async (t) => {
   for (const [name, person] of Object.entries({ ana, ben, cem })) {

@@ -1,0 +1,10 @@
+/** The entry `stele/emergency`: break-glass, the card and notices, so that other apps stay smaller. */
+export * from '../actions/break-glass.ts'
+export * from '../actions/emergency-choices.ts'
+export * from '../actions/emergency-reviews.ts'
+export * from '../actions/notices.ts'
+export type { NoticeStep } from '../notices/next-steps.ts'
+export type { Notice, NoticeEvent } from '../notices/notice.ts'
+export { CARD_WARNING, emergencyCardBlocks, emergencyCardSvg } from './card-image.ts'
+export { emergencyCardText, parseEmergencyCard, type EmergencyCard } from './card.ts'
+export { EMERGENCY_CAUTION } from './caution.ts'
