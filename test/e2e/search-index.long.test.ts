@@ -190,7 +190,10 @@ t.test('the command counts format 1 records, and rebuilds', async (t) => {
   t.same(await postings('code', 'old-part'), ['ben 2'])
   const { dealing } = JSON.parse(await run('search', 'index', '--status', '--json'))
   const rebuilt = JSON.parse(await run('search', 'index', '--rebuild', '--json'))
-  t.match(rebuilt, { records: 4, segments: 1, formatOne: 0, dealing: dealing + 1 })
+  t.match(rebuilt, { records: 4, formatOne: 0, dealing: dealing + 1 })
+  // Each step of a rebuild publishes a segment, and a few small ones are not merged.
+  t.ok(rebuilt.segments >= 1 && rebuilt.segments <= SMALL_SEGMENTS_MAX)
+  t.same(await postings('code', 'old-part'), ['ben 2'])
 })
 
 t.test('an erased patient leaves the index', async (t) => {
