@@ -115,9 +115,11 @@ function directivesJudge(
 ): ConsentJudge | undefined {
   if (directives.length === 0) return undefined
   const requester = actorFacts(reader, use.requester, timeMs)
+  // An ordinary request must not get around the second step, of which the patient is told.
+  const declared = use.emergency !== undefined && (use.emergency.full || use.scope === 'emergency')
   const matcher = directiveMatcher(
     directives.map(({ terms }) => terms),
-    { ...use, timeMs, requester, declared: use.emergency !== undefined },
+    { ...use, timeMs, requester, declared },
     charge,
   )
   const grounds = directives.map(({ id, terms }) =>

@@ -23,7 +23,7 @@ export function sectionLabels(
 ): Labelled {
   let found = known.get(section)
   if (found === undefined) {
-    const flags = encodeFlags({ ...section, summary: section.class === 'summary', internal: false })
+    const flags = encodeFlags({ ...section, summary: false, internal: false })
     found = labelled(flags, ['type'], section.tags)
     known.set(section, found)
   }

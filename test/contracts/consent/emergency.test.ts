@@ -27,7 +27,8 @@ function scene() {
 t.test('the summary opens at once, the rest on the second step, for four hours', async (t) => {
   const { world, declare, extend, reads } = scene()
   const record = bytes32('older')
-  const older = world.registration(world.patient.account, record, [sectionOf('0'), sectionOf('1')])
+  const sections = ['0', '1'].map((name) => sectionOf(name, [], { class: 'summary' }))
+  const older = world.registration(world.patient.account, record, sections)
   world.call(world.hospital, 'records', 'register', older)
   const readsOlder = () => world.askOne(record, { purpose: 'BTG' }).decision.decision
   t.equal(reads(), 'deny')
@@ -63,6 +64,15 @@ t.test('restricted data opens only under a permit for emergencies', async (t) =>
   t.equal(world.recheck(outcome), 'ok')
   world.revoke(id)
   t.same([reads(), world.recheck(outcome)], [['allergy'], { gone: 'ENTRY_CLOSED' }])
+})
+
+t.test('a permit for BTG does not get around the second step', async (t) => {
+  const { world, declare, extend } = scene()
+  world.direct([ruleOf('permit', { purposes: ['BTG'] })])
+  const { id } = declare()
+  t.equal(world.reads(world.doctor, { purpose: 'BTG' }), 'deny')
+  extend(id)
+  t.same(world.reads(world.doctor, { purpose: 'BTG' }), ['allergy', 'lithium', 'lab'])
 })
 
 t.test('it overrides a general refusal, but not a personal one or an opt-out', async (t) => {
