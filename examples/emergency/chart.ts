@@ -1,10 +1,8 @@
 /** Ana's made-up chart. The steps name its resources by their ids. */
-const SNOMED = 'http://snomed.info/sct'
+import { concept, SNOMED } from '../shared/fhir.ts'
+
 const TERMINOLOGY = 'http://terminology.hl7.org/CodeSystem'
 
-const concept = (system: string, code: string, display = code): object => ({
-  coding: [{ system, code, display }],
-})
 const ana = { reference: 'Patient/ana' }
 const condition = (id: string, code: string, display: string): object => ({
   resourceType: 'Condition',
@@ -14,7 +12,7 @@ const condition = (id: string, code: string, display: string): object => ({
   code: concept(SNOMED, code, display),
 })
 
-const RESOURCES = [
+export const RESOURCES = [
   {
     resourceType: 'Patient',
     id: 'ana',
@@ -48,12 +46,6 @@ const RESOURCES = [
     meta: { security: [{ system: `${TERMINOLOGY}/v3-Confidentiality`, code: 'R' }] },
   },
 ]
-
-export const BUNDLE = {
-  resourceType: 'Bundle',
-  type: 'collection',
-  entry: RESOURCES.map((resource) => ({ resource })),
-}
 
 export const SUMMARY = ['ana', 'asthma', 'penicillin-allergy', 'salbutamol']
 export const NORMAL = [...SUMMARY, 'haemoglobin']

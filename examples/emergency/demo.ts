@@ -1,5 +1,6 @@
 /** `npm run demo:emergency`: policy, refusals, break-glass and guardians on a real network. */
-import { perform } from '../../cli/demo/perform.ts'
+import type { Stage } from '../../cli/demo/stage.ts'
+import { runDemo } from '../shared/run-demo.ts'
 import { setScene } from './scene.ts'
 import { STEPS } from './steps.ts'
 
@@ -9,28 +10,16 @@ It checks each step, and exits with 1 if a check fails. It takes no options.
   npm run demo:emergency
 `
 
-async function main(): Promise<number> {
-  if (process.argv.length > 2) {
-    process.stderr.write(HELP)
-    return process.argv[2] === '--help' ? 0 : 2
-  }
-  return perform({
-    async tell(stage, progress) {
-      await progress.step('starting four nodes and a custodian', async () => {
-        await stage.startNodes(4)
-        await stage.restartCustodian(1)
-      })
-      const scene = await progress.step("enrolling people and importing Ana's chart", () =>
-        setScene(stage),
-      )
-      try {
-        for (const [title, step] of STEPS)
-          await progress.step(title, () => step(scene, (line) => progress.say(`    ${line}`)))
-      } finally {
-        await scene.close()
-      }
-    },
-  })
+async function start(stage: Stage): Promise<void> {
+  await stage.startNodes(4)
+  await stage.restartCustodian(1)
 }
 
-process.exit(await main())
+process.exit(
+  await runDemo({
+    help: HELP,
+    start: ['starting four nodes and a custodian', start],
+    setUp: ["enrolling people and importing Ana's chart", setScene],
+    steps: STEPS,
+  }),
+)

@@ -2,16 +2,17 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { parseResource } from '../../client/charts/bundle.ts'
 import * as emergency from '../../client/emergency/index.ts'
 import * as stele from '../../client/index.ts'
-import type { ChartContents, ChartInput, Client } from '../../client/index.ts'
+import type { ChartInput, Client } from '../../client/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
+import type { Person } from '../shared/cast.ts'
+import { idsOf } from '../shared/fhir.ts'
+import type { Say, Step } from '../shared/run-demo.ts'
 import { EVERYTHING, NORMAL, SUMMARY } from './chart.ts'
-import type { Person, Scene } from './scene.ts'
+import type { Scene } from './scene.ts'
 
-type Say = (line: string) => void
 type Use = Pick<ChartInput, 'purpose' | 'capacity'>
 
 /** Only a development network allows so short a delay. No check depends on being quicker. */
@@ -24,11 +25,6 @@ const detailsOf = (who: string, reason: string): ChartInput['details'] => ({
   device: 'demo',
   reason,
 })
-
-function idsOf({ resources, missing }: ChartContents): string[] {
-  assert.deepEqual(missing, [])
-  return resources.map(({ bytes }) => String(parseResource(bytes!)!.json['id'])).sort()
-}
 
 /** Reads Ana's chart, and checks that exactly these resources open, or that it is denied. */
 async function expectChart(
@@ -218,7 +214,7 @@ async function recover(scene: Scene, say: Say): Promise<void> {
   say('the lost wallet can no longer sign')
 }
 
-export const STEPS: readonly (readonly [string, (scene: Scene, say: Say) => Promise<void>])[] = [
+export const STEPS: readonly Step<Scene>[] = [
   ['a policy vote lets only psychiatrists read a restricted record', votePolicy],
   ['a patient excludes one clinician', excludeClinician],
   ['she names guardians and revokes her consent', prepare],
