@@ -15,7 +15,7 @@ import { patientBundle } from './chart-bundle.ts'
 import type { Cleanup } from './cleanup.ts'
 import type { BenchNetwork } from './network.ts'
 
-const ASKED = {
+export const ASKED = {
   purpose: 'TREAT',
   details: { who: 'Dr Example', device: 'ward 3', reason: 'follow-up' },
 } as const
@@ -67,6 +67,14 @@ export class ChartHospital {
     return new ChartHospital(hospital, physician, network.directory)
   }
 
+  get custodian(): Institution['door'] {
+    return this.#hospital.door
+  }
+
+  get physician(): stele.Client {
+    return this.#physician
+  }
+
   /** Enrols patients who consent to the physician, and writes a bundle for each. */
   async admit(count: number, visits?: number): Promise<Patient[]> {
     const patients: Patient[] = []
@@ -83,13 +91,18 @@ export class ChartHospital {
     return patients
   }
 
-  /** What `stele record put --fhir` does. */
-  async import({ subject, file, count, records }: Patient, format: 1 | 2): Promise<void> {
+  /** What `stele record put --fhir` does. Without `flush` it leaves the indexing for later. */
+  async import(
+    { subject, file, count, records }: Patient,
+    format: 1 | 2,
+    flush = true,
+  ): Promise<void> {
     await withImportPlan([file], { labeller: this.#labeller }, (plan) =>
       importFhir(this.#hospital, plan, {
         subject,
         source: SOURCE,
         format,
+        flush,
         onStored: (_subject, _resource, { record }) => records.push(record),
       }),
     )

@@ -4,7 +4,7 @@ import { forEachBounded } from '../primitives/bounded.ts'
 import { ChartHospital } from './chart-hospital.ts'
 import type { Patient } from './chart-hospital.ts'
 import type { Cleanup } from './cleanup.ts'
-import { contentBytes } from './measure.ts'
+import { contentBytes, timeMs } from './measure.ts'
 import { BenchNetwork } from './network.ts'
 import type { Sizes } from './options.ts'
 import type { Row } from './report.ts'
@@ -22,12 +22,6 @@ interface Run {
   readonly ledgerBytes: number
   readonly chartMs: readonly number[]
   readonly resources: number
-}
-
-async function timeMs(work: () => Promise<unknown>): Promise<number> {
-  const started = performance.now()
-  await work()
-  return performance.now() - started
 }
 
 export async function measureChart(

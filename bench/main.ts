@@ -20,6 +20,7 @@ import { readOptions, USAGE } from './options.ts'
 import type { Options } from './options.ts'
 import { formatMarkdown, formatTable, isMet, ratioOf, replaceFigures } from './report.ts'
 import type { Report, Row } from './report.ts'
+import { measureSearch } from './search.ts'
 import { openInstitutions } from './transactions.ts'
 
 const PAGE = join(import.meta.dirname, '../docs/performance.md')
@@ -44,7 +45,11 @@ async function run({ figures, quick, sizes, etcd: wanted }: Options, cleanup: Cl
     rows.push(...await measureChart(sizes, cleanup, say))
     await cleanup.run()
   }
-  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'chart')
+  if (figures.includes('search')) {
+    rows.push(...await measureSearch(sizes, cleanup, say))
+    await cleanup.run()
+  }
+  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'chart' && name !== 'search')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
   const version = wanted ? etcdVersion() : undefined
   let etcd: EtcdFigures | undefined

@@ -1,10 +1,10 @@
 import { parseArgs } from 'node:util'
 
-/** Names that `--only` takes, in the order in which they run. `chart`, `growth` and `join` run only when named. */
-export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'policy', 'reads', 'catch-up', 'failover', 'growth', 'join', 'chart'] as const
+/** Names that `--only` takes, in the order in which they run. `chart`, `search`, `growth` and `join` run only when named. */
+export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'policy', 'reads', 'catch-up', 'failover', 'growth', 'join', 'chart', 'search'] as const
 export type FigureName = typeof FIGURES[number]
-/** The figures that share three nodes. The ceiling and the chart are taken while nothing else runs. */
-export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'chart'>
+/** The figures that share three nodes. The ceiling, the chart and the search are taken while nothing else runs. */
+export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'chart' | 'search'>
 
 /** How much is done for each figure. Counts are per run; the value reported is the median of the runs. */
 export interface Sizes {
@@ -23,10 +23,12 @@ export interface Sizes {
   readonly growth: number
   /** Patients at the first measurement of `chart`. The second has ten times as many. */
   readonly chartPatients: number
+  /** The same for `search`. Each of the first patients has ten hits. */
+  readonly searchPatients: number
 }
 
-const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, chartPatients: 20 }
-const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, chartPatients: 5 }
+const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, chartPatients: 20, searchPatients: 20 }
+const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, chartPatients: 5, searchPatients: 2 }
 
 export interface Options { readonly figures: readonly FigureName[]; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes }
 
@@ -34,7 +36,7 @@ export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --ma
                  [--transactions N] [--runs N] [--growth N]
 
   --quick          a one-minute smoke test; its figures are not meaningful
-  --only NAME      one of ${FIGURES.join(', ')}; repeatable (growth, join and chart run only when named)
+  --only NAME      one of ${FIGURES.join(', ')}; repeatable (growth, join, chart and search run only when named)
   --no-etcd        skip etcd even if it is installed
   --json           one JSON document on standard output instead of the table
   --markdown       the table as in docs/performance.md
@@ -50,7 +52,7 @@ export function readOptions(args: readonly string[]): Options {
       only: { type: 'string', multiple: true }, transactions: { type: 'string' }, runs: { type: 'string' }, growth: { type: 'string' },
     },
   })
-  const figures = (values.only ?? FIGURES.filter((name) => name !== 'growth' && name !== 'join' && name !== 'chart')).map((name) => {
+  const figures = (values.only ?? FIGURES.filter((name) => name !== 'growth' && name !== 'join' && name !== 'chart' && name !== 'search')).map((name) => {
     const known = FIGURES.find((figure) => figure === name)
     if (known === undefined) throw new RangeError(`--only ${name}: must be one of ${FIGURES.join(', ')}`)
     return known
