@@ -30,6 +30,7 @@ export interface ChartUse extends Pick<
 
 export interface Authority extends Judgement {
   readonly subject: Account
+  readonly subjectId: Uint8Array
   /** An older version must also pass under the labels of the newest: a correction closes it. */
   verdictOn(entry: ChartEntry): Verdict
   /** Undefined if the entry is closed to this use. */
@@ -98,7 +99,13 @@ export function decideUse(
     const newest = newestOf(entry)
     return judgement.on(newest === entry ? [entry] : [entry, newest])
   }
-  return { ...judgement, subject, verdictOn, groundFor: (entry) => verdictOn(entry).ground }
+  return {
+    ...judgement,
+    subject,
+    subjectId: use.subject,
+    verdictOn,
+    groundFor: (entry) => verdictOn(entry).ground,
+  }
 }
 
 /** As `decideUse`, for callers that need only the reason of a denial. */

@@ -3,7 +3,7 @@ import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
+import { PAGE_LIMITS, RECIPIENTS_MAX } from '../../primitives/calls/chart-requests.ts'
 import type {
   ChartSelection,
   EntryPart,
@@ -15,6 +15,8 @@ import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { detailsRecipients, readChart } from '../charts/read.ts'
 import { dealings } from '../charts/tables.ts'
+import { unrestrictedRepresentatives } from '../guardians/oversight.ts'
+import { accounts } from '../identity/accounts.ts'
 import { readParameters } from '../membership/members.ts'
 import type { StateView } from '../runtime/ports.ts'
 import { readerOf } from '../runtime/table.ts'
@@ -71,6 +73,18 @@ export const permitEnd = ({ timeMs, parameters }: UseSources, grounds: readonly 
     timeMs + BigInt(parameters.permitMsMax),
   )
 
+/** Representatives get the room that the patient's keys and the auditors leave. */
+function recipientsOf(
+  { reader, timeMs }: UseSources,
+  { subject, subjectId }: Authority,
+): Uint8Array[] {
+  const representatives = unrestrictedRepresentatives(reader, subjectId, timeMs)
+    .map((id) => reader.get(accounts, id)!)
+    .filter(({ suspended }) => !suspended)
+    .map(({ sealKeys }) => sealKeys.at(-1)!.key)
+  return [...detailsRecipients(reader, subject), ...representatives].slice(0, RECIPIENTS_MAX)
+}
+
 /** The permit for the first page of `entries`, all of which `authority` opens. */
 export function grantOf(
   sources: UseSources,
@@ -96,7 +110,7 @@ export function grantOf(
   })
   return {
     bases: grounds.map(({ id }) => id),
-    recipients: detailsRecipients(reader, authority.subject),
+    recipients: recipientsOf(sources, authority),
     packs,
     more: opened.length < entries.length,
     untilMs: permitEnd(sources, grounds),

@@ -109,5 +109,8 @@ function inEmergency(
   if (consents.overall.cause === 'refusal') return undefined
   const overall: Verdict = { cause: 'break-glass', ground: { id, until } }
   const closed = { on: () => NOT_FOUND, verdictOn: () => NOT_FOUND, groundFor: () => undefined }
-  return { authority: { ...closed, subject: account, overall, policyVersion: null }, entries: [] }
+  return {
+    authority: { ...closed, subject: account, subjectId: subject, overall, policyVersion: null },
+    entries: [],
+  }
 }

@@ -9,6 +9,9 @@ import { entryKey, PACK_LIMITS } from './pack-labels.ts'
 /** One decision opens at most this much, so that its event fits in 16 KiB. */
 export const PAGE_LIMITS = { entriesMax: 2048, packsMax: 48, basesMax: 64 } as const
 
+/** The most keys that the details of a request are sealed to. */
+export const RECIPIENTS_MAX = 16
+
 /** The role in which an account asks. Version 2 denies `custodian` and `anonymous`. */
 export const CAPACITIES = [
   'self',
@@ -71,8 +74,8 @@ export const openedEvent = struct({
   localPurpose: optional(fixedBytes(16)),
   /** The grounds that the entries were permitted on, such as consents. */
   bases: array(hash32, { max: PAGE_LIMITS.basesMax }),
-  /** The details of the request must be sealed to these keys: the subject's and the auditors'. */
-  recipients: array(fixedBytes(32), { max: 16 }),
+  /** The details of the request must be sealed to these keys: subject, auditors, representatives. */
+  recipients: array(fixedBytes(32), { max: RECIPIENTS_MAX }),
   packs: array(openedPack, { max: PAGE_LIMITS.packsMax }),
   /** Further permitted entries follow on the next page. */
   more: boolean,
