@@ -24,6 +24,7 @@ import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
 import { PackRepair } from './pack-repair.ts'
 import { Indexer } from './search/indexer.ts'
+import { TagKeyGiver } from './tag-key-giver.ts'
 import { provenVerdict } from './permit-proof.ts'
 import { CustodianKeys } from './master-key.ts'
 import type { ReleaseNode } from './key-release.ts'
@@ -55,6 +56,7 @@ export class Custodian {
   readonly #backups: Backups
   readonly #indexer: Indexer
   readonly #repair: PackRepair
+  readonly #tagKeys: TagKeyGiver
   readonly #door: CustodianDoor
   readonly #follower: CustodianFollower
   readonly #transport: Transport
@@ -75,6 +77,7 @@ export class Custodian {
     const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
     this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, indexer, logger })
     this.#repair = new PackRepair({ client, packs: this.#keys.packs, erasuresApplied, logger })
+    this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, keys: this.#keys, erasuresApplied, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {
       chain, logger, followMembers: () => followMembers(client), cursor: new CustodianCursor(join(config.dataDir, 'cursor')),
       feed: (after, limit, waitMs, signal) => client.callSigned('access_permits', { afterHeight: after.height, afterPosition: after.position, limit, waitMs }, { signal, timeoutMs: waitMs + CALL_MS, retries: 0 }).catch((cause: unknown) => {
@@ -100,6 +103,7 @@ export class Custodian {
       this.#backups.start()
       this.#repair.start()
       this.#indexer.start()
+      this.#tagKeys.start()
     } catch (error) {
       await this.stop() // An open door would keep the process alive, which then looks sound and releases nothing.
       throw error
@@ -110,7 +114,7 @@ export class Custodian {
 
   async stop(): Promise<void> {
     await this.#erasures.stop()
-    await Promise.all([this.#backups.stop(), this.#repair.stop(), this.#indexer.stop()])
+    await Promise.all([this.#backups.stop(), this.#repair.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
     await this.#door.stop()
     await this.#follower.stop()
     await this.#transport.close()

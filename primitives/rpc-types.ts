@@ -788,6 +788,20 @@ export interface RpcPetitionList {
   readonly asOf: AsOf
 }
 
+export interface RpcTagKeyAnswer {
+  /** the signed and sealed key, as hex; null until it has come */
+  readonly delivery: string | null
+}
+
+export interface RpcTagKeyRequests {
+  readonly items: readonly string[]
+}
+
+export interface RpcTagKeyTaken {
+  /** false if the request has expired */
+  readonly taken: boolean
+}
+
 export interface RpcWardList {
   /** patient accounts, newest first */
   readonly items: readonly string[]
@@ -1343,6 +1357,31 @@ export interface SignedMethods {
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: RpcWardList
+  }
+  /** Asks the custodian for a patient's tag key. */
+  family_tagKey: {
+    readonly params: {
+      /** account id */
+      readonly subject: string
+      /** a seal key of the caller */
+      readonly sealKey: string
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcTagKeyAnswer
+  }
+  /** Lists the unanswered requests for tag keys. */
+  family_tagKeyRequests: {
+    readonly params: Record<string, never>
+    readonly result: RpcTagKeyRequests
+  }
+  /** Answers a request for a tag key. */
+  family_tagKeyAnswer: {
+    readonly params: {
+      /** the signed and sealed key */
+      readonly delivery: string
+    }
+    readonly result: RpcTagKeyTaken
   }
   /** Lists the caller's notices about emergencies, guardians and representatives. */
   notice_list: {

@@ -88,7 +88,7 @@ async function findRecords(
 ): Promise<[AuditEntry, AuditRecord[]][]> {
   const { subject } = permits[0]!.decision
   const isOwn = equalBytes(subject, client.signer(options.account).id)
-  // A representative may read the trail but not the labels of the records, and gets counts only.
+  // A representative whom a refusal names may not see the labels of the records, and gets counts only.
   const unlessClosed = (error: unknown): [] => {
     if (isOwn || errorCode(error) !== 'RPC_NOT_FOUND') throw error
     return []

@@ -2,6 +2,7 @@
 import { partOf } from '../../contracts/access/chart-decision.ts'
 import { custodianMember, readRows } from '../../contracts/charts/read.ts'
 import { erasures, heads, packs } from '../../contracts/charts/tables.ts'
+import { unrestrictedRepresentatives } from '../../contracts/guardians/oversight.ts'
 import { readAccount, readerOf, recordCount, takesPart } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
@@ -72,6 +73,17 @@ export function maySeeChart(reader: Reader, subject: Uint8Array, caller: Caller)
   )
 }
 
+/** Whether the caller may list the subject's records as a representative. */
+export function overseesChart(
+  reader: Reader,
+  subject: Uint8Array,
+  caller: Caller,
+  nowMs: number,
+): boolean {
+  const representatives = unrestrictedRepresentatives(reader, subject, BigInt(nowMs))
+  return representatives.some((account) => toHex(account) === caller.account)
+}
+
 export class NodeChart implements ChartPort {
   readonly #node: ChartNode
   readonly #service: ChartService
@@ -92,7 +104,7 @@ export class NodeChart implements ChartPort {
   async changes(subject: string, from: number, caller: Caller): Promise<ChartChanges> {
     requireCharts(this.#node.parts)
     const [reader, id] = [this.#reader, fromHex(subject)]
-    if (!maySeeChart(reader, id, caller)) throw notFound()
+    if (!this.#mayList(id, caller)) throw notFound()
     const head = reader.get(heads, id)
     const count = (head?.revision ?? 0) + (head?.pending?.packs.length ?? 0)
     return {
@@ -106,7 +118,7 @@ export class NodeChart implements ChartPort {
   async originals(subject: string, from: number, caller: Caller): Promise<ChartOriginals> {
     requireCharts(this.#node.parts)
     const [reader, id] = [this.#reader, fromHex(subject)]
-    if (!maySeeChart(reader, id, caller)) throw notFound()
+    if (!this.#mayList(id, caller)) throw notFound()
     return { items: listOriginals(reader, id, from) }
   }
 
@@ -206,6 +218,11 @@ export class NodeChart implements ChartPort {
     const { answers, refusals } = await this.#service.network.erasureReceipts(id, asked)
     const receipts = answers.map(({ node, value }) => ({ node, signature: toHex(value) }))
     return { receipts, refusals: [...refusals], custodians }
+  }
+
+  #mayList(subject: Uint8Array, caller: Caller): boolean {
+    const [reader, nowMs] = [this.#reader, this.#node.parts.clock.nowMs()]
+    return maySeeChart(reader, subject, caller) || overseesChart(reader, subject, caller, nowMs)
   }
 
   async #permitOf(request: string, caller: Caller): Promise<EntryPermit> {

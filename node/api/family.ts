@@ -6,14 +6,22 @@ import type { Reader } from '../../contracts/index.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { guardiansEvents, petitionState } from '../../primitives/calls/guardians.ts'
 import { notice } from '../../primitives/calls/notices.ts'
-import { decode } from '../../primitives/codec.ts'
+import { decode, encode } from '../../primitives/codec.ts'
 import type { Schema } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { FAMILY_LIST_LIMITS, isOpenPetition } from '../../primitives/family-rows.ts'
+import { tagKeyDelivery, tagKeyRequest } from '../../privacy/tag-key-delivery.ts'
 import type { FamilyPort } from '../../rpc/methods/family.ts'
 import type { Caller } from '../../rpc/ports.ts'
-import type { PetitionList, WardList } from '../../rpc/shapes/family.ts'
+import type {
+  PetitionList,
+  TagKeyAnswer,
+  TagKeyRequests,
+  TagKeyTaken,
+  WardList,
+} from '../../rpc/shapes/family.ts'
 import { PAGE_LIMITS, readPage } from '../../state/db/indexes.ts'
+import type { TagKeyRelay } from '../charts/tag-key-relay.ts'
 import { requireCharts } from './chart.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
@@ -26,11 +34,19 @@ interface About {
   readonly petition?: Uint8Array
 }
 
+const notFound = (): SteleError =>
+  new SteleError({
+    code: 'RPC_NOT_FOUND',
+    message: 'there is no such patient, or the caller may not act for them',
+  })
+
 export class NodeFamily implements FamilyPort {
   readonly #node: FamilyNode
+  readonly #relay: TagKeyRelay
   readonly #head: Head
 
-  constructor(node: FamilyNode, head: Head) {
+  constructor(node: FamilyNode, relay: TagKeyRelay, head: Head) {
+    this.#relay = relay
     this.#node = node
     this.#head = head
   }
@@ -46,12 +62,7 @@ export class NodeFamily implements FamilyPort {
   async petitions(hex: string, caller: Caller): Promise<PetitionList> {
     requireCharts(this.#node.parts)
     const subject = fromHex(hex)
-    if (!mayProve(this.#reader, families.keyOf(subject), caller, this.#nowMs)) {
-      throw new SteleError({
-        code: 'RPC_NOT_FOUND',
-        message: 'there is no such patient, or the caller may not act for them',
-      })
-    }
+    if (!mayProve(this.#reader, families.keyOf(subject), caller, this.#nowMs)) throw notFound()
     const { asOf } = this.#head
     const items = new Set<string>()
     const room = { open: FAMILY_LIST_LIMITS.openMax, closed: FAMILY_LIST_LIMITS.closedMax }
@@ -82,6 +93,37 @@ export class NodeFamily implements FamilyPort {
       if (acts && items.push(toHex(subject)) === FAMILY_LIST_LIMITS.wardsMax) break
     }
     return { items, asOf }
+  }
+
+  async tagKey(subject: string, sealKey: string, caller: Caller): Promise<TagKeyAnswer> {
+    requireCharts(this.#node.parts)
+    const request = {
+      subject: fromHex(subject),
+      recipient: fromHex(caller.account),
+      sealKey: fromHex(sealKey),
+    }
+    const giver = this.#relay.giverOf(request)
+    if (giver === undefined) throw notFound()
+    const delivery = await this.#relay.ask(request, giver)
+    return { delivery: delivery && toHex(encode(tagKeyDelivery, delivery)) }
+  }
+
+  async tagKeyRequests(caller: Caller): Promise<TagKeyRequests> {
+    requireCharts(this.#node.parts)
+    // A custodian may use another institution's node for a while, and must not log an error then.
+    const requests = this.#isOwnInstitution(caller) ? this.#relay.unanswered() : []
+    return { items: requests.map((each) => toHex(encode(tagKeyRequest, each))) }
+  }
+
+  async tagKeyAnswer(delivery: string, caller: Caller): Promise<TagKeyTaken> {
+    if (this.#isOwnInstitution(caller))
+      return { taken: this.#relay.answer(decode(tagKeyDelivery, fromHex(delivery))) }
+    const message = 'only the institution that runs this node may answer here'
+    throw new SteleError({ code: 'RPC_FORBIDDEN', message })
+  }
+
+  #isOwnInstitution({ kind, member }: Caller): boolean {
+    return kind === 'institution' && member === this.#relay.member
   }
 
   /** The events of the `guardians` contract that an account was told of, newest first. */

@@ -44,7 +44,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
   const ports: RpcPorts = {
     requests, reads: new NodeReads(node), transactions, cancellations: cancel, chain, identity: readers, records: readers, audit, cluster,
     consents: { list: (patient, page, caller) => readers.consents(patient, page, caller), directives: (patient, page, caller) => readers.directives(patient, page, caller) },
-    family: new NodeFamily(node, head),
+    family: new NodeFamily(node, charts.tagKeys, head),
     note: new NodeNotes(node, charts.notes),
     vault: new NodeVault(node, vault, head), mailbox: new NodeMailbox(node, vault, release),
     notice: new NodeNotices(node, head),

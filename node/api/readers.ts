@@ -21,7 +21,7 @@ import type { RecordReader } from '../../rpc/methods/record.ts'
 import type { Consent, Directive } from '../../rpc/shapes/consent.ts'
 import type { Account, Members } from '../../rpc/shapes/identity.ts'
 import type { RecordVersion } from '../../rpc/shapes/record.ts'
-import { maySeeChart, requireCharts } from './chart.ts'
+import { maySeeChart, overseesChart, requireCharts } from './chart.ts'
 import { ChartRecords, subjectOfPacked } from './chart-records.ts'
 import type { Head } from './head.ts'
 import { holdsPermit } from './permits.ts'
@@ -157,6 +157,7 @@ export class NodeReaders implements IdentityReader, RecordReader {
   /** As `#mustSee`, and also the institution that has taken over the subject's chart. */
   #maySeeRecords(subject: Uint8Array, caller: Caller): boolean {
     const ofInstitution = caller.kind === 'institution' || caller.kind === 'auditor' || caller.kind === 'service'
+    if (overseesChart(this.#reader, subject, caller, this.#node.parts.clock.nowMs())) return true
     return maySeeChart(this.#reader, subject, caller) || (ofInstitution && isOfItsInstitution(this.#reader, subject, caller))
   }
 

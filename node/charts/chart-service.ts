@@ -15,10 +15,12 @@ import { NoteService } from './note-service.ts'
 import { PackCache } from './pack-cache.ts'
 import { ShareHolder } from './share-holder.ts'
 import { ShareNetwork } from './share-network.ts'
+import { TagKeyRelay } from './tag-key-relay.ts'
 
 export class ChartService {
   readonly store: ShareStore
   readonly notes: NoteService
+  readonly tagKeys: TagKeyRelay
   readonly holder: ShareHolder
   readonly network: ShareNetwork
   readonly packs: PackCache
@@ -34,6 +36,7 @@ export class ChartService {
     const directory = join(parts.config.dataDir, 'shares', folder)
     this.store = new ShareStore({ directory }, shareStoreKey(keys.attestation))
     this.notes = new NoteService(parts, logger)
+    this.tagKeys = new TagKeyRelay(parts, logger)
     this.holder = new ShareHolder(keys.attestation, { parts, store: this.store, vault })
     this.packs = new PackCache(vault.blobs)
     this.erasures = new ErasureWorker(
@@ -57,6 +60,7 @@ export class ChartService {
     await this.store.start()
     await this.erasures.start()
     this.network.start()
+    this.tagKeys.start()
     await this.notes.start()
   }
 

@@ -3,14 +3,29 @@ import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import type { Caller, ReadBarrier } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF } from '../samples.ts'
-import { accountId, auth } from '../schema.ts'
-import { petitionList, wardList } from '../shapes/family.ts'
-import type { PetitionList, WardList } from '../shapes/family.ts'
+import { accountId, auth, hash, hexUpTo } from '../schema.ts'
+import {
+  petitionList,
+  tagKeyAnswer,
+  tagKeyRequests,
+  tagKeyTaken,
+  wardList,
+} from '../shapes/family.ts'
+import type {
+  PetitionList,
+  TagKeyAnswer,
+  TagKeyRequests,
+  TagKeyTaken,
+  WardList,
+} from '../shapes/family.ts'
 import { callerOf } from '../signed.ts'
 
 export interface FamilyPort {
   petitions(subject: string, caller: Caller): Promise<PetitionList>
   wards(caller: Caller): Promise<WardList>
+  tagKey(subject: string, sealKey: string, caller: Caller): Promise<TagKeyAnswer>
+  tagKeyRequests(caller: Caller): Promise<TagKeyRequests>
+  tagKeyAnswer(delivery: string, caller: Caller): Promise<TagKeyTaken>
 }
 
 export interface FamilyPorts {
@@ -65,4 +80,60 @@ const wards = defineMethod({
   },
 })
 
-export const familyMethods = [petitions, wards] as const
+const tagKey = defineMethod({
+  name: 'family_tagKey',
+  summary: "Asks the custodian for a patient's tag key.",
+  description:
+    'For the patient and their representatives. Repeat the call until the answer is there. `fetchTagKey` does so, and verifies it.',
+  params: { subject: accountId, sealKey: hash('a seal key of the caller'), auth, consistency },
+  result: tagKeyAnswer,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_NOT_FOUND', 'UPGRADE_VOTE_MISSING', ...FRESHNESS_ERRORS],
+  examples: [
+    {
+      name: 'the first call',
+      params: { subject: SAMPLE.patient, sealKey: SAMPLE.block, auth: SAMPLE.auth },
+      result: { delivery: null },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'read',
+  handle: async (ports, params, context) => {
+    await fresh(ports, params.consistency, context)
+    return ports.family.tagKey(params.subject, params.sealKey, callerOf(context))
+  },
+})
+
+const requests = defineMethod({
+  name: 'family_tagKeyRequests',
+  summary: 'Lists the unanswered requests for tag keys.',
+  description:
+    'For the custodian of the institution that runs this node. Any other caller gets an empty list.',
+  params: { auth },
+  result: tagKeyRequests,
+  errors: ['RPC_UNAUTHENTICATED', 'UPGRADE_VOTE_MISSING'],
+  examples: [{ name: 'none', params: { auth: SAMPLE.auth }, result: { items: [] } }],
+  access: 'signed',
+  rateClass: 'read',
+  handle: (ports, _, context) => ports.family.tagKeyRequests(callerOf(context)),
+})
+
+const answer = defineMethod({
+  name: 'family_tagKeyAnswer',
+  summary: 'Answers a request for a tag key.',
+  description: 'For the custodian of the institution that runs this node.',
+  params: { delivery: hexUpTo(512, 'the signed and sealed key'), auth },
+  result: tagKeyTaken,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN'],
+  examples: [
+    {
+      name: 'in time',
+      params: { delivery: SAMPLE.bytes, auth: SAMPLE.auth },
+      result: { taken: true },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'write',
+  handle: (ports, { delivery }, context) => ports.family.tagKeyAnswer(delivery, callerOf(context)),
+})
+
+export const familyMethods = [petitions, wards, tagKey, requests, answer] as const

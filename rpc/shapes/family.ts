@@ -1,7 +1,7 @@
 /** Results of the `family` methods. */
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { accountId, asOf, record, transactionId } from '../schema.ts'
+import { accountId, asOf, nullable, record, transactionId } from '../schema.ts'
 
 export const petitionList = record({
   items: Type.Array(transactionId, { description: 'petitions, newest first' }),
@@ -14,3 +14,20 @@ export const wardList = record({
   asOf,
 })
 export type WardList = Static<typeof wardList>
+
+export const tagKeyAnswer = record({
+  delivery: nullable(
+    Type.String({ description: 'the signed and sealed key, as hex; null until it has come' }),
+  ),
+})
+export type TagKeyAnswer = Static<typeof tagKeyAnswer>
+
+export const tagKeyRequests = record({
+  items: Type.Array(Type.String({ description: 'an encoded request, as hex' })),
+})
+export type TagKeyRequests = Static<typeof tagKeyRequests>
+
+export const tagKeyTaken = record({
+  taken: Type.Boolean({ description: 'false if the request has expired' }),
+})
+export type TagKeyTaken = Static<typeof tagKeyTaken>

@@ -132,6 +132,7 @@ t.test('an institution that genesis does not name has a custodian too; whether t
     if (!isMember) throw new BaseError({ code: 'RPC_UNAUTHENTICATED', message: 'no active key' })
     if (method === 'chart_erasures') return { count: 0, last: null }
     if (method === 'custody_repairs') return { state: '', items: [] }
+    if (method === 'family_tagKeyRequests') return { items: [] }
     t.equal(method, 'access_permits')
     asked++
     await new Promise((resolve) => setTimeout(resolve, 5))

@@ -1,0 +1,74 @@
+/** Takes an account into a new wallet, after a recovery or hand-over gave it the wallet's keys. */
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { ownAccounts } from '../charts/own-accounts.ts'
+import type { Client } from '../create-client.ts'
+import { isCurrent, storedConsents } from '../directives/stored.ts'
+import { granteeOf } from '../directives/targets.ts'
+import { clientError } from '../errors.ts'
+import { exportWallet, importWallet } from '../wallet-file.ts'
+import type { Wallet } from '../wallet.ts'
+import { checkAccount } from './check-account.ts'
+import { sendPatientNote } from './send-patient-note.ts'
+
+/**
+ * Returns the relation that now has the account. The ledger must prove that the account has that
+ * relation's keys and no others; otherwise the wallet stays as it was. Follow it with `fetchTagKey`.
+ * Throws `CLIENT_RECOVERY_INCOMPLETE` and `CLIENT_ACCOUNT_NOT_OWN`.
+ */
+export async function claimAccount(
+  client: Client,
+  wallet: Wallet,
+  { account, member }: { readonly account: Uint8Array; readonly member?: number | undefined },
+  options: { readonly signal?: AbortSignal } = {},
+): Promise<number> {
+  const recovered = wallet.relations.filter(
+    (each) => each.recovered && (member === undefined || each.member === member),
+  )
+  const held = recovered.findLast((each) => each.account && equalBytes(each.account, account))
+  const waiting = recovered.filter((each) => !each.accountChecked)
+  if (held?.accountChecked) return held.index
+  if (waiting.length === 0) {
+    const rule = 'must have new keys that wait for an account at that institution'
+    throw clientError('CLIENT_WALLET_INVALID', { details: { field: 'relations', rule } })
+  }
+  for (const { index } of waiting) {
+    const copy = importWallet(exportWallet(wallet))
+    copy.setAccount(index, account)
+    try {
+      await checkAccount(client, copy, index, options)
+    } catch (error) {
+      if (errorCode(error) === 'RPC_UNAUTHENTICATED') continue
+      throw error
+    }
+    wallet.setAccount(index, account, { checked: true })
+    return index
+  }
+  throw clientError('CLIENT_RECOVERY_INCOMPLETE', { details: { account: toHex(account) } })
+}
+
+/**
+ * Nodes drop the notes that a replaced key has signed. This sends the wallet's name and accounts to
+ * each person who holds a current consent of a recovered account. Returns the number of notes.
+ */
+export async function resendPatientNotes(
+  client: Client,
+  wallet: Wallet,
+  options: { readonly signal?: AbortSignal } = {},
+): Promise<number> {
+  const own = (await ownAccounts(client, wallet, options)).filter(({ error }) => !error)
+  const about = { holder: wallet.holder, accounts: own.map(({ account }) => account.id) }
+  let count = 0
+  for (const { relation, member, account } of own) {
+    if (!wallet.relations[relation]!.recovered) continue
+    const at = { patient: account.id, member, account, tags: undefined }
+    for (const consent of await storedConsents(client, at, options)) {
+      const grantee = isCurrent(consent, client.nowMs()) ? granteeOf(consent) : undefined
+      if (grantee === undefined || !('account' in grantee) || !consent.terms.active) continue
+      const note = { ...about, consent: consent.id, grantee: grantee.account }
+      await sendPatientNote(client, note, { ...options, account })
+      count++
+    }
+  }
+  return count
+}
