@@ -21,14 +21,16 @@ import { ownAccountId } from '../support/references.ts'
 import { hospitalName, isRelationGiven } from '../support/patient-accounts.ts'
 import { ownAccounts } from '../../client/charts/own-accounts.ts'
 import { mustBeWritable } from '../../host/files.ts'
+import { findWards, forOption } from '../support/wards.ts'
 import { registerExport } from './audit-export.ts'
 
-interface AuditOptions extends PersonOptions { readonly subject?: Uint8Array; readonly limit?: number; readonly to?: number; readonly receipts?: string; readonly request?: string; readonly proof?: string; readonly allHospitals?: boolean }
+interface AuditOptions extends PersonOptions { readonly for?: string; readonly subject?: Uint8Array; readonly limit?: number; readonly to?: number; readonly receipts?: string; readonly request?: string; readonly proof?: string; readonly allHospitals?: boolean }
 
 export function register(program: Command): void {
   const audit = personOptions(program.command('audit')
     .description('show who requested your records, and whether access was allowed')
     .option('--subject <patient>', 'the patient\'s name or account id, for auditors and legal representatives (default: your own account)', ownAccountId)
+    .addOption(forOption('show the trails of a person whom you represent').conflicts(['subject', 'allHospitals']))
     .option('--limit <n>', 'approximate number of entries to show, newest first (default: 200)', integer(1, 10_000))
     .option('--to <height>', 'show entries up to this block, to page back (default: the latest block)', integer(1, Number.MAX_SAFE_INTEGER))
     .addOption(new Option('--request <id>', 'show one entry with every record that it opened, by its request id or a prefix').argParser(requestPrefix).conflicts('limit'))
@@ -60,21 +62,26 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
   const person = await openPerson(options)
   const { client, wallet } = person
   const relations = allHospitals ? (await ownAccounts(client, wallet, { attempts: 1 })).map(({ relation }) => relation) : [person.relation]
+  const isOwn = options.subject === undefined || equalBytes(options.subject, client.signer().id)
+  const trails = options.for === undefined
+    ? relations.map((relation) => ({ relation, member: wallet.relations[relation]!.member, account: options.subject, tagKey: isOwn ? wallet.relations[relation]!.tagKey : undefined }))
+    : await findWards(person, options.for, options)
+  if (request !== undefined && trails.length > 1) throw new SteleError({ code: 'USAGE_CHOICE', message: '--request needs one account; give its id with --for, from `stele representative list`' })
   const json: object[] = []
-  for (const [i, relation] of relations.entries()) {
-    const hospital = allHospitals ? await hospitalName(client, wallet.relations[relation]!.member) : undefined
-    const { entries, next } = await readTrail(signingAs(client, wallet, relation), wallet.relations[relation]!.tagKey, options)
+  for (const [i, { relation, member, account: subject, tagKey }] of trails.entries()) {
+    const hospital = allHospitals || options.for !== undefined ? await hospitalName(client, member) : undefined
+    const { entries, next } = await readTrail(signingAs(client, wallet, relation), tagKey, { ...options, ...(subject && { subject }) })
     if (hospital !== undefined && options.json !== true) print(`${i === 0 ? '' : '\n'}Records at ${hospital}:\n`)
     if (options.json === true) json.push(...entries.map((entry) => ({ ...entryJson(entry), ...(request !== undefined && { records: entry.records }), ...(hospital !== undefined && { relation, hospital }) })))
     else if (entries.length === 0) print('no access requests')
     else print(entries.map(request === undefined ? entryText : openedEntryText).join('\n\n'))
-    const chosen = hospital === undefined ? '' : ` --relation ${hospital}`
+    const chosen = options.for !== undefined ? ` --for ${toHex(subject!).slice(0, 12)}` : hospital === undefined ? '' : ` --relation ${hospital}`
     if (next !== undefined) say(`there are older entries: see them with --to ${next}${chosen}`)
     else if (request === undefined && entries.length > 0) suggest(`see the records of an entry with --request ID${chosen}, and its reasons with \`stele access explain ID\``)
   }
   await client.transport.close()
   if (options.json === true) printJson(json)
-  const isOneOfSeveral = !allHospitals && options.subject === undefined && wallet.relations.filter(({ account }) => account !== undefined).length > 1
+  const isOneOfSeveral = !allHospitals && (options.subject ?? options.for) === undefined && wallet.relations.filter(({ account }) => account !== undefined).length > 1
   if (isOneOfSeveral && !isRelationGiven(command)) say('note: this is the trail of your first account only; --all-hospitals shows them all')
 }
 
@@ -83,8 +90,7 @@ async function readTrail(client: Client, tagKey: Uint8Array | undefined, options
   const { subject, limit, to, request } = options
   const part = { ...(subject !== undefined && { subject }), ...(limit !== undefined && { limit }), ...(to !== undefined && { atHeight: to }) }
   const { entries: listed, warnings, next } = request === undefined ? await listAudit(client, part) : await findRequest(client, request, part)
-  const isOwn = subject === undefined || equalBytes(subject, client.signer().id)
-  const { entries, gaps } = await describeAudit(client, listed, { tagKey: isOwn ? tagKey : undefined })
+  const { entries, gaps } = await describeAudit(client, listed, { tagKey })
   for (const warning of warnings) say(warningText(warning))
   for (const gap of gaps) say(gapText(gap))
   if (options.receipts !== undefined) {

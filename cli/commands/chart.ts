@@ -29,9 +29,11 @@ import type { PersonOptions } from '../support/command-options.ts'
 import { EXIT, print, printJson, say } from '../support/output.ts'
 import { isRelationGiven, openWholeWallet } from '../support/patient-accounts.ts'
 import { patientId, memberNumber, prefixOf } from '../support/references.ts'
+import { forOption, wardParts } from '../support/wards.ts'
 
 interface ChartCommandOptions extends PersonOptions {
   readonly patient?: string
+  readonly for?: string
   readonly subject?: Uint8Array | string
   readonly directory?: number
   readonly details?: string
@@ -53,6 +55,7 @@ Examples:
   stele chart ana --as rao --reason follow-up --type Observation --latest
   stele chart --wallet rao.json --subject HEX --details asking.json --out chart.json
   stele chart --wallet ana.json                  your own chart, from all your hospitals
+  stele chart --for mia --reason "school forms"  as a representative or guardian
 
 The request appears in the patient's audit trail. If a part of the chart cannot be read, the rest
 is still written, the missing part is named on standard error, and the exit code is 5.`
@@ -64,6 +67,9 @@ export function register(program: Command): void {
   detailsOptions(personOptions(chart))
     .argument('[patient...]', 'a name or id from `stele patients`; reads all their hospitals')
     .option('--patient <name>', 'the same as the argument')
+    .addOption(
+      forOption('read as a guardian or representative of this person').conflicts('purpose'),
+    )
     .option(
       '--subject <patient>',
       'one account, by its id or as NAME@HOSPITAL; a name alone is the same as --patient',
@@ -137,14 +143,16 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
   const patient = words.length > 0 ? words.join(' ') : (options.patient ?? subject)
   // A request stays in the audit trail, so everything that can fail here is checked before it.
   if (
-    [words[0], options.patient, subject, directory].filter((each) => each !== undefined).length > 1
+    [words[0], options.patient, options.for, subject, directory].filter(
+      (each) => each !== undefined,
+    ).length > 1
   )
-    throw usage('give only one of a name, --patient, --subject and --directory')
+    throw usage('give only one of a name, --patient, --for, --subject and --directory')
   if (out !== undefined && action === 'query')
     throw usage('--out needs the content, and --action query opens only descriptions')
   if (out !== undefined && out !== '-') mustBeWritable(out)
   const isStated = (options.details ?? options.reason) !== undefined
-  if (!isStated && patient !== undefined)
+  if (!isStated && (patient ?? options.for) !== undefined)
     throw usage('give --reason TEXT or --details FILE, which tells the patient who reads and why')
   const details = isStated
     ? detailsOf(options)
@@ -158,14 +166,17 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
   const person = await (isRelationGiven(command) ? openPerson : openWholeWallet)(options)
   const { client } = person
   try {
+    const family =
+      options.for === undefined ? undefined : await wardParts(person, options.for, options)
     const parts =
-      directory !== undefined
+      family?.parts ??
+      (directory !== undefined
         ? [{ subject: genesisAccountId(client.chain.id, directory) }]
         : patient instanceof Uint8Array
           ? [{ subject: patient }]
           : patient !== undefined
             ? await partsOfPatient(person, patient, options)
-            : await ownParts(person, isRelationGiven(command))
+            : await ownParts(person, isRelationGiven(command)))
     const chart = await readMergedChart(
       client,
       {
@@ -174,6 +185,7 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
         purpose,
         details,
         auditors,
+        ...family?.use,
         ...filter,
         ...(options.localPurpose && { localPurpose: options.localPurpose }),
       },

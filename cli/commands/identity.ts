@@ -183,7 +183,7 @@ async function patient({ account, replace, forgetLabels, deceased, ...options }:
     if (options.identifier !== undefined) sayCheck(await checkElsewhere(desk, account))
     const known = await desk.door.identity(account)
     if (options.json === true) printJson({ account, ...known })
-    else print(identityText(known))
+    else print(`${identityText(known)}\n\naccount ${toHex(account)}`)
   } finally {
     await desk.close()
   }

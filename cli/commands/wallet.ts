@@ -14,6 +14,7 @@ import { print, printJson, say, suggest, table } from '../support/output.ts'
 import { changeWallet, openWallet, saveWallet } from '../../keystore/wallet-store.ts'
 import { memberNumber } from '../support/references.ts'
 import { registerName } from './wallet-name.ts'
+import { registerRecover } from './wallet-recover.ts'
 
 interface WalletOptions { readonly wallet: string; readonly passphraseFile?: string; readonly json?: boolean }
 
@@ -73,6 +74,7 @@ Examples:
 Use the second form to check whether someone has added a key to one of your accounts.`)
     .action(show)
   registerName(wallet)
+  registerRecover(wallet)
 }
 
 async function enrolled({ wallet: path, account, relation: asked, passphraseFile, ...named }: WalletOptions & OptionalNodeOptions & { account: Uint8Array; relation?: number }): Promise<void> {
@@ -93,7 +95,7 @@ async function enrolled({ wallet: path, account, relation: asked, passphraseFile
 /** The relation that has the account already, else the only one that has none. */
 function relationOf({ relations }: Wallet, account: Uint8Array): number {
   const known = relations.find((each) => each.account !== undefined && equalBytes(each.account, account))
-  const waiting = relations.filter((each) => each.account === undefined)
+  const waiting = relations.filter((each) => each.account === undefined && !each.recovered)
   const [found, another] = known === undefined ? waiting : [known]
   if (found === undefined) throw new SteleError({ code: 'USAGE_CHOICE', message: 'every entry of this wallet already has an account; to correct one, give its number with --relation, or add an institution with `stele wallet new`' })
   if (another !== undefined) throw new SteleError({ code: 'USAGE_CHOICE', message: 'several entries of this wallet have no account yet; choose the enrolling institution\'s entry with --relation', details: { waiting: waiting.map(({ index, member }) => ({ relation: index, member })) } })
@@ -106,7 +108,7 @@ async function show({ wallet: path, passphraseFile, json, ...named }: WalletOpti
   const rows = wallet.relations.map(({ index, member, account, tagKey }) => ({ relation: index, member, account: account === undefined ? null : toHex(account), tagKey: tagKey !== undefined }))
   const keys = nodes === undefined ? undefined : await ledgerKeys(nodes, wallet)
   if (json === true) return printJson({ chain: toHex(wallet.chain), relations: rows, ...(wallet.holder && { holder: wallet.holder }), ...(keys && { keys }) })
-  print(table([['RELATION', 'MEMBER', 'ACCOUNT', 'TAGS'], ...rows.map((row) => [String(row.relation), String(row.member), row.account ?? 'not enrolled', row.tagKey ? 'readable' : 'erased'])]))
+  print(table([['RELATION', 'MEMBER', 'ACCOUNT', 'TAGS'], ...rows.map((row) => [String(row.relation), String(row.member), row.account ?? (wallet.relations[row.relation]!.recovered ? 'waiting for recovery' : 'not enrolled'), row.tagKey ? 'readable' : wallet.relations[row.relation]!.recovered ? 'missing' : 'erased'])]))
   if (keys !== undefined) print(`\n${table([['RELATION', 'KEY', 'SINCE BLOCK', 'WHOSE', 'PUBLIC KEY'], ...keys.map((key) => [String(key.relation), key.kind, String(key.from), key.own ? 'this wallet' : 'ANOTHER', key.key])])}`)
 }
 
@@ -155,7 +157,7 @@ async function create({ wallet: path, member, card, passphraseFile, ...nodes }: 
     throw error
   })
   writeFileSync(card, text, { mode: 0o600, flag: 'wx' })
-  if (index > 0) say(`back up ${path} again: earlier copies lack the new keys (relation ${index}), and there is no other way to recover them`)
+  if (index > 0) say(`back up ${path} again: earlier copies lack the new keys (relation ${index})`)
   if (nodes.json === true) printJson({ wallet: path, relation: index, card })
   else {
     print(`created keys for member ${member} in ${path}; take the card ${card} to that institution, then delete it`)

@@ -1,6 +1,7 @@
 /** Opens the accounts that a `stele consent` command acts on: the person's own, or a ward's. */
 import { Option } from 'commander'
 import type { Command } from 'commander'
+import { listWalletWards } from '../../client/actions/list-wallet-wards.ts'
 import { listPatientConsents } from '../../client/actions/patient-consents.ts'
 import { ownAccounts } from '../../client/charts/own-accounts.ts'
 import type { PatientAccount, StoredConsent } from '../../client/directives/stored.ts'
@@ -14,6 +15,7 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { openPerson, unlockWallet } from './command-options.ts'
 import type { Person, PersonOptions } from './command-options.ts'
+import { say } from './output.ts'
 import { hospitalName, isRelationGiven, openWholeWallet } from './patient-accounts.ts'
 import { prefixOf } from './references.ts'
 
@@ -85,7 +87,19 @@ export async function wardAccountsOf(
     const tags = wallet.wards.tags(patient)
     return { relation, member, patient, account: wallet.account(relation), tags }
   }
-  return { named: wards.map(accountOf), known: wallet.wards.named(wards[0]!.label).map(accountOf) }
+  const known = wallet.wards.named(wards[0]!.label)
+  // Each hospital attests for itself, so a takeover may have reached only some accounts.
+  const listed = known.length > 1 ? await listWalletWards(client, wallet) : []
+  const isOnlyGuarded = ({ account }: Ward): boolean => {
+    const roles = listed.filter(({ subject }) => equalBytes(subject, account))
+    return roles.length > 0 && !roles.some(({ isRepresentative }) => isRepresentative)
+  }
+  const skipped = wards.every(isOnlyGuarded) ? [] : known.filter(isOnlyGuarded)
+  for (const { member } of skipped)
+    say(`note: ${await hospitalName(client, member)} is left out; you are only a guardian there`)
+  const accountsOf = (list: readonly Ward[]): ConsentAccount[] =>
+    list.filter((ward) => !skipped.includes(ward)).map(accountOf)
+  return { named: accountsOf(wards), known: accountsOf(known) }
 }
 
 /** Runs `use`, and closes the connections. */

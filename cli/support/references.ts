@@ -22,6 +22,7 @@ export type ReferenceKind =
   | 'record'
   | 'emergency'
   | 'proposal'
+  | 'request'
 
 export class Reference {
   readonly kind: ReferenceKind
