@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
-import { claimAccount, resendPatientNotes } from '../../client/actions/claim-account.ts'
+import { finishRecovery, resendPatientNotes } from '../../client/actions/finish-recovery.ts'
 import type { FamilyOutcome } from '../../client/actions/family-everywhere.ts'
 import { attempt } from '../../client/charts/own-accounts.ts'
 import { createKeyRequest, KEY_REQUEST_PREFIX } from '../../client/family/key-request.ts'
@@ -151,7 +151,7 @@ async function finish(
   const save = (change: (now: Wallet) => void): Promise<void> =>
     changeWallet(options.wallet, passphrase, change).then(() => change(wallet))
   const take = async (account: Uint8Array, member: number | undefined): Promise<number> => {
-    const relation = await claimAccount(nodes, wallet, { account, member })
+    const relation = await finishRecovery(nodes, wallet, { account, member })
     await save((now) => {
       now.setAccount(relation, account, { checked: true })
       if (holder !== undefined) now.setHolder(holder)

@@ -157,8 +157,8 @@ export class NodeReaders implements IdentityReader, RecordReader {
   /** As `#mustSee`, and also the institution that has taken over the subject's chart. */
   #maySeeRecords(subject: Uint8Array, caller: Caller): boolean {
     const ofInstitution = caller.kind === 'institution' || caller.kind === 'auditor' || caller.kind === 'service'
-    if (overseesChart(this.#reader, subject, caller, this.#node.parts.clock.nowMs())) return true
     return maySeeChart(this.#reader, subject, caller) || (ofInstitution && isOfItsInstitution(this.#reader, subject, caller))
+      || overseesChart(this.#reader, subject, caller, this.#node.parts.clock.nowMs())
   }
 
   /** The subject itself, its representatives, its institution and that institution's auditors see a subject's consents. */

@@ -315,7 +315,7 @@ await t.test('a representative lists and follows the trail, and shows in it', as
   t.match(await promise, { capacity: 'representative' })
   t.match(await commands.run(...trail), {
     code: 0,
-    stdout: /as the patient's legal representative, read 3 records\./,
+    stdout: /as the patient's legal representative, read 3 records \(2 clinical records at level N/,
     stderr: /^$/,
   })
   t.match(await stele('audit', ...ana.as), 'as your legal representative, read 3 test results.')

@@ -16,7 +16,7 @@ import { sendPatientNote } from './send-patient-note.ts'
  * relation's keys and no others; otherwise the wallet stays as it was. Follow it with `fetchTagKey`.
  * Throws `CLIENT_RECOVERY_INCOMPLETE` and `CLIENT_ACCOUNT_NOT_OWN`.
  */
-export async function claimAccount(
+export async function finishRecovery(
   client: Client,
   wallet: Wallet,
   { account, member }: { readonly account: Uint8Array; readonly member?: number | undefined },
