@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as emergency from '../../client/emergency/index.ts'
+import * as family from '../../client/family/index.ts'
 import * as stele from '../../client/index.ts'
 import type { ChartInput, Client } from '../../client/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -92,7 +93,7 @@ async function excludeClinician(scene: Scene, say: Say): Promise<void> {
 
 async function prepare(scene: Scene, say: Say): Promise<void> {
   const { ana, rao, guardians } = scene
-  await stele.nameGuardians(ana.client, {
+  await family.nameGuardians(ana.client, {
     guardians: guardians.map(({ id }) => id),
     threshold: 2,
     accessDelayMs: DELAY_MS,
@@ -136,7 +137,7 @@ async function breakGlass({ ana, rao, weber, guardians }: Scene, say: Say): Prom
 
 async function oneGuardian(scene: Scene, say: Say): Promise<void> {
   const [ben] = scene.guardians
-  const { state } = await stele.startPetition(ben.client, { subject: scene.ana.id, aim: 'access' })
+  const { state } = await family.startPetition(ben.client, { subject: scene.ana.id, aim: 'access' })
   assert.equal(state, 'collecting')
   say('Ben asks for access, and waits as long as the delay')
   await sleep(DELAY_MS)
@@ -148,7 +149,7 @@ async function twoGuardians(scene: Scene, say: Say): Promise<void> {
   const [ben, carla, dan] = guardians
   const { next, kind, event } = await noticeOf(carla.client, 'guardians.approved')
   assert.ok(next === 'approve' && kind === 'guardians.approved')
-  const { id, readyMs } = await stele.approvePetition(carla.client, { petition: event.petition })
+  const { id, readyMs } = await family.approvePetition(carla.client, { petition: event.petition })
   say('Carla gets the notice and approves')
 
   // On a busy machine the delay may be over already, so the block's time says what must happen.
@@ -157,7 +158,7 @@ async function twoGuardians(scene: Scene, say: Say): Promise<void> {
   assert.equal(decision.decision, receipt.timeMs! < readyMs! ? 'deny' : 'permit')
   if (decision.decision === 'deny') say('Ben is denied during the delay')
 
-  await stele.waitForPetition(carla.client, id)
+  await family.waitForPetition(carla.client, id)
   await expectChart(scene, say, ben, NORMAL, AS_GUARDIAN)
   await expectChart(scene, say, carla, NORMAL, AS_GUARDIAN)
   await expectChart(scene, say, dan, 'denied', AS_GUARDIAN)
@@ -170,11 +171,11 @@ async function approveNewWallet({
   clientOf,
 }: Scene): Promise<{ petition: Uint8Array; wallet: stele.Wallet; client: Client }> {
   const wallet = stele.createWallet({ chain: ana.client.chain.id })
-  const keys = stele.publicKeysOf(wallet.keys(wallet.addRecovery(1).index))
+  const keys = family.publicKeysOf(wallet.keys(wallet.addRecovery(1).index))
   const asked = { subject: ana.id, aim: 'recovery', keys } as const
-  const { id: petition } = await stele.startPetition(ben.client, asked)
-  await stele.approvePetition(carla.client, { petition, fingerprint: stele.fingerprintOf(keys) })
-  assert.equal((await stele.waitForPetition(ben.client, petition)).state, 'ready')
+  const { id: petition } = await family.startPetition(ben.client, asked)
+  await family.approvePetition(carla.client, { petition, fingerprint: family.fingerprintOf(keys) })
+  assert.equal((await family.waitForPetition(ben.client, petition)).state, 'ready')
   wallet.setAccount(0, ana.id)
   return { petition, wallet, client: clientOf(wallet.account(0)) }
 }
@@ -188,7 +189,7 @@ async function veto(scene: Scene, say: Say): Promise<void> {
   const { next, sentence } = await noticeOf(ana.client, 'guardians.approved')
   assert.equal(next, 'veto')
   say(`Ana is told: ${sentence}`)
-  await stele.vetoPetitions(ana.client)
+  await family.vetoPetitions(ana.client)
   say('she still has her wallet, and vetoes before anyone completes the recovery')
 
   // The bare call, so that it is the ledger that refuses and not the SDK.
@@ -206,7 +207,7 @@ async function veto(scene: Scene, say: Say): Promise<void> {
 async function recover(scene: Scene, say: Say): Promise<void> {
   const { ana, guardians } = scene
   const { petition, wallet, client } = await approveNewWallet(scene)
-  await stele.completePetition(guardians[0].client, petition)
+  await family.completePetition(guardians[0].client, petition)
   say((await noticeOf(guardians[0].client, 'guardians.completed')).sentence)
   await stele.checkAccount(client, wallet, 0)
   await expectChart(scene, say, { name: "Ana's new wallet", client }, EVERYTHING)

@@ -50,8 +50,8 @@ t.test('an app that wants one action does not carry the others', async (t) => {
   t.notOk(Object.keys(result.metafile.inputs).some((path) => path.startsWith('client/actions/') && !path.endsWith('get-head.ts')))
 })
 
-t.test('stele/consent and stele/emergency bundle for browsers too', async (t) => {
-  const entryPoints = [join(root, 'client/directives/index.ts'), join(root, 'client/emergency/index.ts')]
+t.test('stele/consent, stele/emergency and stele/family bundle for browsers too', async (t) => {
+  const entryPoints = [join(root, 'client/directives/index.ts'), join(root, 'client/emergency/index.ts'), join(root, 'client/family/index.ts')]
   const { metafile } = await build({ entryPoints, outdir: 'out', bundle: true, write: false, metafile: true, platform: 'browser', conditions: ['browser'], logLevel: 'silent' })
   t.same(Object.keys(metafile.inputs).filter((path) => !/^(client|primitives|privacy|node_modules)\//.test(path)), [])
 })

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { assignAccounts } from '../../client/family/assign-accounts.ts'
 import { parseFingerprint } from '../../client/family/fingerprint.ts'
+import * as family from '../../client/family/index.ts'
 import * as sdk from '../../client/index.ts'
 import { unrestrictedRepresentatives } from '../../contracts/guardians/oversight.ts'
 import { families, petitions } from '../../contracts/guardians/tables.ts'
@@ -24,17 +25,19 @@ t.test('clients compute the keys of the contract', async (t) => {
 
 t.test('a request survives line breaks, and any other change is noticed', async (t) => {
   const wallet = sdk.createWallet({ chain })
-  const { code, keys } = sdk.createKeyRequest(wallet, [2, 1, 2])
+  const { code, keys } = family.createKeyRequest(wallet, [2, 1, 2])
   t.same(
     keys.map(({ member, fingerprint }) => [member, fingerprint]),
-    [2, 1].map((member, i) => [member, sdk.fingerprintOf(sdk.publicKeysOf(wallet.keys(i)))]),
+    [2, 1].map((member, i) => [member, family.fingerprintOf(family.publicKeysOf(wallet.keys(i)))]),
   )
-  t.equal(sdk.createKeyRequest(sdk.importWallet(sdk.exportWallet(wallet)), [2, 1]).code, code)
-  t.same(sdk.parseKeyRequest(code.replaceAll(/.{60}/g, '$&\r\n'), chain), keys)
-  t.throws(() => sdk.parseKeyRequest(code, bytes32('other')), {
+  t.equal(family.createKeyRequest(sdk.importWallet(sdk.exportWallet(wallet)), [2, 1]).code, code)
+  t.same(family.parseKeyRequest(code.replaceAll(/.{60}/g, '$&\r\n'), chain), keys)
+  t.throws(() => family.parseKeyRequest(code, bytes32('other')), {
     details: { rule: /another network/ },
   })
-  t.throws(() => sdk.parseKeyRequest(code.padEnd(20_000), chain), { details: { rule: /too long/ } })
+  t.throws(() => family.parseKeyRequest(code.padEnd(20_000), chain), {
+    details: { rule: /too long/ },
+  })
 
   const seen = (list) => list.map(({ member, fingerprint }) => `${member} ${fingerprint}`).join()
   const edits = fc.tuple(fc.nat(code.length - 1), fc.constantFrom('', ...'0123456789abcdefx'))
@@ -42,7 +45,7 @@ t.test('a request survives line breaks, and any other change is noticed', async 
     fc.pre(code[at] !== put)
     try {
       return (
-        seen(sdk.parseKeyRequest(code.slice(0, at) + put + code.slice(at + 1), chain)) !==
+        seen(family.parseKeyRequest(code.slice(0, at) + put + code.slice(at + 1), chain)) !==
         seen(keys)
       )
     } catch (error) {

@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import * as family from '../../client/family/index.ts'
 import * as stele from '../../client/index.ts'
 import { directives } from '../../contracts/consent/directives.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
@@ -339,7 +340,7 @@ t.test(
     const refused = async (args, code) =>
       t.match(await parent.attempt('consent', ...args, '--for', 'fay'), { code: 1, stderr: code })
     await refused(['deny', '--everything'], 'NOT_REPRESENTATIVE')
-    await stele.appointRepresentative(fay.client, { representative: fromHex(parent.id) })
+    await family.appointRepresentative(fay.client, { representative: fromHex(parent.id) })
 
     const { id } = await forFay(
       'grant',

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
+import * as family from '../../client/family/index.ts'
 import * as sdk from '../../client/index.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { openInstitution } from '../../institution/institution.ts'
@@ -149,7 +150,7 @@ async function newWallet(file, ...members) {
 t.test('a patient names two of three guardians, with an account for each hospital', async (t) => {
   const linked = await run(ana, 'guardian', 'name', ben.hex, cara.ids)
   t.match(linked, refusal(/CLIENT_ACCOUNTS_LINKED/))
-  t.equal((await sdk.getFamily(ana.client)).circle, null, 'nothing was sent')
+  t.equal((await family.getFamily(ana.client)).circle, null, 'nothing was sent')
   t.match(await run(ana, 'guardian', 'name', 'nobody'), refusal(/USAGE_NAME_UNKNOWN/, 2))
 
   const { accounts } = await name('--access-delay', '2d')
@@ -182,7 +183,7 @@ t.test('a suspended patient sees a request, and vetoes it during the delay', asy
   await ok(ana, 'guardian', 'veto')
   const { accounts } = await json(ana, 'guardian', 'status')
   t.same(
-    accounts.map(({ family }) => family.petitions.map(({ state }) => state)),
+    accounts.map((each) => each.family.petitions.map(({ state }) => state)),
     [['void'], ['void']],
   )
   await ok(city, 'identity', 'resume', '--account', ana.hex)
@@ -200,7 +201,7 @@ t.test('two guardians read after the delay, and one alone does not', async (t) =
   await ok(ben, 'guardian', 'complete', '--for', 'ana', '--wait')
   t.same(codesOf(await json(ben, ...chartFor('ana'))), ['2-6', '718-7'], 'level R stays closed')
   t.match(await run(dev, ...chartFor(ana.hex.slice(0, 8))), refusal(/CLIENT_ACCESS_DENIED/))
-  const tagKey = sdk.fetchTagKey(ben.client, { subject: ana.id })
+  const tagKey = family.fetchTagKey(ben.client, { subject: ana.id })
   await t.rejects(tagKey, { code: 'RPC_NOT_FOUND' }, 'a guardian gets no tag key')
 })
 
@@ -297,16 +298,16 @@ t.test('a parent acts for a child, and later hands the account over', async (t) 
 
 t.test('any account completes the recovery by officers', async (t) => {
   const { id } = byOfficers
-  await sdk.waitForPetition(ines.client, sdk.fromHex(id))
+  await family.waitForPetition(ines.client, sdk.fromHex(id))
   await ok(rao, 'guardian', 'complete', id)
   await ok(olgaNew, 'wallet', 'recover', 'finish', olga.hex)
   t.match(await json(olgaNew, 'guardian', 'status'), { accounts: [{ account: olga.hex }] })
 })
 
 t.test('a patient dismisses a representative, and one resigns', async (t) => {
-  const acting = async () => (await sdk.getFamily(cara.client)).representatives.length
+  const acting = async () => (await family.getFamily(cara.client)).representatives.length
   for (const each of [olga, ben])
-    await sdk.appointRepresentative(cara.client, { representative: each.id })
+    await family.appointRepresentative(cara.client, { representative: each.id })
   t.match(await ok(cara, 'representative', 'dismiss', olga.hex.slice(0, 8)), {
     stdout: /dismissed/,
   })

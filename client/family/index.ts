@@ -1,0 +1,10 @@
+/** The entry `stele/family`: guardians, representatives and recovery, so that other apps stay smaller. */
+export * from '../actions/family-everywhere.ts'
+export * from '../actions/fetch-tag-key.ts'
+export * from '../actions/finish-recovery.ts'
+export * from '../actions/get-family.ts'
+export * from '../actions/guardians.ts'
+export * from '../actions/list-wallet-wards.ts'
+export * from '../actions/petitions.ts'
+export { fingerprintOf, publicKeysOf, type PublicKeys } from './fingerprint.ts'
+export { createKeyRequest, parseKeyRequest, type RequestedKeys } from './key-request.ts'
