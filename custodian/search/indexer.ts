@@ -1,4 +1,5 @@
 /** Decides when the custodian indexes, merges and deals its search keys (docs/search-index.md). */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { repeat } from '../../host/repeat.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -21,6 +22,8 @@ const TIMES = {
   surveyMs: 5_000,
   /** An importer flushes at its end. The background task steps in after this much silence. */
   quietMs: 20_000,
+  /** How long an importer waits for its flush. */
+  flushWaitMs: 45_000,
   /** How long after its keys came a pack may still reach the ledger. */
   watchMs: 600_000,
   scanMs: HOUR_MS,
@@ -110,9 +113,7 @@ export class Indexer {
 
   async carryOut(command: IndexCommand): Promise<IndexStatus> {
     if (command === 'flush') {
-      await this.#noting(() => this.#flush()).catch((error: unknown) => {
-        if (!(error instanceof SteleError)) throw error
-      })
+      await this.#flushOrGiveUp()
     } else if (command !== 'status') {
       if (command === 'rebuild') await this.#step(() => this.#writer.replaceKeys())
       this.#scan = { ...this.#scan, wanted: this.#scan.wanted + 1, counts: true }
@@ -132,6 +133,16 @@ export class Indexer {
       formatOne: this.#formatOne,
       failure: this.#failure,
     }
+  }
+
+  /** The flush goes on after the wait has ended, for example while too few nodes can store it. */
+  async #flushOrGiveUp(): Promise<void> {
+    const flushing = this.#noting(() => this.#flush()).catch((error: unknown) => {
+      if (!(error instanceof SteleError) && !this.#stop.signal.aborted)
+        this.#parts.logger.error({ error }, 'the search index could not be updated')
+    })
+    const late = sleep(TIMES.flushWaitMs, 'late', { ref: false })
+    if ((await Promise.race([flushing, late])) === 'late') this.#failure = 'STILL_INDEXING'
   }
 
   async #flush(): Promise<void> {

@@ -251,8 +251,7 @@ export class Segment {
     const found = new Map<number, boolean>()
     const list = this.#list(field, key)
     const wanted = new Set<number>()
-    for (let at = 0; dates !== null && at < dates.length; at += DATE_TAG_BYTES)
-      wanted.add(tagAt(dates, at))
+    for (let at = 0; at < (dates?.length ?? 0); at += DATE_TAG_BYTES) wanted.add(tagAt(dates!, at))
     const view = viewOf(list)
     for (let at = 0; at + BYTES.posting <= list.length; at += BYTES.posting) {
       const isInRange =
