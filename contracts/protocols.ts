@@ -10,6 +10,7 @@ import { emergency } from './emergency/contract.ts'
 import { guardians } from './guardians/contract.ts'
 import { identityV2 } from './identity/version-2.ts'
 import { membership } from './membership/contract.ts'
+import { parameters } from './membership/tables.ts'
 import { policy } from './policy/contract.ts'
 import { recordsV2 } from './records/version-2.ts'
 import type { Contract } from './runtime/contract.ts'
@@ -20,6 +21,8 @@ export const PROTOCOLS: readonly Contract[] = [
   {
     ...membership,
     version: 2,
+    // The default policy is generated from the chain parameters, so they are part of its proof.
+    proofRights: [...membership.proofRights!, { table: parameters, allows: 'anyAccount' }],
     brings: [
       identityV2,
       consentV2,

@@ -1,5 +1,4 @@
 /** The consortium's policy in Cedar, and the attributes that it declares. See README.md. */
-import { parameters } from '../membership/tables.ts'
 import { defineContract } from '../runtime/contract.ts'
 import { certify, decertify } from './certifying.ts'
 import { POLICY_CODES } from './codes.ts'
@@ -11,8 +10,7 @@ export const policy = defineContract({
   version: 1,
   codes: POLICY_CODES,
   calls: { propose, vote, withdraw, certify, decertify },
-  // The default policy is generated from the chain parameters, so they are part of the proof.
-  proofRights: [current, versions, proposals, certified, parameters].map((table) => ({
+  proofRights: [current, versions, proposals, certified].map((table) => ({
     table,
     allows: 'anyAccount',
   })),
