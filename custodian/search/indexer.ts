@@ -142,7 +142,7 @@ export class Indexer {
         this.#parts.logger.error({ error }, 'the search index could not be updated')
     })
     const late = sleep(TIMES.flushWaitMs, 'late', { ref: false })
-    if ((await Promise.race([flushing, late])) === 'late') this.#failure = 'STILL_INDEXING'
+    if ((await Promise.race([flushing, late])) === 'late') this.#failure = 'CUSTODIAN_INDEX_PENDING'
   }
 
   async #flush(): Promise<void> {
