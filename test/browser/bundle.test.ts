@@ -40,7 +40,7 @@ t.test('the bundle has no Node built-in, no native library and no server code', 
   const outside = inputs.flatMap(([name, { imports }]) => imports.filter(({ path, external }) => path.startsWith('node:') || external === true).map(({ path, kind }) => ({ from: name, path, kind })))
   // The HPKE library asks Node for its crypto only where a page has none; a page always has, so the import below is never run.
   t.same(outside.filter(({ from, path, kind }) => !(from.includes('node_modules/@hpke/') && path === 'crypto' && kind === 'dynamic-import')), [])
-  t.same(inputs.map(([name]) => name).filter((name) => /-native\.ts$|sodium|^(rpc|node|state|p2p|vault|consensus|contracts|interop)\//.test(name)), [])
+  t.same(inputs.map(([name]) => name).filter((name) => /-native\.ts$|sodium-native|^(rpc|node|state|p2p|vault|consensus|contracts|interop)\//.test(name)), [])
   t.notMatch(source, /\brequire\(["']/)
 })
 

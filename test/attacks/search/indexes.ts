@@ -47,7 +47,7 @@ export interface OurIndex {
 }
 
 const part = bytes({ max: 2 ** 26 })
-const stored = struct({ subjects: part, items: part, directory: part, lists: part })
+const stored = struct({ subjects: part, items: part, directory: part, lists: part, padding: part })
 const BYTES = { entry: 24, label: 16, posting: 22, tag: 16 }
 
 export async function ourViews(
@@ -94,7 +94,9 @@ export async function ourViews(
 }
 
 function directoryOf(data: Uint8Array): { label: string; length: number }[] {
-  const directory = Buffer.from(decode(stored, data, { maxBytes: data.length }).directory)
+  const directory = Buffer.from(
+    decode(stored, data.subarray('stele/segment/v1'.length), { maxBytes: data.length }).directory,
+  )
   return Array.from({ length: directory.length / BYTES.entry }, (_, i) => ({
     label: directory.toString('hex', i * BYTES.entry, i * BYTES.entry + BYTES.label),
     length: directory.readUInt32BE((i + 1) * BYTES.entry - 4),
