@@ -14,7 +14,7 @@ export const CUSTODIAN_ERRORS = {
   CUSTODIAN_ERASURE_UNPROVEN: 'The node reports an erasure that its own state proofs do not show. Nothing was destroyed. Do not trust that node.',
   CUSTODIAN_BACKUP_PENDING: 'The custodian could not yet store its backup of the tag key and patient file; the details give the cause. It keeps trying. Repeat the command; nothing is stored twice.',
   CUSTODIAN_INDEX_FULL: 'The search index has its 64 segments, and none can be merged, so new records are stored but cannot be searched. `stele search index --rebuild` frees the room of corrected and withdrawn records.',
-  CUSTODIAN_INDEX_PENDING: 'The custodian could not finish indexing; the details give the cause. It keeps trying. Repeat the command to follow it.',
+  CUSTODIAN_INDEX_PENDING: 'The custodian has not finished indexing, often because a node is down; the details may give the cause. It keeps trying. Run `stele search index` to follow it.',
   CUSTODY_CUSTODIAN_RUNNING: 'A recovery writes to the custodian\'s folder. Stop the custodian and repeat the command; the recovery stays announced.',
   CUSTODY_OTHER_RECOVERY: 'The open recovery names a key that this governance key does not derive. Run `stele custody cancel`, then start again. Unless you rotated the governance key since, treat it as stolen.',
   PATIENT_MISMATCH: 'The data seems to describe another person than the account does, so nothing was stored. The details name the fields that differ, and other accounts that have the same identifier. Check the account id and the file, and compare with `stele identity patient`. If it is the same person, repeat the command for this one patient with --same-person. If the details name a review, decide it with `stele identity review` and then repeat the command; --same-person does not override a recorded death.',
@@ -24,7 +24,6 @@ export const CUSTODIAN_ERRORS = {
   IMPORT_CHART_ERASED: 'Everything of this patient was erased, and the chart takes nothing new. Enrol the person again to store new records.',
   IMPORT_RESOURCE_TOO_LARGE: 'A resource has more labels, or a longer list of codes, than one entry of a pack can hold. Labels are never truncated, so nothing was stored for this account. Leave the resource out or split it.',
   IMPORT_ALREADY_PACKED: 'Format 1 was asked for, but a resource of the input is already in a pack and would be stored twice. Import it without `--format 1`.',
-  CUSTODIAN_INDEX_PENDING: 'The data is stored, but the search index was not updated within 45 seconds, usually because a node is down. The custodian keeps trying.',
   PATIENT_FILE_FULL: 'The names and labels that the custodian remembers for this account would exceed 64 MiB, so nothing more was stored for it. Split the import, and clear the memory with `stele identity patient --forget-labels`.',
 } as const
 export type CustodianErrorCode = keyof typeof CUSTODIAN_ERRORS
