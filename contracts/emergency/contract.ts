@@ -18,7 +18,7 @@ import { call, defineContract, pass } from '../runtime/contract.ts'
 import type { Caller, IndexedEvent, IndexRow } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { EMERGENCY_CODES, refuse } from './codes.ts'
-import { breakGlassFault } from './eligibility.ts'
+import { breakGlassFault, isBarred } from './eligibility.ts'
 import { emergencies, newest, unreviewed } from './tables.ts'
 
 type Parties = Pick<Emergency, 'subject' | 'clinician'>
@@ -31,6 +31,7 @@ const declare = call({
     if (patient?.kind !== 'patient') return refuse('PATIENT_UNKNOWN')
     const fault = breakGlassFault(context, custodianMember(context, patient.member))
     if (fault !== undefined) return refuse(fault)
+    if (isBarred(context, subject)) return refuse('BREAK_GLASS_BARRED')
     return pass(context.get(unreviewed, context.caller.account) ?? [])
   },
   apply(context, { subject }, waiting) {

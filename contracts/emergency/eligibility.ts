@@ -6,7 +6,7 @@ import { policyJudge } from '../policy/judge.ts'
 import { sourcesOf } from '../runtime/contract.ts'
 import type { CheckContext } from '../runtime/contract.ts'
 import type { EMERGENCY_CODES } from './codes.ts'
-import { unreviewed } from './tables.ts'
+import { emergencies, newest, unreviewed } from './tables.ts'
 
 /** Why the caller cannot declare an emergency for a patient of `custodian`. */
 export function breakGlassFault(
@@ -22,4 +22,14 @@ export function breakGlassFault(
   const waiting = context.get(unreviewed, requester) ?? []
   if (waiting.some(({ dueMs }) => dueMs <= timeMs)) return 'REVIEW_OVERDUE'
   return waiting.length >= EMERGENCY_LIMITS.unreviewedMax ? 'REVIEWS_TOO_MANY' : undefined
+}
+
+/** Otherwise a clinician could undo a review by declaring again at once. */
+export function isBarred(context: CheckContext, subject: Uint8Array): boolean {
+  const last = context.get(newest, context.caller.account, subject)
+  const reviews = last === undefined ? [] : context.get(emergencies, last)!.reviews
+  return reviews.some(
+    ({ outcome, timeMs }) =>
+      outcome === 'unjustified' && context.block.timeMs < timeMs + EMERGENCY_LIMITS.barredMs,
+  )
 }

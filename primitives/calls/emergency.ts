@@ -10,6 +10,8 @@ export const EMERGENCY_LIMITS = {
   accessMs: 4n * HOUR_MS,
   /** A declaration that has no review after this time blocks the clinician's next one. */
   reviewMs: 72n * HOUR_MS,
+  /** After a review finds one unjustified, the clinician cannot declare for that patient again. */
+  barredMs: 24n * HOUR_MS,
   /** Declarations of one clinician that may wait for review at once. */
   unreviewedMax: 32,
 } as const

@@ -115,7 +115,10 @@ t.test('a review ends unjustified access, and does not cover a later second step
   t.equal(review(world.staff('officer', 'privacy-officer'), id), 'OK')
   t.same([reads(), extend(id)], [['allergy'], 'EMERGENCY_ENDED'])
   t.equal(review(world.enroll(1, 'auditor', 'auditor'), id, 'unjustified'), 'OK')
-  t.equal(reads(), 'deny')
+  t.same([reads(), declare().code], ['deny', 'BREAK_GLASS_BARRED'])
+  t.equal(declare(world.staff('colleague')).code, 'OK')
+  world.wait(EMERGENCY_LIMITS.barredMs)
+  t.equal(declare().code, 'OK')
 })
 
 t.test('the patient, the guardians and both institutions get a notice', async (t) => {
