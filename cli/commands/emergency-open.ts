@@ -95,7 +95,7 @@ function explainDenial(cause: unknown): never {
 }
 
 function report(chart: EmergencyChart, { out, json }: OpenOptions): void {
-  const { resources, missing, faults, requests, emergencies, caution } = chart
+  const { resources, missing, faults, requests, emergencies, caution, identityConflict } = chart
   const failed = chart.failed.map(({ subject, error }) => ({
     subject,
     code: (error.code === 'CLIENT_TX_FAILED' && String(error.details['result'])) || error.code,
@@ -109,6 +109,7 @@ function report(chart: EmergencyChart, { out, json }: OpenOptions): void {
   ]
   const outcome = {
     caution,
+    identityConflict,
     emergencies,
     count: resources.length,
     requests,
@@ -128,7 +129,7 @@ function report(chart: EmergencyChart, { out, json }: OpenOptions): void {
       ...summaryOf(each),
     }))
     printJson({ ...outcome, resources: rows })
-  } else print(`${emergencyChartText(resources)}\n`)
+  } else print(`${emergencyChartText(resources, identityConflict)}\n`)
   // They go with the table, so that a printed or piped copy has them too.
   const warn = out === undefined && json !== true ? print : say
   for (const line of [...problems, caution]) warn(bad(line))

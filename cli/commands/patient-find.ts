@@ -70,7 +70,7 @@ async function run(identifier: string, options: FindOptions): Promise<void> {
     const next = emergency ? `emergency open ${ids.join(' ')}` : `chart --subject ${ids[0]}`
     suggest(`stele ${next} --reason TEXT`)
   }
-  warnings(found).forEach((line) => say(line))
+  findWarnings(found).forEach((line) => say(line))
   if (!found.complete) process.exitCode = EXIT.incomplete
 }
 
@@ -81,14 +81,21 @@ function spent(emergency: boolean, cause: unknown): SteleError {
   return new SteleError({ code: 'CLIENT_SEARCH_BUDGET_SPENT', message, cause })
 }
 
-function warnings({ accounts, failed, unindexed, faults, remaining }: FoundPatient): string[] {
-  const hospitals = new Set(accounts.map(({ source }) => source.member))
+export function findWarnings({
+  accounts,
+  failed,
+  unindexed,
+  faults,
+  remaining,
+}: FoundPatient): string[] {
   return [
     ...failed.map(({ name, code }) => `incomplete: ${plain(name)} could not be searched (${code})`),
     ...unindexed.map(({ name }) => `note: ${plain(name)} has no search index`),
     ...faults.map(({ node, code }) => `warning: node ${node} gave a wrong answer (${code})`),
-    ...(hospitals.size < accounts.length
-      ? ['warning: one hospital has several accounts with this identifier; check each name']
+    ...(accounts.length > 1
+      ? [
+          `warning: ${accounts.length} accounts have this identifier, and may belong to different people; check each name and birth date`,
+        ]
       : []),
     ...(remaining !== null && remaining < FEW_LEFT
       ? [`note: ${counted(remaining, 'lookup')} left today`]

@@ -1,8 +1,11 @@
 /** Emergencies for people: time left, and the summary with what a clinician needs first. */
 import { parseResource } from '../../client/charts/bundle.ts'
 import type { ChartResource } from '../../client/charts/types.ts'
+import type { IdentityConflict } from '../../client/emergency/identity-conflict.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { chartTable, plain } from './chart-text.ts'
+import { bad } from './output.ts'
 
 const SECTIONS = [
   ['Allergies', /^AllergyIntolerance$/],
@@ -29,19 +32,42 @@ function patientLine({ bytes, source }: ChartResource): string {
   return plain(`Record of ${who.slice(0, 200)}, born ${born.slice(0, 30)}, at ${source.name}`)
 }
 
+/** Accounts that may be of different people each get a summary of their own. */
+export function emergencyChartText(
+  resources: readonly ChartResource[],
+  conflict: IdentityConflict | null = null,
+): string {
+  if (conflict === null) return summaryText(resources)
+  const accounts = [...groupBy(resources, ({ subject }) => toHex(subject))].map(
+    ([id, own]) =>
+      `===== Account ${id} at ${plain(own[0]!.source.name)} =====\n${summaryText(own)}`,
+  )
+  return [bad(conflict.warning), ...accounts].join('\n\n')
+}
+
 /** An empty section says that nothing was opened, and never that there is nothing. */
-export function emergencyChartText(resources: readonly ChartResource[]): string {
+function summaryText(resources: readonly ChartResource[]): string {
   const typeOf = ({ descriptor }: ChartResource): string => descriptor.resourceType ?? ''
   const patients = resources.filter((each) => typeOf(each) === 'Patient')
   const others = resources.filter(
     (each) => typeOf(each) !== 'Patient' && !SECTIONS.some(([, types]) => types.test(typeOf(each))),
   )
+  const unnamed = new Map(resources.map((each) => [toHex(each.subject), each]))
+  for (const { subject } of patients) unnamed.delete(toHex(subject))
+  const people = [
+    ...patients.map(patientLine),
+    ...[...unnamed.values()].map(({ subject, source }) =>
+      plain(
+        `No personal details were opened to compare for account ${short(subject)} at ${source.name}.`,
+      ),
+    ),
+  ]
   const section = (title: string, items: readonly ChartResource[]): string =>
     items.length === 0
       ? `${title}: unknown (no entry was opened)`
       : `${title}\n${chartTable(items)}`
   return [
-    patients.map(patientLine).join('\n') || 'No personal details were opened to compare.',
+    people.join('\n') || 'No personal details were opened to compare.',
     ...SECTIONS.map(([title, types]) =>
       section(
         title,

@@ -10,6 +10,8 @@ import { CARD_ACCOUNTS_MAX } from '../emergency/card.ts'
 import { EMERGENCY_CAUTION, SUMMARY_CAUTION } from '../emergency/caution.ts'
 import { catchUp, firstStep, secondStep } from '../emergency/declaration.ts'
 import type { Declaration } from '../emergency/declaration.ts'
+import { identityConflictOf } from '../emergency/identity-conflict.ts'
+import type { IdentityConflict } from '../emergency/identity-conflict.ts'
 import { clientError } from '../errors.ts'
 import { readMergedChart } from './read-chart.ts'
 import type { MergedChart } from './read-chart.ts'
@@ -22,8 +24,10 @@ export interface BreakGlassInput extends ChartFilter, Pick<ChartInput, 'details'
 
 export interface EmergencyChart extends MergedChart {
   readonly emergencies: readonly Declaration[]
-  /** Show this with the resources, also when there are none. */
+  /** Show this with the resources, also when there are none. It starts with a conflict's warning. */
   readonly caution: string
+  /** If set, the accounts may be of different people: show `resources` apart, by `subject`. */
+  readonly identityConflict: IdentityConflict | null
 }
 
 export interface BreakGlassOptions extends ChartOptions {
@@ -33,8 +37,9 @@ export interface BreakGlassOptions extends ChartOptions {
 
 /**
  * Declares an emergency at each account and reads the summary. An open emergency is used again, so
- * a retry is safe. `details.reason` must not be empty. Check `failed` and `missing`. Only if no
- * account could be read, it throws as `readChart`, or `CLIENT_TX_FAILED` for the declaration.
+ * a retry is safe. `details.reason` must not be empty. Check `identityConflict`, `failed` and
+ * `missing`. Only if no account could be read, it throws as `readChart`, or `CLIENT_TX_FAILED` for
+ * the declaration.
  */
 export function breakGlass(
   client: Client,
@@ -101,6 +106,8 @@ async function readAfter(
   const use = { action: 'read', purpose: 'BTG', capacity: 'emergency' } as const
   const chart = await readMergedChart(client, { ...asked, ...use, accounts }, options)
   const isFull = emergencies.every(({ full }) => full)
-  const caution = isFull ? EMERGENCY_CAUTION : `${EMERGENCY_CAUTION} ${SUMMARY_CAUTION}`
-  return { ...chart, failed: [...failed, ...chart.failed], emergencies, caution }
+  const usual = isFull ? EMERGENCY_CAUTION : `${EMERGENCY_CAUTION} ${SUMMARY_CAUTION}`
+  const identityConflict = identityConflictOf(chart.resources)
+  const caution = identityConflict === null ? usual : `${identityConflict.warning} ${usual}`
+  return { ...chart, failed: [...failed, ...chart.failed], emergencies, caution, identityConflict }
 }

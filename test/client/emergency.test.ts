@@ -1,8 +1,10 @@
 // The parts of break-glass that need no network: input checks, history, text and a patient's choices.
 import t from 'tap'
+import { findWarnings } from '../../cli/commands/patient-find.ts'
 import { emergencyChartText } from '../../cli/support/emergency-text.ts'
 import { breakGlass } from '../../client/actions/break-glass.ts'
 import { emergenciesOf } from '../../client/emergency/history.ts'
+import { identityConflictOf } from '../../client/emergency/identity-conflict.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
 
 const [id, ana, rao, weber] = ['id', 'ana', 'rao', 'weber'].map(bytes32)
@@ -48,4 +50,53 @@ t.test('an empty summary says unknown, not none', async (t) => {
     emergencyChartText([]),
     /Allergies: unknown[^]*Medication: unknown[^]*Conditions: unknown/,
   )
+})
+
+const stored = (subject, json) => ({
+  subject,
+  record: id,
+  source: { member: 1, name: subject === ana ? 'city' : 'lake' },
+  descriptor: { resourceType: json.resourceType, codes: [], title: json.code?.text },
+  bytes: Buffer.from(JSON.stringify(json)),
+})
+const silva = { given: ['Ana'], family: 'Silva' }
+const patient = (subject, more) =>
+  stored(subject, { resourceType: 'Patient', name: [silva], birthDate: '1984-06-02', ...more })
+const allergy = (subject, text) =>
+  stored(subject, { resourceType: 'AllergyIntolerance', code: { text } })
+
+t.test('accounts conflict if a name or a birth date differs', async (t) => {
+  for (const [other, fields] of [
+    [{}, undefined],
+    [{ name: [{ text: 'SILVA, Ána' }], birthDate: '1984' }, undefined],
+    [{ name: [{ given: ['Ana'], family: 'Lima' }, silva] }, undefined],
+    [{ name: [null, 7], birthDate: 7 }, undefined],
+    [{ name: [{ given: ['Eva'], family: 'Silva' }] }, ['name']],
+    [{ birthDate: '1984-06-03' }, ['birthDate']],
+    [{ name: [{ text: '王伟' }], birthDate: '1950' }, ['name', 'birthDate']],
+  ])
+    t.strictSame(identityConflictOf([patient(ana), patient(weber, other)])?.fields, fields)
+  t.equal(identityConflictOf([patient(ana), patient(ana, { birthDate: '1950' })]), null)
+})
+
+t.test("different people's records are printed apart, under a warning", async (t) => {
+  const other = patient(weber, { name: [{ text: 'Bo Weber' }] })
+  const resources = [allergy(weber, 'latex'), patient(ana), other, allergy(ana, 'iodine')]
+  const parts = emergencyChartText(resources, identityConflictOf(resources)).split('===== Account')
+  t.match(parts, [/DIFFERENT PEOPLE/, /Bo Weber[^]*latex/, /Ana Silva[^]*iodine/])
+  t.notMatch(parts[1], /iodine|Silva/)
+  t.notMatch(parts[2], /latex|Weber/)
+  t.match(
+    emergencyChartText([patient(ana), allergy(weber, 'latex')]),
+    /No personal details .* at lake/,
+  )
+})
+
+t.test('a lookup warns of accounts at different hospitals', async (t) => {
+  const found = (...members) => {
+    const accounts = members.map((member) => ({ source: { member } }))
+    return findWarnings({ accounts, failed: [], unindexed: [], faults: [], remaining: null })
+  }
+  t.same(found(1), [])
+  t.match(found(1, 2), [/different people; check each name/])
 })

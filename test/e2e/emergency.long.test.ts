@@ -70,6 +70,7 @@ t.test(
     t.match(shown, `${EMERGENCY_CAUTION} ${SUMMARY_CAUTION}`)
     const again = await json(...step('open', 'ana'))
     t.match(again.emergencies, { length: 2, 0: { isNew: false }, 1: { isNew: false, full: false } })
+    t.equal(again.identityConflict, null)
     const types = again.resources.map(({ descriptor }) => descriptor.resourceType)
     t.ok(types.includes('AllergyIntolerance'), 'the sample patient has something to find')
     t.same(
