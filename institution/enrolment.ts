@@ -15,7 +15,7 @@ import type { Card } from './card-file.ts'
 import { claimIdentity } from './identity-check.ts'
 import { deathElsewhere, lookElsewhere, tellPatients } from './identity-elsewhere.ts'
 import type { CheckResult } from './identity-elsewhere.ts'
-import { reasonToStop, requireApproval } from './identity-review.ts'
+import { closeDuplicateReview, reasonToStop, requireApproval } from './identity-review.ts'
 import { identityTerms } from '../custodian/patient-identity.ts'
 import type { PatientIdentity } from '../custodian/patient-identity.ts'
 import type { Doubt, Review } from '../custodian/review-store.ts'
@@ -88,6 +88,7 @@ export async function enrolPatient(
   const isApproved = reason !== undefined && (samePerson || result.differing.length === 0)
   if (isApproved) await door.claimIdentity(enrolled.account, identity, 'confirm')
   else await claimIdentity(door, enrolled.account, identity, samePerson ? 'confirm' : 'add')
+  if (samePerson) await closeDuplicateReview(door, { about, account: enrolled.account, identity })
   return { ...enrolled, elsewhere: await tellPatients(desk, enrolled.account, lookup) }
 }
 

@@ -7,7 +7,7 @@ import type { ClaimMode, ClaimResult } from '../custodian/patient-store.ts'
 import type { CustodianDoorClient } from '../custodian/socket-client.ts'
 import { equalBytes, toHex } from '../primitives/bytes.ts'
 import { SteleError } from '../primitives/error.ts'
-import { reasonToStop, requireApproval } from './identity-review.ts'
+import { closeDuplicateReview, reasonToStop, requireApproval } from './identity-review.ts'
 
 /**
  * Throws `PATIENT_MISMATCH` for a contradiction, unless `mode` is `confirm`. Another account's
@@ -31,7 +31,10 @@ export async function claimIdentity(
   }
   if (mode === 'check') return result
   if (mode === 'replace') await custodian.claimIdentity(account, NO_IDENTITY, mode)
-  return custodian.claimIdentity(account, identity, 'confirm')
+  const confirmed = await custodian.claimIdentity(account, identity, 'confirm')
+  if (samePerson && result.owners.length > 0)
+    await closeDuplicateReview(custodian, { about: account, account, identity })
+  return confirmed
 }
 
 /** Names fields and accounts but no values, because errors end up in logs. */

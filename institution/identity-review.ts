@@ -1,8 +1,9 @@
 /** Stops a doubtful identity until somebody has approved it in the custodian's review queue. */
+import { identityTerms } from '../custodian/patient-identity.ts'
 import type { ClaimResult } from '../custodian/patient-store.ts'
 import type { Doubt, ReviewReason } from '../custodian/review-store.ts'
 import type { CustodianDoorClient } from '../custodian/socket-client.ts'
-import { toHex } from '../primitives/bytes.ts'
+import { equalBytes, toHex } from '../primitives/bytes.ts'
 import { SteleError } from '../primitives/error.ts'
 
 export const REASON_TEXT: Readonly<Record<ReviewReason, string>> = {
@@ -44,4 +45,28 @@ export async function requireApproval(
       ...(doubt.others.length > 0 && { otherAccounts: doubt.others.map(toHex) }),
     },
   })
+}
+
+/** After `samePerson` let a duplicate through: gives its review the account, and approves it if pending. */
+export async function closeDuplicateReview(
+  custodian: Pick<CustodianDoorClient, 'reviews'>,
+  { about, account, identity }: Pick<Doubt, 'about' | 'account' | 'identity'>,
+): Promise<void> {
+  const terms = identityTerms(identity).join('\n')
+  const found = (await custodian.reviews('list', {})).find(
+    (review) =>
+      review.reason === 'duplicate' &&
+      equalBytes(review.about, about) &&
+      identityTerms(review.identity).join('\n') === terms,
+  )
+  if (found === undefined) return
+  const { reason, others } = found
+  const { id, status } = await custodian.reviews('open', {
+    reason,
+    about,
+    account,
+    identity,
+    others,
+  })
+  if (status === 'pending') await custodian.reviews('decide', { id, status: 'approved' })
 }

@@ -17,7 +17,8 @@ Examples:
   stele claim dispute 3fa85c01d2e7 --wallet ana.json
 
 \`stele notices\` tells you when another institution enrols someone under your identifier. A dispute
-goes to that institution for review. Neither answer gives anyone access, and you can change it.`
+goes to that institution for review. Neither answer gives anyone access. A later answer
+replaces the earlier one.`
 
 export function register(program: Command): void {
   const claim = program

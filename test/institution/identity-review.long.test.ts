@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
 import t from 'tap'
+import { nextStep } from '../../cli/support/next-step.ts'
 import { institutionAccount } from '../../client/account.ts'
 import { chainFromGenesis } from '../../client/chain.ts'
 import { createClient } from '../../client/create-client.ts'
@@ -92,6 +93,26 @@ t.test('a duplicate is stopped before any account exists, until it is approved',
   t.equal((await door.reviews('list', {})).length, 2)
   await keys.reviews.erase([ana.account], t.fail)
   t.same(await door.reviews('list', {}), [])
+})
+
+t.test('the same person closes their own review, and no other', async (t) => {
+  const { enrol, door } = await open(t)
+  await enrol('ana', person('1'))
+  const own = await stopped(t, enrol('eve', person('1')), 'duplicate')
+  const hint = nextStep('PATIENT_MISMATCH', own)
+  t.match(hint, new RegExp(`review approve ${own.review}.*--same-person`))
+  t.notMatch(hint, /import|file/)
+  const other = await stopped(t, enrol('mallory', person('1')), 'duplicate')
+  const { account } = await enrol('eve', person('1'), true)
+  const reviewOf = async ({ review }) =>
+    (await door.reviews('list', {})).find(({ id }) => toHex(id) === review)
+  t.match(await reviewOf(own), { status: 'approved', account })
+  t.match(await reviewOf(other), { status: 'pending', account: null })
+
+  const ben = await enrol('ben', toIdentity({ names: ['Ben Marsh'] }))
+  const later = await stopped(t, claimIdentity(door, ben.account, person('1'), 'add'), 'duplicate')
+  await claimIdentity(door, ben.account, person('1'), 'confirm')
+  t.match(await reviewOf(later), { status: 'approved' })
 })
 
 t.test('an import records a death, which only a review overrides', async (t) => {
