@@ -3,6 +3,7 @@ import type { Command } from 'commander'
 import { listSearches } from '../../client/actions/list-searches.ts'
 import type { LoggedSearch } from '../../client/actions/list-searches.ts'
 import { requesterWords } from '../../client/audit/sentence.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { gapText, timeText } from '../support/audit-text.ts'
 import { integer, openPerson, personOptions } from '../support/command-options.ts'
 import type { PersonOptions } from '../support/command-options.ts'
@@ -22,7 +23,11 @@ Examples:
   stele search log --wallet auditor.json --limit 500 --json`
 
 export function registerLog(search: Command): void {
-  personOptions(search.command('log').description('show who searched, when and with what outcome'))
+  personOptions(
+    search
+      .command('log')
+      .description('for auditors: show who searched, when and with what outcome'),
+  )
     .option('--limit <n>', 'searches on a page (default: 50)', integer(1, 500))
     .option('--after <cursor>', 'continue after the page that printed this cursor')
     .addHelpText('after', HELP)
@@ -36,11 +41,20 @@ function rowOf({ timeMs, height, requester, person, ...search }: LoggedSearch): 
   return [time, who, kind, purpose, fields.join(','), String(terms), outcome]
 }
 
+function explainRefusal(cause: unknown): never {
+  if (errorCode(cause) !== 'RPC_FORBIDDEN') throw cause
+  const message =
+    "the search log is for auditors: use an auditor's wallet. Patients see who found them with `stele audit`"
+  throw new SteleError({ code: 'RPC_FORBIDDEN', message, cause })
+}
+
 async function run(options: LogOptions): Promise<void> {
   const { limit, after } = options
   const { client } = await openPerson(options)
   try {
-    const { searches, next, gaps } = await listSearches(client, { limit, after })
+    const { searches, next, gaps } = await listSearches(client, { limit, after }).catch(
+      explainRefusal,
+    )
     for (const gap of gaps) say(gapText(gap))
     if (options.json === true) return printJson({ searches, next })
     const heading = ['TIME', 'WHO', 'KIND', 'PURPOSE', 'FIELDS', 'TERMS', 'OUTCOME']

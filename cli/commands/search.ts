@@ -20,7 +20,13 @@ import { collect, integer, openPerson, personOptions } from '../support/command-
 import type { PersonOptions } from '../support/command-options.ts'
 import { EXIT, print, printJson, say } from '../support/output.ts'
 import { memberNumber } from '../support/references.ts'
-import { alternatives, hitTable, searchSummary, searchWarnings } from '../support/search-text.ts'
+import {
+  alternatives,
+  hitTable,
+  NO_HITS_NOTE,
+  searchSummary,
+  searchWarnings,
+} from '../support/search-text.ts'
 import { registerSearchIndex } from './search-index.ts'
 import { registerLog } from './search-log.ts'
 
@@ -153,6 +159,7 @@ function report(
   } else {
     if (result.hits.length > 0) print(hitTable(result.hits, read && contents))
     print(searchSummary(result))
+    if (result.hits.length === 0) say(NO_HITS_NOTE)
     if (out !== undefined) print(`wrote ${counted(contents.size, 'resource')} to ${out}`)
     if (result.next !== null) say(`there are more hits: see them with --after ${result.next}`)
   }

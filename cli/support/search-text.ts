@@ -32,6 +32,9 @@ export function hitTable(
   return table([contents === undefined ? heading : [...heading, 'VALUE'], ...rows])
 }
 
+export const NO_HITS_NOTE =
+  'note: codes and categories must match exactly, and only records with a consent for you and this purpose show'
+
 export function searchSummary({ hits, remaining }: SearchResult): string {
   const patients = new Set(hits.map(({ subject }) => toHex(subject))).size
   const found =

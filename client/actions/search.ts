@@ -20,7 +20,8 @@ const HANDLES_AT_ONCE = 48
 
 /**
  * One page of the records that match and that consent lets the account find. Each patient on it
- * sees the search in their audit trail. Check `complete`. Throws as `openSearch`.
+ * sees the search in their audit trail. Check `complete`. Throws as `openSearch`, and
+ * `SEARCH_CURSOR_INVALID`.
  */
 export async function search(
   client: Client,
@@ -51,10 +52,13 @@ async function openChecked(
   options: SearchOptions,
 ): Promise<OpenedSearch> {
   const { parsePage } = await import('../search/look-up.ts')
-  parsePage(input)
+  const { cursorsOf } = await import('../search/cursor.ts')
+  const asked = { ...input, kind: 'records' } as const
+  const after = cursorsOf(client.signer(options.account), asked).unbind(input.after)
+  parsePage({ limit: input.limit, after })
   checkAuditors(input)
   detailsHash(new Uint8Array(32), input.details)
-  return openSearch(client, { ...input, kind: 'records' }, options)
+  return openSearch(client, asked, options)
 }
 
 async function resultOf(

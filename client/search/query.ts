@@ -4,8 +4,9 @@ import { coverOf } from '../../privacy/search/dates.ts'
 import { searchError } from '../../privacy/search/errors.ts'
 import { QUESTION_LIMITS } from '../../privacy/search/messages.ts'
 import type { Term } from '../../privacy/search/segment.ts'
-import { ANY_RECORD, parseTerm } from '../../privacy/search/terms.ts'
+import { ANY_RECORD } from '../../privacy/search/terms.ts'
 import { searchClientError } from './errors.ts'
+import { parseCheckedTerm } from './spelling.ts'
 import type { SearchCriteria } from './types.ts'
 
 export interface ParsedQuery {
@@ -29,7 +30,7 @@ export function parseQuery({ where = [], since, until }: SearchCriteria): Parsed
   if (!Array.isArray(where)) throw invalid('needs a list of conditions')
   const clauses = where.map((condition: unknown) => {
     const terms = Object.entries(condition ?? {}).flatMap(([field, values]) =>
-      [values ?? []].flat().map((value: string) => parseTerm(field, value)),
+      [values ?? []].flat().map((value: string) => parseCheckedTerm(field, value)),
     )
     if (terms.length === 0) throw invalid('must not have an empty condition')
     return [...new Map(terms.map((term) => [`${term.field} ${term.value}`, term])).values()]

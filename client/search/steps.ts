@@ -6,6 +6,7 @@ import { queryBytes } from '../../privacy/search/messages.ts'
 import { signedOf } from '../charts/sources.ts'
 import type { ChartSource } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
+import { cursorsOf } from './cursor.ts'
 import { provenHospitals } from './indexes.ts'
 import { cursorText, lookUp, parsePage } from './look-up.ts'
 import { requestPermit } from './permit.ts'
@@ -72,7 +73,9 @@ async function openOnce(
   const signature = signer.sign(queryBytes(search, query))
   const question = { search, queryKey: signer.publicKey, elements, query, signature }
   const sourceOf = (id: number): ChartSource => hospitals.find(({ member }) => member === id)!
-  const page: OpenedSearch['page'] = async (place = {}) => {
+  const cursors = cursorsOf(client.signer(options.account), input)
+  const page: OpenedSearch['page'] = async ({ limit, after } = {}) => {
+    const place = { limit, after: cursors.unbind(after) }
     const found = await lookUp(client, { ...question, ...parsePage(place) }, signed)
     const { handles, next, skipped } = found.page
     const failed = targets.flatMap(({ member }, i) => {
@@ -84,7 +87,7 @@ async function openOnce(
     })
     return {
       handles: handles.map((each) => ({ search, ...each })),
-      next: next && cursorText(next),
+      next: next && cursors.bind(cursorText(next)),
       failed,
       faults: [...faults, ...found.faults],
     }

@@ -31,7 +31,7 @@ export interface OpenSearchInput extends SearchCriteria {
 export interface PageInput {
   /** The most hits on a page: 200 by default, and up to 5,000. */
   readonly limit?: number | undefined
-  /** The `next` of the previous page. */
+  /** The `next` of the previous page, from the same query and account. */
   readonly after?: string | undefined
 }
 

@@ -2,7 +2,8 @@ import { SteleError } from '../../primitives/error.ts'
 
 export const SEARCH_CRYPTO_ERRORS = {
   SEARCH_POINT_INVALID: 'a group element is the identity or is not a valid ristretto255 point',
-  SEARCH_TERM_INVALID: 'a search term, field or date is malformed; the details name the rule',
+  SEARCH_TERM_INVALID: 'a search term, field or date is malformed; the message names the rule',
+  SEARCH_CURSOR_INVALID: 'the cursor is malformed, or is from another search or account',
   SEARCH_SEGMENT_DAMAGED: 'an index segment is malformed; its institution must index again',
 } as const
 

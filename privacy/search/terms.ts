@@ -20,6 +20,13 @@ const canonicalSystem = (system: string): string => codeSystemUri(system.trim())
 const canonicalCode = (system: string, code: string): string =>
   ICD.test(system) ? code.trim().replaceAll('.', '').toUpperCase() : code.trim()
 
+/** A letter and a digit come first, so no number and no LOINC code has this shape. */
+const ICD_SHAPE = /^[A-Z]\d[A-Z\d]{1,2}\.?[A-Z\d]{0,4}$/i
+
+/** Without a system, only its shape can tell that a code may be from ICD. */
+const bareCode = (code: string): string =>
+  ICD_SHAPE.test(code) ? code.replace('.', '').toUpperCase() : code
+
 /** Identifiers are compared without case, spaces and hyphens, as people type them. */
 const canonicalIdentifier = (value: string): string =>
   value.normalize('NFKC').replaceAll(/[\s-]/g, '').toUpperCase()
@@ -38,7 +45,7 @@ export function codingTerms(field: 'code' | 'category', written: string, code: s
   if (!isUsable(whole) || !isUsable(`${system}|${whole}`)) return []
   const values = [
     ...(system === '' ? [] : prefixesOf(whole).map((each) => `${system}|${each}`)),
-    ...[...prefixesOf(code.trim()), ...prefixesOf(whole)].map((each) => `|${each}`),
+    ...[...prefixesOf(code.trim()), ...prefixesOf(whole)].map((each) => `|${bareCode(each)}`),
   ]
   return [...new Set(values)].map((value) => ({ field, value }))
 }

@@ -15,6 +15,7 @@ import { encode } from '../../primitives/codec.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
 import { evaluateQuestion, permitHash, queryBytes } from '../../privacy/search/messages.ts'
+import { cursorsOf } from '../../client/search/cursor.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { evaluateWrongly, hideHits, loseShares } from '../helpers/dishonest-search.ts'
 import { haystacksOf, LeakSearch } from '../helpers/leak-search.ts'
@@ -139,7 +140,11 @@ t.test('pages cover the hits once, and a cursor promises a permitted hit', SLOW,
   t.same(named(pages.flatMap(({ hits }) => hits)), SUGARS)
   t.equal(new Set(pages.map(({ remaining }) => remaining)).size, 1)
   t.same(await find(sugar, { after: pages[1].next }), ['ben'], 'also under a new permit')
-  const forged = pages[0].next.replace(/.$/, (digit) => (digit === '0' ? '1' : '0'))
+  await t.rejects(search([{ code: IRON }], { after: pages[0].next }), {
+    code: 'SEARCH_CURSOR_INVALID',
+  })
+  const { bind, unbind } = cursorsOf(researcher.client.signer(), asked(sugar))
+  const forged = bind(unbind(pages[0].next).replace(/.$/, (digit) => (digit === '0' ? '1' : '0')))
   await t.rejects(search(sugar, { after: forged }), { code: 'RPC_CURSOR_INVALID' })
 
   await store(
@@ -391,6 +396,8 @@ t.test('the command', SLOW, async (t) => {
     JSON.parse(readFileSync(join(scene.directory, 'iron.json'))).entry[0].resource.id,
     'ana-iron',
   )
+  t.match(await run('--code', SUGAR, '--after', 'zz'), { code: 2, stderr: /not a cursor/ })
+  t.match(await run('--code', 'unused-JT58'), { code: 0, stderr: /must match exactly/ })
   t.match(await run(), { code: 2, stderr: /at least one of --code/ })
   t.match(await run('--since', '2024-02-30'), { code: 2, stderr: /SEARCH_TERM_INVALID/ })
 
@@ -404,7 +411,7 @@ t.test('the command', SLOW, async (t) => {
 
   t.match(await scene.run(clerk, 'search', '--type', 'Patient'), {
     code: 1,
-    stderr: /CLIENT_SEARCH_FORBIDDEN/,
+    stderr: /CLIENT_SEARCH_FORBIDDEN[^]*--purpose/,
   })
   const log = await scene.run(auditor, 'search', 'log', '--limit', '2')
   t.match(
@@ -412,6 +419,7 @@ t.test('the command', SLOW, async (t) => {
     /clerk at hospital-a +records +TREAT +type +1 +forbidden\n.*researcher at clinic-b +records +HRESCH +code +1 +permit/,
   )
   t.match(log.stderr, /--after/)
+  t.match(await scene.run(clerk, 'search', 'log'), { code: 1, stderr: /is for auditors/ })
   await t.rejects(stele.listSearches(researcher.client), { code: 'RPC_FORBIDDEN' })
 })
 
