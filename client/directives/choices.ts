@@ -86,6 +86,9 @@ export function compileRule(
       'confidentialityMax',
       `must be one of ${CONFIDENTIALITIES.join(', ')}, in a permit`,
     )
+  const conditions = dataConditions(choices, tags)
+  // In a deny, labels act like any filter, and FHIR has only `securityLabel` for a topic.
+  const topics = conditions.find(({ kinds }) => effect === 'deny' && kinds.includes('topic'))
   return {
     parent,
     effect,
@@ -98,8 +101,8 @@ export function compileRule(
       tags?.add({ kind: 'category', system, value: code })
       return localPurposeId(system, code)
     }),
-    labels: max === undefined ? null : levelsUpTo(max),
-    filters: dataConditions(choices, tags),
+    labels: max === undefined ? (topics ?? null) : levelsUpTo(max),
+    filters: conditions.filter((each) => each !== topics),
   }
 }
 

@@ -1,8 +1,11 @@
 // Export of what no Consent produced: grants, foreign conditions and tags of unknown meaning.
 import t from 'tap'
 import { compileConsent } from '../../../client/consent-choices.ts'
+import { compileDirective } from '../../../client/directives/choices.ts'
+import { meansTheSame } from '../../../client/directives/stored.ts'
 import { compileFhirConsent, exportFhirConsent } from '../../../client/fhir-consent/index.ts'
 import { toHex } from '../../../primitives/bytes.ts'
+import { createTagDictionary } from '../../../privacy/tags.ts'
 import { ruleOf, termsOf } from '../../helpers/consent-world.ts'
 import {
   accountOf,
@@ -60,6 +63,32 @@ t.test('a grant becomes an additive permit that opens the same entries', async (
   const { exported: limited, again: rules } = roundTrip(both, tags)
   t.equal(limited.provision.modifierExtension[0].url, 'urn:stele:consent-filter')
   t.equal(matcherOf(rules, { timeMs: both.from }).rulingsOn(labelled({}))[0].effect, 'none')
+})
+
+t.test('exceptions are standard elements, which another account can import', async (t) => {
+  const permit = { effect: 'permit', actors: [{ member: 1 }], purposes: ['TREAT'] }
+  for (const [exception, expected] of [
+    [{ topics: ['psychiatry'] }, { securityLabel: [topic('MH')] }],
+    [{ types: ['Condition'] }, { class: [type('Condition')] }],
+    [{ codes: [haemoglobin] }, { code: [concept(haemoglobin)] }],
+    [{ codes: [{ system: 'http://snomed.info/sct', code: '35489007' }] }, { code: [{}] }],
+    [{ authors: ['Practitioner/7'] }, { data: [{ reference: { reference: 'Practitioner/7' } }] }],
+    [
+      { topics: ['hiv', 'genetics'], dataUntil: '2019-06' },
+      { securityLabel: [topic('GDIS'), topic('HIV')], dataPeriod: { end: '2019-06-30' } },
+    ],
+  ]) {
+    const choices = { ...permit, exceptions: [{ effect: 'deny', ...exception }] }
+    const [tags, other] = [1, 2].map((n) => createTagDictionary(new Uint8Array(32).fill(n)))
+    const exported = exportFhirConsent(
+      { patient, terms: compileDirective(choices, tags, 0) },
+      { tags },
+    )
+    t.has(exported.provision.provision[0], expected)
+    t.notMatch(JSON.stringify(exported), /modifierExtension|urn:stele:tag/)
+    const { terms } = compileFhirConsent(exported, { tags: other, resolveActor: () => undefined })
+    t.ok(meansTheSame(terms, compileDirective(choices, other, 0), 0), JSON.stringify(exception))
+  }
 })
 
 t.test(
