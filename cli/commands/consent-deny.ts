@@ -8,7 +8,8 @@ import type { Role, Specialty } from '../../primitives/calls/attributes.ts'
 import { ACTIONS } from '../../primitives/calls/labels.ts'
 import { PURPOSES } from '../../primitives/calls/purposes.ts'
 import { collect, personOptions } from '../support/command-options.ts'
-import { forOption, withPatient } from '../support/consent-accounts.ts'
+import { forOption, scopeWarnings, withPatient } from '../support/consent-accounts.ts'
+import type { Patient } from '../support/consent-accounts.ts'
 import { choicesOf, dataOptions, hasAny, periodOptions, usage } from '../support/consent-options.ts'
 import type { RuleOptions } from '../support/consent-options.ts'
 import { accountId, memberNumber } from '../support/references.ts'
@@ -29,9 +30,11 @@ interface DenyOptions extends SaveOptions, RuleOptions {
 const HELP = `
 Examples:
   stele consent deny --as ana --account rao                    not this person
-  stele consent deny --as ana --topic hiv --all-hospitals      nobody sees HIV data
+  stele consent deny --as ana --topic hiv                      nobody sees HIV data
   stele consent deny --as ana --purpose HRESCH                 no research
   stele consent deny --as ana --collection --topic genetics    do not store genetic data
+
+A refusal covers all your hospitals, unless --relation names one. --member says whose staff to refuse.
 
 All options must hold at once: --topic hiv --type Observation refuses only HIV test results. For
 "this or that", run the command twice. A refusal lasts until you revoke it, unless you give an end.
@@ -60,7 +63,7 @@ export function registerDeny(consent: Command): void {
       ).conflicts(['action', 'purpose', 'account', 'group', 'role', 'specialty']),
     )
     .option('--everything', 'confirm a refusal that names no person, data, purpose or action')
-  periodOptions(command).addOption(allHospitalsOption('at every hospital; safe to repeat'))
+  periodOptions(command).addOption(allHospitalsOption('at every hospital, which is the default'))
   personOptions(forOption(dryRunOption(command)))
     .addHelpText('after', HELP)
     .action(deny)
@@ -84,12 +87,14 @@ async function deny(options: DenyOptions, command: Command): Promise<void> {
     throw usage('name whom or what to refuse, or else give --everything')
   const actions = options.collection === true ? (['collect'] as const) : limits.actions
   const choices = { ...limits, actions, from, until, days, effect: 'deny' } as const
-  await withPatient(options, command, (patient) => {
+  const refuse = async (patient: Patient): Promise<void> => {
     const nowMs = patient.person.client.nowMs()
     const changes = patient.accounts.map((at) => ({
       at,
       terms: compileDirective(choices, at.tags, nowMs),
     }))
-    return saveChanges(patient, { changes }, options)
-  })
+    const warnings = await scopeWarnings(patient, changes[0]!.at, command)
+    return saveChanges(patient, { changes, warnings }, options)
+  }
+  await withPatient(options, command, refuse, 'all')
 }

@@ -15,7 +15,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { explainUnlisted } from '../support/consent-accounts.ts'
 import type { AccountsOptions, ConsentAccount, Patient } from '../support/consent-accounts.ts'
 import { meaningOf, warningsAbout } from '../support/consent-text.ts'
-import { print, printJson, say, suggest } from '../support/output.ts'
+import { EXIT, print, printJson, say, suggest } from '../support/output.ts'
 import { hospitalName } from '../support/patient-accounts.ts'
 import { report } from './consent-everywhere.ts'
 
@@ -34,6 +34,8 @@ export interface Saving {
   readonly changes: readonly Change[]
   /** Known before anything is sent. */
   readonly warnings?: readonly string[]
+  /** Consents of the same grantee that an amendment leaves. They make it incomplete. */
+  readonly unamended?: readonly Uint8Array[]
   readonly holder?: Holder | undefined
 }
 
@@ -46,7 +48,7 @@ export async function saveChanges(
   options: SaveOptions,
 ): Promise<void> {
   const { client } = patient.person
-  const { changes } = saving
+  const { changes, unamended = [] } = saving
   const meaning = await meaningOf(client, changes[0]!.at, changes[0]!.terms)
   const found = await Promise.all(
     changes.map(async ({ at, terms, replaces }) => {
@@ -66,7 +68,8 @@ export async function saveChanges(
   }
   // First, so that no directive is on the ledger whose tags or document the wallet has lost.
   await patient.remember()
-  if (options.allHospitals === true) return saveEverywhere(patient, saving, options)
+  if (options.allHospitals === true || changes.length > 1)
+    return saveEverywhere(patient, saving, options)
 
   const { at, replaces } = changes[0]!
   const { consent, version, height } = await save(patient, changes[0]!)
@@ -80,8 +83,11 @@ export async function saveChanges(
     const name = await hospitalName(client, at.member)
     say(`note: this covers only the account at ${name}; --all-hospitals covers them all`)
   }
+  const complete = unamended.length === 0
+  if (!complete) process.exitCode = EXIT.incomplete
+  const result = { consent, version, height: height ?? null, meaning, warnings }
   if (options.json === true)
-    return printJson({ consent, version, height: height ?? null, meaning, warnings })
+    return printJson({ ...result, ...(!complete && { complete, unamended }) })
   print(toHex(consent))
   suggest('`stele consent list` shows it, and `stele consent revoke` ends it')
 }
@@ -94,7 +100,7 @@ function save({ person }: Patient, { at, terms, replaces }: Change): Promise<Sav
 
 async function saveEverywhere(
   patient: Patient,
-  { changes, holder }: Saving,
+  { changes, holder, unamended = [] }: Saving,
   options: SaveOptions,
 ): Promise<void> {
   const linked = changes.flatMap(({ at }) => (at.error === undefined ? [at.patient] : []))
@@ -116,8 +122,12 @@ async function saveEverywhere(
   }
   if (outcomes.every(({ consents }) => consents.length === 0)) throw outcomes[0]!.error
   const complete = outcomes.every(({ error }) => error === undefined)
-  await report(patient.person, { complete, accounts: outcomes }, options, (count, failed) =>
-    count === 0 ? 'NOT stored' : failed ? 'stored, but the note was not sent' : 'stored',
+  await report(
+    patient.person,
+    { complete, accounts: outcomes, unamended },
+    options,
+    (count, failed) =>
+      count === 0 ? 'NOT stored' : failed ? 'stored, but the note was not sent' : 'stored',
   )
 }
 

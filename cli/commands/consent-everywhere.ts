@@ -93,7 +93,7 @@ async function noteOtherConsents({ client, wallet }: Person, id: Uint8Array): Pr
 
 export async function report(
   { client }: Person,
-  { complete, accounts }: Everywhere,
+  { complete, accounts, unamended = [] }: Everywhere & { unamended?: readonly Uint8Array[] },
   { json }: PersonOptions,
   statusOf: (consents: number, failed: boolean) => string,
 ): Promise<void> {
@@ -104,7 +104,11 @@ export async function report(
       hospital: names[i],
       error: error === undefined ? null : { code: error.code, retryable: error.retryable },
     }))
-    printJson({ complete, accounts: rows })
+    printJson({
+      complete,
+      accounts: rows,
+      ...(unamended.length > 0 && { complete: false, unamended }),
+    })
   } else {
     const rows = accounts.map(({ consents, error }, i) => [
       names[i]!,
@@ -113,6 +117,7 @@ export async function report(
     ])
     print(table([['HOSPITAL', 'RESULT', 'CONSENT'], ...rows]))
   }
+  if (unamended.length > 0) process.exitCode = EXIT.incomplete
   if (complete) return
   accounts.forEach(({ error }, i) => error && say(`${names[i]}: ${explain(error).split('\n')[0]}`))
   say('incomplete: run the same command again to finish; it repeats nothing that is done')

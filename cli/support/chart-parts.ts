@@ -3,8 +3,7 @@ import { listPatients } from '../../client/actions/list-patients.ts'
 import type { MergedChartInput } from '../../client/actions/read-chart.ts'
 import { ownAccounts } from '../../client/charts/own-accounts.ts'
 import type { Client } from '../../client/create-client.ts'
-import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import type { Purpose } from '../../primitives/calls/purposes.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { counted, plain } from './chart-text.ts'
 import type { Person, PersonOptions } from './command-options.ts'
@@ -18,7 +17,7 @@ export type ChartPart = MergedChartInput['accounts'][number] & { readonly hospit
 export async function partsOfPatient(
   person: Person,
   match: string,
-  options: PersonOptions & { readonly purpose: Purpose },
+  options: PersonOptions,
 ): Promise<ChartPart[]> {
   const { client } = person
   const context = selectedContext(options)
@@ -27,22 +26,13 @@ export async function partsOfPatient(
   if (saved.length === 0) return partsOfNotes(client, match)
   if (saved.some(({ account }) => equalBytes(account, client.signer().id)))
     return ownParts(person, false)
-  const parts: ChartPart[] = []
-  const closed: string[] = []
-  for (const { account: subject, member } of saved) {
-    const asked = { subject: toHex(subject), purpose: options.purpose }
-    const { actions } = await client.callSigned('chart_access', {
-      ...asked,
-      consistency: 'linearizable',
-    })
-    const hospital = await hospitalName(client, member)
-    if (actions.length > 0) parts.push({ subject, hospital })
-    else closed.push(hospital)
-  }
-  // With no consent at all, one request is still made, so that the patient sees the attempt.
-  if (parts.length === 0) return [{ subject: saved[0]!.account }]
-  if (closed.length > 0) say(`note: no consent covers the records at ${closed.join(', ')}`)
-  return parts
+  // Also where no consent is expected, so that the patient sees every attempt.
+  return Promise.all(
+    saved.map(async ({ account: subject, member }) => ({
+      subject,
+      hospital: await hospitalName(client, member),
+    })),
+  )
 }
 
 /** Throws `USAGE_PATIENT` unless exactly one patient matches. It never picks the closest. */

@@ -24,6 +24,9 @@ export interface AccountsOptions extends PersonOptions {
   readonly for?: string
 }
 
+/** What a command acts on if the user chooses neither one account nor `--all-hospitals`. */
+type DefaultScope = 'first' | 'all'
+
 export interface ConsentAccount extends PatientAccount {
   /** The wallet's account that signs. */
   readonly relation: number
@@ -33,7 +36,7 @@ export interface ConsentAccount extends PatientAccount {
 
 export interface Patient {
   readonly person: Person
-  /** One account, or all with `--all-hospitals`. */
+  /** The accounts to act on. */
   readonly accounts: readonly ConsentAccount[]
   /** Every account of this patient that the wallet has. */
   readonly known: readonly ConsentAccount[]
@@ -107,13 +110,15 @@ export async function withPatient(
   options: AccountsOptions,
   command: Command,
   use: (patient: Patient) => Promise<void>,
+  byDefault: DefaultScope = 'first',
 ): Promise<void> {
-  const isWide = options.allHospitals === true || options.for !== undefined
+  const isAllByDefault = byDefault === 'all' && !isRelationGiven(command)
+  const isWide = options.allHospitals === true || options.for !== undefined || isAllByDefault
   const person = await (isWide ? openWholeWallet : openPerson)(options)
   try {
     const chosen = await (options.for === undefined
-      ? chooseOwn(person, options, command)
-      : chooseWard(person, options.for, options))
+      ? chooseOwn(person, options, command, isAllByDefault)
+      : chooseWard(person, options.for, options, isAllByDefault))
     const counts = chosen.known.map(({ tags }) => tags?.meanings().length)
     await use({ ...chosen, person, remember: () => remember(chosen.known, counts, options) })
   } finally {
@@ -127,10 +132,11 @@ async function chooseOwn(
   { client, wallet, relation }: Person,
   { allHospitals }: AccountsOptions,
   command: Command,
+  isAllByDefault: boolean,
 ): Promise<Chosen> {
   const [known, { holder }] = [ownAccountsOf(wallet), wallet]
   const at = (index: number): ConsentAccount => known.find((each) => each.relation === index)!
-  if (allHospitals !== true) {
+  if (allHospitals !== true && !(isAllByDefault && known.length > 1)) {
     const isOneOfSeveral = known.length > 1 && !isRelationGiven(command)
     return { accounts: [at(relation)], known, holder, isOneOfSeveral }
   }
@@ -143,9 +149,10 @@ async function chooseWard(
   person: Person,
   text: string,
   { allHospitals }: AccountsOptions,
+  isAllByDefault: boolean,
 ): Promise<Chosen> {
   const { named, known } = await wardAccountsOf(person, text)
-  const accounts = allHospitals === true ? known : named.slice(0, 1)
+  const accounts = allHospitals === true ? known : isAllByDefault ? named : named.slice(0, 1)
   return { accounts, known, holder: undefined, isOneOfSeveral: named.length > accounts.length }
 }
 
@@ -165,6 +172,18 @@ async function remember(
       }
     }
   })
+}
+
+/** For a command that acts at all hospitals by default: warns if the user chose only `at`. */
+export async function scopeWarnings(
+  { person, accounts, known }: Patient,
+  at: ConsentAccount,
+  command: Command,
+): Promise<string[]> {
+  const isChosen = isRelationGiven(command) || command.opts().for !== undefined
+  if (!isChosen || accounts.length !== 1 || known.length === 1) return []
+  const name = await hospitalName(person.client, at.member)
+  return [`this covers only the account at ${name}; nothing changes at the other hospitals`]
 }
 
 export type ListedAccount = ConsentAccount & AccountConsents

@@ -25,7 +25,10 @@ const second = await openInstitution(
   readFileSync(join(folder, 'passphrase'), 'utf8').trim(),
 )
 t.teardown(() => second.close())
-const line = new CommandLine(directory, { STELE_PASSPHRASE: 'secret' })
+const line = new CommandLine(directory, {
+  STELE_PASSPHRASE: 'secret',
+  STELE_CONTEXTS: join(directory, 'contexts.json'),
+})
 t.teardown(() => line.stop())
 const nodes = ['--genesis', network.genesis, '--rpc', ...network.nodes.map(({ rpc }) => rpc)]
 
@@ -181,19 +184,19 @@ t.test('refusals hold at all hospitals, win over grants, and can name a group', 
   const args = ['deny', '--account', 'lee', '--all-hospitals', '--json']
   const [id] = JSON.parse((await bo.consent(...args)).stdout).accounts[0].consents
   await bo.consent(...args)
-  await bo.consent('deny', '--topic', 'hiv', '--data-until', '2019-06', '--all-hospitals')
+  await bo.consent('deny', '--topic', 'hiv', '--data-until', '2019-06')
   t.equal((await list()).length, 4)
   const granted = await bo.consent('grant', '--account', 'lee', ...TREAT)
   t.match(granted.stderr, `opens nothing while an earlier refusal stands (directive ${id})`)
   t.equal(await reads(lee, bo), 'denied')
 
-  await bo.consent('amend', (await list())[0].id, '--topic', 'genetics', '--all-hospitals')
+  await bo.consent('amend', (await list())[0].id, '--topic', 'genetics')
   t.match((await bo.consent('revoke', id, '--all-hospitals')).stderr, 'what it refused is now')
   const left = (await list()).filter(({ status }) => status === 'active')
   t.same(
     left.map(({ meaning }) => meaning),
     [1, 2].map(() => [
-      'Nobody may access data dated up to 2019-06-30 and about genetics, for any purpose, until it is revoked.',
+      'Nobody may access data about genetics and dated up to 2019-06-30, for any purpose, until it is revoked.',
     ]),
   )
   t.equal(await reads(lee, bo), 'bo new old')
@@ -212,6 +215,37 @@ t.test('refusals hold at all hospitals, win over grants, and can name a group', 
   t.equal(await reads(lee, bo), '')
   t.match(JSON.parse((await bo.consent('list', '--json')).stdout), [{ status: 'revoked' }])
   t.match(await bo.attempt('consent', 'deny'), { code: 2, stderr: /--everything/ })
+})
+
+t.test('one hospital can be chosen, and a read by name is decided at each', async (t) => {
+  const gil = await patientWithChart('gil', { at: [hospital, second] })
+  const grant = (...args) => gil.consent('grant', '--account', 'rao', ...TREAT, ...args)
+  const first = await grant()
+  const other = await grant('--relation', '1', '--type', 'Observation')
+  const partly = await gil.attempt('consent', 'amend', first.id, '--days', '9', '--json')
+  t.match(partly, { code: 5, stderr: `keeps other terms, under ${other.id}` })
+  t.match(JSON.parse(partly.stdout), { consent: first.id, complete: false, unamended: [other.id] })
+  const one = await gil.consent('deny', '--account', 'rao', '--relation', '1')
+  t.match(one, { id: /^[0-9a-f]{64}$/, stderr: /warning: this covers only the account at/ })
+
+  for (const args of [
+    ['set', 'test', ...nodes],
+    ['add', 'gil', '--wallet', gil.file, '--context', 'test'],
+  ])
+    t.match(await line.run('context', ...args), { code: 0 })
+  t.teardown(() => line.run('context', 'delete', 'test'))
+  const chart = () => rao.attempt('chart', 'gil', '--reason', 'visit', '--context', 'test')
+  t.match(await chart(), { code: 5, stderr: /nothing from .*CLIENT_ACCESS_DENIED/ })
+  await gil.consent('deny', '--account', 'rao')
+  t.match(await chart(), { code: 1, stderr: /CLIENT_ACCESS_DENIED/ })
+  const decisions = async (relation) => {
+    const client = stele.createClient({ chain, transport, account: gil.wallet.account(relation) })
+    const trail = () => stele.listAudit(client)
+    const { entries } = await eventually(trail, (each) => each.entries.length >= 2)
+    return entries.map(({ decision }) => decision.decision).sort()
+  }
+  t.same(await decisions(0), ['deny', 'permit'])
+  t.same(await decisions(1), ['deny', 'deny'])
 })
 
 t.test('a FHIR Consent is imported once, for its own patient, and comes back whole', async (t) => {
