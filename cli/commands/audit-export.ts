@@ -9,6 +9,7 @@ import { AUDIT_FORMATS, formatAudit } from '../../client/audit/format.ts'
 import type { AuditFormat } from '../../client/audit/format.ts'
 import { accountingStart } from '../../client/audit/trail-range.ts'
 import { ownAccounts } from '../../client/charts/own-accounts.ts'
+import { provenAccount } from '../../client/charts/sources.ts'
 import { openNewFile } from '../../datasets/anonymize/new-file.ts'
 import { mustBeWritable } from '../../host/files.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
@@ -60,7 +61,7 @@ export function registerExport(audit: Command): void {
     )
     .option(
       '--subject <patient>',
-      "the patient's name or account id (default: your own account)",
+      "the patient's name or account id (default for a patient: their own account)",
       ownAccountId,
     )
     .addOption(
@@ -91,6 +92,8 @@ async function run(options: ExportCommandOptions, command: Command): Promise<voi
   const range = rangeOf(options, accountingStart(Date.now()))
   if (out !== '-') mustBeWritable(out)
   const person = await openPerson(options)
+  const isChosen = options.subject ?? options.allPatients ?? options.allHospitals
+  if (isChosen === undefined) await refuseAuditor(person)
 
   const said = new Set<string>()
   let [count, complete] = [0, true]
@@ -126,12 +129,20 @@ async function run(options: ExportCommandOptions, command: Command): Promise<voi
 
   if (!complete) process.exitCode = EXIT.incomplete
   const hasOthers = person.wallet.relations.filter(({ account }) => account).length > 1
-  const isChosen = options.subject ?? options.allPatients ?? options.allHospitals
   if (hasOthers && isChosen === undefined && !isRelationGiven(command))
     say('note: this is the trail of your first account only; --all-hospitals exports them all')
   if (out === '-') return
   if (options.json === true) printJson({ out, format, count, complete })
   else print(`wrote ${counted(count, format === 'csv' ? 'disclosure' : 'audit event')} to ${out}`)
+}
+
+/** An auditor's own trail is empty, and its export would pass for a report of no disclosures. */
+async function refuseAuditor({ client }: Person): Promise<void> {
+  if ((await provenAccount(client, client.signer().id, {})).kind !== 'auditor') return
+  await client.transport.close()
+  const message =
+    'an auditor must choose whose trail to export: --subject PATIENT or --all-patients'
+  throw new SteleError({ code: 'USAGE_CHOICE', message })
 }
 
 async function* trailsOf(

@@ -19,7 +19,8 @@ import { findRequest, requestPrefix } from '../support/find-request.ts'
 import { print, printJson, say, suggest } from '../support/output.ts'
 import { ownAccountId } from '../support/references.ts'
 import { hospitalName, isRelationGiven } from '../support/patient-accounts.ts'
-import { ownAccounts } from '../../client/charts/own-accounts.ts'
+import { attempt, ownAccounts } from '../../client/charts/own-accounts.ts'
+import { provenAccount } from '../../client/charts/sources.ts'
 import { mustBeWritable } from '../../host/files.ts'
 import { findWards, forOption } from '../support/wards.ts'
 import { registerExport } from './audit-export.ts'
@@ -75,6 +76,7 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
     if (options.json === true) json.push(...entries.map((entry) => ({ ...entryJson(entry), ...(request !== undefined && { records: entry.records }), ...(hospital !== undefined && { relation, hospital }) })))
     else if (entries.length === 0) print('no access requests')
     else print(entries.map(request === undefined ? entryText : openedEntryText).join('\n\n'))
+    if (entries.length === 0 && subject === undefined && !allHospitals) await hintToAuditor(client)
     const chosen = options.for !== undefined ? ` --for ${toHex(subject!).slice(0, 12)}` : hospital === undefined ? '' : ` --relation ${hospital}`
     if (next !== undefined) say(`there are older entries: see them with --to ${next}${chosen}`)
     else if (request === undefined && entries.length > 0) suggest(`see the records of an entry with --request ID${chosen}, and its reasons with \`stele access explain ID\``)
@@ -83,6 +85,12 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
   if (options.json === true) printJson(json)
   const isOneOfSeveral = !allHospitals && (options.subject ?? options.for) === undefined && wallet.relations.filter(({ account }) => account !== undefined).length > 1
   if (isOneOfSeveral && !isRelationGiven(command)) say('note: this is the trail of your first account only; --all-hospitals shows them all')
+}
+
+/** The trail is already shown, so a lookup that fails costs only the hint. */
+async function hintToAuditor(client: Client): Promise<void> {
+  const own = await attempt(() => provenAccount(client, client.signer().id, {}), { attempts: 1 })
+  if (!(own instanceof SteleError) && own.kind === 'auditor') say('note: this is the trail of your own account; name a patient with --subject, or use `stele audit export --all-patients`')
 }
 
 /** Reads one account's trail, warns of what is missing in it, and saves its receipts if asked to. */

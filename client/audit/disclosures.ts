@@ -38,7 +38,8 @@ export function disclosureOf(entry: ExportedEntry): Disclosure | undefined {
     description: descriptionOf(entry),
     purpose: PURPOSE_WORDS[decision.purpose],
     purpose_code: decision.purpose,
-    capacity,
+    // The ledger's `self` means for oneself, but here it would read as the patient.
+    capacity: capacity === 'self' ? 'direct' : capacity,
     stated_reason: statedReasonOf(entry),
     recipient_account: toHex(decision.requester),
     patient_account: toHex(decision.subject),

@@ -125,7 +125,7 @@ t.test('the accounting has only what was opened to someone else', async (t) => {
         'Dr Rao, physician at Lakeside Clinic, read 3 records (2 test results, 1 condition) for treatment.',
       purpose: 'treatment',
       purpose_code: 'TREAT',
-      capacity: 'self',
+      capacity: 'direct',
       stated_reason: 'follow-up',
       recipient_account: toHex(DOCTOR),
       patient_account: toHex(PATIENT),

@@ -154,6 +154,14 @@ await t.test('an auditor exports one patient or the institution, within dates', 
   t.same(await outcomes(okafor, '--all-patients', '--requester', toHex(rao.id)), ['0', '4'])
   t.same(await outcomes(okafor, '--subject', toHex(ben.id)), ['4'])
   t.same(await outcomes(stranger, '--all-patients'), [])
+  const unchosen = await commands.run('audit', 'export', ...okafor.as, '--out', 'nobody.csv')
+  t.match(unchosen, { code: 2, stderr: /--subject PATIENT or --all-patients/ })
+  t.throws(() => read('nobody.csv'), { code: 'ENOENT' })
+  t.match(await commands.run('audit', ...okafor.as), {
+    code: 0,
+    stdout: /^no access requests\n$/,
+    stderr: /name a patient with --subject/,
+  })
   t.match(await commands.run('audit', 'export', ...stranger.as, '--subject', toHex(ana.id)), {
     code: 1,
     stdout: /^$/,
