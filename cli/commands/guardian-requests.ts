@@ -80,7 +80,7 @@ export function registerNewKeys(parent: Command, name: 'recover' | 'handover'): 
         const wards = await requestedOf(person, all, requested)
         const keysOf = ({ member }: Ward): RequestedKeys =>
           requested.find((each) => each.member === member)!
-        for (const ward of wards) await compareKeys(person, ward, keysOf(ward), options)
+        for (const ward of wards) await compareKeys(person, ward, keysOf(ward), requested, options)
         const outcomes = await atWards(person, wards, (signer, ward) =>
           startPetition(signer, { subject: ward.account, aim, keys: keysOf(ward) }),
         )
@@ -144,11 +144,18 @@ async function compareKeys(
   { client }: Person,
   { label, member }: Ward,
   keys: { readonly fingerprint: string },
+  all: readonly { readonly member: number; readonly fingerprint: string | null }[],
   { fingerprint: heard }: RequestOptions,
 ): Promise<void> {
   const hospital = await hospitalName(client, member)
   if (heard !== undefined) {
     if (heard.includes(keys.fingerprint)) return
+    const isForAnother = (digits: string): boolean =>
+      all.some((each) => each.member !== member && each.fingerprint === digits)
+    if (heard.every(isForAnother))
+      throw usage(
+        `the fingerprint for ${hospital} is missing, so nothing was approved; ask the patient to read out one for each hospital, and give them all after --fingerprint`,
+      )
     throw clientError('CLIENT_FINGERPRINT_DIFFERS', { details: { hospital } })
   }
   say(`This gives the account of ${label} at ${hospital} to the keys ${keys.fingerprint}.`)
@@ -187,9 +194,13 @@ async function chooseToApprove(
   const open = all.filter(({ petition }) => petition.open)
   if (ids.length > 0) {
     const named = ids.map((id) => byPrefix(all, id))
+    const keys = named.map(({ member, petition }) => ({
+      member,
+      fingerprint: petition.fingerprint,
+    }))
     for (const each of named) {
       const { fingerprint: shown } = each.petition
-      if (shown !== null) await compareKeys(person, each, { fingerprint: shown }, options)
+      if (shown !== null) await compareKeys(person, each, { fingerprint: shown }, keys, options)
     }
     return named
   }

@@ -109,7 +109,10 @@ many yes votes as finality needs nodes: 2 of 3, 3 of 4, 4 of 5.`,
       `
 Examples:
   stele policy show --proposal 6b1f --config lake-clinic/custodian.yaml
-  stele policy vote 6b1f --config lake-clinic/custodian.yaml --governance governance.json`,
+  stele policy vote 6b1f --config lake-clinic/custodian.yaml --governance governance.json
+
+On a \`stele up\` network, each member's governance.json is beside its custodian.yaml, in the data
+folder that \`stele up\` prints. \`stele up --json\` gives the path as \`governance\`.`,
     )
     .action((prefix: string, options: VoteOptions) =>
       asInstitution(options, (institution) => vote(institution, prefix, options)),

@@ -182,6 +182,7 @@ async function finish(
       say(
         'note: clinicians no longer find you by name; to restore that, run this again with --name',
       )
+    say(`if a context names the old wallet: stele context add NAME --wallet ${options.wallet}`)
     say('check what the old wallet has granted: stele consent list --all-hospitals')
   } finally {
     await nodes.transport.close()

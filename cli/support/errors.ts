@@ -9,7 +9,7 @@ export const COMMAND_ERRORS = {
   EMERGENCY_DENIED: 'Break-glass opened nothing. The patient may have opted out or excluded you, or the policy may forbid it; the ledger does not say which. The attempt is still reviewed.',
   USAGE_PATIENT: 'The name matches none of your patients, or more than one. `stele patients` lists them, each with an id that you can give instead.',
   USAGE_CHOICE: 'Options conflict, or a required one is missing. See --help for this command.',
-  USAGE_NOT_CONFIRMED: 'The step cannot be undone and was not confirmed, so nothing was done. Confirm it at a terminal, or add --yes.',
+  USAGE_NOT_CONFIRMED: 'The step cannot be undone and was not confirmed, so nothing was done. Confirm it at a terminal, or use the option that the message names.',
   USAGE_CONTEXT: 'The saved context does not fit this command. `stele context list` shows the contexts, and `stele context show` who can act in one. `stele up` and `stele context set` save a new one.',
   USAGE_NAME_UNKNOWN: 'Nothing matches this name or id prefix, so nothing was done. Check the spelling, or give the full id. See docs/contexts.md#names-and-id-prefixes.',
   USAGE_NAME_AMBIGUOUS: 'Several things match, so nothing was done. Give more of the name or the id. Write NAME@MEMBER for a person\'s account at one institution.',

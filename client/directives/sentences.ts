@@ -67,8 +67,19 @@ function listed(items: readonly string[], word: 'and' | 'or'): string {
 export function describeConsent(terms: DirectiveTerms, wording: Wording): string[] {
   const { rules, active, exclusive } = terms
   const known = { ...wording, tags: wording.tags && withCommonMeanings(wording.tags) }
+  // "They" is clear only while the root alone names anyone.
+  const isTheyClear = rules.every(({ actors }, at) => actors.length > 0 === (at === 0))
+  const actorsAt = (at: number): Rule['actors'] =>
+    at === 0 || rules[at]!.actors.length > 0 ? rules[at]!.actors : actorsAt(rules[at]!.parent)
+  const subjectOf = (at: number): string | undefined =>
+    at > 0 && isTheyClear
+      ? 'they'
+      : listed(
+          actorsAt(at).map((actor) => actorWords(actor, known)),
+          'and',
+        ) || undefined
   const linesOf = (position: number, depth: number): string[] => [
-    '  '.repeat(depth) + sentenceOf(rules[position]!, depth === 0, known),
+    '  '.repeat(depth) + sentenceOf(rules[position]!, subjectOf(position), depth === 0, known),
     ...rules.flatMap(({ parent }, at) =>
       at > 0 && parent === position ? linesOf(at, depth + 1) : [],
     ),
@@ -82,13 +93,18 @@ export function describeConsent(terms: DirectiveTerms, wording: Wording): string
   ].map((line) => line.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, ' '))
 }
 
-function sentenceOf(rule: Rule, isRoot: boolean, wording: Wording): string {
+/** Without a subject, the rule is about everyone. */
+function sentenceOf(
+  rule: Rule,
+  subject: string | undefined,
+  isRoot: boolean,
+  wording: Wording,
+): string {
   const isPermit = rule.effect === 'permit'
   const joiner = isPermit ? 'and' : 'or'
-  const actors = rule.actors.map((actor) => actorWords(actor, wording))
   const may = isPermit ? 'may' : 'may not'
-  const anyone = isRoot ? (isPermit ? 'Anyone may' : 'Nobody may') : `they ${may}`
-  const who = actors.length > 0 ? `${listed(actors, 'and')} ${may}` : anyone
+  const anyone = isPermit ? 'anyone may' : 'nobody may'
+  const who = subject === undefined ? anyone : `${subject} ${may}`
   const verbs = rule.actions.map((action) => (action === 'append' ? 'append to' : action))
   const limits = conditionsOf(rule).map((each) => conditionWords(each, wording))
   const all = isRoot ? (isPermit ? 'data of every kind and level' : 'any data') : 'this data'

@@ -58,6 +58,16 @@ t.test('an amendment keeps the other end of the data period, and earlier excepti
   t.throws(() => compile({ ...hiv, dataFrom: '2020-02-30' }), { details: { field: 'dataFrom' } })
 })
 
+t.test('an exception says whom it binds if "they" could mean someone else', async (t) => {
+  const exceptions = [
+    { effect: 'permit', actors: [{ role: 'nurse' }], confidentialityMax: 'R' },
+    { effect: 'deny', topics: ['hiv'] },
+  ]
+  const last = (root) => describeConsent(compile({ ...root, exceptions }), { tags }).at(-1)
+  t.equal(last(PERMIT), '  But staff of member 2 may not access data about HIV.')
+  t.equal(last({ effect: 'permit' }), '  But nobody may access data about HIV.')
+})
+
 t.test('sentences admit unknown tags, and keep control characters out', async (t) => {
   const terms = compile({ effect: 'deny', actors: [{ account: bytes(4) }], codes: [HB] })
   const nameOf = () => 'Dr X\nAnyone may'

@@ -215,6 +215,8 @@ t.test('guardians give the accounts of a lost wallet to a new one', async (t) =>
   t.match(await run(ben, ...recover, ...fresh.request), refusal(/USAGE_NOT_CONFIRMED/, 2))
   const misheard = await run(ben, ...recover, ...fresh.request, '--fingerprint', WRONG)
   t.match(misheard, refusal(/CLIENT_FINGERPRINT_DIFFERS/))
+  const onlyOne = await run(ben, ...recover, ...fresh.request, ...fresh.heard.slice(0, 2))
+  t.match(onlyOne, refusal(/the fingerprint for .* is missing/, 2))
   t.match(await run(ben, ...recover, '--request', 'pass'), refusal(/CLIENT_KEY_REQUEST_INVALID/))
   await ok(ben, ...recover, '--request', fresh.made.request, ...fresh.heard)
   const alone = await run(ben, 'guardian', 'complete', '--for', 'ana')
