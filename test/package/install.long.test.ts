@@ -65,7 +65,10 @@ t.test('installed from a tarball', async (t) => {
   t.strictSame(paths.filter((path) => !/^dist\/|^docs\/.*\.md$/.test(path)).sort(), [
     'LICENSE',
     'README.md',
+    'docs/policy.cedarschema',
     'examples/patient.json',
+    'examples/policy/psychiatry.cases.yaml',
+    'examples/policy/psychiatry.cedar',
     'node/stele',
     'package.json',
   ])
