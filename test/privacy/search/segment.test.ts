@@ -109,6 +109,10 @@ t.test('terms are found however they are spelled, and malformed ones are refused
     ['code', 'a\0b'],
     ['identifier', '4711'],
   ]) {
-    t.throws(() => parseTerm(field, text), { code: 'SEARCH_TERM_INVALID' }, `${field} ${text}`)
+    t.throws(
+      () => parseTerm(field, text),
+      { code: 'SEARCH_TERM_INVALID' },
+      JSON.stringify([field, text]),
+    )
   }
 })
