@@ -2,11 +2,9 @@
 import { encodeActivity } from '../../primitives/access-alerts.ts'
 import type { Activity } from '../../primitives/access-alerts.ts'
 import { equalBytes, u32Bytes } from '../../primitives/bytes.ts'
-import { decisionEvent } from '../../primitives/calls/access.ts'
-import { decode } from '../../primitives/codec.ts'
 import { custodianMember } from '../charts/read.ts'
 import { accounts } from '../identity/accounts.ts'
-import type { IndexedEvent, IndexRow } from '../runtime/contract.ts'
+import type { IndexRow } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 
 /** None for a patient's own requests, or if the subject is not a patient. */
@@ -16,10 +14,4 @@ export function activityRows(activity: Activity, reader: Reader): IndexRow[] {
   if (subject?.kind !== 'patient') return []
   const owner = u32Bytes(custodianMember(reader, subject.member))
   return [{ index: 'activityByCustodian', owner, value: encodeActivity(activity) }]
-}
-
-export function decisionActivity({ name, data, timeMs }: IndexedEvent, reader: Reader): IndexRow[] {
-  if (name !== 'decision') return []
-  const { decision: act, requester, subject } = decode(decisionEvent, data)
-  return activityRows({ act, timeMs: Number(timeMs), requester, subject }, reader)
 }

@@ -96,7 +96,7 @@ function grantsJudge(
     .filter(({ id, terms }) => coversUse(terms, { ...use, timeMs }) && mayRestOn(id))
     .sort(byPreference)
   if (grants.length === 0) return undefined
-  charge?.(grants.flatMap(({ terms }) => terms.requires.flat()).length)
+  for (const { terms } of grants) for (const group of terms.requires) charge?.(group.length)
   const match = entryMatcher(grants)
   const verdictOf = memoize((grant: Basis | undefined): Verdict => {
     if (grant === undefined) return NO_CONSENT

@@ -29,8 +29,9 @@ export function entryMatcher(
 ): (items: readonly Labelled[]) => Basis | undefined {
   const bitsByTag = new Map<string, bigint>()
   let withoutGroup = 0n
+  const hasTags = consents.some(({ terms }) => terms.requires.length > 0)
   consents.forEach(({ terms }, number) => {
-    for (let group = 0; group < GROUPS; group++) {
+    for (let group = 0; hasTags && group < GROUPS; group++) {
       const bit = 1n << (BigInt(group) * LANE_BITS + BigInt(number))
       const tags = terms.requires[group]
       if (tags === undefined) withoutGroup |= bit
@@ -58,7 +59,7 @@ export function entryMatcher(
 
   const covering = ({ labels, at }: Labelled): bigint => {
     let bits = byFlags(labels.flags[at]!)
-    if (bitsByTag.size === 0 || bits === 0n) return bits
+    if (!hasTags || bits === 0n) return bits
     const tagBits = byIndex(labels)
     let met = withoutGroup
     for (const index of labels.indexes[at]!) {

@@ -1,6 +1,7 @@
 /** What nodes index about access decisions. */
 import { u32Bytes } from '../../primitives/bytes.ts'
 import { decisionEvent } from '../../primitives/calls/access.ts'
+import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { decode } from '../../primitives/codec.ts'
 import { versions } from '../records/tables.ts'
 import type { IndexedEvent, IndexRow } from '../runtime/contract.ts'
@@ -8,8 +9,15 @@ import type { Reader } from '../runtime/table.ts'
 
 /** Lists each decision by subject and by requester, and each permit by the record's custodians. */
 export function indexRows({ name, data }: IndexedEvent, reader: Reader): IndexRow[] {
-  if (name !== 'decision') return []
-  const { subject, requester, decision, record, version } = decode(decisionEvent, data)
+  return name === 'decision' ? decisionRows(decode(decisionEvent, data), data, reader) : []
+}
+
+/** `data` is the encoding of the decision. */
+export function decisionRows(
+  { subject, requester, decision, record, version }: DecisionEvent,
+  data: Uint8Array,
+  reader: Reader,
+): IndexRow[] {
   const rows: IndexRow[] = [
     { index: 'auditBySubject', owner: subject, value: data },
     { index: 'auditByRequester', owner: requester, value: data },

@@ -3,16 +3,17 @@
  * the same `decision` event as in version 1, so there is one audit trail.
  */
 import { concatBytes } from '../../primitives/bytes.ts'
-import { accessCalls } from '../../primitives/calls/access.ts'
+import { accessCalls, decisionEvent } from '../../primitives/calls/access.ts'
 import type { AccessRequest } from '../../primitives/calls/access.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
 import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
+import { decode } from '../../primitives/codec.ts'
 import { readChart } from '../charts/read.ts'
 import { call, defineContract, pass, refuserOf, sourcesOf } from '../runtime/contract.ts'
 import type { IndexedEvent, IndexRow } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
-import { decisionActivity } from './activity.ts'
+import { activityRows } from './activity.ts'
 import { decideUse, isAuthority } from './authority.ts'
 import { grantOf, permitEnd, permittedEntries } from './chart-decision.ts'
 import type { Grant } from './chart-decision.ts'
@@ -22,7 +23,7 @@ import { emitDecision, emitOpened } from './events.ts'
 import type { Outcome } from './events.ts'
 import { explain } from './explain.ts'
 import type { Reasons } from './explain.ts'
-import { indexRows as decisionRows } from './queries.ts'
+import { decisionRows } from './queries.ts'
 import { decideRecord } from './record-decision.ts'
 import { requestHit } from './request-hit.ts'
 import type { Verdict } from './verdict.ts'
@@ -95,10 +96,16 @@ const requestChart = call<ChartRequest, Decided>({
 })
 
 /** What a decision opened is listed under its request, where it outlasts a pruned block. */
-function indexRows(event: IndexedEvent, reader: Reader): IndexRow[] {
-  if (event.name !== 'opened')
-    return [...decisionRows(event, reader), ...decisionActivity(event, reader)]
-  return [{ index: 'openedByRequest', owner: event.transactionId, value: event.data }]
+function indexRows(
+  { name, data, transactionId, timeMs }: IndexedEvent,
+  reader: Reader,
+): IndexRow[] {
+  if (name === 'opened') return [{ index: 'openedByRequest', owner: transactionId, value: data }]
+  if (name !== 'decision') return []
+  const decision = decode(decisionEvent, data)
+  const { decision: act, requester, subject } = decision
+  const activity = { act, timeMs: Number(timeMs), requester, subject }
+  return [...decisionRows(decision, data, reader), ...activityRows(activity, reader)]
 }
 
 export const accessV2 = defineContract({
