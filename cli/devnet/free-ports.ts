@@ -11,8 +11,10 @@ const ATTEMPTS_MAX = 200
 export async function freePorts(count: number): Promise<number[]> {
   const servers: Server[] = []
   try {
+    // Consecutive ports: two programs that choose at the same time then collide far less often.
+    const first = randomInt(RANGE.from, RANGE.to - ATTEMPTS_MAX - count)
     for (let attempt = 0; servers.length < count; attempt++) {
-      const server = await maybeListen(randomInt(RANGE.from, RANGE.to))
+      const server = await maybeListen(first + attempt)
       if (server !== undefined) servers.push(server)
       else if (attempt >= ATTEMPTS_MAX) throw new SteleError({ code: 'DEV_PORT_IN_USE', message: 'no free ports are left', details: RANGE })
     }

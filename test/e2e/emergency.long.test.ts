@@ -20,7 +20,7 @@ const SLOW = { timeout: 280_000 }
 const folder = shortFolder(t)
 const env = { STELE_CONTEXTS: join(folder, 'contexts.json'), NO_COLOR: '1' }
 const up = startUp(t, ['--data', join(folder, 'data'), '--json'], env)
-const { people, nodes } = JSON.parse(await up.printed(/\n/))
+const { people, nodes } = JSON.parse(await up.printed(/"people".*\n/))
 const cli = new CommandLine(folder, env)
 t.teardown(() => cli.stop())
 
