@@ -107,7 +107,9 @@ export function register(program: Command): void {
 
 async function run(options: SearchCommandOptions): Promise<void> {
   const { since, until, purpose, hospital: hospitals, limit, after, out } = options
-  const where = FIELDS.flatMap((field) => (options[field] ?? []).map((any) => ({ [field]: any })))
+  const where = FIELDS.flatMap((field) =>
+    (options[field] ?? []).map((values) => ({ [field]: values })),
+  )
   // A search costs budget and stays on the ledger, so what can fail here is checked before it.
   if (where.length === 0 && (since ?? until) === undefined) {
     const message = 'give at least one of --code, --type, --category, --since and --until'

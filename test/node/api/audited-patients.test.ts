@@ -25,21 +25,21 @@ const world = { view: () => assembly.state, rows: () => db.view() }
 const auditor = { account: toHex(staff[0]), kind: 'auditor', member: 1 }
 
 async function decide(subject, height) {
-  const any = bytes32('any')
+  const filler = bytes32('filler')
   const value = encode(decisionEvent, {
-    request: any,
-    requester: any,
+    request: filler,
+    requester: filler,
     subject,
-    record: any,
+    record: filler,
     version: 0,
     sections: [0],
     action: 'read',
     purpose: 'TREAT',
     decision: 'deny',
-    basis: any,
+    basis: filler,
     until: BigInt(1000 * height),
-    readerKey: any,
-    detailsHash: any,
+    readerKey: filler,
+    detailsHash: filler,
   })
   const row = orderedWrite('auditBySubject', subject, { height, position: 0, ordinal: 0 }, value)
   await db.write([indexOperation(row)], { sync: false })
