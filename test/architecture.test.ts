@@ -133,7 +133,10 @@ t.test('primitives, privacy and client run in a browser: no module of Node, no n
 const HOMES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^classic-level$/, ['state']],
   [/^(?:libp2p|@libp2p\/.*|@chainsafe\/libp2p-noise|@multiformats\/.*)$/, ['p2p']],
-  [/^(?:fastify|@fastify\/.*|prom-client)$/, ['rpc']],
+  [/^(?:fastify|@fastify\/.*|prom-client)$/, ['rpc', 'gateway']],
+  [/^(?:@medplum\/.*|saxes|ajv.*)$/, ['interop']],
+  [/^jose$/, ['gateway']],
+  [/^(?:preact|stele)(?:\/.*)?$/, ['portal']],
   [/^uqr$/, ['client']],
   [/^(?:csv-parse|read-excel-file|fflate)(?:\/.*)?$/, ['interop']],
   [/^@cedar-policy\//, ['cedar']],
@@ -154,6 +157,8 @@ t.test('every package that is imported stands in package.json, production code i
   const outside = imports.filter(({ specifier }) => !/^(?:\.|#|node:)/.test(specifier))
   const wrong = outside.filter(({ from, specifier, typeOnly }) => {
     const name = names(specifier)
+    // The portal ships as a bundle, so its libraries are needed only to build it.
+    if (from.room === 'portal') return name !== 'stele' && !(name in manifest.devDependencies)
     const allowed = name in manifest.dependencies || ((from.room === 'bench' || typeOnly) && (name in manifest.devDependencies || `@types/${name}` in manifest.devDependencies))
     return !allowed
   })

@@ -3,7 +3,7 @@
 const BELOW_NODE = 'host keystore consensus contracts p2p privacy state/* vault/* rpc'
 const RUNTIME_PARTS = `config signatures chain transactions snapshot archive sync membership
   divergence replication verify repair`
-const OUTSIDE_CLI = `${BELOW_NODE} cedar client interop custodian institution datasets node/*`
+const OUTSIDE_CLI = `${BELOW_NODE} cedar client interop custodian institution datasets gateway node/*`
 
 /** A folder of `node/` may import everything below the node, and these folders of `node/`. */
 const inNode = (folders = '') => `${BELOW_NODE} ${folders.replaceAll(/\w+/g, 'node/$&')}`
@@ -26,6 +26,9 @@ const ALLOWED: Record<string, string> = {
   keystore: 'host privacy client',
   custodian: 'host keystore contracts privacy client interop vault vault/disk',
   institution: 'custodian keystore host client interop privacy',
+  gateway: 'institution custodian keystore host client interop privacy',
+  // It imports the SDK by the package's name, like any other application.
+  portal: '',
   datasets: 'host contracts client interop privacy vault/disk',
 
   'state/fs': 'host',
@@ -107,6 +110,7 @@ export const hasRules = (path: string): boolean => folderOf(path) in ALLOWED
 export function mayImport(from: string, target: string, typeOnly: boolean): boolean {
   const [own, other] = [folderOf(from), folderOf(target)]
   if (PUBLIC_PATHS.includes(target)) return false
+  if (own === 'portal') return other === own
   if (own === other || other === 'primitives' || PUBLIC_PATHS.includes(from)) return true
   if (target === DURABLE_WRITES && /^(state|vault)\//.test(own)) return true
   const allowed = `${ALLOWED[own] ?? ''} ${typeOnly ? (ALLOWED_TYPES[own] ?? '') : ''}`.split(/\s+/)

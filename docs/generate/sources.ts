@@ -4,7 +4,7 @@ import { readFile, readdir } from 'node:fs/promises'
 export const ROOT = new URL('../../', import.meta.url)
 
 /** The rooms of the house that hold code (DESIGN §4); a room that does not exist yet is passed over. */
-export const ROOMS = ['primitives', 'consensus', 'contracts', 'cedar', 'privacy', 'p2p', 'state', 'vault', 'rpc', 'host', 'keystore', 'custodian', 'institution', 'datasets', 'node', 'cli', 'client', 'interop', 'examples', 'bench'] as const
+export const ROOMS = ['primitives', 'consensus', 'contracts', 'cedar', 'privacy', 'p2p', 'state', 'vault', 'rpc', 'host', 'keystore', 'custodian', 'institution', 'datasets', 'node', 'cli', 'client', 'interop', 'gateway', 'portal', 'examples', 'bench'] as const
 export type Room = (typeof ROOMS)[number]
 
 export interface Source {
@@ -27,7 +27,7 @@ async function readFolder(folder: string): Promise<Source[]> {
     if (error.code === 'ENOENT') return []
     throw error
   })
-  const wanted = names.filter((name) => name.endsWith('.ts') && !name.endsWith('.d.ts') && !name.includes('node_modules'))
+  const wanted = names.filter((name) => /\.tsx?$/.test(name) && !name.endsWith('.d.ts') && !name.includes('node_modules'))
   return Promise.all(wanted.map(async (name) => {
     const path = `${folder}/${name.replaceAll('\\', '/')}`
     const text = await readFile(new URL(path, ROOT), 'utf8')
