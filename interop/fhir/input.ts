@@ -1,8 +1,9 @@
-/** Streams the resources of several FHIR files: JSON or NDJSON, plain or gzipped. */
+/** Streams the resources of several files, plain or gzipped: FHIR, or a format that is converted. */
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { readValues, withHead } from './json-values.ts'
+import { readOrConvert } from './converters.ts'
+import { withHead } from './json-values.ts'
 import { asList, asObject, asText } from './json.ts'
 import { BUNDLE_LIMITS, unpack, type BundleLimits, type RawResource } from './source.ts'
 import type { Warn } from './warnings.ts'
@@ -50,7 +51,7 @@ export async function* readBatches(
   for (const { name: file, inFolder, open } of files) {
     let [isFhir, reason] = [false, 'it is empty']
     try {
-      for await (const value of readValues(gunzipped(open(), file), file, limits)) {
+      for await (const value of readOrConvert(gunzipped(open(), file), file, { warn, limits })) {
         if (!isFhir && asObject(value.json)?.['resourceType'] === undefined) {
           if (isManifest(value.json)) manifests.set(file, value.json)
           reason = manifests.has(file) ? 'it is the manifest of the export' : 'it is not FHIR'

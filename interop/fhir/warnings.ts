@@ -3,6 +3,7 @@
 export interface ImportWarning {
   readonly kind:
     | 'birth-date'
+    | 'converted'
     | 'deleted'
     | 'duplicate'
     | 'incomplete'
@@ -14,6 +15,7 @@ export interface ImportWarning {
     | 'skipped-file'
     | 'source-error'
     | 'source-notice'
+    | 'unmapped'
   readonly message: string
   readonly file?: string
   readonly line?: number

@@ -1,0 +1,69 @@
+/** Recognizes input in other clinical formats by its content, and reads it as FHIR bundles. */
+import { SteleError } from '../../primitives/error.ts'
+import type { Conversion } from '../conversion.ts'
+import { readValues, withHead } from './json-values.ts'
+import { parseJson, type BundleLimits, type SourceValue } from './source.ts'
+import type { Warn } from './warnings.ts'
+
+export interface Converter {
+  /** Gets at least the first `HEAD_BYTES` of a file. It runs for every file, so keep it cheap. */
+  readonly recognizes: (head: Uint8Array) => boolean
+  /** Gets the whole file. `line` is where a conversion's source starts, if the file has several. */
+  readonly convert: (bytes: Uint8Array) => Promise<Iterable<Conversion & { line?: number }>>
+}
+
+const CONVERTERS: readonly Converter[] = []
+
+const HEAD_BYTES = 16 * 1024
+
+/** A top-level JSON value of a file, or a bundle that a converter made. */
+export interface InputValue extends SourceValue {
+  readonly isConverted?: boolean
+}
+
+/** Throws what `readValues` and the converters throw. */
+export async function* readOrConvert(
+  source: AsyncIterable<Uint8Array>,
+  file: string,
+  { warn, limits }: { readonly warn: Warn; readonly limits: BundleLimits },
+): AsyncGenerator<InputValue> {
+  const chunks = withHead(source, HEAD_BYTES)
+  try {
+    const { value: head, done } = await chunks.next()
+    if (done === true) return
+    const all = (async function* (): AsyncGenerator<Uint8Array> {
+      yield head
+      yield* chunks
+    })()
+    const converter = CONVERTERS.find(({ recognizes }) => recognizes(head))
+    if (converter === undefined) return yield* readValues(all, file, limits)
+    let index = 0
+    for (const conversion of await converter.convert(await readWhole(all, limits))) {
+      const place = { file, line: conversion.line ?? 1 }
+      for (const message of conversion.warnings) warn({ kind: 'converted', message, ...place })
+      if (conversion.unmapped.length > 0) {
+        const message = `kept only in the original: ${conversion.unmapped.join(', ')}`
+        warn({ kind: 'unmapped', message, ...place })
+      }
+      const text = new TextDecoder().decode(conversion.bundle)
+      yield { ...place, text, json: parseJson(text, place), index: index++, isConverted: true }
+    }
+  } finally {
+    await chunks.return(undefined)
+  }
+}
+
+async function readWhole(
+  chunks: AsyncIterable<Uint8Array>,
+  { bundleBytesMax }: BundleLimits,
+): Promise<Uint8Array> {
+  const parts: Uint8Array[] = []
+  let length = 0
+  for await (const chunk of chunks) {
+    parts.push(chunk)
+    if ((length += chunk.length) <= bundleBytesMax) continue
+    const message = 'the file is larger than the limit for conversion to FHIR; split it'
+    throw new SteleError({ code: 'FHIR_TOO_LARGE', message, details: { bundleBytesMax } })
+  }
+  return Buffer.concat(parts)
+}
