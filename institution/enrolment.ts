@@ -25,8 +25,11 @@ export type EnrolledKind = (typeof ENROLLED_KINDS)[number]
 export interface Enrolled { readonly account: Uint8Array; readonly height: number; /** False when this card had been enrolled before. */ readonly isNew: boolean }
 export interface EnrolDesk { readonly member: number; readonly client: Client; readonly door: Pick<CustodianDoorClient, 'enrolment' | 'keepEnrolment' | 'keepRelation'> }
 
+/** Stands in for the card of a patient who has no wallet yet. */
+export interface UnclaimedCard extends Pick<Card, 'sealKey' | 'tagKey'> { readonly id: Uint8Array; readonly account?: never }
+
 /** What a card is known by: its public keys. */
-const cardId = ({ signKey, sealKey }: Card): Uint8Array => sha256(concatBytes(utf8Bytes('stele/card/v1\0'), signKey, sealKey))
+const cardId = (card: Card | UnclaimedCard): Uint8Array => 'id' in card ? card.id : sha256(concatBytes(utf8Bytes('stele/card/v1\0'), card.signKey, card.sealKey))
 
 /** Refusals after which the account of an earlier try cannot come to be any more. */
 const OVER: ReadonlySet<string | undefined> = new Set(['TX_EXPIRED', 'TX_CANCELLED', 'CLIENT_TX_EXPIRED', 'CLIENT_TX_FAILED'])
@@ -37,7 +40,7 @@ const OVER: ReadonlySet<string | undefined> = new Set(['TX_EXPIRED', 'TX_CANCELL
  * A card that names its account is of one who was enrolled long ago: the custodian, restored from a copy without it, gets the tag key back.
  * Throws CUSTODIAN_* (for a patient nothing was sent then), `CARD_ENROLLED` for another kind than before, `CARD_FOREIGN`, CLIENT_*.
  */
-export async function enrol(desk: EnrolDesk, kind: EnrolledKind, card: Card, onForgetful: () => void = () => {}): Promise<Enrolled> {
+export async function enrol(desk: EnrolDesk, kind: EnrolledKind, card: Card | UnclaimedCard, onForgetful: () => void = () => {}): Promise<Enrolled> {
   if (card.account !== undefined) return recognise(desk, kind, card, card.account)
   const { client, door } = desk
   const { chain } = client
@@ -46,8 +49,11 @@ export async function enrol(desk: EnrolDesk, kind: EnrolledKind, card: Card, onF
   if (memory === undefined) onForgetful()
   const earlier = memory?.transaction === undefined ? undefined : await finish(client, decodeTransaction(memory.transaction, chain.id), kind)
   if (earlier !== undefined) return earlier
-  const { signKey, sealKey, tagKey } = card
-  const transaction = buildTransaction({ chain: chain.id, account: client.signer(), contract: 'identity', call: 'enroll', args: { kind, signKey, sealKey } }, client)
+  const { sealKey, tagKey } = card
+  const from = { chain: chain.id, account: client.signer(), contract: 'identity' } as const
+  const transaction = 'id' in card
+    ? buildTransaction({ ...from, call: 'enrollUnclaimed', args: { sealKey } }, client)
+    : buildTransaction({ ...from, call: 'enroll', args: { kind, signKey: card.signKey, sealKey } }, client)
   if (memory !== undefined) await door.keepEnrolment({ card: id, account: transaction.id, transaction: transaction.bytes, tagKey: kind === 'patient' ? tagKey : null })
   return { ...await send(client, transaction), isNew: true }
 }
@@ -60,7 +66,7 @@ export async function enrol(desk: EnrolDesk, kind: EnrolledKind, card: Card, onF
  */
 export async function enrolPatient(
   desk: EnrolDesk & { readonly door: Pick<CustodianDoorClient, 'claimIdentity' | 'reviews' | 'identity'> },
-  card: Card,
+  card: Card | UnclaimedCard,
   identity: PatientIdentity,
   samePerson: boolean,
 ): Promise<Enrolled & { readonly elsewhere: CheckResult }> {
@@ -118,7 +124,7 @@ async function recall(door: EnrolDesk['door'], card: Uint8Array, kind: EnrolledK
 
 /** The account of an earlier enrolment: as it stands on the ledger, or by sending the same bytes again. Undefined when it never came to be and cannot any more. */
 async function finish(client: Client, transaction: Transaction, kind: EnrolledKind): Promise<Enrolled | undefined> {
-  const before = decode(identityCalls.enroll, transaction.body.args).kind
+  const before = transaction.body.call === 'enrollUnclaimed' ? 'patient' : decode(identityCalls.enroll, transaction.body.args).kind
   try {
     const found = await client.callSigned('identity_account', { account: toHex(transaction.id), consistency: 'linearizable' })
     if (before !== kind) throw enrolledAs(transaction.id, before, kind)

@@ -766,7 +766,7 @@ export interface RpcExplained {
 }
 
 export interface RpcFinding {
-  readonly cause: 'own' | 'directory' | 'custodian-recovery' | 'consent' | 'implicit' | 'break-glass' | 'guardian' | 'representative' | 'refusal' | 'policy' | 'no-consent' | 'restricted' | 'not-in-summary' | 'no-capacity' | 'requester-suspended' | 'subject-suspended' | 'reader-key-in-use' | 'action' | 'not-found'
+  readonly cause: 'own' | 'directory' | 'custodian-recovery' | 'consent' | 'implicit' | 'break-glass' | 'guardian' | 'representative' | 'read-back' | 'refusal' | 'policy' | 'no-consent' | 'restricted' | 'not-in-summary' | 'no-capacity' | 'requester-suspended' | 'subject-suspended' | 'reader-key-in-use' | 'action' | 'not-found'
   readonly consent: {
     /** consent id: the id of the granting transaction */
     readonly id: string

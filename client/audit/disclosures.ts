@@ -30,7 +30,10 @@ export type Disclosure = Readonly<Record<(typeof DISCLOSURE_COLUMNS)[number], st
 export function disclosureOf(entry: ExportedEntry): Disclosure | undefined {
   const { decision, requester, count, source } = entry
   const capacity = capacityOf(entry)
-  const isOwn = equalBytes(decision.requester, decision.subject) || capacity === 'recovery'
+  const isOwn =
+    equalBytes(decision.requester, decision.subject) ||
+    capacity === 'recovery' ||
+    capacity === 'custodian'
   if (decision.decision === 'deny' || count === 0 || isOwn) return undefined
   return {
     date: new Date(timeOf(entry)).toISOString(),

@@ -20,6 +20,7 @@ const BECAUSE: Readonly<Record<Cause, (names: { consent: string; policy: string 
     `the clinician had declared an emergency${consent && `, and ${consent} permits it in emergencies`}`,
   guardian: () => "the guardians' request for emergency access was approved and not vetoed",
   representative: () => "the requester was the patient's legal representative",
+  'read-back': () => 'the institution that stored them was reading them back',
   refusal: ({ consent }) => `${consent} refuses it`,
   policy: ({ policy }) => policy,
   'no-consent': () => 'no consent permits it',

@@ -75,7 +75,8 @@ export function auditSentence(facts: SentenceFacts, viewer: Uint8Array): string 
   if (count === 0) return `${who} ${conjugate('was allowed')} to ${wish}, but no record matched.`
   const records = recordWords(count, facts.records)
   if (isRecovery) return `${who}, as ${whose} custodian, recovered the keys of ${records}.`
-  return `${who} ${conjugate(verb.did)} ${records}${purpose}.`
+  const done = `${who} ${conjugate(verb.did)} ${records}${purpose}.`
+  return capacity === 'custodian' ? `${done} That institution keeps these records.` : done
 }
 
 /** Anyone can name a capacity in a request, so a denial shows it as a claim. */

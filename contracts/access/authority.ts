@@ -2,7 +2,7 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
+import type { Capacity, ChartRequest } from '../../primitives/calls/chart-requests.ts'
 import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
 import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
@@ -11,7 +11,7 @@ import { heads, recoveries } from '../charts/tables.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Account } from '../identity/accounts.ts'
 import { takesPart } from '../membership/members.ts'
-import { asClinician, asFamily, inEmergency } from './capacities.ts'
+import { asClinician, asCustodian, asFamily, inEmergency } from './capacities.ts'
 import type { Judgement } from './capacities.ts'
 import { isUpTo } from './consent-judge.ts'
 import type { DenyReason } from './decision.ts'
@@ -26,6 +26,8 @@ export interface ChartUse extends Pick<
 > {
   readonly requester: Uint8Array
   readonly localPurpose?: Uint8Array | null
+  /** A format 1 record may be another institution's, so it is never read back. */
+  readonly isFormatOne?: boolean
 }
 
 export interface Authority extends Judgement {
@@ -54,6 +56,10 @@ const REASONS: Partial<Record<Verdict['cause'], DenyReason>> = {
 }
 
 export const reasonOf = ({ cause }: Verdict): DenyReason => REASONS[cause] ?? 'CONSENT'
+
+/** A read-back needs no capacity in its request, but its receipt shows it. */
+export const capacityShown = (asked: Capacity, { cause }: Verdict): Capacity =>
+  cause === 'read-back' ? 'custodian' : asked
 
 export const deny = (cause: Verdict['cause']): Denial => ({
   overall: { cause },
@@ -130,9 +136,14 @@ function judgementFor(
   if (capacity === 'recovery') return inRecovery(sources, asked, requester)
   // A stolen wallet must not keep a clinician out in an emergency.
   if (capacity === 'emergency') return inEmergency(sources, asked, subject.suspended, only)
-  if (capacity !== 'self' && capacity !== 'guardian') return deny('no-capacity')
+  if (capacity === 'anonymous') return deny('no-capacity')
   if (subject.suspended) return deny('subject-suspended')
   if (capacity === 'guardian') return asFamily(sources, asked, only)
+
+  const mayReadBack = subject.kind === 'patient' && use.isFormatOne !== true
+  const readBack = mayReadBack ? asCustodian(sources, asked, requester.member, only) : undefined
+  if (readBack !== undefined) return readBack
+  if (capacity === 'custodian') return deny('no-capacity')
 
   const ground = { id: use.subject, until: undefined }
   if (subject.kind === 'institution') {

@@ -1,16 +1,20 @@
-/** What opens another person's chart: consent and policy, an emergency, or being family. */
+/** What opens another person's chart: consent and policy, an emergency, family, or custody. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { Capacity } from '../../primitives/calls/chart-requests.ts'
+import { groupId, READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
 import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
 import { COARSE_CLASSES } from '../../primitives/calls/labels.ts'
 import type { Action } from '../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { LICENCES } from '../../primitives/calls/attributes.ts'
+import { hash } from '../../primitives/hash.ts'
 import { memoize } from '../../primitives/memoize.ts'
 import { openEmergency } from '../emergency/tables.ts'
 import { guardianAccessOf, representationOf } from '../guardians/read.ts'
 import { accounts } from '../identity/accounts.ts'
+import { groupsOf } from '../identity/groups.ts'
 import { policyJudge } from '../policy/judge.ts'
 import type { PolicyJudge, PolicyVerdict } from '../policy/judge.ts'
 import { consentJudge, isInSummary, isUpTo } from './consent-judge.ts'
@@ -33,6 +37,12 @@ type Only = readonly Uint8Array[] | undefined
 
 const READING: readonly Action[] = ['query', 'read']
 const FAMILY_PURPOSES: readonly Purpose[] = ['FAMRQT', 'PWATRNY']
+const READ_BACK_PURPOSES: readonly Purpose[] = ['TREAT', 'HPAYMT', 'HOPERAT']
+const READ_BACK = groupId(READ_BACK_GROUP)
+const READ_BACK_VERDICT: Verdict = {
+  cause: 'read-back',
+  ground: { id: hash('implicit-basis', READ_BACK), until: undefined },
+}
 
 const closed = (overall: Verdict): Judgement => ({
   overall,
@@ -151,6 +161,38 @@ export function inEmergency(
 export function asFamily(sources: UseSources, use: Use, only: Only): Judgement {
   const access = READING.includes(use.action) ? familyAccessOf(sources, use) : undefined
   if (access === undefined || !isAmong(only, access.overall.ground!)) return NO_CAPACITY
+  return unlessNamed(sources, use, access)
+}
+
+/**
+ * The institution holds the keys of the charts that it keeps, so neither consent nor policy could
+ * keep it out. It names the accounts that may read them back. Undefined for any other use.
+ */
+export function asCustodian(
+  sources: UseSources,
+  use: Use,
+  member: number,
+  only: Only,
+): Judgement | undefined {
+  const { purpose } = use
+  const isReadBack =
+    member === use.custodian &&
+    READING.includes(use.action) &&
+    use.localPurpose === null &&
+    purpose !== 'BTG' &&
+    READ_BACK_PURPOSES.some((each) => purposeCovers(each, purpose)) &&
+    isAmong(only, READ_BACK_VERDICT.ground!) &&
+    groupsOf(sources.reader, use.requester, sources.timeMs).some((id) => equalBytes(id, READ_BACK))
+  if (!isReadBack) return undefined
+  return unlessNamed(sources, use, { overall: READ_BACK_VERDICT, opens: () => true })
+}
+
+/** Only a refusal that names the requester's account closes what `access` opens. */
+function unlessNamed(
+  sources: UseSources,
+  use: Use,
+  access: { readonly overall: Verdict; readonly opens: (item: Labelled) => boolean },
+): Judgement {
   const asked = { ...use, implicit: 'deny', emergency: undefined, scope: 'personal' } as const
   const consents = consentJudge(sources, asked)
   return {

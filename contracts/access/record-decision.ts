@@ -1,6 +1,7 @@
 /** Decides a request for one record under protocol 2. */
 import type { Capacity } from '../../primitives/calls/chart-requests.ts'
-import { decideUse, isAuthority } from './authority.ts'
+import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
+import { capacityShown, decideUse, isAuthority } from './authority.ts'
 import type { Authority, ChartUse } from './authority.ts'
 import { capacityOf } from './capacities.ts'
 import type { Asked } from './facts.ts'
@@ -24,7 +25,8 @@ export function recordUse(sources: UseSources, requester: Uint8Array, asked: Ask
   const { subject, action, purpose } = asked
   const part = asked.sections.some((number) => number > 0) ? 'body' : 'descriptor'
   const capacity = capacityOf(sources, { subject, requester, purpose })
-  return { subject, requester, action, purpose, part, capacity, readerKey: ANY_KEY }
+  const isFormatOne = !isIdInChart(subject, asked.record)
+  return { subject, requester, action, purpose, part, capacity, isFormatOne, readerKey: ANY_KEY }
 }
 
 export function decideRecord(
@@ -42,5 +44,6 @@ export function decideRecord(
   if (located === undefined) return { ...common, verdict: NOT_FOUND }
   const verdict = authority.on(located.items)
   if (verdict.ground === undefined) return { ...common, verdict }
-  return { ...common, verdict, permitted: { ...located, authority } }
+  const capacity = capacityShown(use.capacity, verdict)
+  return { ...common, capacity, verdict, permitted: { ...located, authority } }
 }

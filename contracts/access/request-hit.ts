@@ -4,6 +4,7 @@ import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import { foundEvent } from '../../primitives/calls/search.ts'
 import { call, pass, refuserOf, sourcesOf } from '../runtime/contract.ts'
 import { disclosureOf, hitsInHandle, openSearchOf } from '../search/hits.ts'
+import { capacityShown } from './authority.ts'
 import { grantOf } from './chart-decision.ts'
 import { HIT_CODES } from './codes.ts'
 import { emitDecision, emitOpened } from './events.ts'
@@ -38,7 +39,10 @@ export const requestHit = call({
   },
   apply(context, args, { search, subject, authority, grant, entries }) {
     const request = context.transactionId
-    const capacity = search.kind === 'emergency' ? 'emergency' : 'self'
+    const capacity = capacityShown(
+      search.kind === 'emergency' ? 'emergency' : 'self',
+      authority.overall,
+    )
     const asked = { ...args, subject, record: WHOLE_CHART, version: 0, sections: [0] }
     const permit = { version: 0, basis: grant.bases[0]!, until: grant.untilMs }
     emitDecision(context, { ...asked, action: 'query', purpose: search.purpose }, permit)

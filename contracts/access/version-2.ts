@@ -14,7 +14,7 @@ import { call, defineContract, pass, refuserOf, sourcesOf } from '../runtime/con
 import type { IndexedEvent, IndexRow } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { activityRows } from './activity.ts'
-import { decideUse, isAuthority } from './authority.ts'
+import { capacityShown, decideUse, isAuthority } from './authority.ts'
 import { grantOf, permitEnd, permittedEntries } from './chart-decision.ts'
 import type { Grant } from './chart-decision.ts'
 import { ACCESS_CODES, HIT_CODES } from './codes.ts'
@@ -77,7 +77,8 @@ const requestChart = call<ChartRequest, Decided>({
     const sources = sourcesOf(context)
     const authority = decideUse(sources, { ...args, requester: context.caller.account })
     const { overall, policyVersion } = authority
-    const reasons = { capacity: args.capacity, policyVersion, counts: alone(overall, 0) }
+    const capacity = capacityShown(args.capacity, overall)
+    const reasons = { capacity, policyVersion, counts: alone(overall, 0) }
     if (!isAuthority(authority)) return pass(reasons)
     const counts = new Map<Verdict, number>()
     const chart = readChart(context, args.subject)
@@ -90,7 +91,7 @@ const requestChart = call<ChartRequest, Decided>({
     const sections = args.part === 'body' ? [0, 1] : [0]
     const permit = grant && { version: 0, basis: grant.bases[0]!, until: grant.untilMs }
     emitDecision(context, { ...args, record: WHOLE_CHART, version: 0, sections }, permit)
-    emitOpened(context, args, grant)
+    emitOpened(context, { ...args, capacity: decided.capacity }, grant)
     explain(context, args.subject, permit !== undefined, decided)
   },
 })

@@ -18,5 +18,6 @@ export const IDENTITY_CODES = {
 } as const
 
 export const IDENTITY_V2_CODES = {
+  ACCOUNT_CLAIMED: 'the account already has keys; a patient who has lost them needs a recovery',
   GROUPS_TOO_MANY: 'the account is already in 32 groups; remove it from one first',
 } as const

@@ -73,7 +73,7 @@ const resume = call({
     let changed: Account | undefined = ruled.prepared
     for (const key of without) if (changed !== undefined) changed = withoutKey(changed, key)
     if (changed === undefined) return refuse('KEY_NOT_FOUND')
-    return changed.signKeys.length === 0 || changed.sealKeys.length === 0 ? refuse('KEY_LAST') : pass(changed)
+    return (changed.signKeys.length === 0 && ruled.prepared.signKeys.length > 0) || changed.sealKeys.length === 0 ? refuse('KEY_LAST') : pass(changed)
   },
   apply(context, { account, without }, changed) {
     if (changed.suspended) context.delete(suspensions, account)

@@ -1,4 +1,4 @@
-/** Version 2 of `identity`: groups of staff, and a new auditor joins its institution's list. */
+/** Version 2 of `identity`: groups of staff, unclaimed accounts, and the list of auditors. */
 import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
 import { auditors } from '../charts/tables.ts'
 import { defineContract } from '../runtime/contract.ts'
@@ -7,6 +7,7 @@ import { accounts } from './accounts.ts'
 import { IDENTITY_CODES, IDENTITY_V2_CODES } from './codes.ts'
 import { identity } from './contract.ts'
 import { groups, setGroup } from './groups.ts'
+import { claim, enrollUnclaimed } from './unclaimed.ts'
 
 const first = identity.calls['enroll']!
 
@@ -26,6 +27,6 @@ export const identityV2 = defineContract({
   ...identity,
   version: 2,
   codes: { ...IDENTITY_CODES, ...IDENTITY_V2_CODES },
-  calls: { ...identity.calls, enroll, setGroup },
+  calls: { ...identity.calls, enroll, setGroup, enrollUnclaimed, claim },
   proofRights: [...identity.proofRights!, { table: groups, allows: 'anyAccount' }],
 })

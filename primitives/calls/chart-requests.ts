@@ -12,7 +12,7 @@ export const PAGE_LIMITS = { entriesMax: 2048, packsMax: 48, basesMax: 64 } as c
 /** The most keys that the details of a request are sealed to. */
 export const RECIPIENTS_MAX = 16
 
-/** The role in which an account asks. Version 2 denies `custodian` and `anonymous`. */
+/** The role in which an account asks. `custodian` is a read-back. Version 2 denies `anonymous`. */
 export const CAPACITIES = [
   'self',
   'recovery',

@@ -44,6 +44,9 @@ export const localPurposeId = (system: string, code: string): Uint8Array =>
 export const groupId = (reference: string): Uint8Array =>
   hash('staff-group', utf8Bytes(reference)).slice(0, 16)
 
+/** Accounts in this group read back the charts that their own institution keeps, without a consent. */
+export const READ_BACK_GROUP = 'urn:stele:read-back'
+
 /** `role` and `specialty` are numbers from `ROLES` and `SPECIALTIES`. */
 export const actor = variant({
   account: accountId,

@@ -14,6 +14,7 @@ export const OPENING_CAUSES = [
   'break-glass',
   'guardian',
   'representative',
+  'read-back',
 ] as const
 
 /** Why entries, or the whole request, stayed closed. */

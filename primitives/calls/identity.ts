@@ -36,6 +36,8 @@ export const identityCalls = {
   /** `without`: keys that the account has no longer, such as those that a thief added. */
   resume: struct({ account: accountId, without: array(accountKey, { max: 2 * KEYS_PER_ROLE_MAX }) }),
   setGroup: groupMembership,
+  enrollUnclaimed: struct({ sealKey }),
+  claim: struct({ account: accountId, signKey: keyId, sealKey }),
 } as const
 
 export const identityEvents = {
@@ -47,4 +49,5 @@ export const identityEvents = {
   suspended: struct({ account: accountId }),
   resumed: struct({ account: accountId }),
   groupSet: groupMembership,
+  claimed: struct({ account: accountId }),
 } as const

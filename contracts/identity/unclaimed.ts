@@ -1,0 +1,41 @@
+/** Accounts of patients who have no wallet yet. Without a signing key, nobody can consent for them. */
+import { identityCalls, identityEvents } from '../../primitives/calls/identity.ts'
+import { keyIdToPublicKey } from '../../primitives/signature.ts'
+import { call, pass, refuserOf } from '../runtime/contract.ts'
+import { accounts } from './accounts.ts'
+import { IDENTITY_CODES, IDENTITY_V2_CODES } from './codes.ts'
+
+const refuse = refuserOf({ ...IDENTITY_CODES, ...IDENTITY_V2_CODES })
+
+export const enrollUnclaimed = call({
+  args: identityCalls.enrollUnclaimed,
+  check: ({ caller }) =>
+    caller.kind === 'institution' ? pass(caller.member) : refuse('CALLER_NOT_INSTITUTION'),
+  apply(context, { sealKey }, member) {
+    const [account, createdHeight] = [context.transactionId, context.block.height]
+    const sealKeys = [{ key: sealKey, from: createdHeight + 1n }]
+    const row = { kind: 'patient', member, suspended: false, createdHeight } as const
+    context.put(accounts, [account], { ...row, signKeys: [], sealKeys })
+    context.emit('enrolled', identityEvents.enrolled, { account, kind: 'patient', member })
+  },
+})
+
+/** Works once, because an account never loses its last signing key. */
+export const claim = call({
+  args: identityCalls.claim,
+  check(context, { account, signKey }) {
+    const { kind, member } = context.caller
+    if (kind !== 'institution') return refuse('CALLER_NOT_INSTITUTION')
+    const found = context.get(accounts, account)
+    if (found === undefined) return refuse('ACCOUNT_NOT_FOUND')
+    if (found.member !== member) return refuse('CALLER_NOT_ENROLLER')
+    if (found.signKeys.length > 0) return refuse('ACCOUNT_CLAIMED')
+    return keyIdToPublicKey(signKey) === undefined ? refuse('KEY_ALGORITHM_UNKNOWN') : pass(found)
+  },
+  apply(context, { account, signKey, sealKey }, found) {
+    const from = context.block.height + 1n
+    const keys = { signKeys: [{ key: signKey, from }], sealKeys: [{ key: sealKey, from }] }
+    context.put(accounts, [account], { ...found, ...keys })
+    context.emit('claimed', identityEvents.claimed, { account })
+  },
+})
