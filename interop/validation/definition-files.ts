@@ -1,0 +1,92 @@
+// Reads StructureDefinitions and value sets from the files of @medplum/definitions.
+import { closeSync, openSync, readSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { getDataDir } from '@medplum/definitions'
+import type {
+  CodeSystem,
+  CodeSystemConcept,
+  Resource,
+  StructureDefinition,
+  ValueSet,
+} from '@medplum/fhirtypes'
+
+/** The codes of a value set, by code system. */
+export type Codes = ReadonlyMap<string, ReadonlySet<string>>
+
+const ENTRY_START = '"fullUrl"'
+const STRUCTURE = /^"fullUrl"\s*:\s*"http:\/\/hl7\.org\/fhir\/StructureDefinition\/(\w+)"/
+
+const pathOf = (file: string): string => join(getDataDir(), 'fhir/r4', file)
+
+/**
+ * A reader for each StructureDefinition of a file, by name. Parsing all 35 MB takes a second and
+ * much memory, so this notes where each entry lies, and a reader parses only its own.
+ */
+export async function indexStructures(
+  file: string,
+): Promise<Map<string, () => StructureDefinition>> {
+  const bytes = await readFile(pathOf(file))
+  const readers = new Map<string, () => StructureDefinition>()
+  for (let start = bytes.indexOf(ENTRY_START); start >= 0;) {
+    const next = bytes.indexOf(ENTRY_START, start + 1)
+    const end = bytes.lastIndexOf('}', next >= 0 ? next : bytes.lastIndexOf(']')) + 1
+    const name = STRUCTURE.exec(bytes.toString('utf8', start, start + 200))?.[1]
+    if (name !== undefined) readers.set(name, entryReader(pathOf(file), start, end))
+    start = next
+  }
+  return readers
+}
+
+function entryReader(path: string, start: number, end: number): () => StructureDefinition {
+  return () => {
+    const bytes = Buffer.alloc(end - start)
+    const descriptor = openSync(path, 'r')
+    try {
+      readSync(descriptor, bytes, 0, bytes.length, start)
+    } finally {
+      closeSync(descriptor)
+    }
+    return (JSON.parse(`{${bytes.toString()}`) as { resource: StructureDefinition }).resource
+  }
+}
+
+/** The value sets whose codes can be listed, by URL. MIME types and UCUM, for example, cannot. */
+export async function readValueSets(): Promise<Map<string, Codes>> {
+  const resources: Resource[] = []
+  for (const file of ['valuesets.json', 'v3-codesystems.json']) {
+    const text = await readFile(pathOf(file), 'utf8')
+    const bundle = JSON.parse(text) as { entry: { resource: Resource }[] }
+    resources.push(...bundle.entry.map((entry) => entry.resource))
+  }
+  const systems = new Map<string | undefined, CodeSystem>()
+  for (const resource of resources) {
+    if (resource.resourceType !== 'CodeSystem' || resource.content !== 'complete') continue
+    systems.set(resource.url, resource)
+  }
+  const valueSets = new Map<string, Codes>()
+  for (const resource of resources) {
+    if (resource.resourceType !== 'ValueSet' || resource.url === undefined) continue
+    const codes = expand(resource, systems)
+    if (codes !== undefined) valueSets.set(resource.url, codes)
+  }
+  return valueSets
+}
+
+function expand(
+  { compose }: ValueSet,
+  systems: ReadonlyMap<string | undefined, CodeSystem>,
+): Codes | undefined {
+  if (compose === undefined || compose.exclude !== undefined) return undefined
+  const codes = new Map<string, Set<string>>()
+  for (const { system, concept, filter, valueSet } of compose.include) {
+    const concepts = concept ?? systems.get(system)?.concept
+    if (system === undefined || concepts === undefined || filter || valueSet) return undefined
+    codes.set(system, new Set([...(codes.get(system) ?? []), ...codesOf(concepts)]))
+  }
+  return codes
+}
+
+function codesOf(concepts: readonly CodeSystemConcept[]): string[] {
+  return concepts.flatMap(({ code, concept = [] }) => [code, ...codesOf(concept)])
+}

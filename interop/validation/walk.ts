@@ -1,0 +1,229 @@
+// Walks one resource along its definition and collects the issues.
+import type { Definitions, Field, Shape } from './definitions.ts'
+import type { Invariant } from './invariants.ts'
+import { PRIMITIVES } from './primitives.ts'
+import { bindingFault, namedType, targetFault, typesBy } from './targets.ts'
+import { isObject, objectsOf, type JsonObject } from './values.ts'
+
+export interface Issue {
+  readonly severity: 'error' | 'warning'
+  /** A code of http://hl7.org/fhir/issue-type. */
+  readonly code: string
+  /** The element, such as `Patient.name[0].given`. */
+  readonly expression: string
+  /** Names the element and the rule. It never quotes a value, which may be personal data. */
+  readonly message: string
+}
+
+/** Elements inside elements. The limit also bounds this walk's recursion. */
+export const DEPTH_MAX = 64
+/** The walk stops at this many errors. */
+export const ERRORS_MAX = 100
+/** A costly invariant is skipped, with a warning, on an element with more values than this. */
+const COSTLY_VALUES_MAX = 2000
+
+/** What the references of a resource can point to. */
+interface Scope {
+  readonly resource: JsonObject
+  /** The container of a contained resource; otherwise the resource itself. */
+  readonly root: JsonObject
+  /** Resource types by the id of the contained resource, and by the fullUrl in the bundle. */
+  readonly contained: ReadonlyMap<unknown, unknown>
+  readonly entries: ReadonlyMap<unknown, unknown>
+  /** The ids of contained resources that something refers to. */
+  readonly used: Set<unknown>
+}
+
+export class Walk {
+  readonly issues: Issue[] = []
+  readonly #definitions: Definitions
+  #errors = 0
+  #values = 0
+  #depth = 0
+
+  constructor(definitions: Definitions) {
+    this.#definitions = definitions
+  }
+
+  resource(value: unknown, at?: string, outer?: Scope, isContained = false): void {
+    if (!isObject(value)) return this.#error('structure', at ?? 'Resource', 'must be a JSON object')
+    const type = value['resourceType']
+    if (!this.#definitions.isResourceType(type)) {
+      const expression = `${at ?? 'Resource'}.resourceType`
+      return this.#error('structure', expression, 'must name a resource type of FHIR R4')
+    }
+    const path = at ?? type
+    const shape = this.#definitions.shape(type)
+    if (outer && isContained) return this.#object(value, shape, path, { ...outer, resource: value })
+
+    const scope: Scope = {
+      resource: value,
+      root: value,
+      contained: typesBy(value['contained'], 'id', (resource) => resource),
+      entries:
+        type === 'Bundle' || outer === undefined
+          ? typesBy(value['entry'], 'fullUrl', (entry) => entry['resource'])
+          : outer.entries,
+      used: new Set(),
+    }
+    this.#object(value, shape, path, scope)
+    if (this.#errors >= ERRORS_MAX) return
+    objectsOf(value['contained']).forEach(({ id }, index) => {
+      const rule = 'must be referred to from its container, or refer to it (dom-3)'
+      if (!scope.used.has(id)) this.#error('invariant', `${path}.contained[${index}]`, rule)
+    })
+  }
+
+  #object(value: JsonObject, shape: Shape, path: string, scope: Scope, field?: Field): void {
+    if (this.#depth >= DEPTH_MAX) {
+      return this.#error('too-costly', path, `is nested more than ${DEPTH_MAX} levels deep`)
+    }
+    const [errors, values] = [this.#errors, this.#values]
+    /** The property that each element was given as. */
+    const present = new Map<string, string>()
+    this.#depth++
+    for (const key of Object.keys(value)) {
+      if (this.#errors >= ERRORS_MAX) break
+      if (value[key] === undefined || (key === 'resourceType' && value === scope.resource)) continue
+      this.#property(value, key, shape, path, scope, present)
+    }
+    this.#depth--
+    for (const element of shape.required) {
+      if (!present.has(element)) this.#error('required', `${path}.${element}`, 'is required')
+    }
+    // Invariants assume a sound structure.
+    if (this.#errors > errors) return
+    const size = this.#values - values
+    for (const invariant of [...shape.invariants, ...(field?.invariants ?? [])]) {
+      this.#invariant(invariant, value, shape, path, scope, size)
+    }
+  }
+
+  #property(
+    parent: JsonObject,
+    key: string,
+    shape: Shape,
+    parentPath: string,
+    scope: Scope,
+    present: Map<string, string>,
+  ): void {
+    // `_birthDate` holds the id and extensions of the primitive `birthDate`.
+    const isExtra = key.startsWith('_')
+    const name = isExtra ? key.slice(1) : key
+    const field = shape.fields.get(name)
+    if (field === undefined || (isExtra && !PRIMITIVES.has(field.type))) {
+      const shown = key.slice(0, 64).replace(/\W/g, '?')
+      return this.#error('structure', `${parentPath}.${shown}`, 'is not an element of FHIR R4')
+    }
+    const path = `${parentPath}.${name}`
+    const other = present.get(field.element) ?? name
+    if (other !== name) {
+      this.#error('structure', path, `conflicts with ${other}: ${field.element} takes one type`)
+    }
+    present.set(field.element, name)
+
+    const value = parent[key]
+    const partner = PRIMITIVES.has(field.type) ? parent[isExtra ? name : `_${name}`] : undefined
+    const check = (item: unknown, at: string, beside: unknown): void => {
+      this.#values++
+      if (item === null || item === undefined) {
+        // In a list, null keeps the values and their extensions aligned.
+        const isFiller = field.repeats && beside !== null && beside !== undefined
+        if (!isFiller) this.#error('structure', at, 'must not be null; leave it out')
+      } else if (isExtra) this.#element(item, 'Element', at, scope, undefined, beside)
+      else this.#value(item, field, at, scope)
+    }
+    if (!field.repeats) {
+      if (Array.isArray(value)) return this.#error('structure', path, 'must not be an array')
+      return check(value, path, partner)
+    }
+    if (!Array.isArray(value)) return this.#error('structure', path, 'must be an array')
+    if (value.length === 0) this.#error('structure', path, 'must not be empty; leave it out')
+    for (let i = 0; i < value.length && this.#errors < ERRORS_MAX; i++) {
+      check(value[i], `${path}[${i}]`, Array.isArray(partner) ? partner[i] : undefined)
+    }
+  }
+
+  #value(value: unknown, field: Field, path: string, scope: Scope): void {
+    if (field.type === 'Resource') {
+      return this.resource(value, path, scope, field.element === 'contained')
+    }
+    const errors = this.#errors
+    const primitive = PRIMITIVES.get(field.type)
+    if (primitive === undefined) this.#element(value, field.type, path, scope, field)
+    else this.#error('value', path, primitive(value))
+
+    if (typeof value === 'string' && value.startsWith('#')) {
+      if (field.type !== 'string' || field.element === 'reference') {
+        scope.used.add(value === '#' ? scope.resource['id'] : value.slice(1))
+      }
+    } else if (typeof value === 'string' && field.type === 'xhtml') {
+      for (const [, id] of value.matchAll(/=["']#([\w.-]{1,64})["']/g)) scope.used.add(id)
+    }
+    if (this.#errors > errors) return
+    this.#error('code-invalid', path, bindingFault(value, field))
+    if (field.type === 'Reference' && isObject(value)) this.#reference(value, field, path, scope)
+  }
+
+  #element(
+    value: unknown,
+    type: string,
+    path: string,
+    scope: Scope,
+    field?: Field,
+    primitive?: unknown,
+  ): void {
+    if (!isObject(value)) return this.#error('structure', path, 'must be a JSON object')
+    const mayHaveOnlyId = primitive !== undefined && primitive !== null
+    if (!Object.keys(value).some((k) => value[k] !== undefined && (k !== 'id' || mayHaveOnlyId))) {
+      return this.#error('structure', path, 'must have a value or children; leave it out (ele-1)')
+    }
+    this.#object(value, this.#definitions.shape(type), path, scope, field)
+  }
+
+  #reference({ reference, type }: JsonObject, field: Field, path: string, scope: Scope): void {
+    let target: unknown
+    if (reference === '#' && scope.resource !== scope.root) target = scope.root['resourceType']
+    else if (typeof reference === 'string' && reference.startsWith('#')) {
+      if (!scope.contained.has(reference.slice(1))) {
+        return this.#error('invariant', path, 'refers to no contained resource (ref-1)')
+      }
+      target = scope.contained.get(reference.slice(1))
+    } else if (typeof reference === 'string') {
+      target = scope.entries.get(reference) ?? namedType(reference)
+    }
+    const types = [target, type].filter((name) => this.#definitions.isResourceType(name))
+    this.#error('structure', path, targetFault(types, field))
+  }
+
+  #invariant(
+    invariant: Invariant,
+    value: JsonObject,
+    shape: Shape,
+    path: string,
+    scope: Scope,
+    size: number,
+  ): void {
+    const { key, human, isCostly } = invariant
+    if (isCostly && size > COSTLY_VALUES_MAX) {
+      return this.#warn('too-costly', path, `is too large to be checked against ${key}`)
+    }
+    try {
+      if (invariant.holds({ type: shape.name, value }, scope.resource, scope.root)) return
+    } catch {
+      // The engine lacks some functions. That is no fault of the resource.
+      return this.#warn('not-supported', path, `could not be checked against ${key}`)
+    }
+    this.#error('invariant', path, `breaks the rule ${key}: ${human.replace(/\.$/, '')}`)
+  }
+
+  #error(code: string, expression: string, rule: string | undefined): void {
+    if (rule === undefined || this.#errors++ >= ERRORS_MAX) return
+    this.issues.push({ severity: 'error', code, expression, message: `${expression} ${rule}.` })
+  }
+
+  #warn(code: string, expression: string, rule: string): void {
+    if (this.issues.length >= ERRORS_MAX) return
+    this.issues.push({ severity: 'warning', code, expression, message: `${expression} ${rule}.` })
+  }
+}
