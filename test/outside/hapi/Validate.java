@@ -1,0 +1,48 @@
+// Validates FHIR R4 resources with HAPI, offline. Arguments: a JSON file that maps names to the
+// text of resources, and the file to write, which maps the same names to lists of errors.
+import ca.uhn.fhir.context.FhirContext;
+import ca.uhn.fhir.context.support.DefaultProfileValidationSupport;
+import ca.uhn.fhir.validation.FhirValidator;
+import ca.uhn.fhir.validation.ResultSeverityEnum;
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.File;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.hl7.fhir.common.hapi.validation.support.CommonCodeSystemsTerminologyService;
+import org.hl7.fhir.common.hapi.validation.support.InMemoryTerminologyServerValidationSupport;
+import org.hl7.fhir.common.hapi.validation.support.SnapshotGeneratingValidationSupport;
+import org.hl7.fhir.common.hapi.validation.support.ValidationSupportChain;
+import org.hl7.fhir.common.hapi.validation.validator.FhirInstanceValidator;
+
+public class Validate {
+  public static void main(String[] args) throws Exception {
+    FhirContext context = FhirContext.forR4();
+    FhirInstanceValidator module = new FhirInstanceValidator(new ValidationSupportChain(
+        new DefaultProfileValidationSupport(context),
+        new InMemoryTerminologyServerValidationSupport(context),
+        new CommonCodeSystemsTerminologyService(context),
+        new SnapshotGeneratingValidationSupport(context)));
+    module.setErrorForUnknownProfiles(false);
+    FhirValidator validator = context.newValidator().registerValidatorModule(module);
+
+    ObjectMapper json = new ObjectMapper();
+    Map<String, String> resources = json.readValue(new File(args[0]), new TypeReference<>() {});
+    Map<String, List<String>> errors = new LinkedHashMap<>();
+    resources.forEach((name, text) -> errors.put(name, errorsOf(validator, text)));
+    json.writeValue(new File(args[1]), errors);
+    System.exit(0);
+  }
+
+  static List<String> errorsOf(FhirValidator validator, String text) {
+    try {
+      return validator.validateWithResult(text).getMessages().stream()
+          .filter(message -> message.getSeverity().ordinal() >= ResultSeverityEnum.ERROR.ordinal())
+          .map(message -> message.getLocationString() + ": " + message.getMessage())
+          .toList();
+    } catch (RuntimeException error) {
+      return List.of("HAPI could not read the resource: " + error);
+    }
+  }
+}
