@@ -9,7 +9,7 @@ import { STELE_VERSION } from '../host/version.ts'
  */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Getting started:': ['up', 'demo', 'dev', 'context'],
-  'Patients:': ['wallet', 'consent', 'audit', 'guardian', 'representative', 'notices', 'claim', 'patient'],
+  'Patients:': ['wallet', 'consent', 'audit', 'guardian', 'representative', 'notices', 'claim', 'patient', 'device'],
   'Clinicians:': ['patients', 'chart', 'emergency', 'record', 'access'],
   'Hospital staff:': ['identity', 'staff', 'custodian', 'custody'],
   'Researchers and data stewards:': ['search', 'dataset', 'deidentify', 'anonymize'],

@@ -2,6 +2,7 @@
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { refusingWearables } from '../wearables/recognize.ts'
 import { readOrConvert } from './converters.ts'
 import { withHead } from './json-values.ts'
 import { asList, asObject, asText } from './json.ts'
@@ -51,7 +52,9 @@ export async function* readBatches(
   for (const { name: file, inFolder, open } of files) {
     let [isFhir, reason] = [false, 'it is empty']
     try {
-      for await (const value of readOrConvert(gunzipped(open(), file), file, { warn, limits })) {
+      const bytes = gunzipped(open(), file)
+      const chunks = inFolder ? bytes : refusingWearables(bytes)
+      for await (const value of readOrConvert(chunks, file, { warn, limits })) {
         if (!isFhir && asObject(value.json)?.['resourceType'] === undefined) {
           if (isManifest(value.json)) manifests.set(file, value.json)
           reason = manifests.has(file) ? 'it is the manifest of the export' : 'it is not FHIR'
@@ -111,7 +114,7 @@ function withFile(error: unknown, file: string): unknown {
 }
 
 /** By content, not by name: HTTP clients often unpack a file and keep its name. */
-async function* gunzipped(
+export async function* gunzipped(
   source: AsyncIterable<Uint8Array>,
   file: string,
 ): AsyncGenerator<Uint8Array> {
