@@ -1,5 +1,6 @@
 /** Recognizes input in other clinical formats by its content, and reads it as FHIR bundles. */
 import { SteleError } from '../../primitives/error.ts'
+import { looksLikeCcda } from '../ccda/detect.ts'
 import type { Conversion } from '../conversion.ts'
 import { readValues, withHead } from './json-values.ts'
 import { parseJson, type BundleLimits, type SourceValue } from './source.ts'
@@ -12,7 +13,12 @@ export interface Converter {
   readonly convert: (bytes: Uint8Array) => Promise<Iterable<Conversion & { line?: number }>>
 }
 
-const CONVERTERS: readonly Converter[] = []
+const CONVERTERS: readonly Converter[] = [
+  {
+    recognizes: looksLikeCcda,
+    convert: async (bytes) => [(await import('../ccda/convert.ts')).convertCcda(bytes)],
+  },
+]
 
 const HEAD_BYTES = 16 * 1024
 

@@ -32,8 +32,14 @@ export function createDecoder(
 }
 
 const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
-  [/^\s*<[^]*hl7\.org\/fhir/, 'the file is FHIR XML; export it as FHIR JSON (_format=json)'],
-  [/^\s*<[^]*<ClinicalDocument/, 'the file is a CDA document; convert it to FHIR R4 JSON'],
+  [
+    /^\s*<[^]*=\s*["']http:\/\/hl7\.org\/fhir["']/,
+    'the file is FHIR XML; export it as FHIR JSON (_format=json)',
+  ],
+  [
+    /^\s*<[^]*<ClinicalDocument/,
+    'the file wraps a CDA document; save the ClinicalDocument as a file of its own',
+  ],
   [/^\s*</, 'the file is XML or HTML; only FHIR JSON is read, not FHIR XML'],
   [/^\s*[MFB][SH]{2}\|/, 'the file is an HL7 v2 message; convert it to FHIR R4 JSON'],
   [/^PK\p{Cc}{2}/u, 'the file is a ZIP archive; unpack it and give the folder'],

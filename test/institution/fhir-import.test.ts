@@ -13,6 +13,7 @@ import { createLabeller } from '../../interop/labels/labeller.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { FakeNode, refused, seed } from '../client/fake-node.ts'
+import { ccda, problem, section } from '../helpers/ccda.ts'
 import { openDoor } from '../helpers/custodian-door.ts'
 
 const [A, B, TAG_KEY] = [seed(3), seed(4), seed(9)]
@@ -42,7 +43,8 @@ async function open(t) {
   let files = 0
   const plan = (values, use) => {
     const path = join(folder, `${++files}.ndjson`)
-    writeFileSync(path, values.map((value) => JSON.stringify(value)).join('\n'))
+    const isText = typeof values === 'string'
+    writeFileSync(path, isText ? values : values.map((value) => JSON.stringify(value)).join('\n'))
     return withImportPlan([path], { labeller: createLabeller() }, use)
   }
   const run = async (values, options = {}) => {
@@ -170,3 +172,13 @@ t.test(
     t.same([(await run([about('Observation', 'a')])).stored, node.records.length], [['a 1N'], 1])
   },
 )
+
+t.test('a C-CDA document is stored once, and a later one adds only what is new', async (t) => {
+  const { run } = await open(t)
+  const levels = ({ stored }) => stored.map((each) => each.slice(-2)).sort()
+  const first = ccda(section('11450-4', [problem('195967001')]))
+  t.same(levels(await run(first)), ['1N', '1N', '1N'], 'the patient, the problem and the original')
+  t.same(levels(await run(first)), [])
+  const later = ccda(section('11450-4', [problem('195967001'), problem('86406008')]))
+  t.same(levels(await run(later)), ['1V', '1V'], 'HIV under the same entry id, and its original')
+})

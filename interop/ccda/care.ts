@@ -1,0 +1,170 @@
+/** Maps procedures, encounters, planned care, goals and devices. */
+import {
+  concept,
+  conceptOrText,
+  concepts,
+  identifiers,
+  isEmpty,
+  takeValues,
+  UNKNOWN,
+  type Concept,
+} from './datatypes.ts'
+import { intentOf } from './medications.ts'
+import { valueOf } from './observations.ts'
+import type { Fields } from './output.ts'
+import { addPerformers, addPractitioner } from './parties.ts'
+import {
+  isEvent,
+  isNegated,
+  isNullified,
+  notesOf,
+  resource,
+  statusIn,
+  type Scope,
+} from './scope.ts'
+import { HL7 } from './systems.ts'
+import { authoredAt, periodOf, timeChoice } from './time.ts'
+import { all, attribute, first, textOf, type Element } from './xml.ts'
+
+const PAUSED = { held: 'on-hold', suspended: 'on-hold' }
+const PROCEDURE_STATUSES = {
+  ...PAUSED,
+  completed: 'completed',
+  active: 'in-progress',
+  aborted: 'stopped',
+  cancelled: 'not-done',
+  new: 'preparation',
+}
+const OPEN = { ...PAUSED, active: 'active', completed: 'completed' }
+const REQUEST_STATUSES = { ...OPEN, aborted: 'revoked', cancelled: 'revoked', new: 'draft' }
+const GOAL_STATUSES = { ...OPEN, aborted: 'cancelled', cancelled: 'cancelled', new: 'proposed' }
+const ENCOUNTER_STATUSES = {
+  completed: 'finished',
+  active: 'in-progress',
+  aborted: 'cancelled',
+  cancelled: 'cancelled',
+}
+const ENCOUNTER_CLASS = /^(?:AMB|EMER|FLD|HH|IMP|ACUTE|NONAC|OBSENC|PRENC|SS|VR)$/
+/** The FDA's root for unique device identifiers. */
+const UDI = '2.16.840.1.113883.3.3719'
+
+function codeOf(scope: Scope, element: Element): Concept | undefined {
+  return conceptOrText(scope, first(element, 'code'), first(element, 'text'))
+}
+
+export function procedure(scope: Scope, element: Element): Fields | undefined {
+  const code = codeOf(scope, element)
+  if (code === undefined) return undefined
+  const isSkipped = isNegated(element) && !isNullified(scope, element)
+  return resource(scope, 'Procedure', {
+    identifier: identifiers(element),
+    status: isSkipped ? 'not-done' : (statusIn(scope, element, PROCEDURE_STATUSES) ?? 'unknown'),
+    code,
+    subject: scope.patient,
+    ...timeChoice(scope, 'performed', first(element, 'effectiveTime')),
+    performer: addPerformers(scope, element).map((actor) => ({ actor })),
+    reasonCode: takeValues(scope, element, '22.4.19'),
+    bodySite: concepts(scope, element, 'targetSiteCode'),
+    outcome: concept(scope, first(element, 'value')),
+    note: notesOf(scope, element),
+    usedCode: concepts(scope, element, 'participant/participantRole/playingDevice/code'),
+  })
+}
+
+export function serviceRequest(scope: Scope, element: Element): Fields | undefined {
+  const code = codeOf(scope, element)
+  if (code === undefined) return undefined
+  return resource(scope, 'ServiceRequest', {
+    identifier: identifiers(element),
+    status: statusIn(scope, element, REQUEST_STATUSES) ?? 'unknown',
+    intent: intentOf(element),
+    doNotPerform: isNegated(element) || undefined,
+    code,
+    subject: scope.patient,
+    ...timeChoice(scope, 'occurrence', first(element, 'effectiveTime')),
+    authoredOn: authoredAt(scope, element),
+    performer: addPerformers(scope, element),
+    reasonCode: takeValues(scope, element, '22.4.19'),
+    bodySite: concepts(scope, element, 'targetSiteCode'),
+    note: notesOf(scope, element),
+  })
+}
+
+/** An Encounter Activity, or the header's `encompassingEncounter`. */
+export function encounter(scope: Scope, element: Element): Fields | undefined {
+  const type = codeOf(scope, element)
+  const period = periodOf(scope, first(element, 'effectiveTime'))
+  if (isEmpty([type, period, identifiers(element)])) return undefined
+  const kind = type?.coding?.find(
+    ({ system, code }) => system === `${HL7}v3-ActCode` && ENCOUNTER_CLASS.test(code),
+  )
+  const isActivity = element.name === 'encounter'
+  const implied = period.end !== undefined || (isActivity && period.start) ? 'finished' : 'unknown'
+  const stated = statusIn(scope, element, isEvent(element) ? ENCOUNTER_STATUSES : {})
+  const people = ['performer', 'responsibleParty', 'encounterParticipant'].flatMap((role) =>
+    all(element, `${role}/assignedEntity`),
+  )
+  const places = [
+    ...all(element, 'location/healthCareFacility/location/name'),
+    ...all(element, 'participant')
+      .filter(({ attributes }) => attributes['typeCode'] === 'LOC')
+      .flatMap((each) => all(each, 'participantRole/playingEntity/name')),
+  ]
+  const disposition =
+    first(element, 'dischargeDispositionCode') ?? first(element, 'sdtc:dischargeDispositionCode')
+  return resource(scope, 'Encounter', {
+    identifier: identifiers(element),
+    status: isNegated(element) ? 'cancelled' : (stated ?? implied),
+    class: kind ?? { system: `${HL7}v3-NullFlavor`, code: 'UNK' },
+    type: [type],
+    subject: scope.patient,
+    participant: people.map((role) => ({ individual: addPractitioner(scope, role) })),
+    period,
+    reasonCode: takeValues(scope, element, '22.4.19'),
+    hospitalization: { dischargeDisposition: concept(scope, disposition) },
+    location: places.map((name) => ({ location: { display: textOf(name) } })),
+  })
+}
+
+export function goal(scope: Scope, element: Element): Fields | undefined {
+  if (isNegated(element)) return undefined
+  const measure = concept(scope, first(element, 'code'))
+  const text = scope.narrative.text(first(element, 'text'))
+  const value = valueOf(scope, first(element, 'value'))
+  const { start, end } = periodOf(scope, first(element, 'effectiveTime'))
+  const detail = Object.entries(value)
+    .filter(([name, each]) => !/DateTime|Period/.test(name) && !isEmpty(each))
+    .map(([name, each]) => ({ measure, [name.replace('value', 'detail')]: each }))[0]
+  const described = text ?? value['valueString']
+  return resource(scope, 'Goal', {
+    identifier: identifiers(element),
+    lifecycleStatus: statusIn(scope, element, GOAL_STATUSES) ?? 'active',
+    description: described
+      ? { ...measure, text: described }
+      : (measure ?? value['valueCodeableConcept'] ?? UNKNOWN),
+    subject: scope.patient,
+    startDate: start?.slice(0, 10),
+    target: [{ ...(measure && detail), dueDate: end?.slice(0, 10) }],
+    note: notesOf(scope, element),
+  })
+}
+
+/** The device of a Non-Medicinal Supply Activity. */
+export function device(scope: Scope, supply: Element): Fields | undefined {
+  const role = all(supply, 'participant/participantRole').find((each) =>
+    first(each, 'playingDevice'),
+  )
+  if (role === undefined || isNegated(supply)) return undefined
+  const udi = all(role, 'id').find(({ attributes }) => attributes['root'] === UDI)
+  return resource(scope, 'Device', {
+    identifier: identifiers(role),
+    udiCarrier: [{ carrierHRF: udi?.attributes['extension'] }],
+    status: statusIn(scope, supply, {}),
+    manufacturer: textOf(first(role, 'scopingEntity/desc')),
+    modelNumber:
+      textOf(first(role, 'playingDevice/manufacturerModelName')) ??
+      attribute(role, 'playingDevice/manufacturerModelName', 'displayName'),
+    type: concept(scope, first(role, 'playingDevice/code')),
+    patient: scope.patient,
+  })
+}

@@ -1,0 +1,118 @@
+/** Converts a C-CDA document to a FHIR R4 Bundle that also holds the original. */
+import { SteleError } from '../../primitives/error.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
+import type { Conversion } from '../conversion.ts'
+import { encounter } from './care.ts'
+import { concept, identifiers, isEmpty } from './datatypes.ts'
+import { Output, type Fields } from './output.ts'
+import { addAuthors, addOrganization, addPractitioner, patientOf } from './parties.ts'
+import { Narrative, resource, withLabels, type Scope } from './scope.ts'
+import { mapSections, markingsIn } from './sections.ts'
+import { dateTime, periodOf, zoneOf } from './time.ts'
+import { all, attribute, descendants, first, parseXml, textOf, type Element } from './xml.ts'
+
+export { looksLikeCcda } from './detect.ts'
+
+const UNMAPPED_HEADER = `recordTarget/patientRole/patient/raceCode
+  recordTarget/patientRole/patient/ethnicGroupCode
+  recordTarget/patientRole/patient/religiousAffiliationCode
+  recordTarget/patientRole/patient/birthplace recordTarget/patientRole/providerOrganization
+  dataEnterer informant informationRecipient authenticator participant inFulfillmentOf
+  documentationOf/serviceEvent/performer relatedDocument authorization`.split(/\s+/)
+
+/** Throws the `CCDA_*` errors. The same bytes always give the same Bundle. */
+export function convertCcda(bytes: Uint8Array): Conversion {
+  const document = parseXml(bytes)
+  if (document.name !== 'ClinicalDocument') {
+    const message = 'the root element is not a ClinicalDocument in the namespace urn:hl7-org:v3'
+    throw new SteleError({ code: 'CCDA_MALFORMED', message })
+  }
+  const output = new Output()
+  const header = withLabels(
+    {
+      output,
+      narrative: new Narrative(document, output),
+      used: new Set(),
+      zone: zoneOf(attribute(document, 'effectiveTime', 'value')),
+      labels: [],
+    },
+    [...all(document, 'confidentialityCode'), ...all(document, 'component/*/confidentialityCode')],
+  )
+  const person = patientOf(header, patientRole(document))
+  // Without an identifier, two documents with equal demographics may be of two people.
+  const salt = isEmpty(person['identifier']) ? sha256Hex(bytes) : ''
+  if (salt !== '') output.warn('the patient has no identifier')
+  const scope = { ...header, patient: output.addOnce(person, salt) }
+  output.addOnce(documentReference(scope, document, bytes))
+  for (const path of UNMAPPED_HEADER) {
+    all(document, path).forEach(() => output.skip(`header ${path.split('/').at(-1)}`))
+  }
+  return output.finish()
+}
+
+function patientRole(document: Element): Element {
+  const roles = all(document, 'recordTarget/patientRole')
+  if (roles.length === 1) return roles[0]!
+  const message = `the CDA document names ${roles.length} patients (recordTarget), and must name one`
+  throw new SteleError({ code: 'CCDA_NOT_ONE_PATIENT', message })
+}
+
+function documentReference(scope: Scope, document: Element, bytes: Uint8Array): Fields {
+  const visit = first(document, 'componentOf/encompassingEncounter')
+  const mappedVisit = visit && encounter(scope, visit)
+  const created = dateTime(scope, first(document, 'effectiveTime'))
+  const title = textOf(first(document, 'title'))
+  const custodian = first(document, 'custodian/assignedCustodian/representedCustodianOrganization')
+  const original = {
+    contentType: 'application/xml',
+    data: Buffer.from(bytes).toString('base64'),
+    size: bytes.length,
+    title,
+    creation: created,
+  }
+  // The original holds every section, so it takes the labels of all.
+  const labels = descendants(document).filter(({ name }) => name === 'confidentialityCode')
+  return resource(withLabels(scope, [...labels, ...markingsIn(document)]), 'DocumentReference', {
+    masterIdentifier: identifiers(document)[0],
+    status: 'current',
+    type: concept(scope, first(document, 'code')),
+    subject: scope.patient,
+    date: created?.includes('T') ? created : undefined,
+    author: addAuthors(scope, document),
+    authenticator: addPractitioner(scope, first(document, 'legalAuthenticator/assignedEntity')),
+    custodian: addOrganization(scope, custodian),
+    description: title,
+    content: [{ attachment: original }, { attachment: bodyOf(scope, document) }],
+    context: {
+      encounter: [mappedVisit && scope.output.add(mappedVisit)],
+      period: periodOf(scope, first(document, 'documentationOf/serviceEvent/effectiveTime')),
+      related: mapSections(scope, document),
+    },
+  })
+}
+
+/** The file in a `nonXMLBody`. */
+function bodyOf(scope: Scope, document: Element): Fields | undefined {
+  const body = first(document, 'component/nonXMLBody/text')
+  if (body === undefined) return undefined
+  const { mediaType = 'text/plain', representation, compression } = body.attributes
+  const text = body.content.filter((part) => typeof part === 'string').join('')
+  const compact = text.replace(/\s+/g, '')
+  const isBase64 = representation === 'B64'
+  if (compact === '') {
+    scope.output.skip('nonXMLBody that only refers to a file, which is not fetched')
+    return undefined
+  }
+  // As an attachment that the labeller cannot read, such a body keeps the document closed.
+  const isOpaque = compression !== undefined || !/^[\w.+-]+\/[\w.+-]+$/.test(mediaType)
+  const isDamaged = isBase64 && /[^A-Za-z\d+/]/.test(compact.replace(/={1,2}$/, ''))
+  if (isDamaged) {
+    const message = 'the nonXMLBody of the CDA document is not valid base64'
+    throw new SteleError({ code: 'CCDA_MALFORMED', message })
+  }
+  if (compression !== undefined) scope.output.warn('the nonXMLBody is compressed, and stays so')
+  return {
+    contentType: isOpaque ? 'application/octet-stream' : mediaType,
+    data: (isBase64 ? Buffer.from(compact, 'base64') : Buffer.from(text)).toString('base64'),
+  }
+}

@@ -1,0 +1,146 @@
+/** Converts HL7 v3 codes, identifiers and quantities to FHIR's data types. */
+import { decimal, prune, type Fields } from './output.ts'
+import { lookUp, take, type Scope } from './scope.ts'
+import { HL7, systemOf, UCUM, urnOf } from './systems.ts'
+import { isUcum, UCUM_BY_SPELLING } from './ucum.ts'
+import { all, first, type Element } from './xml.ts'
+
+export interface Coding {
+  readonly system?: string | undefined
+  readonly code: string
+  readonly display?: string | undefined
+}
+
+export interface Concept {
+  readonly coding?: readonly Coding[] | undefined
+  readonly text?: string | undefined
+}
+
+/** For a required element that the document does not give. */
+export const UNKNOWN = {
+  extension: [
+    { url: 'http://hl7.org/fhir/StructureDefinition/data-absent-reason', valueCode: 'unknown' },
+  ],
+}
+
+/** A concept of one of HL7's own code systems. */
+export function hl7Concept(system: string, code: string | undefined): Concept | undefined {
+  return code === undefined ? undefined : { coding: [{ system: HL7 + system, code }] }
+}
+
+/** The code and its translations. Undefined if there is neither a code nor a text. */
+export function concept(scope: Scope, element: Element | undefined): Concept | undefined {
+  if (element === undefined) return undefined
+  const coding = [element, ...all(element, 'translation')].flatMap(({ attributes }) => {
+    const { code, codeSystem, displayName, nullFlavor } = attributes
+    if (code === undefined || (nullFlavor !== undefined && nullFlavor !== 'OTH')) return []
+    const system = systemOf(codeSystem)
+    // A validator compares the display of HL7's codes with its own.
+    const display = system?.startsWith(HL7) ? undefined : displayName
+    return [{ system, code: code.replace(/\s+/g, ' '), display }]
+  })
+  const text =
+    scope.narrative.text(first(element, 'originalText')) ?? element.attributes['displayName']
+  return coding.length === 0 && text === undefined ? undefined : { coding, text }
+}
+
+export function concepts(scope: Scope, element: Element | undefined, path: string): Concept[] {
+  return all(element, path).flatMap((each) => concept(scope, each) ?? [])
+}
+
+/** A concept, or else the first text at these elements. */
+export function conceptOrText(
+  scope: Scope,
+  code: Element | undefined,
+  ...texts: (Element | undefined)[]
+): Concept | undefined {
+  const coded = concept(scope, code)
+  if (coded !== undefined) return coded
+  const text = texts.map((each) => scope.narrative.text(each)).find((each) => each !== undefined)
+  return text === undefined ? undefined : { text }
+}
+
+export function nameOf({ text, coding }: Concept): string | undefined {
+  return text ?? coding?.find(({ display }) => display)?.display ?? coding?.[0]?.code
+}
+
+export function hasCode(value: Concept | undefined, ...codes: string[]): boolean {
+  return value?.coding?.some(({ code }) => codes.includes(code)) ?? false
+}
+
+/** The values of the nested observations of these templates. */
+export function takeValues(scope: Scope, element: Element, ...templates: string[]): Concept[] {
+  return take(scope, element, ...templates).flatMap((each) => concepts(scope, each, 'value'))
+}
+
+export function identifiers(element: Element | undefined): Fields[] {
+  return all(element, 'id').flatMap(({ attributes: { root, extension, nullFlavor } }): Fields[] => {
+    // With a nullFlavor, the root names the issuer of an identifier that is not known.
+    if (nullFlavor !== undefined && (extension === undefined || root !== undefined)) return []
+    const [system, urn] = [systemOf(root), urnOf(root)]
+    if (system === undefined) return [{ value: [root, extension].filter(Boolean).join(':') }]
+    if (extension !== undefined) return [{ system, value: extension }]
+    return system === urn ? [{ system: 'urn:ietf:rfc:3986', value: urn }] : []
+  })
+}
+
+/** A unit that is not UCUM stays as text. CDA gives it in a translation. */
+export function quantity(scope: Scope, element: Element | undefined): Fields | undefined {
+  const source = element?.attributes['value'] ? element : first(element, 'translation')
+  const written = source?.attributes['value']
+  const value = decimal(written)
+  if (value === undefined) {
+    if (written !== undefined) scope.output.warn('a quantity is not a number')
+    return undefined
+  }
+  if (source !== element) {
+    const { displayName, code } = source!.attributes
+    const unit = scope.narrative.text(first(source, 'originalText')) ?? displayName ?? code
+    return { value, unit }
+  }
+  const unit = source!.attributes['unit']
+  const code = unit === undefined || isUcum(unit) ? unit : lookUp(UCUM_BY_SPELLING, unit)
+  return { value, unit: unit === '1' ? undefined : unit, system: code && UCUM, code }
+}
+
+export function bounds(scope: Scope, element: Element | undefined): Fields {
+  return {
+    low: quantity(scope, first(element, 'low')),
+    high: quantity(scope, first(element, 'high')),
+  }
+}
+
+/** A FHIR Range, whose ends must be in order and have one unit. */
+export function range(scope: Scope, element: Element | undefined): Fields | undefined {
+  const { low, high } = bounds(scope, element) as Record<string, Fields | undefined>
+  if (low === undefined || high === undefined) return { low, high }
+  const [from, to] = [low, high].map(({ value }) => Number(JSON.stringify(value)))
+  if (low['unit'] === high['unit'] && from! <= to!) return { low, high }
+  scope.output.warn('a range is reversed or has two units, and is left out')
+  return undefined
+}
+
+/** `<name>Quantity` or `<name>Range`. */
+export function amountChoice(scope: Scope, name: string, element: Element | undefined): Fields {
+  const single = quantity(scope, element) ?? quantity(scope, first(element, 'center'))
+  return single ? { [`${name}Quantity`]: single } : { [`${name}Range`]: range(scope, element) }
+}
+
+/** From an Age Observation. */
+export function takeAge(scope: Scope, element: Element): Fields | undefined {
+  const value = first(take(scope, element, '22.4.31')[0], 'value')
+  const { value: count, unit = '' } = value?.attributes ?? {}
+  return Number(count) > 0 && /^(?:min|h|d|wk|mo|a)$/.test(unit)
+    ? quantity(scope, value)
+    : undefined
+}
+
+export function isEmpty(value: unknown): boolean {
+  return prune(value) === undefined
+}
+
+export function genderOf(element: Element | undefined): string | undefined {
+  const gender = first(element, 'administrativeGenderCode')
+  const code = gender?.attributes['code']?.toUpperCase()
+  return gender && (lookUp({ F: 'female', M: 'male', UN: 'other' }, code) ?? 'unknown')
+}

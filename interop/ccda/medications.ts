@@ -1,0 +1,180 @@
+/** Maps medications and immunizations, taken or intended. */
+import {
+  amountChoice,
+  concept,
+  conceptOrText,
+  concepts,
+  identifiers,
+  nameOf,
+  quantity,
+  takeValues,
+  UNKNOWN,
+  type Concept,
+} from './datatypes.ts'
+import { decimal, type Fields } from './output.ts'
+import { addPerformers, addPractitioner } from './parties.ts'
+import {
+  isEvent,
+  isNegated,
+  isNullified,
+  notesOf,
+  resource,
+  statusIn,
+  statusOf,
+  take,
+  type Scope,
+} from './scope.ts'
+import { authoredAt, periodOf, timeChoice } from './time.ts'
+import { all, attribute, first, textOf, type Element } from './xml.ts'
+
+const SHARED_STATUSES = {
+  active: 'active',
+  completed: 'completed',
+  aborted: 'stopped',
+  suspended: 'on-hold',
+  held: 'on-hold',
+}
+const STATEMENT_STATUSES = { ...SHARED_STATUSES, cancelled: 'not-taken', new: 'intended' }
+const REQUEST_STATUSES = { ...SHARED_STATUSES, cancelled: 'cancelled', new: 'draft' }
+const TIMING_EVENT = /^(?:HS|WAKE|[AP]?C[MDV]?)$/
+
+function productOf(scope: Scope, activity: Element): Concept | typeof UNKNOWN {
+  const product = first(activity, 'consumable/manufacturedProduct')
+  const material =
+    first(product, 'manufacturedMaterial') ?? first(product, 'manufacturedLabeledDrug')
+  const texts = [first(material, 'name'), first(activity, 'text')]
+  return conceptOrText(scope, first(material, 'code'), ...texts) ?? UNKNOWN
+}
+
+/** The `effectiveTime` that says when, as opposed to how often. */
+function courseOf(activity: Element): Element | undefined {
+  return all(activity, 'effectiveTime').find(
+    ({ attributes }) => !/^[PE]IVL/.test(attributes['xsi:type'] ?? ''),
+  )
+}
+
+function repeatOf(scope: Scope, activity: Element): Fields {
+  const event = attribute(activity, 'effectiveTime/event', 'code') ?? ''
+  if (first(activity, 'effectiveTime/offset')) scope.output.skip('offset of a dose from an event')
+  const when = TIMING_EVENT.test(event) ? [event] : []
+  const period = first(activity, 'effectiveTime/period')
+  const { value, unit = '' } = (first(period, 'low') ?? period)?.attributes ?? {}
+  if (value === undefined) return { when }
+  const high = first(period, 'high')?.attributes
+  const isValid = decimal(value) && Number(value) > 0 && /^(?:s|min|h|d|wk|mo|a)$/.test(unit)
+  if (!isValid || (high?.['value'] !== undefined && high['unit'] !== unit)) {
+    scope.output.warn('the frequency of a medication is not valid, and is left out')
+    return { when }
+  }
+  // With institutionSpecified, "every 8 hours" stands for "three times a day".
+  const isPerDay = all(activity, 'effectiveTime').some(
+    ({ attributes }) => attributes['institutionSpecified'] === 'true',
+  )
+  const frequency = 24 / Number(value)
+  if (isPerDay && unit === 'h' && !high && Number.isInteger(frequency) && frequency <= 24) {
+    return { frequency, period: 1, periodUnit: 'd', when }
+  }
+  const periodMax = decimal(high?.['value'])
+  return { frequency: 1, period: decimal(value), periodMax, periodUnit: unit, when }
+}
+
+function dosageOf(scope: Scope, activity: Element, bounds: Fields = {}): Fields {
+  const textsOf = (template: string): string =>
+    take(scope, activity, template)
+      .flatMap((each) => scope.narrative.text(first(each, 'text')) ?? [])
+      .join(' ')
+  const precondition = first(activity, 'precondition/criterion')
+  const reason = concept(scope, first(precondition, 'value'))
+  const dose = amountChoice(scope, 'dose', first(activity, 'doseQuantity'))
+  const form = concept(scope, first(activity, 'administrationUnitCode'))
+  const count = dose['doseQuantity'] as Fields | undefined
+  if (count && form && count['unit'] === undefined) {
+    dose['doseQuantity'] = { value: count['value'], unit: nameOf(form) }
+  }
+  const maximum = {
+    numerator: quantity(scope, first(activity, 'maxDoseQuantity/numerator')),
+    denominator: quantity(scope, first(activity, 'maxDoseQuantity/denominator')),
+  }
+  const { event, ...course } = bounds
+  return {
+    text: textsOf('22.4.147') || scope.narrative.text(first(activity, 'text')),
+    patientInstruction: textsOf('22.4.20'),
+    timing: { event, repeat: { ...course, ...repeatOf(scope, activity) } },
+    ...(reason ? { asNeededCodeableConcept: reason } : { asNeededBoolean: precondition && true }),
+    site: concept(scope, first(activity, 'approachSiteCode')),
+    route: concept(scope, first(activity, 'routeCode')),
+    doseAndRate: [{ ...dose, ...amountChoice(scope, 'rate', first(activity, 'rateQuantity')) }],
+    maxDosePerPeriod: maximum.numerator && maximum.denominator ? maximum : undefined,
+  }
+}
+
+export function medication(scope: Scope, activity: Element): Fields {
+  const common = {
+    identifier: identifiers(activity),
+    medicationCodeableConcept: productOf(scope, activity),
+    subject: scope.patient,
+    reasonCode: takeValues(scope, activity, '22.4.19'),
+    note: take(scope, activity, '22.4.64').map((comment) => ({
+      text: scope.narrative.text(first(comment, 'text')),
+    })),
+  }
+  if (isEvent(activity)) {
+    const isRefused = isNegated(activity) && !isNullified(scope, activity)
+    return resource(scope, 'MedicationStatement', {
+      ...common,
+      status: isRefused
+        ? 'not-taken'
+        : (statusIn(scope, activity, STATEMENT_STATUSES) ?? 'unknown'),
+      statusReason: isRefused ? takeValues(scope, activity, '24.3.88') : undefined,
+      ...timeChoice(scope, 'effective', courseOf(activity)),
+      dateAsserted: authoredAt(scope, activity),
+      dosage: [dosageOf(scope, activity)],
+    })
+  }
+  const { boundsDateTime, boundsPeriod } = timeChoice(scope, 'bounds', courseOf(activity))
+  return resource(scope, 'MedicationRequest', {
+    ...common,
+    status: statusIn(scope, activity, REQUEST_STATUSES) ?? 'unknown',
+    intent: intentOf(activity),
+    doNotPerform: isNegated(activity) || undefined,
+    authoredOn: authoredAt(scope, activity),
+    requester: addPractitioner(scope, first(activity, 'author/assignedAuthor')),
+    dosageInstruction: [dosageOf(scope, activity, { event: [boundsDateTime], boundsPeriod })],
+  })
+}
+
+export function intentOf({ attributes: { moodCode } }: Element): string {
+  if (moodCode === 'PRP') return 'proposal'
+  return moodCode === 'RQO' || moodCode === 'ARQ' ? 'order' : 'plan'
+}
+
+export function immunization(scope: Scope, activity: Element): Fields {
+  if (!isEvent(activity)) return medication(scope, activity)
+  const product = first(activity, 'consumable/manufacturedProduct')
+  const isSkipped =
+    isNegated(activity) ||
+    /^(?:cancelled|aborted|held|suspended|new)$/.test(statusOf(activity) ?? '')
+  const { start, end } = periodOf(scope, courseOf(activity))
+  const date = start ?? end
+  const refusals = take(scope, activity, '22.4.53').flatMap((each) => concepts(scope, each, 'code'))
+  const given = {
+    lotNumber: textOf(first(product, 'manufacturedMaterial/lotNumberText')),
+    manufacturer: { display: textOf(first(product, 'manufacturerOrganization/name')) },
+    site: concept(scope, first(activity, 'approachSiteCode')),
+    route: concept(scope, first(activity, 'routeCode')),
+    doseQuantity: quantity(scope, first(activity, 'doseQuantity')),
+  }
+  return resource(scope, 'Immunization', {
+    identifier: identifiers(activity),
+    status: statusIn(scope, activity, {}) ?? (isSkipped ? 'not-done' : 'completed'),
+    statusReason: refusals[0],
+    vaccineCode: productOf(scope, activity),
+    patient: scope.patient,
+    ...(date === undefined ? { occurrenceString: 'unknown' } : { occurrenceDateTime: date }),
+    recorded: authoredAt(scope, activity),
+    ...(!isSkipped && given),
+    performer: addPerformers(scope, activity).map((actor) => ({ actor })),
+    note: notesOf(scope, activity),
+    reasonCode: takeValues(scope, activity, '22.4.19'),
+  })
+}

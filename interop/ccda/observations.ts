@@ -1,0 +1,223 @@
+/** Maps observations and their values, result panels and blood pressures. */
+import {
+  bounds,
+  concept,
+  conceptOrText,
+  concepts,
+  hasCode,
+  hl7Concept,
+  identifiers,
+  isEmpty,
+  nameOf,
+  quantity,
+  range,
+  UNKNOWN,
+  type Concept,
+} from './datatypes.ts'
+import type { Fields, Reference } from './output.ts'
+import { addPerformers } from './parties.ts'
+import { hasTemplate, isNegated, lookUp, notesOf, resource, statusIn, type Scope } from './scope.ts'
+import { HL7, LOINC } from './systems.ts'
+import { dateTime, timeChoice } from './time.ts'
+import { all, attribute, first, type Element } from './xml.ts'
+
+const STATUSES = {
+  completed: 'final',
+  active: 'preliminary',
+  new: 'registered',
+  held: 'registered',
+  suspended: 'registered',
+  aborted: 'cancelled',
+  cancelled: 'cancelled',
+}
+const ABSENT_REASONS = {
+  NA: 'not-applicable',
+  ASKU: 'asked-unknown',
+  NAV: 'temp-unknown',
+  NASK: 'not-asked',
+  MSK: 'masked',
+  NINF: 'negative-infinity',
+  PINF: 'positive-infinity',
+}
+const SECTION_CATEGORIES = { '8716-3': 'vital-signs', '29762-2': 'social-history' }
+
+/** FHIR requires one LOINC code for each vital sign, beside any more specific one. */
+const VITAL_SIGNS: readonly (readonly [string, ...string[]])[] = [
+  ['2708-6', '2710-2', '59408-5', '20564-1'],
+  ['29463-7', '3141-9', '3142-7', '8350-1', '8351-9', '75292-3'],
+  ['8302-2', '3137-7', '3138-5', '8306-3', '8308-9'],
+  ['9843-4', '8287-5'],
+  ['8867-4', '8893-0', '8889-8'],
+  ['8310-5', '8331-1', '8332-9', '8328-7', '8333-7'],
+  ['9279-1'],
+  ['39156-5'],
+]
+const [SYSTOLIC, DIASTOLIC] = ['8480-6', '8462-4']
+
+const loinc = (code: string): Concept => ({ coding: [{ system: LOINC, code }] })
+const absent = (reason = 'unknown'): Fields => ({
+  dataAbsentReason: hl7Concept('data-absent-reason', reason),
+})
+
+/** `value[x]`, by the declared type or else by the attributes. Empty if there is no value. */
+export function valueOf(scope: Scope, value: Element | undefined): Fields {
+  if (value === undefined) return {}
+  const { 'xsi:type': type = '', value: written, code } = value.attributes
+  if (/^C[DEOVS]$/.test(type) || code !== undefined) {
+    const coded = concept(scope, value)
+    if (coded !== undefined || written === undefined) return { valueCodeableConcept: coded }
+  }
+  if (type === 'BL') return { valueBoolean: lookUp({ true: true, false: false }, written) }
+  if (type === 'TS') return { valueDateTime: dateTime(scope, value) }
+  if (type === 'IVL_TS') return timeChoice(scope, 'value', value)
+  if (type === 'INT' && /^-?\d{1,9}$/.test(written ?? '')) return { valueInteger: Number(written) }
+  if (type.startsWith('RTO')) {
+    const [numerator, denominator] = ['numerator', 'denominator'].map((part) =>
+      quantity(scope, first(value, part)),
+    )
+    return numerator && denominator ? { valueRatio: { numerator, denominator } } : {}
+  }
+  const { low, high } = bounds(scope, value)
+  if (low && high) return { valueRange: range(scope, value) }
+  if (low || high) {
+    const isStrict = attribute(value, low ? 'low' : 'high', 'inclusive') === 'false'
+    const comparator = (low ? '>' : '<') + (isStrict ? '' : '=')
+    return { valueQuantity: { ...((low ?? high) as Fields), comparator } }
+  }
+  const amount = type === 'ST' ? undefined : quantity(scope, value)
+  if (amount !== undefined) return { valueQuantity: amount }
+  const asWritten = written && [written, value.attributes['unit']].join(' ').trim()
+  return { valueString: asWritten ?? scope.narrative.text(value) }
+}
+
+function resultOf(scope: Scope, observation: Element): Fields {
+  const [value, ...more] = all(observation, 'value')
+  if (more.length > 0) scope.output.skip('further values of an observation')
+  const result = valueOf(scope, value)
+  if (!isEmpty(result)) return result
+  return absent(lookUp(ABSENT_REASONS, value?.attributes['nullFlavor']))
+}
+
+function rangeOf(scope: Scope, element: Element): Fields {
+  const value = first(element, 'value')
+  const limits = bounds(scope, value)
+  const coded = value?.attributes['code'] === undefined ? undefined : concept(scope, value)
+  const text =
+    scope.narrative.text(first(element, 'text')) ??
+    (isEmpty(limits) ? (coded ? nameOf(coded) : scope.narrative.text(value)) : undefined)
+  if (isEmpty([limits, text])) return {}
+  // A range without a type is the normal one, so a "high" range must say so.
+  const meaning = concept(scope, first(element, 'interpretationCode'))
+  return { ...limits, type: hasCode(meaning, 'N') ? undefined : meaning, text }
+}
+
+function categoryOf(
+  scope: Scope,
+  observation: Element,
+  code: Concept | undefined,
+): string | undefined {
+  if (hasTemplate(observation, '22.4.27')) return 'vital-signs'
+  if (VITAL_SIGNS.some((codes) => hasCode(code, ...codes))) return 'vital-signs'
+  if (hasTemplate(observation, '6.2.12', '6.2.13', '6.2.14')) return 'imaging'
+  if (hasTemplate(observation, '22.4.69', '22.4.86')) return 'survey'
+  if (hasTemplate(observation, '22.4.13')) return 'procedure'
+  if (!hasTemplate(observation, '22.4.2') && scope.section !== '30954-2') {
+    return lookUp(SECTION_CATEGORIES, scope.section)
+  }
+  // The Results section holds radiology too, which CPT numbers from 70000.
+  const isImaging = concept(scope, first(scope.parent, 'code'))?.coding?.some(
+    (each) => each.system?.endsWith('/cpt') && /^7\d{4}$/.test(each.code),
+  )
+  return isImaging ? 'imaging' : 'laboratory'
+}
+
+function timeOf(scope: Scope, observation: Element): Element | undefined {
+  const own = first(observation, 'effectiveTime')
+  return own ?? (scope.parent?.name === 'organizer' ? first(scope.parent, 'effectiveTime') : own)
+}
+
+export function observation(scope: Scope, element: Element): Fields | undefined {
+  let code = conceptOrText(scope, first(element, 'code'), first(element, 'text'))
+  let result = resultOf(scope, element)
+  if (code === undefined && 'dataAbsentReason' in result) return undefined
+  if (isNegated(element)) {
+    // FHIR cannot negate a value. Without its code, no search takes it for a finding.
+    const denied = result['valueCodeableConcept'] as Concept | undefined
+    if (denied === undefined) return undefined
+    result = { valueCodeableConcept: { text: `Not found: ${nameOf(denied)}` } }
+  }
+  const [required] = VITAL_SIGNS.find((codes) => hasCode(code, ...codes)) ?? []
+  if (required !== undefined && !hasCode(code, required)) {
+    code = { ...code, coding: [...code!.coding!, { system: LOINC, code: required }] }
+  }
+  const interpretation = concepts(scope, element, 'interpretationCode')
+  return resource(scope, 'Observation', {
+    identifier: identifiers(element),
+    status: statusIn(scope, element, STATUSES) ?? 'unknown',
+    category: [hl7Concept('observation-category', categoryOf(scope, element, code))],
+    code: code ?? UNKNOWN,
+    subject: scope.patient,
+    ...timeChoice(scope, 'effective', timeOf(scope, element)),
+    performer: addPerformers(scope, element),
+    ...result,
+    interpretation,
+    note: notesOf(scope, element),
+    bodySite: concept(scope, first(element, 'targetSiteCode')),
+    method: concept(scope, first(element, 'methodCode')),
+    referenceRange: all(element, 'referenceRange/observationRange').map((each) =>
+      rangeOf(scope, each),
+    ),
+  })
+}
+
+/** FHIR has one Observation for a blood pressure. Joins the halves that have the same time. */
+export function joinBloodPressures(resources: readonly Fields[]): Fields[] {
+  const joined: Fields[] = []
+  const waiting = new Map<string, Fields[]>()
+  for (const each of resources) {
+    const isObservation = each['resourceType'] === 'Observation'
+    const half = [SYSTOLIC, DIASTOLIC].findIndex((code) => hasCode(each['code'] as Concept, code))
+    if (!isObservation || half < 0) {
+      joined.push(each)
+      continue
+    }
+    const { meta, identifier, status, subject, performer, note, bodySite, method, ...rest } = each
+    const { resourceType, category: _, effectiveDateTime, effectivePeriod, ...component } = rest
+    const shared = { meta, status, subject, effectiveDateTime, effectivePeriod, bodySite, method }
+    const keyOf = (missing: number): string => JSON.stringify([missing, shared])
+    let panel = waiting.get(keyOf(half))?.shift()
+    if (panel === undefined) {
+      panel = {
+        resourceType,
+        ...shared,
+        category: [hl7Concept('observation-category', 'vital-signs')],
+        code: { ...loinc('85354-9'), text: 'Blood pressure' },
+        component: [SYSTOLIC, DIASTOLIC].map((code) => ({ code: loinc(code), ...absent() })),
+      }
+      joined.push(panel)
+      if (!waiting.has(keyOf(1 - half))) waiting.set(keyOf(1 - half), [])
+      waiting.get(keyOf(1 - half))!.push(panel)
+    }
+    ;(panel['component'] as Fields[])[half] = component
+    for (const [name, items] of Object.entries({ identifier, performer, note })) {
+      const both = [panel[name] ?? [], items].flat()
+      panel[name] = [...new Map(both.map((item) => [JSON.stringify(item), item])).values()]
+    }
+  }
+  return joined
+}
+
+export function report(scope: Scope, organizer: Element, result: Reference[]): Fields {
+  const time = first(organizer, 'effectiveTime') ?? first(organizer, 'component/*/effectiveTime')
+  const isImaging = categoryOf({ ...scope, parent: organizer }, organizer, undefined) === 'imaging'
+  return resource(scope, 'DiagnosticReport', {
+    identifier: identifiers(organizer),
+    status: statusIn(scope, organizer, STATUSES) ?? 'unknown',
+    category: [{ coding: [{ system: `${HL7}v2-0074`, code: isImaging ? 'RAD' : 'LAB' }] }],
+    code: concept(scope, first(organizer, 'code')) ?? UNKNOWN,
+    subject: scope.patient,
+    ...timeChoice(scope, 'effective', time),
+    performer: addPerformers(scope, organizer),
+    result,
+  })
+}

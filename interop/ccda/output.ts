@@ -1,0 +1,97 @@
+/** Collects the resources of one document, names each by its content, and counts what is left out. */
+import { sha256Hex } from '../../primitives/hash.ts'
+import type { Conversion } from '../conversion.ts'
+import { checkLimit } from './limits.ts'
+
+/** FHIR JSON under construction. Undefined and empty members are removed at the end. */
+export type Fields = Record<string, unknown>
+export interface Reference {
+  readonly reference: string
+}
+
+// TypeScript does not declare these yet.
+const { rawJSON, isRawJSON } = JSON as unknown as {
+  rawJSON: (text: string) => object
+  isRawJSON: (value: unknown) => boolean
+}
+
+/** A JSON number that keeps its digits, as in 13.50. Undefined if the text is not a number. */
+export function decimal(text = ''): object | undefined {
+  const match = /^(?:\+|(-))?(?=\.?\d)(\d{0,40})(?:\.(\d{0,40}))?([eE][+-]?\d{1,2})?$/.exec(text)
+  if (match === null) return undefined
+  const [, sign = '', whole = '', fraction, exponent = ''] = match
+  const digits = whole.replace(/^0+/, '') || '0'
+  return rawJSON(`${sign}${digits}${fraction ? `.${fraction}` : ''}${exponent}`)
+}
+
+export class Output {
+  readonly #entries = new Map<string, string>()
+  readonly #repeats = new Map<string, number>()
+  readonly #unmapped = new Map<string, number>()
+  readonly #warnings = new Map<string, number>()
+
+  /** Adds a resource, unless an equal one is there. `salt` tells equal resources apart. */
+  addOnce(resource: Fields, salt = ''): Reference {
+    const { resourceType, ...fields } = prune(resource) as Fields
+    const id = uuidOf(salt + JSON.stringify([resourceType, fields]))
+    const fullUrl = `urn:uuid:${id}`
+    const entry = { fullUrl, resource: { resourceType, id, ...fields } }
+    this.#entries.set(fullUrl, JSON.stringify(entry))
+    checkLimit('resourceCountMax', this.#entries.size)
+    return { reference: fullUrl }
+  }
+
+  /** Adds a statement. Two equal ones without an identifier are two, such as two doses in a day. */
+  add(resource: Fields): Reference {
+    const added = this.addOnce(resource)
+    if (prune(resource['identifier']) !== undefined) return added
+    const repeats = increment(this.#repeats, added.reference)
+    return repeats === 1 ? added : this.addOnce(resource, String(repeats))
+  }
+
+  /** Neither this nor a warning may hold a value of the document. */
+  skip(what: string): void {
+    increment(this.#unmapped, what)
+  }
+
+  warn(what: string): void {
+    increment(this.#warnings, what)
+  }
+
+  finish(): Conversion {
+    const entries = [...this.#entries.values()].join(',\n')
+    const lines = (counts: Map<string, number>): string[] =>
+      [...counts].map(([what, count]) => `${what} (${count})`)
+    return {
+      bundle: Buffer.from(`{"resourceType":"Bundle","type":"collection","entry":[\n${entries}\n]}`),
+      unmapped: lines(this.#unmapped),
+      warnings: lines(this.#warnings),
+    }
+  }
+}
+
+function increment(counts: Map<string, number>, key: string): number {
+  const count = (counts.get(key) ?? 0) + 1
+  counts.set(key, count)
+  return count
+}
+
+/** A version 8 UUID (RFC 9562) from the SHA-256 of the text. */
+function uuidOf(text: string): string {
+  const hex = sha256Hex(Buffer.from(text))
+  return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-8$3-8$4-$5')
+}
+
+/** FHIR allows no empty string, list or object. */
+export function prune(value: unknown): unknown {
+  if (value === '') return undefined
+  if (typeof value !== 'object' || value === null || isRawJSON(value)) return value
+  if (Array.isArray(value)) {
+    const items = value.map(prune).filter((item) => item !== undefined)
+    return items.length > 0 ? items : undefined
+  }
+  const members = Object.entries(value)
+    .map(([name, member]) => [name, prune(member)])
+    .filter(([, member]) => member !== undefined)
+  return members.length > 0 ? Object.fromEntries(members) : undefined
+}

@@ -1,0 +1,226 @@
+/** Maps problems, allergies and family history, where a negated entry must not read as a finding. */
+import {
+  concept,
+  conceptOrText,
+  genderOf,
+  hasCode,
+  hl7Concept,
+  identifiers,
+  nameOf,
+  takeAge,
+  takeValues,
+  UNKNOWN,
+  type Concept,
+} from './datatypes.ts'
+import type { Fields } from './output.ts'
+import {
+  hasTemplate,
+  isNegated,
+  isNullified,
+  lookUp,
+  notesOf,
+  resource,
+  statementsIn,
+  statusOf,
+  take,
+  type Scope,
+} from './scope.ts'
+import { SNOMED } from './systems.ts'
+import { authoredAt, dateOf, periodOf } from './time.ts'
+import { all, attribute, first, type Element } from './xml.ts'
+
+const STATUSES = { 55561003: 'active', 73425007: 'inactive', 413322009: 'resolved' }
+const PROBLEM_STATUSES = { ...STATUSES, 277022003: 'remission', 246455001: 'recurrence' }
+const CONCERN_STATUSES = {
+  active: 'active',
+  completed: 'inactive',
+  suspended: 'inactive',
+  aborted: 'inactive',
+}
+const SEVERITIES = { 255604002: 'mild', 6736007: 'moderate', 24484000: 'severe' }
+const CRITICALITIES = { CRITL: 'low', CRITH: 'high', CRITU: 'unable-to-assess' }
+
+/** The type and category of each kind of allergy. */
+const KINDS: Readonly<Record<string, readonly [string | undefined, string | undefined]>> = {
+  419199007: ['allergy', undefined],
+  416098002: ['allergy', 'medication'],
+  414285001: ['allergy', 'food'],
+  426232007: ['allergy', 'environment'],
+  59037007: ['intolerance', 'medication'],
+  235719002: ['intolerance', 'food'],
+  419511003: [undefined, 'medication'],
+  418471000: [undefined, 'food'],
+}
+
+const snomed = (code: string, display: string): Concept => ({
+  coding: [{ system: SNOMED, code, display }],
+  text: display,
+})
+const NO_PROBLEM = snomed('160245001', 'No current problems or disability')
+const NO_ALLERGY = snomed('716186003', 'No known allergy')
+const NO_ALLERGY_BY_CATEGORY = {
+  medication: snomed('409137002', 'No known drug allergy'),
+  food: snomed('429625007', 'No known food allergy'),
+  environment: snomed('428607008', 'No known environmental allergy'),
+}
+const SAYS_NONE =
+  /^(?:no known (?:(?:active|drug|medication|food) )*(?:allerg|problem)|nk[df]?a\b|none$)/i
+
+function codeIn<T>(table: Readonly<Record<string, T>>, values: Concept[]): T | undefined {
+  const codings = values.flatMap(({ coding = [] }) => coding)
+  return codings.map(({ code }) => lookUp(table, code)).find((each) => each !== undefined)
+}
+
+/** The text says so too, for readers that show a name and no status. */
+function refuted(value: Concept, words: string): Concept {
+  return { ...value, text: `${words} ${value.coding?.[0]?.display ?? nameOf(value)}` }
+}
+
+/** In C-CDA an end, also one on an unknown date, means that the problem is resolved. */
+function impliedStatus(scope: Scope, observation: Element): string | undefined {
+  const { value, nullFlavor } = first(observation, 'effectiveTime/high')?.attributes ?? {}
+  if (value !== undefined) return 'resolved'
+  const isConcern = hasTemplate(scope.parent, '22.4.3', '22.4.30', '22.4.132', '1.27')
+  const concern = isConcern ? lookUp(CONCERN_STATUSES, statusOf(scope.parent)) : undefined
+  // Many systems write an unknown end for every open problem.
+  return nullFlavor === 'UNK' && concern === 'inactive' ? 'resolved' : concern
+}
+
+export function condition(scope: Scope, observation: Element): Fields | undefined {
+  const value = conceptOrText(scope, first(observation, 'value'), first(observation, 'text'))
+  const isAbsent = isNegated(observation)
+  if (value === undefined) return undefined
+  const isNone =
+    isAbsent &&
+    (hasCode(value, '55607006', '64572001', '404684003', '160245001') ||
+      SAYS_NONE.test(value.text ?? ''))
+  const isRefuted = isAbsent && !isNone
+  const isError = isNullified(scope, observation)
+  const { start, end } = periodOf(scope, first(observation, 'effectiveTime'))
+  const isListed = hasTemplate(scope.parent, '22.4.3', '1.27') || scope.section === '11450-4'
+  const status =
+    codeIn(PROBLEM_STATUSES, takeValues(scope, observation, '22.4.6', '1.50')) ??
+    impliedStatus(scope, observation)
+  const isOngoing = status === 'active' || status === 'recurrence'
+  if (isOngoing && end !== undefined) scope.output.warn('an active problem has an end, left out')
+  const category = isListed ? 'problem-list-item' : 'encounter-diagnosis'
+  return resource(scope, 'Condition', {
+    identifier: identifiers(observation),
+    clinicalStatus: hl7Concept(
+      'condition-clinical',
+      isError ? undefined : isRefuted ? 'inactive' : status,
+    ),
+    verificationStatus: hl7Concept(
+      'condition-ver-status',
+      isError ? 'entered-in-error' : isRefuted ? 'refuted' : undefined,
+    ),
+    category: [hl7Concept('condition-category', category)],
+    severity: takeValues(scope, observation, '22.4.8')[0],
+    code: isNone ? NO_PROBLEM : isRefuted ? refuted(value, 'Does not have') : value,
+    subject: scope.patient,
+    ...(start ? { onsetDateTime: start } : { onsetAge: takeAge(scope, observation) }),
+    abatementDateTime: isOngoing || isError ? undefined : end,
+    recordedDate: authoredAt(scope, observation),
+    note: notesOf(scope, observation),
+  })
+}
+
+export function allergy(scope: Scope, observation: Element): Fields | undefined {
+  const kind = concept(scope, first(observation, 'value'))
+  const [type, category] = codeIn(KINDS, kind ? [kind] : []) ?? []
+  const entity = first(observation, 'participant/participantRole/playingEntity')
+  const named = conceptOrText(scope, first(entity, 'code'), first(entity, 'name'))
+  // "Substance" and "drug or medicament" stand for any substance.
+  const substance = hasCode(named, '105590001', '410942007') ? undefined : named
+  const text = (substance ? substance.text : scope.narrative.text(first(observation, 'text'))) ?? ''
+  const saysNone = SAYS_NONE.test(text)
+  // Without a substance, the value may name the allergy itself, such as "allergy to peanut".
+  const isGeneral = type || category || hasCode(kind, '418038007', '420134006', '106190000')
+  const value = substance ?? (isGeneral ? undefined : kind)
+  const isAbsent = isNegated(observation)
+  const statesNone = hasCode(value, '716186003', '409137002', '429625007', '428607008', '160244002')
+  const isNone = saysNone || statesNone || (isAbsent && value === undefined)
+  const hasReaction = statementsIn(observation).some(
+    (each) => hasTemplate(each, '22.4.9', '1.54') && conceptOrText(scope, first(each, 'value')),
+  )
+  // Some systems fill a section without information with an allergy to nothing.
+  if (!isNone && value === undefined && text === '' && !hasReaction) return undefined
+  const isRefuted = isAbsent && !isNone
+  const isError = isNullified(scope, observation)
+  const worded = /drug|medication|nkda/i.test(text)
+    ? 'medication'
+    : /food|nkfa/i.test(text) && 'food'
+  const scopeOfNone = (saysNone && worded) || category
+  const stated = value ?? (text === '' ? kind : { ...kind, text })
+  const none = statesNone ? value : (lookUp(NO_ALLERGY_BY_CATEGORY, scopeOfNone) ?? NO_ALLERGY)
+  const status =
+    codeIn(STATUSES, takeValues(scope, observation, '22.4.28', '1.39')) ??
+    impliedStatus(scope, observation) ??
+    'active'
+  return resource(scope, 'AllergyIntolerance', {
+    identifier: identifiers(observation),
+    clinicalStatus: hl7Concept(
+      'allergyintolerance-clinical',
+      isError ? undefined : isRefuted ? 'inactive' : status,
+    ),
+    verificationStatus: hl7Concept(
+      'allergyintolerance-verification',
+      isError ? 'entered-in-error' : isRefuted ? 'refuted' : undefined,
+    ),
+    ...(!isNone && { type, category: [category] }),
+    code: isNone ? none : isRefuted ? refuted(value!, 'Not allergic to') : stated,
+    patient: scope.patient,
+    recordedDate: authoredAt(scope, observation),
+    note: notesOf(scope, observation),
+    ...(!isNone && !isRefuted && allergyDetails(scope, observation)),
+  })
+}
+
+function allergyDetails(scope: Scope, observation: Element): Fields {
+  const severityOf = (element: Element): Concept[] => takeValues(scope, element, '22.4.8', '1.55')
+  return {
+    criticality: codeIn(CRITICALITIES, takeValues(scope, observation, '22.4.145')),
+    onsetDateTime: periodOf(scope, first(observation, 'effectiveTime')).start,
+    reaction: take(scope, observation, '22.4.9', '1.54').map((reaction) => {
+      const own = severityOf(reaction)
+      const severities = own.length > 0 ? own : severityOf(observation)
+      const severity = codeIn(SEVERITIES, severities)
+      return {
+        manifestation: [
+          conceptOrText(scope, first(reaction, 'value'), first(reaction, 'text')) ?? UNKNOWN,
+        ],
+        // FHIR has no code for "mild to moderate" or "fatal".
+        description: !severity && severities[0] ? `Severity: ${nameOf(severities[0])}` : undefined,
+        onset: periodOf(scope, first(reaction, 'effectiveTime')).start,
+        severity,
+      }
+    }),
+  }
+}
+
+export function familyHistory(scope: Scope, organizer: Element): Fields {
+  const relative = first(organizer, 'subject/relatedSubject')
+  const person = first(relative, 'subject')
+  const gender = genderOf(person)
+  const conditions = take(scope, organizer, '22.4.46', '1.22').map((observation) => ({
+    code: conceptOrText(scope, first(observation, 'value'), first(observation, 'text')) ?? UNKNOWN,
+    contributedToDeath: take(scope, observation, '22.4.47').length > 0 || undefined,
+    onsetAge: takeAge(scope, observation),
+  }))
+  const isDead =
+    attribute(person, 'sdtc:deceasedInd', 'value') === 'true' ||
+    conditions.some(({ contributedToDeath }) => contributedToDeath)
+  return resource(scope, 'FamilyMemberHistory', {
+    identifier: identifiers(organizer),
+    status: isNullified(scope, organizer) ? 'entered-in-error' : 'completed',
+    patient: scope.patient,
+    name: all(person, 'name').map((name) => scope.narrative.text(name))[0],
+    relationship: concept(scope, first(relative, 'code')) ?? UNKNOWN,
+    sex: gender && {
+      coding: [{ system: 'http://hl7.org/fhir/administrative-gender', code: gender }],
+    },
+    bornDate: dateOf(scope, first(person, 'birthTime')),
+    deceasedBoolean: isDead || undefined,
+    condition: conditions,
+  })
+}

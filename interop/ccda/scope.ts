@@ -1,0 +1,148 @@
+/** What a mapping knows at one place in a document, and how it reads a clinical statement there. */
+import { checkLimit } from './limits.ts'
+import type { Fields, Output, Reference } from './output.ts'
+import { HL7, systemOf } from './systems.ts'
+import { all, attribute, descendants, first, textOf, type Element } from './xml.ts'
+
+export interface Label {
+  readonly system: string | undefined
+  readonly code: string
+}
+
+export interface Scope {
+  readonly output: Output
+  readonly narrative: Narrative
+  /** The statements that a resource took in. The others are reported. */
+  readonly used: Set<Element>
+  /** The UTC offset of the document's own time, such as `-05:00`. */
+  readonly zone: string | undefined
+  readonly labels: readonly Label[]
+  readonly patient?: Reference
+  /** The code of the nearest section. */
+  readonly section?: string | undefined
+  /** The act or organizer around the statement. */
+  readonly parent?: Element
+}
+
+/** FHIR's limit on a string. */
+const STRING_LENGTH_MAX = 1_000_000
+
+export class Narrative {
+  readonly #byId = new Map<string, Element>()
+  readonly #texts = new Map<Element, string | undefined>()
+  readonly #output: Output
+  #length = 0
+
+  constructor(document: Element, output: Output) {
+    this.#output = output
+    for (const element of descendants(document)) {
+      const id = element.attributes['ID']
+      if (id !== undefined && !this.#byId.has(id)) this.#byId.set(id, element)
+    }
+  }
+
+  /** The element's own text, or else that of the narrative it refers to. */
+  text(element: Element | undefined): string | undefined {
+    if (element?.attributes['representation'] === 'B64') return undefined
+    const target = this.#byId.get(attribute(element, 'reference', 'value')?.replace(/^#/, '') ?? '')
+    if (target !== undefined && !this.#texts.has(target)) this.#texts.set(target, textOf(target))
+    const text = textOf(element) ?? (target && this.#texts.get(target))
+    if (text === undefined) return undefined
+    checkLimit('textLengthMax', (this.#length += text.length))
+    if (text.length <= STRING_LENGTH_MAX) return text
+    this.#output.warn('a text is too long for FHIR, and is whole only in the original')
+    return `${text.slice(0, STRING_LENGTH_MAX).toWellFormed()}…`
+  }
+}
+
+const LEVELS = ['U', 'L', 'M', 'N', 'R', 'V']
+const LABEL_COUNT_MAX = 32
+
+/** Adds confidentiality codes. Only the strictest level stays; other labels all stay. */
+export function withLabels(scope: Scope, codes: readonly Element[]): Scope {
+  const others = new Map<string, Label>()
+  let level = -1
+  const added = codes.flatMap(({ attributes: { code, codeSystem } }) =>
+    code === undefined ? [] : [{ system: systemOf(codeSystem), code: code.replace(/\s+/g, ' ') }],
+  )
+  for (const label of [...scope.labels, ...added]) {
+    const rank = LEVELS.indexOf(label.code.toUpperCase())
+    if (rank >= 0) level = Math.max(level, rank)
+    // Every resource repeats the labels, so an excess closes the data and is not copied.
+    else if (others.size >= LABEL_COUNT_MAX || label.code.length > 64) level = LEVELS.length - 1
+    else others.set(`${label.system}|${label.code}`, label)
+  }
+  const strictest = level < 0 ? [] : [{ system: `${HL7}v3-Confidentiality`, code: LEVELS[level]! }]
+  return { ...scope, labels: [...strictest, ...others.values()] }
+}
+
+export function resource(scope: Scope, resourceType: string, fields: Fields): Fields {
+  return { resourceType, meta: { security: scope.labels }, ...fields }
+}
+
+/** C-CDA's templates are named by what follows 2.16.840.1.113883.10.20, such as `22.4.4`. */
+export function templatesOf(element: Element | undefined): string[] {
+  return all(element, 'templateId').map(({ attributes: { root = '' } }) =>
+    root.replace(/^2\.16\.840\.1\.113883\.10\.20\./, ''),
+  )
+}
+
+export function hasTemplate(element: Element | undefined, ...templates: string[]): boolean {
+  return templatesOf(element).some((template) => templates.includes(template))
+}
+
+const STATEMENT =
+  /^(?:act|encounter|observation(?:Media)?|organizer|procedure|substanceAdministration|supply)$/
+
+/** The clinical statements directly in a section, an organizer or another statement. */
+export function statementsIn(element: Element): Element[] {
+  return ['entry/*', 'component/*', 'entryRelationship/*']
+    .flatMap((path) => all(element, path))
+    .filter(({ name }) => STATEMENT.test(name))
+}
+
+/** Takes the nested statements of these templates that are not negated. */
+export function take(scope: Scope, element: Element, ...templates: string[]): Element[] {
+  const found = statementsIn(element).filter(
+    (each) => hasTemplate(each, ...templates) && !isNegated(each),
+  )
+  for (const each of found) scope.used.add(each)
+  return found
+}
+
+export function isNegated({ attributes: { negationInd = '' } }: Element): boolean {
+  return /^(?:true|1)$/i.test(negationInd)
+}
+
+export function isEvent({ attributes: { moodCode = 'EVN' } }: Element): boolean {
+  return moodCode === 'EVN'
+}
+
+/** Looks a code up in a table. */
+export function lookUp<T>(table: Readonly<Record<string, T>>, code = ''): T | undefined {
+  return Object.hasOwn(table, code) ? table[code] : undefined
+}
+
+export function statusOf(element: Element | undefined): string | undefined {
+  return attribute(element, 'statusCode', 'code')?.toLowerCase()
+}
+
+/** The statement, or the act or organizer around it, was withdrawn as an error. */
+export function isNullified(scope: Scope, element: Element): boolean {
+  return statusOf(element) === 'nullified' || statusOf(scope.parent) === 'nullified'
+}
+
+export function statusIn(
+  scope: Scope,
+  element: Element,
+  table: Readonly<Record<string, string>>,
+): string | undefined {
+  return isNullified(scope, element) ? 'entered-in-error' : lookUp(table, statusOf(element))
+}
+
+/** Comments and instructions. */
+export function notesOf(scope: Scope, element: Element): Fields[] {
+  return take(scope, element, '22.4.64', '22.4.20').map((act) => ({
+    text: scope.narrative.text(first(act, 'text')),
+  }))
+}

@@ -1,0 +1,210 @@
+/** Walks the sections of a document, picks the mapping of each entry, and reports the rest. */
+import { device, encounter, goal, procedure, serviceRequest } from './care.ts'
+import { immunization, medication } from './medications.ts'
+import { joinBloodPressures, observation, report } from './observations.ts'
+import type { Fields, Reference } from './output.ts'
+import { allergy, condition, familyHistory } from './problems.ts'
+import {
+  hasTemplate,
+  isEvent,
+  isNegated,
+  isNullified,
+  lookUp,
+  statementsIn,
+  templatesOf,
+  withLabels,
+  type Scope,
+} from './scope.ts'
+import { all, attribute, descendants, first, textOf, type Element } from './xml.ts'
+
+type Mapping = (scope: Scope, statement: Element) => Fields | undefined
+
+/** Acts that only hold other statements: concerns, diagnoses, medication lists, interventions. */
+const WRAPPERS = '3 30 33 34 35 36 51 65 80 131 132 146'
+  .split(' ')
+  .map((number) => `22.4.${number}`)
+  .concat('1.27')
+
+/** Names for the report. These say nothing alone, or FHIR has no simple place for them. */
+const UNMAPPED: Readonly<Record<string, string>> = {
+  '22.4.5': 'Health Status Observation',
+  '22.4.6': 'Problem Status',
+  '22.4.8': 'Severity Observation',
+  '22.4.9': 'Reaction Observation',
+  '22.4.17': 'Medication Supply Order',
+  '22.4.18': 'Medication Dispense',
+  '22.4.19': 'Indication',
+  '22.4.20': 'Instruction',
+  '22.4.28': 'Allergy Status Observation',
+  '22.4.31': 'Age Observation',
+  '22.4.43': 'Planned Supply',
+  '22.4.46': 'Family History Observation',
+  '22.4.60': 'Coverage Activity',
+  '22.4.64': 'Comment Activity',
+  '22.4.110': 'Progress Toward Goal Observation',
+  '22.4.118': 'Substance Administered Act',
+  '22.4.122': 'Entry Reference',
+  '22.4.123': 'Drug Monitoring Act',
+  '22.4.129': 'Planned Coverage',
+  '22.4.136': 'Risk Concern Act',
+  '22.4.141': 'Handoff Communication Participants',
+  '22.4.143': 'Priority Preference',
+  '22.4.145': 'Criticality Observation',
+  '22.4.147': 'Medication Free Text Sig',
+  '22.4.202': 'Note Activity',
+  '24.3.88': 'Reason',
+  '6.2.6': 'Study Act',
+  '6.2.8': 'SOP Instance Observation',
+}
+
+/** For entries without a known template. */
+const OBSERVATIONS_BY_SECTION: Readonly<Record<string, Mapping>> = {
+  '11450-4': condition,
+  '48765-2': allergy,
+}
+const FAMILY_HISTORY = '10157-6'
+
+function mappingOf(scope: Scope, statement: Element): Mapping | undefined {
+  const is = (...templates: string[]): boolean => hasTemplate(statement, ...templates)
+  const { name, attributes } = statement
+  if (is('22.4.45', '1.23')) return familyHistory
+  // The statement is about a relative, a donor or a fetus.
+  if (first(statement, 'subject') || scope.section === FAMILY_HISTORY) return undefined
+  if (templatesOf(statement).some((each) => lookUp(UNMAPPED, each))) return undefined
+  if (attributes['moodCode'] === 'GOL') return goal
+  if (!/^(?:EVN|INT|RQO|PRP|PRMS|ARQ|APT)$/.test(attributes['moodCode'] ?? 'EVN')) return undefined
+  if (name === 'substanceAdministration') {
+    return is('22.4.52') || scope.section === '11369-6' ? immunization : medication
+  }
+  if (name === 'supply') return isEvent(statement) ? device : undefined
+  if (!isEvent(statement)) return serviceRequest
+  if (name === 'encounter') return encounter
+  if (name === 'procedure' || is('22.4.12', '22.4.13', '6.2.5')) return procedure
+  if (name !== 'observation') return undefined
+  if (is('22.4.7', '24.3.90', '1.18')) return allergy
+  if (is('22.4.4', '1.28')) return condition
+  if (templatesOf(statement).length > 0) return observation
+  // Inside another observation, it qualifies that one, as a unit or a method does.
+  if (scope.parent !== undefined && !isGroup(scope.parent)) return undefined
+  return lookUp(OBSERVATIONS_BY_SECTION, scope.section) ?? observation
+}
+
+function isGroup(statement: Element): boolean {
+  if (statement.name === 'organizer') return !hasTemplate(statement, '22.4.45', '1.23')
+  if (statement.name !== 'act') return false
+  const isBareConcern =
+    templatesOf(statement).length === 0 && attribute(statement, 'code', 'code') === 'CONC'
+  return isBareConcern || hasTemplate(statement, ...WRAPPERS)
+}
+
+/** Only a well-formed code or OID is quoted, since the report must hold no free text. */
+function sectionName(code = ''): string {
+  return /^\d{1,6}(?:-\d)?$/.test(code) ? `section ${code}` : 'section without a standard code'
+}
+
+function skip(scope: Scope, statement: Element): void {
+  const templates = templatesOf(statement)
+  const known = templates.map((each) => lookUp(UNMAPPED, each)).find(Boolean)
+  const root = attribute(statement, 'templateId', 'root') ?? ''
+  const oid = /^[0-2](?:\.\d{1,8}){3,20}$/.test(root) ? ` ${root}` : ''
+  scope.output.skip(known ?? `${statement.name}${oid} in ${sectionName(scope.section)}`)
+}
+
+/** The privacy markings of HL7's Data Segmentation for Privacy, anywhere in an entry. */
+export function markingsIn(element: Element): Element[] {
+  return descendants(element)
+    .filter((each) => /^SEC(?:CLASS|CAT)OBS$/.test(attribute(each, 'code', 'code') ?? ''))
+    .flatMap((each) => all(each, 'value'))
+}
+
+class Walker {
+  readonly added: Reference[] = []
+
+  section(outer: Scope, section: Element): void {
+    const code = attribute(section, 'code', 'code')
+    const labels = all(section, 'confidentialityCode')
+    const scope = { ...withLabels(outer, labels), section: code ?? outer.section }
+    if (first(section, 'subject') && scope.section !== FAMILY_HISTORY) {
+      return scope.output.skip(`${sectionName(code)}, which is about another person`)
+    }
+    const statements = statementsIn(section)
+    const hasText = textOf(first(section, 'text')) && !section.attributes['nullFlavor']
+    if (statements.length === 0 && hasText) scope.output.skip(`narrative of ${sectionName(code)}`)
+    const resources = statements.flatMap((statement) =>
+      this.#statement(withLabels(scope, markingsIn(statement)), statement),
+    )
+    this.#add(scope, resources)
+    for (const inner of all(section, 'component/section')) this.section(scope, inner)
+  }
+
+  #add(scope: Scope, resources: readonly Fields[]): Reference[] {
+    const references = joinBloodPressures(resources).map((each) => scope.output.add(each))
+    for (const reference of references) this.added.push(reference)
+    return references
+  }
+
+  /** Returns the statement's own resources, for the caller to add. Nested ones are added here. */
+  #statement(scope: Scope, statement: Element): Fields[] {
+    const hasNoInformation = statement.attributes['nullFlavor'] && !isNegated(statement)
+    if (isGroup(statement) && !isNegated(statement) && !first(statement, 'subject')) {
+      const members = this.#nested(scope, statement)
+      const isPanel = hasTemplate(statement, '22.4.1') || scope.section === '30954-2'
+      if (statement.name !== 'organizer' || !isPanel) return members
+      const isResult = (each: Fields): boolean => each['resourceType'] === 'Observation'
+      const results = this.#add(scope, members.filter(isResult))
+      const others = members.filter((each) => !isResult(each))
+      if (results.length > 0 || !hasNoInformation) others.push(report(scope, statement, results))
+      return others
+    }
+    const mapping = hasNoInformation ? undefined : mappingOf(scope, statement)
+    const mapped = mapping?.(scope, statement)
+    if (mapped === undefined) {
+      skip(scope, statement)
+      return []
+    }
+    // What lies in a relative's history, a plan or a denial is not a fact about the patient.
+    const isFact = isEvent(statement) && !isNegated(statement) && !isNullified(scope, statement)
+    if (mapping === familyHistory || !isFact) {
+      for (const each of statementsIn(statement)) if (!scope.used.has(each)) skip(scope, each)
+      return [mapped]
+    }
+    const nested = this.#nested(scope, statement)
+    const link = (type: string): Reference[] =>
+      this.#add(
+        scope,
+        nested.filter((each) => each['resourceType'] === type),
+      )
+    const linked = mapping === encounter ? 'Condition' : mapping === observation && 'Observation'
+    if (linked === 'Condition')
+      mapped['diagnosis'] = link(linked).map((each) => ({ condition: each }))
+    if (linked === 'Observation') mapped['hasMember'] = link(linked)
+    this.#add(
+      scope,
+      nested.filter((each) => each['resourceType'] !== linked),
+    )
+    return [mapped]
+  }
+
+  #nested(scope: Scope, parent: Element): Fields[] {
+    const denied = new Set(
+      all(parent, 'entryRelationship')
+        .filter(isNegated)
+        .flatMap(({ content }) => content),
+    )
+    return statementsIn(parent).flatMap((each) => {
+      if (scope.used.has(each)) return []
+      if (!denied.has(each)) return this.#statement({ ...scope, parent }, each)
+      skip(scope, each)
+      return []
+    })
+  }
+}
+
+/** Adds the resources of all sections, and returns the references to them. */
+export function mapSections(scope: Scope, document: Element): Reference[] {
+  const walker = new Walker()
+  for (const section of all(document, 'component/structuredBody/component/section')) {
+    walker.section(scope, section)
+  }
+  return [...new Map(walker.added.map((each) => [each.reference, each])).values()]
+}

@@ -1,0 +1,79 @@
+/** Converts HL7 v3 timestamps and intervals, keeping their precision. */
+import type { Fields } from './output.ts'
+import type { Scope } from './scope.ts'
+import { first, type Element } from './xml.ts'
+
+const TIMESTAMP =
+  /^(\d{4})(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(\.\d{1,9})?)?)?)?)?)?(Z|[+-]\d\d(?::?\d\d)?)?$/
+
+export interface Period {
+  readonly start?: string | undefined
+  readonly end?: string | undefined
+}
+
+export function zoneOf(timestamp = ''): string | undefined {
+  const zone = TIMESTAMP.exec(timestamp)?.[8]
+  if (zone === undefined || zone === 'Z') return zone
+  const offset = `${zone.slice(0, 3)}:${zone.length > 3 ? zone.slice(-2) : '00'}`
+  return /^[+-](?:(?:0\d|1[0-3]):[0-5]\d|14:00)$/.test(offset) ? offset : undefined
+}
+
+/** A FHIR dateTime. FHIR allows no time of day without a zone. */
+export function dateTime(scope: Scope, element: Element | undefined): string | undefined {
+  const value = element?.attributes['value']
+  if (value === undefined) return undefined
+  const [, year, month, day, hour, minute = '00', second = '00', fraction = '', written] =
+    TIMESTAMP.exec(value) ?? []
+  const full = `${year}-${month ?? '01'}-${day ?? '01'}T${hour ?? '00'}:${minute}:${second}`
+  const ownZone = zoneOf(value)
+  const isReal = year !== '0000' && new Date(`${full}Z`).toJSON()?.startsWith(full)
+  if (!isReal || (written !== undefined && ownZone === undefined)) {
+    scope.output.warn('a date or time is not valid, and is left out')
+    return undefined
+  }
+  const date = [year, month, day].filter((part) => part !== undefined).join('-')
+  if (hour === undefined) return date
+  if (ownZone !== undefined) return full + fraction + ownZone
+  if (scope.zone === undefined) {
+    scope.output.warn('a time has no zone, nor has the document, so only its date is kept')
+    return date
+  }
+  scope.output.warn("a time has no zone, and is read in that of the document's time")
+  return full + fraction + scope.zone
+}
+
+export function dateOf(scope: Scope, element: Element | undefined): string | undefined {
+  // The zone does not matter, since the time of day is dropped.
+  const value = element?.attributes['value']?.replace(/^(\d{8})(?:\d\d){1,3}(?:\.\d+)?$/, '$1')
+  return element && dateTime(scope, { ...element, attributes: { value } })?.slice(0, 10)
+}
+
+/** The interval of an element. A single time is its start. */
+export function periodOf(scope: Scope, element: Element | undefined): Period {
+  const start =
+    dateTime(scope, first(element, 'low')) ??
+    dateTime(scope, element) ??
+    dateTime(scope, first(element, 'center'))
+  const end = dateTime(scope, first(element, 'high'))
+  if (start === undefined || end === undefined) return { start, end }
+  // FHIR cannot order a day and a time within it, so both take the lower precision.
+  const length = Math.min(start.length, end.length)
+  const [from, to] = length > 10 ? [start, end] : [start.slice(0, length), end.slice(0, length)]
+  if (Date.parse(from) <= Date.parse(to)) {
+    return from === to ? { start: from, end: to } : { start, end }
+  }
+  scope.output.warn('an interval ends before it starts, so its end is left out')
+  return { start }
+}
+
+/** `<name>DateTime` for a single time, `<name>Period` for an interval. */
+export function timeChoice(scope: Scope, name: string, element: Element | undefined): Fields {
+  const { start, end } = periodOf(scope, element)
+  const isPoint = start === end || (end === undefined && !first(element, 'low'))
+  return isPoint ? { [`${name}DateTime`]: start } : { [`${name}Period`]: { start, end } }
+}
+
+/** When the statement was written down. */
+export function authoredAt(scope: Scope, element: Element): string | undefined {
+  return dateTime(scope, first(element, 'author/time') ?? first(scope.parent, 'author/time'))
+}
