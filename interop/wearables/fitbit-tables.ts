@@ -62,13 +62,15 @@ const isGap = (text: string): boolean => text === '' || isMissingMarker(text) ||
 export function readRows(text: string, tally: Tally): Row[] {
   const rows: Row[] = []
   let header: Header | undefined
-  let [title, isAfterTitle] = ['', false]
+  let [title, isAfterTitle, isAfterGap] = ['', false, false]
   const people = new Set<string>()
 
   const take = (written: string[], line: number): void => {
     const cells = written.map(cleanText)
     const filled = cells.filter((cell) => cell !== '')
-    if (filled.length === 0) return
+    const wasAfterGap = isAfterGap
+    isAfterGap = filled.length === 0
+    if (isAfterGap) return
     const start = header === undefined ? undefined : cells[header.start]
     const isDated = start !== undefined && isDateLike(start)
     const wasAfterTitle = isAfterTitle
@@ -80,8 +82,9 @@ export function readRows(text: string, tally: Tally): Row[] {
       return
     }
     const found = headerOf(cells, line)
+    const mayBeHeader = (wasAfterGap || keyOf(filled[0]!) === 'date') && !filled.some(isNumber)
     if (found !== undefined) header = found
-    else if (header !== undefined && !wasAfterTitle && filled.some(isNumber)) {
+    else if (header !== undefined && !wasAfterTitle && !mayBeHeader) {
       if (/^(?:grand )?(?:total|sum|average|mean)/i.test(filled[0]!))
         tally.skip('row of totals', 'not a measurement', line)
       else takeRow(header, cells, line)
@@ -134,6 +137,10 @@ function headerOf(cells: readonly string[], line: number): Header | undefined {
   const end = keys.includes('starttime') ? keys.indexOf('endtime') : -1
   const start = keys.indexOf(end < 0 ? 'date' : 'starttime')
   const mapped = keys.filter((key) => COLUMNS.has(key))
+  if (start < 0 && mapped.length > 1) {
+    const message = 'a table needs the column Date, or the columns Start Time and End Time'
+    throw wearableError('WEARABLE_INVALID', message, { line })
+  }
   if (start < 0 || mapped.length === 0) return undefined
   if (new Set(mapped).size === mapped.length) return { names, keys, start, end }
   throw wearableError('WEARABLE_INVALID', 'two columns have the same name; remove one', { line })

@@ -100,6 +100,18 @@ t.test('damaged rows are refused, and a repeated row counts once', async (t) => 
   })
 })
 
+t.test('a damaged heading does not make a table vanish', async (t) => {
+  for (const rows of [
+    ['yyyy-mm-dd,count', '2025-03-03,5'],
+    ['Start Time,Ende,Minutes Asleep,Time in Bed', '2025-03-03 1:00,2025-03-03 2:00,50,60'],
+  ]) {
+    await t.rejects(readWearable(steps(...rows)), {
+      code: 'WEARABLE_INVALID',
+      details: { line: 3 },
+    })
+  }
+})
+
 t.test('every locale gives the same points', async (t) => {
   const day = fc.tuple(fc.integer({ min: 0, max: 60_000 }), fc.integer({ min: 400, max: 1500 }))
   const locale = fc.constantFrom('en-US', 'en-GB', 'de-DE', 'fr-FR', 'de-CH', 'sv-SE', 'nl-NL')
