@@ -1,6 +1,8 @@
 // Reads untrusted JSON without assuming its shape, and compares FHIR dates.
 
-export type JsonObject = Readonly<Record<string, unknown>>
+import type { JsonObject } from '../fhir/json.ts'
+
+export type { JsonObject }
 
 export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
