@@ -103,7 +103,8 @@ export class Definitions {
         repeats: definition.max !== '1',
         binding: codes && { url, codes },
         targets: targets?.includes('Resource') ? undefined : targets,
-        invariants: ownType === undefined ? invariantsOf(definition) : [],
+        // The shapes of backbone elements and of Extension already have these invariants.
+        invariants: ownType === undefined && code !== 'Extension' ? invariantsOf(definition) : [],
       })
     }
   }

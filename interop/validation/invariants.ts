@@ -19,8 +19,10 @@ const IN_CODE: Readonly<Record<string, (element: JsonObject) => boolean>> = {
   'ext-1': (extension) =>
     (extension['extension'] !== undefined) !==
     Object.keys(extension).some((key) => /^_?value/.test(key) && extension[key] !== undefined),
-  'per-1': ({ start, end }) =>
-    typeof start !== 'string' || typeof end !== 'string' || !(compareDates(start, end) > 0),
+  'per-1': ({ start, end }) => isInOrder(start, end),
+  'mdd-1': ({ whenPrepared, whenHandedOver }) => isInOrder(whenPrepared, whenHandedOver),
+  // Parameters has another invariant of this name.
+  'Task inv-1': ({ authoredOn, lastModified }) => isInOrder(authoredOn, lastModified),
   'rng-2': ({ low, high }) => {
     if (!isObject(low) || !isObject(high)) return true
     const sameUnit = (low['code'] ?? low['unit']) === (high['code'] ?? high['unit'])
@@ -35,13 +37,18 @@ const IN_CODE: Readonly<Record<string, (element: JsonObject) => boolean>> = {
   },
 }
 
+/** The engine compares dates as text, which is wrong across zones and precisions. */
+function isInOrder(first: unknown, last: unknown): boolean {
+  return typeof first !== 'string' || typeof last !== 'string' || !(compareDates(first, last) > 0)
+}
+
 const COSTLY = /isDistinct|distinct\(|intersect|descendants|repeat\(|%resource\.(?!type\b)|%context/
 const UCUM: TypedValue = { type: 'string', value: 'http://unitsofmeasure.org' }
 
 export function invariantsOf(element: ElementDefinition): Invariant[] {
   return (element.constraint ?? []).flatMap(({ key, human, severity, expression }): Invariant[] => {
     if (severity !== 'error' || expression === undefined || CHECKED_ELSEWHERE.has(key)) return []
-    const inCode = IN_CODE[key]
+    const inCode = IN_CODE[key] ?? IN_CODE[`${element.path} ${key}`]
     if (inCode) return [{ key, human, isCostly: false, holds: ({ value }) => inCode(value) }]
     return [{ key, human, isCostly: COSTLY.test(expression), holds: fhirPath(expression) }]
   })

@@ -41,14 +41,39 @@ const CHANGED: Readonly<Record<string, Partial<ElementDefinition>>> = {
   'DetectedIssue.status': {
     binding: { strength: 'required', valueSet: 'http://hl7.org/fhir/ValueSet/observation-status' },
   },
+  'EvidenceVariable.characteristic': { min: 1, constraint: [] },
   'MeasureReport.subject': referenceTo(
     'Patient Practitioner PractitionerRole Location Device RelatedPerson Group',
   ),
   'ResearchStudy.site': referenceTo('Location'),
 }
 
+function removed(
+  name: string,
+  types: string,
+  rest?: Partial<ElementDefinition>,
+): ElementDefinition {
+  const type = types.split(' ').map((code) => ({ code }))
+  return { path: `EvidenceVariable.characteristic.${name}`, min: 0, max: '1', type, ...rest }
+}
+
+const REMOVED_FROM_EVIDENCE_VARIABLE = [
+  removed(
+    'definition[x]',
+    'Reference canonical CodeableConcept Expression DataRequirement TriggerDefinition',
+    { min: 1 },
+  ),
+  removed('usageContext', 'UsageContext', { max: '*' }),
+  removed('participantEffective[x]', 'dateTime Period Duration Timing'),
+  removed('timeFromStart', 'Duration'),
+  removed('groupMeasure', 'code', {
+    binding: { strength: 'required', valueSet: 'http://hl7.org/fhir/ValueSet/group-measure' },
+  }),
+]
+
 export function asInR4(elements: readonly ElementDefinition[]): ElementDefinition[] {
   return elements
     .filter(({ path }) => !ADDED.some((added) => `${path}.`.startsWith(added)))
     .map((element) => ({ ...element, ...CHANGED[element.path] }))
+    .concat(elements[0]?.path === 'EvidenceVariable' ? REMOVED_FROM_EVIDENCE_VARIABLE : [])
 }
