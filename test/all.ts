@@ -12,11 +12,19 @@ const SLOWEST_SHOWN = 10
 /** Small enough that both processors stay busy until the end. */
 const FILES_PER_PROCESS_MAX = 20
 /** Files that get a process of their own: slow ones, and one that patches a library. */
-const ALONE = /\.long\.test\.ts$|^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
+const ALONE =
+  /\.(?:long\.test|browser|interop)\.ts$|^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
 
 function isInTier(file: string): boolean {
   if (file.endsWith('.long.test.ts')) return TIER === 'long'
   return TIER === 'short' || readFileSync(join(ROOT, file), 'utf8').includes("helpers/tier.ts'")
+}
+
+/** The tiers that need outside tools have a file ending of their own. */
+function filesOfTier(): string[] {
+  if (TIER === 'browser' || TIER === 'interop')
+    return globSync(`test/**/*.${TIER}.ts`, { cwd: ROOT })
+  return globSync('test/**/*.test.ts', { cwd: ROOT }).filter(isInTier)
 }
 
 /** The files of each process, the largest group first. The files of a folder share processes. */
@@ -44,7 +52,7 @@ function run(files: readonly string[], index: number): Promise<unknown> {
   return t.spawn('env', args, options, name)
 }
 
-const files = globSync('test/**/*.test.ts', { cwd: ROOT }).filter(isInTier).sort()
+const files = filesOfTier().sort()
 mkdirSync(dirname(join(ROOT, TIMES)), { recursive: true })
 writeFileSync(join(ROOT, TIMES), '')
 t.jobs = Number(process.env['TAP_JOBS'] ?? 2)

@@ -17,6 +17,12 @@ async function install(folder: string): Promise<void> {
   await run('javac', ['-proc:none', '-cp', join(folder, '*'), '-d', folder, SOURCE])
 }
 
+/** The folder with HAPI's jars and our class. */
+export async function installHapi(): Promise<string> {
+  const recipe = (await readFile(POM, 'utf8')) + (await readFile(SOURCE, 'utf8'))
+  return installed('hapi', recipe, install)
+}
+
 /**
  * The errors that HAPI finds in the JSON text of each resource, by name. A valid resource has an
  * empty list. Starting takes many seconds, so pass all resources in one call.
@@ -24,8 +30,7 @@ async function install(folder: string): Promise<void> {
 export async function validateWithHapi(
   resources: Record<string, string>,
 ): Promise<Record<string, string[]>> {
-  const recipe = (await readFile(POM, 'utf8')) + (await readFile(SOURCE, 'utf8'))
-  const hapi = await installed('hapi', recipe, install)
+  const hapi = await installHapi()
   const folder = await mkdtemp(join(tmpdir(), 'stele-hapi-'))
   const [input, output] = [join(folder, 'resources.json'), join(folder, 'errors.json')]
   try {

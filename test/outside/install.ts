@@ -1,0 +1,5 @@
+// Installs the tools of the interop tier ahead of its tests, and prints where they are.
+import { installHapi } from './hapi.ts'
+import { pythonWithClients } from './python.ts'
+
+console.log((await Promise.all([installHapi(), pythonWithClients()])).join('\n'))
