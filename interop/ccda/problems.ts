@@ -178,12 +178,13 @@ export function allergy(scope: Scope, observation: Element): Fields | undefined 
 
 function allergyDetails(scope: Scope, observation: Element): Fields {
   const severityOf = (element: Element): Concept[] => takeValues(scope, element, '22.4.8', '1.55')
+  let overall: Concept[] | undefined
   return {
     criticality: codeIn(CRITICALITIES, takeValues(scope, observation, '22.4.145')),
     onsetDateTime: periodOf(scope, first(observation, 'effectiveTime')).start,
     reaction: take(scope, observation, '22.4.9', '1.54').map((reaction) => {
       const own = severityOf(reaction)
-      const severities = own.length > 0 ? own : severityOf(observation)
+      const severities = own.length > 0 ? own : (overall ??= severityOf(observation))
       const severity = codeIn(SEVERITIES, severities)
       return {
         manifestation: [

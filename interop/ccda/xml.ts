@@ -1,6 +1,7 @@
 /** Parses a CDA document into a tree of elements, and finds elements in it. */
 import { SaxesParser, type SaxesTagNS } from 'saxes'
 import { SteleError } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { encodingOf } from '../fhir/text.ts'
 import { checkLimit } from './limits.ts'
 
@@ -78,11 +79,24 @@ export function children(element: Element | undefined): Element[] {
   return element?.content.filter((child) => typeof child !== 'string') ?? []
 }
 
+/** Each member of a panel looks at its parent, which without an index takes quadratic time. */
+const indexes = new WeakMap<Element, Map<string, Element[]>>()
+
+function childrenNamed(element: Element, name: string): Element[] {
+  if (element.content.length < 64) return children(element).filter((each) => each.name === name)
+  if (!indexes.has(element))
+    indexes.set(
+      element,
+      groupBy(children(element), (each) => each.name),
+    )
+  return indexes.get(element)!.get(name) ?? []
+}
+
 /** The elements at a path such as `a/b`, in document order. `*` matches any name. */
 export function all(element: Element | undefined, path: string): Element[] {
   let found = element === undefined ? [] : [element]
   for (const step of path.split('/')) {
-    found = found.flatMap(children).filter(({ name }) => step === '*' || name === step)
+    found = found.flatMap((each) => (step === '*' ? children(each) : childrenNamed(each, step)))
   }
   return found
 }

@@ -47,9 +47,8 @@ export async function* readOrConvert(
     for (const conversion of await converter.convert(await readWhole(all, limits))) {
       const place = { file, line: conversion.line ?? 1 }
       for (const message of conversion.warnings) warn({ kind: 'converted', message, ...place })
-      if (conversion.unmapped.length > 0) {
-        const message = `kept only in the original: ${conversion.unmapped.join(', ')}`
-        warn({ kind: 'unmapped', message, ...place })
+      for (const names of joinInLines(conversion.unmapped)) {
+        warn({ kind: 'unmapped', message: `kept only in the original: ${names}`, ...place })
       }
       const text = new TextDecoder().decode(conversion.bundle)
       yield { ...place, text, json: parseJson(text, place), index: index++, isConverted: true }
@@ -57,6 +56,16 @@ export async function* readOrConvert(
   } finally {
     await chunks.return(undefined)
   }
+}
+
+/** A warning is cut off at 400 characters, so a long list takes several. */
+function joinInLines(names: readonly string[]): string[] {
+  const lines: string[] = []
+  for (const name of names) {
+    const fits = lines.length > 0 && lines.at(-1)!.length + name.length <= 360
+    lines.push(fits ? `${lines.pop()}, ${name}` : name)
+  }
+  return lines
 }
 
 async function readWhole(

@@ -5,6 +5,7 @@ import { convertCcda, looksLikeCcda } from '../../interop/ccda/convert.ts'
 import { CCDA_ERRORS } from '../../interop/ccda/errors.ts'
 import { CCDA_LIMITS } from '../../interop/ccda/limits.ts'
 import { isUcum } from '../../interop/ccda/ucum.ts'
+import { warningText } from '../../interop/fhir/warnings.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import {
   ccda,
@@ -257,4 +258,17 @@ t.test('ids come from content, so reused entry ids collide with nothing', async 
     each.replace('extension="B-100"', 'nullFlavor="UNK"'),
   )
   t.not(ids(nameless[0])[0], ids(nameless[1])[0], 'patients without an identifier stay apart')
+})
+
+t.test('an import names everything that was not mapped, also in a long list', async (t) => {
+  const codes = Array.from({ length: 30 }, (_, at) => `${1000 + at}-1`)
+  const document = ccda(codes.map((code) => section(code, [], '<text>Well.</text>')).join(''))
+  const { warnings } = await readAll(fileOf(document))
+  t.same(
+    warnings
+      .map(warningText)
+      .join()
+      .match(/\d{4}-1/g),
+    codes,
+  )
 })
