@@ -47,7 +47,7 @@ function hashSources(root: string): string {
     const found = statSync(join(root, path), { throwIfNoEntry: false })
     if (found?.isDirectory()) {
       for (const name of readdirSync(join(root, path)).sort()) add(`${path}/${name}`)
-    } else if (found !== undefined && /\.(?:ts|js|json|wasm)$|\/stele$/.test(path)) {
+    } else if (found !== undefined && /\.(?:tsx?|js|json|wasm|css|html)$|\/stele$/.test(path)) {
       hash.update(`${path}\0${found.size}\0`).update(readFileSync(join(root, path)))
     }
   }

@@ -33,5 +33,7 @@ const { type, imports } = JSON.parse(readFileSync(join(root, 'package.json'), 'u
 const manifest = JSON.stringify({ type, imports }, null, 2).replaceAll('.ts"', '.js"')
 writeFileSync(join(dist, 'package.json'), `${manifest}\n`)
 
+await import('./build-portal.js')
+
 const { versionOfSources } = await import('../dist/host/build-version.js')
 writeFileSync(join(dist, 'VERSION'), `${versionOfSources(root)}\n`)

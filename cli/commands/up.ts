@@ -6,14 +6,16 @@ import { integer } from '../support/command-options.ts'
 export function register(program: Command): void {
   program
     .command('up')
-    .description('run four institutions with sample people on this machine; Ctrl-C stops them')
+    .description(
+      'run four institutions with portals and sample people on this machine; Ctrl-C stops them',
+    )
     .option(
       '--data <dir>',
       'folder for keys and data, reused by the next run (default: a temporary folder, deleted on exit)',
     )
     .option(
       '--port-base <n>',
-      'first port of a new network; each node uses three, and the next starts 10 higher (default: free ports)',
+      'first port of a new network; each institution uses five, and the next starts 10 higher (default: free ports)',
       integer(1024, 65_000),
     )
     .option('--json', 'print one line of JSON when everything is ready')

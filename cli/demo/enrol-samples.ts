@@ -60,6 +60,17 @@ export function enrolledSamples(directory: string): EnrolledPerson[] | undefined
   })
 }
 
+/** Writes the list that the portals offer to sign in as. */
+export function listSamples(directory: string, people: readonly EnrolledPerson[]): void {
+  const enrolled = SAMPLE_PEOPLE.filter(({ name }) => people.some((each) => each.name === name))
+  const list = enrolled.map((person) => {
+    const { name, fullName, members, kind } = person
+    const role = 'attributes' in person && person.attributes.find(([key]) => key === 'role')
+    return { name, fullName, members, role: role ? role[1] : kind }
+  })
+  writeFileSync(join(directory, 'people', 'people.json'), `${JSON.stringify(list, null, 2)}\n`)
+}
+
 export async function enrolSamples(directory: string): Promise<EnrolledPerson[]> {
   const institutions = await Promise.all(
     INSTITUTIONS.map(({ slug }) => {

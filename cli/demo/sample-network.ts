@@ -1,10 +1,11 @@
-/** The processes and the folder of `stele up`: four nodes, their custodians, and sample people. */
+/** The processes and the folder of `stele up`: four nodes, their custodians and gateways, and sample people. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { SOCKET_PATH_MAX } from '../../custodian/socket-server.ts'
 import { replaceFile } from '../../host/durable-file.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
+import { buildPortalIfChanged } from '../../host/portal-build.ts'
 import { takeLock } from '../../host/lock.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
@@ -16,6 +17,7 @@ import { mustBeFree } from '../devnet/free-ports.ts'
 import { allReady } from '../devnet/ready.ts'
 import type { EnrolledPerson } from './enrol-samples.ts'
 import { INSTITUTIONS } from './people.ts'
+import { configureGateways, startDevGateway, type DevGateway } from './sample-gateways.ts'
 import { startCustodian } from './start-custodian.ts'
 
 /** Marks a folder that is deleted when its network ends. */
@@ -37,6 +39,7 @@ export class SampleNetwork {
   nodes: readonly DevNode[] = []
   /** In the order of `nodes`, once `start` has resolved. */
   readonly custodians: Child[] = []
+  readonly gateways: DevGateway[] = []
   people: readonly EnrolledPerson[] = []
   #socketFolder: string | undefined
   #unlock: (() => Promise<void>) | undefined
@@ -60,6 +63,8 @@ export class SampleNetwork {
     const isNew = !existsSync(this.genesis)
     if (!isNew) await this.#checkExisting(portBase, onWarning)
 
+    await buildPortalIfChanged()
+    const folders = NAMES.map((name) => join(directory, name))
     const network = await startDevNetwork({
       nodes: NAMES.length,
       names: NAMES,
@@ -67,6 +72,7 @@ export class SampleNetwork {
       signal,
       onProgress,
       tied: true,
+      beforeStart: () => configureGateways(folders, isNew ? portBase : undefined),
       ...(isNew && portBase !== undefined && { portBase }),
     })
     this.nodes = network.nodes
@@ -82,7 +88,7 @@ export class SampleNetwork {
     for (const each of started) if (each.status === 'rejected') throw each.reason
 
     // Loading the importer takes a moment, which the nodes spend on their election.
-    const { enrolledSamples, enrolSamples } = await import('./enrol-samples.ts')
+    const { enrolledSamples, enrolSamples, listSamples } = await import('./enrol-samples.ts')
     if (!(await allReady(this.nodes, READY_MS_MAX, signal))) {
       const message = 'the nodes did not become ready; is the machine busy?'
       throw new SteleError({ code: 'CHILD_FAILED', message, details: { logs: directory } })
@@ -90,10 +96,17 @@ export class SampleNetwork {
     const enrolled = enrolledSamples(directory)
     if (enrolled === undefined) onProgress('enrolling sample people and importing their records')
     this.people = enrolled ?? (await untilAborted(enrolSamples(directory), signal))
+
+    onProgress('starting their gateways')
+    listSamples(directory, this.people)
+    const gateways = await Promise.allSettled(folders.map((each) => startDevGateway(each, signal)))
+    for (const each of gateways) if (each.status === 'fulfilled') this.gateways.push(each.value)
+    for (const each of gateways) if (each.status === 'rejected') throw each.reason
   }
 
   /** Stops every process. The caller removes a temporary folder last, with `removeFolder`. */
   async stop(): Promise<void> {
+    await Promise.all(this.gateways.map(({ child }) => child.stop()))
     await Promise.all(this.custodians.map((child) => child.stop()))
     await Promise.all(this.nodes.map(({ child }) => child.stop()))
     if (this.#socketFolder !== undefined) rmSync(this.#socketFolder, { recursive: true })

@@ -65,6 +65,13 @@ export const SAMPLE_PEOPLE: readonly SamplePerson[] = [
   { name: 'weber', fullName: 'Jo Weber', kind: 'auditor', members: [1], attributes: [] },
   // Each hospital that has patients needs a privacy officer to review break-glass.
   { name: 'novak', fullName: 'Sam Novak', kind: 'auditor', members: [3], attributes: [] },
+  {
+    name: 'adler',
+    fullName: 'Kim Adler',
+    kind: 'clinician',
+    members: [1],
+    attributes: [['role', 'administrator']],
+  },
 ]
 
 /** A generated FHIR bundle about this patient, as the member of `relation` holds it. */

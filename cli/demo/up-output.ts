@@ -16,7 +16,7 @@ export const TO_TRY = [
 ]
 
 export function readyJson(network: SampleNetwork, context: SavedContext): object {
-  const { nodes, custodians, genesis, directory, people } = network
+  const { nodes, custodians, gateways, genesis, directory, people } = network
   return {
     nodes: nodes.map(({ id, name, rpc, metrics, p2p, pid, data }) => {
       return { id, name, rpc, metrics, p2p, pid, data }
@@ -34,16 +34,20 @@ export function readyJson(network: SampleNetwork, context: SavedContext): object
       passphraseFile: join(folder, 'passphrase'),
     })),
     people,
+    portal: gateways[0]!.portal,
+    gateways: gateways.map(({ child, ...gateway }) => ({ ...gateway, pid: child.pid })),
   }
 }
 
 export function readyText(network: SampleNetwork, context: SavedContext): string {
-  const { nodes, custodians, directory, isTemporary } = network
+  const { nodes, custodians, gateways, directory, isTemporary } = network
   const institutions = nodes.map(({ name, rpc, pid }, i) => [
     name,
     rpc,
     String(pid),
     String(custodians[i]!.pid),
+    gateways[i]!.portal,
+    gateways[i]!.fhir,
   ])
   const people = network.people.map(({ name, fullName, kind, accounts }) => [
     name,
@@ -54,15 +58,21 @@ export function readyText(network: SampleNetwork, context: SavedContext): string
   const commands = [...shellSetup(context), ...TO_TRY].map((line) => `  ${line}`)
   return [
     '',
-    table([['INSTITUTION', 'NODE', 'NODE PID', 'CUSTODIAN PID'], ...institutions]),
+    table([
+      ['INSTITUTION', 'NODE', 'NODE PID', 'CUSTODIAN PID', 'PORTAL', 'FHIR API'],
+      ...institutions,
+    ]),
     '',
     table([['PERSON', 'NAME', 'KIND', 'AT'], ...people]),
     '',
     `data     ${directory}${isTemporary ? ' (deleted on exit; --data DIR keeps it)' : ''}`,
     `context  ${context.name}`,
+    "tokens   for the FHIR API, in each institution's folder as gateway-token",
     'The passphrases are stored next to the keys, so use synthetic data only.',
     '',
-    'Try this in another terminal:',
+    `Open the portal: ${gateways[0]!.portal}`,
+    '',
+    'Or try this in another terminal:',
     ...commands,
     '',
     `ready in ${(performance.now() / 1000).toFixed(1)} s; Ctrl-C stops everything`,

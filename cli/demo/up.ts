@@ -63,11 +63,12 @@ function stopOnRequest(controller: AbortController): void {
 }
 
 /** The rest keeps running, so that the user can try what works without a node or a custodian. */
-function reportExits({ nodes, custodians }: SampleNetwork, signal: AbortSignal): void {
+function reportExits({ nodes, custodians, gateways }: SampleNetwork, signal: AbortSignal): void {
   for (const [i, { name, folder, child }] of nodes.entries()) {
     const processes = [
       [child, 'node', `start --config ${join(folder, 'config.yaml')}`],
       [custodians[i]!, 'custodian', `custodian --config ${join(folder, 'custodian.yaml')}`],
+      [gateways[i]!.child, 'gateway', `gateway --config ${gateways[i]!.config}`],
     ] as const
     for (const [{ exited }, kind, command] of processes) {
       void exited.then(() => {

@@ -33,14 +33,17 @@ export interface DevOptions {
   readonly signal?: AbortSignal
   /** The nodes exit when this process ends, even by SIGKILL. */
   readonly tied?: boolean
+  /** Runs when the configuration files exist, before any node starts. */
+  readonly beforeStart?: () => Promise<void>
 }
 
 /** Makes (or finds) a network of local nodes and starts each in a process of its own. Throws `DEV_PORT_IN_USE`, `DEV_FOLDER_TAKEN` or `CHILD_FAILED`; nothing is left running then. */
-export async function startDevNetwork({ nodes: count, directory, portBase, names = MEMBER_NAMES, parameters, onProgress = () => {}, signal, tied }: DevOptions): Promise<DevNetwork> {
+export async function startDevNetwork({ nodes: count, directory, portBase, names = MEMBER_NAMES, parameters, onProgress = () => {}, signal, tied, beforeStart }: DevOptions): Promise<DevNetwork> {
   const genesisPath = join(directory, 'genesis.json')
   if (!existsSync(genesisPath)) await createDevNetwork(count, directory, portBase, names, onProgress, parameters)
   else if (portBase !== undefined) onProgress('reusing the existing network, with its members and ports')
   const genesis = readGenesis(genesisPath)
+  await beforeStart?.()
   signal?.throwIfAborted()
   onProgress(`starting ${genesis.members.length} nodes`)
   const started = await Promise.allSettled(genesis.members.map(({ name, member }) => startNode(member, name, directory, signal, tied)))

@@ -1,0 +1,47 @@
+// `stele gateway`: serves an institution's portal and FHIR API.
+import type { Command } from 'commander'
+import { print, printJson } from '../support/output.ts'
+
+export function register(program: Command): void {
+  program
+    .command('gateway')
+    .description("serve the institution's portal and its FHIR API")
+    .requiredOption('--config <file>', 'gateway configuration file (gateway.yaml)')
+    .option('--json', 'print one line of JSON when the gateway is ready')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  stele gateway --config hospital-a/gateway.yaml
+
+The gateway runs in the foreground, on the machine of the institution's custodian. It signs with
+the operator key, so protect it as you do the custodian. See docs/gateway.md.`,
+    )
+    .action(run)
+}
+
+async function run({ config: path, json }: { config: string; json?: boolean }): Promise<void> {
+  const { loadGatewayConfig } = await import('../../gateway/config.ts')
+  const config = loadGatewayConfig(path)
+  const [{ startGateway }, { loadCustodianConfig }, { readPassphrase }, { createLogger }, life] =
+    await Promise.all([
+      import('../../gateway/gateway.ts'),
+      import('../../custodian/config.ts'),
+      import('../../keystore/passphrase.ts'),
+      import('../../host/logger.ts'),
+      import('../support/lifecycle.ts'),
+    ])
+  const { member, passphraseFile } = loadCustodianConfig(config.file(config.custodian))
+  const logger = createLogger(config.log.level, { gateway: member })
+  const passphrase = await readPassphrase({
+    ...(passphraseFile !== undefined && { file: passphraseFile }),
+    environment: process.env,
+    terminal: { input: process.stdin, output: process.stderr },
+  })
+  const fatal = life.createFatal(logger)
+  process.on('unhandledRejection', fatal).on('uncaughtException', fatal)
+  life.stopOnSignal(await startGateway(config, { passphrase, logger }), logger)
+  const [portal, fhir] = [config.portal?.url, config.fhir && `${config.fhir.url}/fhir`]
+  if (json === true) return printJson({ member, portal, fhir, pid: process.pid })
+  print(`gateway of member ${member} is ready: ${[portal, fhir].filter(Boolean).join(', ')}`)
+}

@@ -1,0 +1,84 @@
+/** Configures and starts the gateways of a development network. */
+import { randomBytes } from 'node:crypto'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { loadGatewayConfig } from '../../gateway/config.ts'
+import { gatewayKeyOf } from '../../gateway/gateway.ts'
+import { writeDurably } from '../../host/durable-file.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
+import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
+import { loadConfig } from '../../node/config/config.ts'
+import { startChild, type Child } from '../devnet/children.ts'
+import { freePorts, mustBeFree } from '../devnet/free-ports.ts'
+
+export interface DevGateway {
+  readonly member: number
+  readonly portal: string
+  readonly fhir: string
+  readonly token: string
+  readonly config: string
+  readonly child: Child
+}
+
+const pathIn = (folder: string): string => join(folder, 'gateway.yaml')
+
+/**
+ * Writes each member's `gateway.yaml`, unless it exists, and lets the portals call the nodes. Run it
+ * before the nodes start. `folders` are in the order of the members.
+ */
+export async function configureGateways(
+  folders: readonly string[],
+  portBase: number | undefined,
+): Promise<void> {
+  if (folders.every((folder) => existsSync(pathIn(folder)))) {
+    for (const { portal, fhir } of folders.map((folder) => loadGatewayConfig(pathIn(folder))))
+      for (const each of [portal, fhir]) if (each) await mustBeFree(each.port)
+    return
+  }
+  const nodes = folders.map((folder) => loadConfig(join(folder, 'config.yaml')))
+  const taken = nodes.flatMap(({ rpc, admin, p2p }) => [
+    rpc.port,
+    admin.port,
+    ...p2p.listen.map((address) => Number(address.split('/').at(-1))),
+  ])
+  const ports =
+    portBase === undefined
+      ? (await freePorts(2 * folders.length + taken.length)).filter((port) => !taken.includes(port))
+      : folders.flatMap((_, i) => [portBase + 10 * i + 3, portBase + 10 * i + 4])
+  for (const port of ports.slice(0, 2 * folders.length)) await mustBeFree(port)
+  // Passkeys need a host name, not an address.
+  const institutions = nodes.map(({ rpc }, i) => ({
+    member: i + 1,
+    node: `http://127.0.0.1:${rpc.port}`,
+    portal: `http://localhost:${ports[2 * i]}`,
+  }))
+  const origins = institutions.map(({ portal }) => portal)
+  for (const folder of folders) {
+    await setYamlValue(join(folder, 'config.yaml'), ['rpc', 'allowedOrigins'], origins)
+    await writeDurably(join(folder, 'gateway-token'), `${randomBytes(24).toString('base64url')}\n`)
+  }
+  for (const [i, folder] of folders.entries()) {
+    const [portal, fhir] = [ports[2 * i], ports[2 * i + 1]]
+    const client = { id: 'development', name: 'Development system', scopes: 'system/*.cruds' }
+    await setYamlValue(pathIn(folder), [], {
+      version: 1,
+      custodian: 'custodian.yaml',
+      institutions,
+      portal: { port: portal, url: origins[i], samples: '../people' },
+      fhir: { port: fhir, url: `http://127.0.0.1:${fhir}` },
+      clients: [{ ...client, role: 'physician', readBack: true, tokenFile: 'gateway-token' }],
+    })
+  }
+}
+
+/** The process ends with this one at the latest. */
+export async function startDevGateway(folder: string, signal?: AbortSignal): Promise<DevGateway> {
+  const config = pathIn(folder)
+  const read = (name: string): string => readFileSync(join(folder, name), 'utf8').trim()
+  // The passphrase is stored next to the key, so a slow key derivation would protect nothing.
+  await gatewayKeyOf(loadGatewayConfig(config), read('passphrase'), KEYSTORE_TEST_COST)
+  const args = ['gateway', '--config', config, '--json']
+  const child = await startChild('gateway', args, folder, { signal, tied: true })
+  const { member, portal, fhir } = child.ready as Pick<DevGateway, 'member' | 'portal' | 'fhir'>
+  return { member, portal, fhir, token: read('gateway-token'), config, child }
+}

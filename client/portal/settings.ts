@@ -1,0 +1,28 @@
+/** What a portal's server tells its page. */
+
+export interface PortalInstitution {
+  readonly member: number
+  readonly name: string
+  /** The origin of its node. */
+  readonly node: string
+  /** The origin of its portal, which also serves its API. */
+  readonly portal?: string
+}
+
+/** The content of `settings.json`. */
+export interface PortalSettings {
+  /** The chain id, in hex. */
+  readonly chain: string
+  /** The institution that serves the page. */
+  readonly member: number
+  readonly institutions: readonly PortalInstitution[]
+  readonly hasSamples?: boolean
+}
+
+export interface SamplePerson {
+  readonly name: string
+  readonly fullName: string
+  /** `patient`, `auditor`, or a certified role. */
+  readonly role: string
+  readonly members: readonly number[]
+}

@@ -1,0 +1,29 @@
+/** Proves what kind of account something is, and the role that its institution certifies now. */
+import { roleKey, roleRow } from '../../primitives/audit-rows.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
+import type { Account } from '../../primitives/calls/identity.ts'
+import { decode } from '../../primitives/codec.ts'
+import { isStaffOf } from '../../primitives/staff-directory.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { provenAccounts, provenValues } from '../proven-rows.ts'
+
+export interface Standing extends Account {
+  readonly role: Role | undefined
+}
+
+/** Undefined if the account does not exist. */
+export async function provenStanding(
+  client: Client,
+  id: Uint8Array,
+  options: SignedOptions = {},
+): Promise<Standing | undefined> {
+  const account = (await provenAccounts(client, [id], options)).get(toHex(id))
+  if (account === undefined) return undefined
+  if (!isStaffOf(account.member, account)) return { ...account, role: undefined }
+  const key = roleKey(id, account.member)
+  const row = (await provenValues(client, [key], options))(key)
+  const certified = row && decode(roleRow, row)
+  const value = certified && client.nowMs() < certified.until ? certified.value : undefined
+  return { ...account, role: (Object.keys(ROLES) as Role[]).find((role) => ROLES[role] === value) }
+}

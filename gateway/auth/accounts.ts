@@ -1,0 +1,92 @@
+/** Gives each system and member of staff a ledger account of its own, so the trail names them. */
+import { keysFromSeeds } from '../../client/account.ts'
+import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
+import { publishDirectory } from '../../client/actions/publish-directory.ts'
+import { addToGroup } from '../../client/actions/staff-groups.ts'
+import type { Client } from '../../client/create-client.ts'
+import { enrol } from '../../institution/enrolment.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import type { Role } from '../../primitives/calls/attributes.ts'
+import { READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import type { GatewayContext } from '../context.ts'
+
+/** What the institution says about a caller. */
+export interface Profile {
+  /** Never changes for one caller, such as `client lab`. */
+  readonly id: string
+  readonly kind: 'service' | 'clinician'
+  readonly name: string
+  readonly role: Role | undefined
+  readonly readBack: boolean
+}
+
+interface Enrolled extends Profile {
+  readonly account: string
+  readonly untilMs: number
+}
+
+/** Certifications lapse after this, unless the caller returns. */
+const CERTIFIED_MS = 30 * 86_400_000
+
+export class CallerAccounts {
+  readonly #context: GatewayContext
+  readonly #known = new Map<string, { readonly enrolled: Enrolled; readonly client: Client }>()
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Enrols the caller on first use, and brings the ledger up to date with the profile. */
+  async clientOf(profile: Profile): Promise<Client> {
+    const known = this.#known.get(profile.id)
+    if (known !== undefined && isCurrent(known.enrolled, profile)) return known.client
+    const store = await this.#context.store<Enrolled>('callers')
+    return store.exclusive(profile.id, async () => {
+      const secret = (use: string): Uint8Array =>
+        this.#context.secret(`caller ${use} ${profile.id}`)
+      const keys = keysFromSeeds(secret('sign'), secret('seal'))
+      let enrolled = await store.get(profile.id)
+      if (enrolled === undefined || !isCurrent(enrolled, profile)) {
+        const signKey = ed25519KeyId(keys.signer.publicKey)
+        const card = { signKey, sealKey: keys.sealKeys.publicKey, tagKey: new Uint8Array(32) }
+        const account = enrolled
+          ? fromHex(enrolled.account)
+          : (await enrol(this.#context.institution, profile.kind, card)).account
+        enrolled = await this.#certify(account, profile, enrolled)
+        await store.put(profile.id, enrolled)
+      }
+      const client = this.#context.clientOf({ id: fromHex(enrolled.account), ...keys })
+      this.#known.set(profile.id, { enrolled, client })
+      return client
+    })
+  }
+
+  async #certify(account: Uint8Array, profile: Profile, before?: Enrolled): Promise<Enrolled> {
+    const { client } = this.#context.institution
+    const { name, role, readBack } = profile
+    const untilMs = Date.now() + CERTIFIED_MS
+    const steps: Promise<unknown>[] = [publishDirectory(client, { add: [{ account, name }] })]
+    if (role !== undefined) {
+      const facts = [
+        { attribute: 'role', value: role },
+        { attribute: 'licence', value: 'active' },
+      ]
+      steps.push(...facts.map((fact) => certifyAttribute(client, { account, ...fact, untilMs })))
+    } else if (before?.role !== undefined) {
+      steps.push(decertifyAttribute(client, { account, attribute: 'role' }))
+    }
+    if (readBack || before?.readBack === true) {
+      const membership = { account, group: READ_BACK_GROUP, untilMs: readBack ? untilMs : 0 }
+      steps.push(addToGroup(client, membership))
+    }
+    await Promise.all(steps)
+    return { ...profile, account: toHex(account), untilMs }
+  }
+}
+
+const isCurrent = (enrolled: Enrolled, { name, role, readBack }: Profile): boolean =>
+  enrolled.name === name &&
+  enrolled.role === role &&
+  enrolled.readBack === readBack &&
+  enrolled.untilMs - Date.now() > CERTIFIED_MS / 2

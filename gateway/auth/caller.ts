@@ -1,0 +1,49 @@
+/** Who makes a FHIR request, under which ledger account, and for what purpose. */
+import type { Client } from '../../client/create-client.ts'
+import { isPurpose, type Purpose } from '../../primitives/calls/purposes.ts'
+import type { GatewayContext } from '../context.ts'
+import { badRequest, forbidden } from '../refusal.ts'
+import { CallerAccounts, type Profile } from './accounts.ts'
+import { Scopes, type Permission } from './scopes.ts'
+
+/** What a valid token says. Background work stores it, and calls `Tokens.renewGrant` before each use. */
+export interface Grant {
+  readonly profile: Profile
+  readonly scope: string
+  readonly purpose?: Purpose | undefined
+}
+
+export interface Caller {
+  readonly grant: Grant
+  /** Signs as the caller's own account. Every read must use it, never the institution's. */
+  readonly client: Client
+  readonly scopes: Scopes
+  readonly purpose: Purpose
+  /** What the patient reads about the request, apart from the reason. */
+  readonly details: { readonly who: string; readonly device: string }
+}
+
+/** `stated` is the header `X-Purpose-Of-Use`. Without it or the token's, the purpose is TREAT. */
+export async function callerOf(
+  context: GatewayContext,
+  grant: Grant,
+  stated?: string,
+): Promise<Caller> {
+  const purpose = stated ?? grant.purpose ?? 'TREAT'
+  if (!isPurpose(purpose))
+    throw badRequest('X-Purpose-Of-Use must be an HL7 purpose of use, such as TREAT')
+  if (grant.purpose !== undefined && purpose !== grant.purpose)
+    throw forbidden(`the token is for the purpose ${grant.purpose}`)
+  return {
+    grant: { ...grant, purpose },
+    client: await context.service(CallerAccounts).clientOf(grant.profile),
+    scopes: new Scopes(grant.scope),
+    purpose,
+    details: { who: grant.profile.name, device: 'FHIR gateway' },
+  }
+}
+
+export function requireScope({ scopes }: Caller, type: string, permission: Permission): void {
+  if (!scopes.allows(type, permission))
+    throw forbidden(`the token lacks the scope ${type}.${permission}`)
+}

@@ -1,0 +1,102 @@
+/** The gateway's configuration file. docs/configuration.md is generated from this schema. */
+import { dirname, resolve } from 'node:path'
+import { Type, type Static } from 'typebox'
+import { Compile } from 'typebox/compile'
+import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
+import { SteleError } from '../primitives/error.ts'
+import { clientsSchema } from './auth/config.ts'
+
+const CLOSED = { additionalProperties: false } as const
+const path = (description: string) => Type.String({ minLength: 1, description })
+const origin = (description: string) =>
+  Type.String({ pattern: '^https?://[A-Za-z0-9.:\\[\\]-]+$', description })
+
+const listener = (what: string) => ({
+  host: Type.String({
+    default: '127.0.0.1',
+    description: 'Address to listen on. Any but loopback needs `tls`.',
+  }),
+  port: Type.Integer({ minimum: 1, maximum: 65_535, description: `Port of ${what}.` }),
+  url: origin(`Public origin of ${what}, without a path. Other host names are refused.`),
+})
+
+export const gatewayConfigSchema = Type.Object(
+  {
+    version: Type.Literal(1, { description: 'Format version of this file.' }),
+    custodian: path("The custodian's configuration file, which names the keys and the node."),
+    dataDir: Type.String({
+      minLength: 1,
+      default: 'gateway',
+      description: 'Folder for encrypted working data. Only one process may use it.',
+    }),
+    tls: Type.Optional(
+      Type.Object(
+        { certificate: path('PEM certificate chain.'), key: path('PEM private key.') },
+        CLOSED,
+      ),
+    ),
+    institutions: Type.Array(
+      Type.Object(
+        {
+          member: Type.Integer({ minimum: 1, description: 'Member number.' }),
+          node: origin("Public origin of the member's node. Browsers call it."),
+          portal: Type.Optional(origin("Public origin of the member's portal, if it has one.")),
+        },
+        CLOSED,
+      ),
+      { maxItems: 64, default: [], description: 'All members, this one included.' },
+    ),
+    portal: Type.Optional(
+      Type.Object(
+        {
+          ...listener('the portal'),
+          samples: Type.Optional(
+            path('Folder of the sample people of `stele up`. A production network refuses it.'),
+          ),
+        },
+        CLOSED,
+      ),
+    ),
+    fhir: Type.Optional(Type.Object({ ...listener('the FHIR API') }, CLOSED)),
+    clients: clientsSchema,
+    log: Type.Object(
+      {
+        level: Type.Enum(['debug', 'info', 'warn', 'error'], {
+          default: 'info',
+          description: 'Lowest level that is logged.',
+        }),
+      },
+      { ...CLOSED, default: {} },
+    ),
+  },
+  CLOSED,
+)
+
+/** `file` resolves a path of the configuration. */
+export type GatewayConfig = Static<typeof gatewayConfigSchema> & {
+  readonly file: (relative: string) => string
+}
+export type ListenerConfig = NonNullable<GatewayConfig['fhir' | 'portal']>
+
+const compiled = Compile(gatewayConfigSchema)
+
+/** Throws `CONFIG_UNREADABLE`, `CONFIG_SYNTAX` or `CONFIG_INVALID`. */
+export function loadGatewayConfig(configPath: string): GatewayConfig {
+  const parsed = parseYaml<Static<typeof gatewayConfigSchema>>(
+    gatewayConfigSchema,
+    compiled,
+    readText(configPath),
+    configPath,
+  )
+  const file = (relative: string): string => resolve(dirname(resolve(configPath)), relative)
+  if (parsed.portal === undefined && parsed.fhir === undefined)
+    throw invalidConfig('portal', 'or `fhir` must be set')
+  return deepFreeze({ ...parsed, file })
+}
+
+export const invalidConfig = (key: string, rule: string): SteleError =>
+  new SteleError({
+    code: 'CONFIG_INVALID',
+    message: 'the configuration file breaks a rule',
+    details: { key, rule },
+  })

@@ -1,0 +1,106 @@
+/** What every part of the gateway shares: the institution, its stores, and background work. */
+import { hkdfSync } from 'node:crypto'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Account } from '../client/account.ts'
+import { createClient, type Client } from '../client/create-client.ts'
+import type { Institution } from '../institution/institution.ts'
+import { errorCode } from '../primitives/error.ts'
+import type { Logger } from '../primitives/ports.ts'
+import { KeyedLock } from '../vault/disk/keyed-lock.ts'
+import type { GatewayConfig } from './config.ts'
+import { Store } from './store.ts'
+
+export interface ContextParts {
+  readonly institution: Institution
+  /** The URL of the institution's own node. */
+  readonly rpc: string
+  readonly masterKey: Uint8Array
+  readonly logger: Logger
+}
+
+export class GatewayContext {
+  readonly config: GatewayConfig
+  readonly institution: Institution
+  readonly rpc: string
+  readonly logger: Logger
+  /** For work that must not overlap, such as the enrolment of patients. */
+  readonly locks = new KeyedLock()
+  readonly #masterKey: Uint8Array
+  readonly #stopping = new AbortController()
+  readonly #shared = new Map<unknown, unknown>()
+  readonly #tasks = new Set<Promise<void>>()
+
+  constructor(config: GatewayConfig, { institution, rpc, masterKey, logger }: ContextParts) {
+    this.config = config
+    this.institution = institution
+    this.rpc = rpc
+    this.logger = logger
+    this.#masterKey = masterKey
+  }
+
+  /** Aborts when the gateway stops. */
+  get signal(): AbortSignal {
+    return this.#stopping.signal
+  }
+
+  get isDevelopment(): boolean {
+    return this.institution.client.chain.genesis.kind === 'development'
+  }
+
+  /** 32 bytes that depend only on the gateway's key file and `label`. */
+  secret(label: string): Uint8Array {
+    return new Uint8Array(hkdfSync('sha256', this.#masterKey, 'stele/gateway/v1', label, 32))
+  }
+
+  /** Opens the folder `name` of `dataDir`, once. */
+  store<T>(name: string, valueBytesMax?: number): Promise<Store<T>> {
+    const directory = join(this.config.file(this.config.dataDir), name)
+    const options = { directory, ...(valueBytesMax !== undefined && { valueBytesMax }) }
+    return this.#once(`store ${name}`, () => Store.open<T>(options, this.secret(`store ${name}`)))
+  }
+
+  /** The one instance of a service that several parts use. */
+  service<T>(Service: new (context: GatewayContext) => T): T {
+    return this.#once(Service, () => new Service(this))
+  }
+
+  clientOf(account: Account): Client {
+    const { transport, chain } = this.institution.client
+    return createClient({ transport, chain, account })
+  }
+
+  /** Runs `task` now and then after every pause. A failure is logged, and tried again. */
+  every(name: string, pauseMs: number, task: () => Promise<void>): void {
+    this.spawn(name, async () => {
+      for (;;) {
+        await task().catch((error: unknown) => this.#report(name, error))
+        await sleep(pauseMs, undefined, { signal: this.signal })
+      }
+    })
+  }
+
+  /** Runs `task` in the background. It must end when `signal` aborts; `stop` waits for it. */
+  spawn(name: string, task: () => Promise<void>): void {
+    const running = task()
+      .catch((error: unknown) => this.#report(name, error))
+      .finally(() => this.#tasks.delete(running))
+    this.#tasks.add(running)
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort()
+    await Promise.all(this.#tasks)
+  }
+
+  #report(task: string, error: unknown): void {
+    if (this.signal.aborted) return
+    const code = errorCode(error) ?? (error instanceof Error ? error.name : typeof error)
+    this.logger.warn({ task, code }, 'background work failed')
+  }
+
+  #once<T>(key: unknown, make: () => T): T {
+    if (!this.#shared.has(key)) this.#shared.set(key, make())
+    return this.#shared.get(key) as T
+  }
+}

@@ -1,0 +1,20 @@
+/** Codes of the gateway process and the portal's API. Code → what it means; what to do next. */
+export const GATEWAY_ERRORS = {
+  GATEWAY_LISTEN_FAILED:
+    'The gateway could not open a port; the details give it and the reason. Stop what uses the port, or choose another.',
+  GATEWAY_TLS_REQUIRED:
+    'A listener beyond loopback would send health data in clear. Set `tls`, or listen on 127.0.0.1 behind a proxy that ends TLS.',
+  GATEWAY_TLS_INVALID: 'The TLS certificate or key cannot be read, or they do not belong together.',
+  GATEWAY_HOST_REFUSED:
+    "The request names a host other than the one in the listener's `url`. Use that address, or correct `url`.",
+  GATEWAY_BAD_REQUEST: 'The request is malformed. The message names the field and the rule.',
+  GATEWAY_TOO_LARGE: 'The request is larger than the limit that the message states.',
+  GATEWAY_NOT_FOUND: 'There is nothing at this address, or the caller may not know of it.',
+  GATEWAY_UNAUTHENTICATED:
+    'The request has no valid signature or token. The message says what is wrong with it.',
+  GATEWAY_FORBIDDEN: 'The caller lacks the role or scope that this request needs.',
+  GATEWAY_RATE_LIMITED: 'The caller sent too many requests. Wait, and try again.',
+  GATEWAY_UNAVAILABLE:
+    'The network or the custodian is not available. It is safe to send the request again.',
+  GATEWAY_INTERNAL: "The gateway failed. Its log has the cause under the response's trace id.",
+} as const

@@ -1,0 +1,27 @@
+/** The FHIR listener: its content types, its errors, and the list of its parts. */
+import type { FastifyInstance } from 'fastify'
+import { Tokens } from '../auth/tokens.ts'
+import type { GatewayContext } from '../context.ts'
+import { notFound, refusalOf } from '../refusal.ts'
+import { sendRefusal } from './http.ts'
+
+type Part = (app: FastifyInstance, context: GatewayContext) => void | Promise<void>
+
+/** Each adds its routes. They load their heavy modules on first use. */
+const PARTS: readonly Part[] = [
+  //
+]
+
+export async function serveFhir(app: FastifyInstance, context: GatewayContext): Promise<void> {
+  context.service(Tokens)
+  // Bodies stay bytes, because `JSON.parse` would turn 1.50 into 1.5.
+  app.removeAllContentTypeParsers()
+  app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
+  app.setErrorHandler((error, _request, reply) =>
+    sendRefusal(reply, refusalOf(error, context.logger)),
+  )
+  app.setNotFoundHandler((_request, reply) =>
+    sendRefusal(reply, notFound('this server has no such interaction; see /fhir/metadata')),
+  )
+  for (const part of PARTS) await part(app, context)
+}

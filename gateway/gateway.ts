@@ -1,0 +1,70 @@
+/** The gateway process: the portal and the FHIR API of one institution, on separate listeners. */
+import { existsSync, mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import type { FastifyInstance } from 'fastify'
+import { loadCustodianConfig } from '../custodian/config.ts'
+import { openMasterKey } from '../custodian/master-key.ts'
+import { takeLock } from '../host/lock.ts'
+import { openInstitution } from '../institution/institution.ts'
+import type { KdfParameters } from '../keystore/format.ts'
+import type { Logger } from '../primitives/ports.ts'
+import type { GatewayConfig } from './config.ts'
+import { GatewayContext } from './context.ts'
+import { serveFhir } from './fhir/routes.ts'
+import { createListener, listen } from './listener.ts'
+import { servePortal } from './portal/routes.ts'
+
+export interface Gateway {
+  readonly context: GatewayContext
+  stop(): Promise<void>
+}
+
+/** Creates the key file on the first start. */
+export function gatewayKeyOf(
+  config: GatewayConfig,
+  passphrase: string,
+  cost?: KdfParameters,
+): Promise<Uint8Array> {
+  const folder = config.file(config.dataDir)
+  if (!existsSync(folder)) mkdirSync(folder, { recursive: true, mode: 0o700 })
+  return openMasterKey(join(folder, 'key.json'), passphrase, cost)
+}
+
+/** Resolves once it listens. The node and the custodian need not be running yet. */
+export async function startGateway(
+  config: GatewayConfig,
+  { passphrase, logger }: { readonly passphrase: string; readonly logger: Logger },
+): Promise<Gateway> {
+  const undo: (() => Promise<unknown>)[] = []
+  const stop = async (): Promise<void> => {
+    for (const step of undo.splice(0).reverse()) await step()
+  }
+  try {
+    const custodian = loadCustodianConfig(config.file(config.custodian))
+    const others = config.institutions.filter(({ member }) => member !== custodian.member)
+    const nodes = others.map(({ node }) => node)
+    const institution = await openInstitution(custodian, passphrase, nodes)
+    undo.push(() => institution.close())
+    const masterKey = await gatewayKeyOf(config, passphrase)
+    undo.push(await takeLock(join(config.file(config.dataDir), 'lock')))
+    const parts = { institution, rpc: custodian.rpc, masterKey, logger }
+    const context = new GatewayContext(config, parts)
+    undo.push(() => context.stop())
+
+    const services = [
+      [config.portal, servePortal],
+      [config.fhir, serveFhir],
+    ] as const
+    for (const [listener, serve] of services) {
+      if (listener === undefined) continue
+      const app: FastifyInstance = createListener(config, listener)
+      undo.push(() => app.close())
+      await serve(app, context)
+      await listen(app, listener)
+    }
+    return { context, stop }
+  } catch (error) {
+    await stop()
+    throw error
+  }
+}

@@ -1,0 +1,79 @@
+/** An HTTP listener of the gateway: TLS, the host check and the headers of every response. */
+import { readFileSync } from 'node:fs'
+import { createSecureContext } from 'node:tls'
+import Fastify, { type FastifyInstance } from 'fastify'
+import { errorCode, SteleError } from '../primitives/error.ts'
+import type { GatewayConfig, ListenerConfig } from './config.ts'
+import { Refusal } from './refusal.ts'
+
+/** Routes that take files set their own limit. */
+const BODY_BYTES_MAX = 1024 * 1024
+const REQUEST_MS_MAX = 600_000
+
+export const isLoopback = (host: string): boolean =>
+  ['localhost', '::1', '[::1]'].includes(host) || /^127(?:\.\d{1,3}){3}$/.test(host)
+
+/** Undefined for plain text, which only loopback allows. Throws `GATEWAY_TLS_*`. */
+export function tlsFor(
+  { tls, file }: GatewayConfig,
+  host: string,
+): { readonly cert: Buffer; readonly key: Buffer } | undefined {
+  if (tls === undefined) {
+    if (isLoopback(host)) return undefined
+    const message = 'a listener beyond loopback needs `tls`'
+    throw new SteleError({ code: 'GATEWAY_TLS_REQUIRED', message, details: { host } })
+  }
+  try {
+    const pair = { cert: readFileSync(file(tls.certificate)), key: readFileSync(file(tls.key)) }
+    createSecureContext(pair)
+    return pair
+  } catch (cause) {
+    const message = 'the TLS certificate or key cannot be used'
+    const details = { reason: errorCode(cause) }
+    throw new SteleError({ code: 'GATEWAY_TLS_INVALID', message, details, cause })
+  }
+}
+
+export function createListener(
+  config: GatewayConfig,
+  { host, url }: ListenerConfig,
+): FastifyInstance {
+  const { hostname, protocol } = new URL(url)
+  if (protocol === 'http:' && !isLoopback(hostname)) {
+    const message = 'a public `url` beyond loopback must start with https'
+    throw new SteleError({ code: 'GATEWAY_TLS_REQUIRED', message, details: { url } })
+  }
+  const https = tlsFor(config, host)
+  const settings = {
+    bodyLimit: BODY_BYTES_MAX,
+    requestTimeout: REQUEST_MS_MAX,
+    forceCloseConnections: true,
+    // A proxy on this machine ends TLS and names the client.
+    trustProxy: isLoopback(host) && !isLoopback(hostname) ? 'loopback' : false,
+    routerOptions: { maxParamLength: 256, ignoreTrailingSlash: true },
+  } as const
+  const app = (https ? Fastify({ ...settings, https }) : Fastify(settings)) as FastifyInstance
+  app.addHook('onRequest', async (request, reply) => {
+    reply.headers({
+      'cache-control': 'no-store',
+      'x-content-type-options': 'nosniff',
+      'referrer-policy': 'no-referrer',
+      'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
+      ...(protocol === 'https:' && { 'strict-transport-security': 'max-age=31536000' }),
+    })
+    // A page of another site could otherwise reach a loopback listener by DNS rebinding.
+    const asked = (request.headers.host ?? '').replace(/:\d+$/, '').toLowerCase()
+    if (asked !== hostname && !isLoopback(asked))
+      throw new Refusal(421, 'GATEWAY_HOST_REFUSED', 'this host name is not served')
+  })
+  return app
+}
+
+export async function listen(app: FastifyInstance, { host, port }: ListenerConfig): Promise<void> {
+  await app.ready()
+  await app.listen({ host, port }).catch((cause: unknown) => {
+    const details = { host, port, reason: errorCode(cause) }
+    const message = 'the gateway could not open its port'
+    throw new SteleError({ code: 'GATEWAY_LISTEN_FAILED', message, details, cause })
+  })
+}

@@ -1,0 +1,80 @@
+/** The institution's API for the portal: `POST /api/METHOD` with JSON, open or signed. */
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { Static, TSchema } from 'typebox'
+import { Value } from 'typebox/value'
+import { signedMethod } from '../../client/portal/call.ts'
+import type { GatewayContext } from '../context.ts'
+import { badRequest } from '../refusal.ts'
+import { Signatures, type Signer } from './signatures.ts'
+
+export interface MethodOptions {
+  readonly bodyBytesMax?: number
+  /** For one address. The default is that of the whole listener. */
+  readonly perMinute?: number
+}
+
+export class PortalApi {
+  /** For a route that takes a file. */
+  readonly app: FastifyInstance
+  readonly #context: GatewayContext
+
+  constructor(app: FastifyInstance, context: GatewayContext) {
+    this.app = app
+    this.#context = context
+    // A person with accounts at several institutions uses one portal for all. There are no cookies.
+    const origins = new Set(context.config.institutions.map(({ portal }) => portal))
+    app.addHook('onRequest', async ({ url, headers: { origin } }, reply) => {
+      if (url.startsWith('/api/') && origin !== undefined && origins.has(origin))
+        reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' })
+    })
+    app.options('/api/*', (_request, reply) =>
+      reply
+        .code(204)
+        .header('access-control-allow-headers', 'content-type, stele-auth, stele-params')
+        .header('access-control-max-age', '600')
+        .send(),
+    )
+  }
+
+  /** A method that anyone may call. */
+  open<S extends TSchema>(
+    method: string,
+    schema: S,
+    answer: (params: Static<S>, request: FastifyRequest) => Promise<object>,
+    { bodyBytesMax, perMinute }: MethodOptions = {},
+  ): void {
+    const options = {
+      ...(bodyBytesMax !== undefined && { bodyLimit: bodyBytesMax }),
+      ...(perMinute !== undefined && {
+        config: { rateLimit: { max: perMinute, timeWindow: 60_000 } },
+      }),
+    }
+    this.app.post(`/api/${method}`, options, (request) =>
+      answer(checked(schema, request.body), request),
+    )
+  }
+
+  /** A method for any account of the network. `answer` must check what the signer may do. */
+  signed<S extends TSchema>(
+    method: string,
+    schema: S,
+    answer: (params: Static<S>, signer: Signer) => Promise<object>,
+    options?: MethodOptions,
+  ): void {
+    const withSigner = async (params: Static<S>, request: FastifyRequest): Promise<object> =>
+      answer(params, await this.signerOf(request, method, params))
+    this.open(method, schema, withSigner, options)
+  }
+
+  signerOf(request: FastifyRequest, method: string, params: unknown): Promise<Signer> {
+    const name = signedMethod(this.#context.institution.member, method)
+    const auth = request.headers['stele-auth']?.toString()
+    return this.#context.service(Signatures).verify(auth, name, params)
+  }
+}
+
+export function checked<S extends TSchema>(schema: S, value: unknown): Static<S> {
+  if (Value.Check(schema, value)) return value
+  const [fault] = Value.Errors(schema, value)
+  throw badRequest(`${fault?.instancePath.slice(1) || 'the body'} ${fault?.message}`)
+}

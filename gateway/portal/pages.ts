@@ -1,0 +1,63 @@
+/** Serves the built portal from memory, compressed, under a strict content security policy. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { extname, join, relative } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import type { FastifyInstance } from 'fastify'
+import { PORTAL_FOLDER } from '../../host/portal-build.ts'
+import { invalidConfig, type GatewayConfig } from '../config.ts'
+import type { GatewayContext } from '../context.ts'
+
+const TYPES: Readonly<Record<string, string>> = {
+  '.html': 'text/html; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.svg': 'image/svg+xml',
+  '.png': 'image/png',
+  '.webmanifest': 'application/manifest+json',
+}
+
+/** Scripts and styles come from this origin alone. Only members' nodes and portals can be called. */
+export function contentPolicy({ institutions }: GatewayConfig): string {
+  const others = institutions.flatMap(({ node, portal }) => [
+    node,
+    node.replace(/^http/, 'ws'),
+    ...(portal === undefined ? [] : [portal]),
+  ])
+  return [
+    "default-src 'none'",
+    "script-src 'self' 'wasm-unsafe-eval'",
+    "style-src 'self'",
+    "img-src 'self' blob:",
+    "manifest-src 'self'",
+    `connect-src ${["'self'", ...others].join(' ')}`,
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+  ].join('; ')
+}
+
+export function servePages(app: FastifyInstance, { config }: GatewayContext): void {
+  if (!existsSync(join(PORTAL_FOLDER, 'index.html')))
+    throw invalidConfig('portal', 'needs the built portal; run `npm run build`')
+  const policy = contentPolicy(config)
+  for (const entry of readdirSync(PORTAL_FOLDER, { recursive: true, withFileTypes: true })) {
+    const type = TYPES[extname(entry.name)]
+    if (type === undefined) continue
+    const name = relative(PORTAL_FOLDER, join(entry.parentPath, entry.name))
+    // Read now, so that a later build does not mix two versions.
+    const plain = readFileSync(join(PORTAL_FOLDER, name))
+    let compressed: Buffer | undefined
+    app.get(name === 'index.html' ? '/' : `/${name}`, (request, reply) => {
+      reply.type(type).headers({
+        'content-security-policy': policy,
+        'cross-origin-opener-policy': 'same-origin',
+        // The names of assets hold a hash of their content.
+        'cache-control': name.startsWith('assets/') ? 'max-age=31536000, immutable' : 'no-cache',
+        vary: 'accept-encoding',
+      })
+      if (!/\bgzip\b/.test(String(request.headers['accept-encoding']))) return reply.send(plain)
+      return reply.header('content-encoding', 'gzip').send((compressed ??= gzipSync(plain)))
+    })
+  }
+}

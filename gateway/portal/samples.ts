@@ -1,0 +1,30 @@
+/** Hands out the wallets of the sample people. Only a development network starts with this. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { FastifyInstance } from 'fastify'
+import type { SamplePerson } from '../../client/portal/settings.ts'
+import { exportWallet } from '../../client/wallet-file.ts'
+import { openWallet } from '../../keystore/wallet-store.ts'
+import { invalidConfig } from '../config.ts'
+import type { GatewayContext } from '../context.ts'
+import { isLoopback } from '../listener.ts'
+import { notFound } from '../refusal.ts'
+
+export function serveSamples(
+  app: FastifyInstance,
+  { config, isDevelopment }: GatewayContext,
+): void {
+  const { samples, host } = config.portal!
+  if (samples === undefined) return
+  if (!isDevelopment || !isLoopback(host))
+    throw invalidConfig('portal.samples', 'is only for a development network on loopback')
+  const read = (...path: string[]): string =>
+    readFileSync(join(config.file(samples), ...path), 'utf8')
+  const people = JSON.parse(read('people.json')) as readonly SamplePerson[]
+  app.get('/samples', async () => people)
+  app.get<{ Params: { name: string } }>('/samples/:name', async ({ params: { name } }) => {
+    if (!people.some((each) => each.name === name)) throw notFound()
+    const path = join(config.file(samples), name, 'wallet.json')
+    return exportWallet(await openWallet(path, read(name, 'passphrase').trim()))
+  })
+}

@@ -1,0 +1,30 @@
+/** Serves `settings.json`, which tells the page its network. */
+import type { FastifyInstance } from 'fastify'
+import { getDirectories } from '../../client/actions/get-directories.ts'
+import type { PortalSettings } from '../../client/portal/settings.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { invalidConfig } from '../config.ts'
+import type { GatewayContext } from '../context.ts'
+
+const NAMES_PAUSE_MS = 60_000
+
+export function serveSettings(app: FastifyInstance, context: GatewayContext): void {
+  const { config, institution, signal } = context
+  const { client, member: own } = institution
+  if (!config.institutions.some(({ member }) => member === own))
+    throw invalidConfig('institutions', 'must list this member, and should list all')
+  const names = new Map(client.chain.genesis.members.map(({ member, name }) => [member, name]))
+  context.every('reading the names of institutions', NAMES_PAUSE_MS, async () => {
+    for (const { member, name } of await getDirectories(client, { filter: () => false, signal }))
+      names.set(member, name)
+  })
+  app.get('/settings.json', async (): Promise<PortalSettings> => ({
+    chain: toHex(client.chain.id),
+    member: own,
+    institutions: config.institutions.map((each) => ({
+      ...each,
+      name: names.get(each.member) ?? `Member ${each.member}`,
+    })),
+    hasSamples: config.portal?.samples !== undefined,
+  }))
+}

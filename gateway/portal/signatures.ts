@@ -1,0 +1,96 @@
+/** Checks a signed request to the portal's API against the account on the ledger. */
+import { toHex } from '../../primitives/bytes.ts'
+import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import {
+  decodeRequestAuth,
+  REQUEST_TOLERANCE_MS,
+  requestSigningBytes,
+  type RequestAuth,
+} from '../../primitives/request.ts'
+import type { RpcAccount } from '../../primitives/rpc-types.ts'
+import { keyIdToPublicKey, verify } from '../../primitives/signature.ts'
+import { provenStanding } from '../../client/portal/standing.ts'
+import type { GatewayContext } from '../context.ts'
+import { forbidden, Refusal, unauthenticated } from '../refusal.ts'
+
+export interface Signer {
+  readonly account: Uint8Array
+  readonly kind: RpcAccount['kind']
+  readonly member: number
+  /** What the account's own institution certifies now. */
+  readonly role: Role | undefined
+  /** Whether this gateway's institution enrolled it. */
+  readonly isOwn: boolean
+}
+
+const NONCES_MAX = 200_000
+
+export class Signatures {
+  readonly #context: GatewayContext
+  /** Nonce → when it can be forgotten, oldest first. */
+  readonly #used = new Map<string, number>()
+  /** Nonces are not stored, so nothing signed before this start counts. */
+  readonly #startedMs = Date.now() - performance.now()
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Throws `GATEWAY_UNAUTHENTICATED`. */
+  async verify(header: string | undefined, method: string, params: unknown): Promise<Signer> {
+    const { client, member } = this.#context.institution
+    const auth = this.#authentic(header, method, params)
+    const found = await provenStanding(client, auth.account)
+    const hasKey = found?.signKeys.some(({ key }) => toHex(key) === toHex(auth.signer))
+    if (found === undefined || hasKey !== true || found.suspended)
+      throw unauthenticated('the key does not belong to an active account')
+    this.#use(toHex(auth.account) + toHex(auth.nonce))
+    const { kind, role } = found
+    return {
+      account: auth.account,
+      kind,
+      member: found.member,
+      role,
+      isOwn: found.member === member,
+    }
+  }
+
+  #authentic(header: string | undefined, method: string, params: unknown): RequestAuth {
+    if (header === undefined) throw unauthenticated('the request must be signed')
+    try {
+      const auth = decodeRequestAuth(header)
+      const { id } = this.#context.institution.client.chain
+      const key = keyIdToPublicKey(auth.signer)
+      if (!key || !verify(key, requestSigningBytes(id, method, params, auth), auth.signature))
+        throw unauthenticated('the signature is not valid')
+      const timeMs = Number(auth.timeMs)
+      if (Math.abs(Date.now() - timeMs) > REQUEST_TOLERANCE_MS || timeMs < this.#startedMs)
+        throw unauthenticated("the request is too old; check the device's clock")
+      return auth
+    } catch (error) {
+      if (error instanceof Refusal || !(error instanceof SteleError)) throw error
+      throw unauthenticated(`the signature cannot be read (${errorCode(error)})`)
+    }
+  }
+
+  #use(nonce: string): void {
+    const nowMs = Date.now()
+    for (const [each, untilMs] of this.#used) {
+      if (untilMs > nowMs) break
+      this.#used.delete(each)
+    }
+    if (this.#used.has(nonce)) throw unauthenticated('the request has been sent before')
+    if (this.#used.size >= NONCES_MAX)
+      throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many signed requests')
+    this.#used.set(nonce, nowMs + 2 * REQUEST_TOLERANCE_MS)
+  }
+}
+
+/** The institution's own account, which the command line uses, has every role. */
+export function requireRole(signer: Signer, roles: readonly (keyof typeof ROLES)[]): void {
+  const { isOwn, kind, role } = signer
+  const isStaff = kind !== 'patient' && kind !== 'device' && kind !== 'service'
+  if (isOwn && (kind === 'institution' || (isStaff && roles.some((each) => each === role)))) return
+  throw forbidden(`only this institution's ${roles.join(' or ')} may do that`)
+}

@@ -1,0 +1,58 @@
+/** Errors whose message is meant for the caller, and what a caller is told of any other error. */
+import { randomBytes } from 'node:crypto'
+import { errorCode, SteleError } from '../primitives/error.ts'
+import type { Logger } from '../primitives/ports.ts'
+
+/** Its message goes to the caller and never to the log, so it may quote the caller's own input. */
+export class Refusal extends SteleError {
+  /** The HTTP status. */
+  readonly status: number
+
+  constructor(
+    status: number,
+    code: string,
+    message: string,
+    details: Readonly<Record<string, unknown>> = {},
+  ) {
+    super({ code, message, details, retryable: status === 429 || status === 503 })
+    this.status = status
+  }
+}
+
+export const badRequest = (message: string): Refusal =>
+  new Refusal(400, 'GATEWAY_BAD_REQUEST', message)
+export const unauthenticated = (message: string): Refusal =>
+  new Refusal(401, 'GATEWAY_UNAUTHENTICATED', message)
+export const forbidden = (message: string): Refusal =>
+  new Refusal(403, 'GATEWAY_FORBIDDEN', message)
+export const notFound = (message = 'not found'): Refusal =>
+  new Refusal(404, 'GATEWAY_NOT_FOUND', message)
+export const tooLarge = (message: string): Refusal => new Refusal(413, 'GATEWAY_TOO_LARGE', message)
+
+/** Other errors may name accounts and records, so the caller gets only their kind. */
+export function refusalOf(error: unknown, logger: Logger): Refusal {
+  if (error instanceof Refusal) return error
+  const code = errorCode(error)
+  const { statusCode = 500 } = (error ?? {}) as { statusCode?: number }
+  if (statusCode === 413) return tooLarge('the request body is too large')
+  if (statusCode === 429) return new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many requests')
+  if (statusCode === 415)
+    return new Refusal(415, 'GATEWAY_BAD_REQUEST', 'this content type is not supported')
+  if (statusCode >= 400 && statusCode < 500) return badRequest('the request is malformed')
+  const trace = randomBytes(8).toString('hex')
+  if (error instanceof SteleError && error.retryable) {
+    logger.warn({ trace, code }, 'a request found the network or the custodian unavailable')
+    const message = `the network or the custodian is not available (${code}); try again`
+    return new Refusal(503, 'GATEWAY_UNAVAILABLE', message, { trace })
+  }
+  // The message of an unforeseen error, such as JSON's, can quote the data.
+  const stack = error instanceof Error ? error.stack?.match(/^ +at .*$/gm) : undefined
+  const name = error instanceof Error ? error.name : typeof error
+  logger.error(
+    { trace, ...(error instanceof SteleError ? { error } : { name, code, stack }) },
+    'a request failed',
+  )
+  return new Refusal(500, 'GATEWAY_INTERNAL', `the gateway failed; the trace id is ${trace}`, {
+    trace,
+  })
+}

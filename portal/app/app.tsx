@@ -1,0 +1,78 @@
+/** Connects, keeps the session, and shows the screen of the present route. */
+import type { JSX } from 'preact'
+import { useEffect, useErrorBoundary, useMemo, useState } from 'preact/hooks'
+import { SignIn } from '../account/sign-in.tsx'
+import { text } from '../text/common.ts'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Page } from '../ui/page.tsx'
+import { Problem } from '../ui/states.tsx'
+import { Frame } from './frame.tsx'
+import { connect, type Network } from './network.ts'
+import { navigate, usePath, type Route } from './router.ts'
+import { menuOf, ROUTES } from './screens.ts'
+import { openSession, PortalContext, usePortal, type Portal, type Session } from './session.ts'
+
+export function App(): JSX.Element {
+  const network = useLoad(connect, [])
+  if (network.value !== undefined) return <Connected network={network.value} />
+  return (
+    <main class="main">
+      <Page title={text.product}>
+        <Loaded load={network}>{() => null}</Loaded>
+      </Page>
+    </main>
+  )
+}
+
+function Connected({ network }: { readonly network: Network }): JSX.Element {
+  const [session, setSession] = useState<Session>()
+  const portal = useMemo<Portal>(
+    () => ({
+      network,
+      session,
+      signIn: async (opened) => setSession(await openSession(network, opened)),
+      signOut() {
+        sessionStorage.clear()
+        // A new page is the only sure way to drop keys and records from memory.
+        history.replaceState(null, '', location.pathname)
+        location.reload()
+      },
+    }),
+    [network, session],
+  )
+  const path = usePath()
+  return (
+    <PortalContext.Provider value={portal}>
+      <Frame path={path}>
+        <Current key={path} path={path} />
+      </Frame>
+    </PortalContext.Provider>
+  )
+}
+
+function Current({ path }: { readonly path: string }): JSX.Element {
+  const { session } = usePortal()
+  const isOpen = ({ isFor }: Route): boolean => !isFor || (session !== undefined && isFor(session))
+  const route = ROUTES.find((each) => each.path === path && isOpen(each))
+  if (route !== undefined) return <Screen route={route} />
+  if (session === undefined) return <SignIn />
+  return <Redirect to={menuOf(session)[0]?.path ?? '/more'} />
+}
+
+function Screen({ route }: { readonly route: Route }): JSX.Element {
+  const module = useLoad(route.load, [route])
+  const [error, reset] = useErrorBoundary()
+  if (error === undefined && module.value !== undefined) return <module.value.default />
+  if (error === undefined && module.error === undefined)
+    return <Loaded load={module}>{() => null}</Loaded>
+  return (
+    <Page title={text.product}>
+      <Problem error={error ?? module.error} onRetry={error ? reset : () => location.reload()} />
+    </Page>
+  )
+}
+
+function Redirect({ to }: { readonly to: string }): JSX.Element {
+  useEffect(() => navigate(to, { replace: true }), [to])
+  return <></>
+}

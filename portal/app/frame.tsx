@@ -1,0 +1,83 @@
+/** What surrounds every screen: banners, the header and the navigation. */
+import type { ComponentChildren, JSX } from 'preact'
+import { text } from '../text/common.ts'
+import { Icon } from '../ui/icon.tsx'
+import { useOnline } from '../ui/load.tsx'
+import { href } from './router.ts'
+import { BAR_ITEMS, menuOf } from './screens.ts'
+import { usePortal, type Session } from './session.ts'
+
+interface Props {
+  readonly path: string
+  readonly children: ComponentChildren
+}
+
+export function Frame({ path, children }: Props): JSX.Element {
+  const { network, session, signOut } = usePortal()
+  const isOnline = useOnline()
+  return (
+    <div class={session ? 'frame with-menu' : 'frame'}>
+      <header class="header">
+        <button class="skip" onClick={() => document.querySelector<HTMLElement>('h1')?.focus()}>
+          {text.skip}
+        </button>
+        {network.client.chain.genesis.kind === 'development' && (
+          <p class="strip">{text.development}</p>
+        )}
+        <div class="bar">
+          <a class="brand" href={href('/')}>
+            <img src="icon.svg" alt="" width={28} height={28} />
+            {text.product}
+          </a>
+          <span class="person">
+            {session?.name ?? network.institution(network.settings.member).name}
+          </span>
+          {session && (
+            <button class="button quiet small" onClick={signOut}>
+              <Icon name="lock" />
+              {text.lock}
+            </button>
+          )}
+        </div>
+        <div role="status">{!isOnline && <p class="strip offline">{text.offline}</p>}</div>
+      </header>
+      {session && <Menu session={session} path={path} />}
+      <main class="main">{children}</main>
+    </div>
+  )
+}
+
+function Menu({
+  session,
+  path,
+}: {
+  readonly session: Session
+  readonly path: string
+}): JSX.Element {
+  const items = menuOf(session)
+  const current = items
+    .filter((each) => path === each.path || path.startsWith(`${each.path}/`))
+    .sort((a, b) => b.path.length - a.path.length)[0]
+  const isUnderMore = path === '/more' || (current && items.indexOf(current) >= BAR_ITEMS)
+  return (
+    <nav class="menu" aria-label={text.menu}>
+      {items.map((item, at) => (
+        <a
+          key={item.path}
+          class={at < BAR_ITEMS ? undefined : 'wide-only'}
+          href={href(item.path)}
+          aria-current={item === current ? 'page' : undefined}
+        >
+          <Icon name={item.icon} />
+          {item.label}
+        </a>
+      ))}
+      {items.length > BAR_ITEMS && (
+        <a class="narrow-only" href={href('/more')} aria-current={isUnderMore ? 'page' : undefined}>
+          <Icon name="more" />
+          {text.more}
+        </a>
+      )}
+    </nav>
+  )
+}

@@ -1,0 +1,29 @@
+/** On a phone, the screens for which the bar has no room. */
+import type { JSX } from 'preact'
+import { text } from '../text/common.ts'
+import { Button } from '../ui/button.tsx'
+import { List, Row } from '../ui/list.tsx'
+import { Card, Page } from '../ui/page.tsx'
+import { BAR_ITEMS, menuOf } from './screens.ts'
+import { usePortal, useSession } from './session.ts'
+
+export default function More(): JSX.Element {
+  const { signOut } = usePortal()
+  const rest = menuOf(useSession()).slice(BAR_ITEMS)
+  return (
+    <Page title={text.more}>
+      {rest.length > 0 && (
+        <Card>
+          <List>
+            {rest.map(({ path, label, icon }) => (
+              <Row key={path} to={path} icon={icon} title={label} />
+            ))}
+          </List>
+        </Card>
+      )}
+      <Button icon="lock" onClick={signOut}>
+        {text.lock}
+      </Button>
+    </Page>
+  )
+}

@@ -1,0 +1,39 @@
+/** Connects to the network that `settings.json` names. */
+import { createClient, fallback, fetchChain, fromHex, webSocket } from 'stele'
+import type { Client } from 'stele'
+import type { PortalInstitution, PortalSettings } from 'stele/portal'
+import { text } from '../text/common.ts'
+
+export interface Network {
+  readonly settings: PortalSettings
+  /** Has no account. It asks the serving institution's node first, and then the others. */
+  readonly client: Client
+  institution(member: number): PortalInstitution
+}
+
+/** A file beside the page. */
+export async function fetchJson<T>(path: string): Promise<T> {
+  const response = await fetch(path)
+  if (!response.ok) throw new Error(`${path}: ${response.status}`)
+  return (await response.json()) as T
+}
+
+export async function connect(): Promise<Network> {
+  const settings = await fetchJson<PortalSettings>('settings.json')
+  const { institutions, member: own } = settings
+  const nodes = institutions.toSorted((a, b) => Number(b.member === own) - Number(a.member === own))
+  const transport = fallback(
+    nodes.map(({ node }) => webSocket(`${node.replace(/^http/, 'ws')}/ws`)),
+  )
+  const chain = await fetchChain(transport, { expected: fromHex(settings.chain) })
+  return {
+    settings,
+    client: createClient({ transport, chain }),
+    institution: (member) =>
+      institutions.find((each) => each.member === member) ?? {
+        member,
+        name: text.otherInstitution,
+        node: '',
+      },
+  }
+}

@@ -1,0 +1,38 @@
+/** Routes by the URL's fragment. A URL never holds a name, an id or anything else of a patient. */
+import type { ComponentType } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import type { IconName } from '../ui/icon.tsx'
+import type { Session } from './session.ts'
+
+export interface Route {
+  /** Such as `/sharing/new`. */
+  readonly path: string
+  /** Who may open it. Without this, the screen needs no session. */
+  readonly isFor?: (session: Session) => boolean
+  /** Lists it in the navigation. On a phone, those after the first four go under "More". */
+  readonly menu?: { readonly label: string; readonly icon: IconName; readonly order: number }
+  readonly load: () => Promise<{ readonly default: ComponentType }>
+}
+
+export const isPatient = ({ patientAccounts }: Session): boolean => patientAccounts.length > 0
+export const isAnyone = (): boolean => true
+
+const currentPath = (): string => location.hash.slice(1).split('?', 1)[0] || '/'
+
+export const href = (path: string): string => `#${path}`
+
+export function navigate(path: string, { replace = false } = {}): void {
+  if (replace) location.replace(href(path))
+  else location.assign(href(path))
+}
+
+export function usePath(): string {
+  const [path, setPath] = useState(currentPath)
+  useEffect(() => {
+    const update = (): void => setPath(currentPath())
+    addEventListener('hashchange', update)
+    update()
+    return () => removeEventListener('hashchange', update)
+  }, [])
+  return path
+}

@@ -1,0 +1,6 @@
+/** The screens of the frame itself. */
+import { isAnyone, type Route } from './router.ts'
+
+export const routes: readonly Route[] = [
+  { path: '/more', isFor: isAnyone, load: () => import('./more.tsx') },
+]

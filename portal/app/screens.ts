@@ -1,0 +1,17 @@
+/** All routes. Each folder of screens lists its own in `routes.ts`. */
+import type { Route } from './router.ts'
+import type { Session } from './session.ts'
+
+export const ROUTES: readonly Route[] = Object.values(
+  import.meta.glob<readonly Route[]>('../*/routes.ts', { eager: true, import: 'routes' }),
+).flat()
+
+export type MenuItem = NonNullable<Route['menu']> & { readonly path: string }
+
+/** A phone's bar has room for these and "More". */
+export const BAR_ITEMS = 4
+
+export const menuOf = (session: Session): MenuItem[] =>
+  ROUTES.flatMap(({ path, menu, isFor }) =>
+    menu !== undefined && isFor?.(session) === true ? [{ ...menu, path }] : [],
+  ).sort((a, b) => a.order - b.order)

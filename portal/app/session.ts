@@ -1,0 +1,86 @@
+/** The person who is signed in. Their keys are only in memory, and go when the session ends. */
+import { createContext } from 'preact'
+import { useContext } from 'preact/hooks'
+import { createClient } from 'stele'
+import type { Account, Client, Wallet } from 'stele'
+import { errorCode, provenStanding } from 'stele/portal'
+import type { Role, Standing } from 'stele/portal'
+import { text } from '../text/common.ts'
+import type { Network } from './network.ts'
+
+/** One account of the wallet. A patient has one at each hospital. */
+export interface OwnAccount {
+  readonly relation: number
+  readonly member: number
+  readonly account: Account
+  /** Signs as this account. */
+  readonly client: Client
+  readonly kind: Standing['kind']
+  readonly role: Role | undefined
+  readonly suspended: boolean
+}
+
+/** An open wallet, from this device's storage or of a sample person. */
+export interface OpenWallet {
+  readonly wallet: Wallet
+  readonly name: string
+  /** Set for a sample person, whose wallet is not stored. */
+  readonly sample?: string
+  /** Call it after anything that may change the wallet, such as a new consent. */
+  save(): Promise<void>
+}
+
+export interface Session extends OpenWallet {
+  /** Empty for staff. */
+  readonly patientAccounts: readonly OwnAccount[]
+  readonly staff: OwnAccount | undefined
+  /** What a patient reads about a request, apart from its reason. */
+  readonly details: { readonly who: string; readonly device: string }
+}
+
+export interface Portal {
+  readonly network: Network
+  readonly session: Session | undefined
+  /** Starts the session, or starts it again after the wallet has gained an account. */
+  signIn(opened: OpenWallet): Promise<void>
+  signOut(): void
+}
+
+export const PortalContext = createContext<Portal | undefined>(undefined)
+
+export const usePortal = (): Portal => useContext(PortalContext)!
+export const useNetwork = (): Network => usePortal().network
+/** Only on a screen whose route has `isFor`. */
+export const useSession = (): Session => usePortal().session!
+
+export async function openSession(network: Network, opened: OpenWallet): Promise<Session> {
+  const { transport, chain } = network.client
+  const enrolled = opened.wallet.relations.filter(({ account }) => account !== undefined)
+  const accounts = await Promise.all(
+    enrolled.map(async ({ index: relation, member }): Promise<OwnAccount[]> => {
+      const account = opened.wallet.account(relation)
+      const client = createClient({ transport, chain, account })
+      const standing = await standingOf(client)
+      return standing ? [{ relation, member, account, client, ...standing }] : []
+    }),
+  ).then((each) => each.flat())
+  return {
+    ...opened,
+    patientAccounts: accounts.filter(({ kind }) => kind === 'patient'),
+    staff: accounts.find(({ kind }) => kind !== 'patient'),
+    details: { who: opened.name, device: text.device },
+  }
+}
+
+/** Undefined if the account no longer has these keys, as after a recovery. */
+async function standingOf(
+  client: Client,
+): Promise<Pick<OwnAccount, 'kind' | 'role' | 'suspended'> | undefined> {
+  try {
+    const found = await provenStanding(client, client.signer().id)
+    return found && { kind: found.kind, role: found.role, suspended: found.suspended }
+  } catch (error) {
+    if (errorCode(error) !== 'RPC_UNAUTHENTICATED') throw error
+    return undefined
+  }
+}

@@ -1,0 +1,44 @@
+/**
+ * Words that all screens use. This folder is the catalogue of the portal's strings, with one file
+ * for each area, so that a screen loads only its own. Write for a reading age of about nine.
+ */
+export const LOCALE = 'en-GB'
+
+export const text = {
+  product: 'Stele',
+  device: 'the portal',
+  development: 'Test network. Do not enter real health data.',
+  offline: 'You are offline. What you see may be out of date.',
+  skip: 'Skip to the content',
+  menu: 'Main',
+  more: 'More',
+  lock: 'Lock',
+  back: 'Back',
+  cancel: 'Cancel',
+  close: 'Close',
+  retry: 'Try again',
+  loading: 'Loading…',
+  saving: 'Saving…',
+  details: 'Details',
+  errorCode: (code: string): string => `If you ask for help, give this code: ${code}`,
+  otherInstitution: 'Another institution',
+  today: 'Today',
+  yesterday: 'Yesterday',
+  asTable: 'Show as a table',
+  when: 'When',
+  problems: {
+    offline: 'You are offline. Connect to the internet, and try again.',
+    unreachable: 'The service is not answering just now. Try again in a moment.',
+    unknownOutcome: 'We could not confirm this. Check whether it went through, and try again.',
+    denied: 'You do not have permission to do this.',
+    unauthenticated: 'We could not confirm who you are. Check the date and time on this device.',
+    busy: 'There have been too many tries. Wait a minute, and try again.',
+    other: 'Something went wrong. Try again, and tell your hospital if it keeps happening.',
+  },
+}
+
+/** `privacy-officer` → `Privacy officer`. An auditor's account is a privacy officer's. */
+export function roleName(role: string): string {
+  const words = role === 'auditor' ? 'privacy officer' : role.replaceAll('-', ' ')
+  return words.charAt(0).toUpperCase() + words.slice(1)
+}

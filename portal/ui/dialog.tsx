@@ -1,0 +1,29 @@
+/** A modal question. It is open for as long as it is rendered. */
+import type { ComponentChildren, JSX } from 'preact'
+import { useId, useLayoutEffect, useRef } from 'preact/hooks'
+
+interface Props {
+  readonly title: string
+  /** Called on Escape. */
+  readonly onClose: () => void
+  readonly children: ComponentChildren
+}
+
+export function Dialog({ title, onClose, children }: Props): JSX.Element {
+  const element = useRef<HTMLDialogElement>(null)
+  const id = useId()
+  useLayoutEffect(() => {
+    const dialog = element.current!
+    dialog.showModal()
+    // Closing gives the focus back to where it was.
+    return () => dialog.close()
+  }, [])
+  return (
+    <dialog ref={element} aria-labelledby={id} onCancel={onClose}>
+      <div class="stack">
+        <h2 id={id}>{title}</h2>
+        {children}
+      </div>
+    </dialog>
+  )
+}

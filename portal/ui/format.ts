@@ -1,0 +1,23 @@
+/** Dates, numbers and lists in words. */
+import { LOCALE, text } from '../text/common.ts'
+
+const DAY = new Intl.DateTimeFormat(LOCALE, { dateStyle: 'medium' })
+const TIME = new Intl.DateTimeFormat(LOCALE, { timeStyle: 'short' })
+const NUMBER = new Intl.NumberFormat(LOCALE, { maximumFractionDigits: 2 })
+const LIST = new Intl.ListFormat(LOCALE)
+
+export const formatDate = (ms: number): string => DAY.format(ms)
+export const formatTime = (ms: number): string => TIME.format(ms)
+export const formatNumber = (value: number): string => NUMBER.format(value)
+export const joinWords = (words: readonly string[]): string => LIST.format(words)
+
+/** "Today", "Yesterday" or the date. */
+export function formatDay(ms: number): string {
+  const now = new Date()
+  if (formatDate(ms) === formatDate(now.getTime())) return text.today
+  return formatDate(ms) === formatDate(now.setDate(now.getDate() - 1))
+    ? text.yesterday
+    : formatDate(ms)
+}
+
+export const formatMoment = (ms: number): string => `${formatDay(ms)}, ${formatTime(ms)}`

@@ -1,0 +1,127 @@
+/** A chart of values over time, with the same values as a table. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { text } from '../text/common.ts'
+import { formatDate, formatNumber } from './format.ts'
+import { Table } from './list.tsx'
+import './line-chart.css'
+
+export interface Series {
+  readonly name: string
+  /** Time in ms and value, oldest first. */
+  readonly points: readonly (readonly [number, number])[]
+}
+
+interface Props {
+  readonly label: string
+  /** At most three. */
+  readonly series: readonly Series[]
+  readonly unit?: string
+  /** The usual range, drawn as a band. */
+  readonly range?: readonly [number, number] | undefined
+  readonly fromZero?: boolean
+  readonly formatWhen?: (ms: number) => string
+}
+
+const DOTS_MAX = 40
+const TABLE_ROWS_MAX = 500
+
+const extentOf = (values: readonly number[]): [number, number] => [
+  values.reduce((a, b) => Math.min(a, b)),
+  values.reduce((a, b) => Math.max(a, b)),
+]
+
+/** Round values that enclose the extent. */
+function ticksOf([low, high]: readonly [number, number]): number[] {
+  const span = high - low || Math.abs(high) || 1
+  const power = 10 ** Math.floor(Math.log10(span / 3))
+  const step = [1, 2, 5, 10].find((each) => each * power >= span / 3)! * power
+  const first = Math.floor(low / step)
+  const length = Math.max(Math.ceil(high / step) - first, 1) + 1
+  return Array.from({ length }, (_, at) => (first + at) * step)
+}
+
+export function LineChart(props: Props): JSX.Element | null {
+  const { label, series, unit = '', range, formatWhen = formatDate } = props
+  const [hasTable, setTable] = useState(false)
+  const all = series.flatMap(({ points }) => points)
+  if (all.length === 0) return null
+  const [start, end] = extentOf(all.map(([ms]) => ms))
+  const values = [
+    ...all.map(([, value]) => value),
+    ...(range ?? []),
+    ...(props.fromZero ? [0] : []),
+  ]
+  const ticks = ticksOf(extentOf(values))
+  const [low, high] = [ticks[0]!, ticks.at(-1)!]
+  const x = (ms: number): number => (end === start ? 50 : (100 * (ms - start)) / (end - start))
+  const y = (value: number): number => (100 * (high - value)) / (high - low)
+  return (
+    <figure class="chart">
+      <div class="chart-area" role="img" aria-label={label}>
+        <div class="chart-ticks">
+          {ticks.toReversed().map((tick) => (
+            <span key={tick}>{formatNumber(tick)}</span>
+          ))}
+        </div>
+        <svg viewBox="0 0 100 100" preserveAspectRatio="none">
+          {range && (
+            <rect
+              class="chart-band"
+              width={100}
+              y={y(range[1])}
+              height={y(range[0]) - y(range[1])}
+            />
+          )}
+          <path class="chart-grid" d={ticks.map((tick) => `M0 ${y(tick)}h100`).join('')} />
+          {series.map(({ name, points }, at) => {
+            const places = points.map(([ms, value]) => `${x(ms)} ${y(value)}`)
+            const dots = places.length > DOTS_MAX ? [] : places
+            return (
+              <g key={name} class={`chart-series-${at}`}>
+                <polyline points={places.join(' ')} />
+                <path class="chart-dots" d={dots.map((place) => `M${place}h0`).join('')} />
+              </g>
+            )
+          })}
+        </svg>
+        <div class="chart-times">
+          <span>{formatWhen(start)}</span>
+          <span>{end > start && formatWhen(end)}</span>
+        </div>
+      </div>
+      {series.length > 1 && (
+        <p class="actions muted">
+          {series.map(({ name }, at) => (
+            <span key={name} class={`chart-key chart-series-${at}`}>
+              {name}
+            </span>
+          ))}
+        </p>
+      )}
+      <details onToggle={(event) => setTable(event.currentTarget.open)}>
+        <summary>{text.asTable}</summary>
+        {hasTable && <ChartTable {...{ label, series, unit, formatWhen }} />}
+      </details>
+    </figure>
+  )
+}
+
+function ChartTable(
+  props: Required<Pick<Props, 'label' | 'series' | 'unit' | 'formatWhen'>>,
+): JSX.Element {
+  const { label, series, unit, formatWhen } = props
+  const byTime = series.map(({ points }) => new Map(points))
+  const times = [...new Set(byTime.flatMap((each) => [...each.keys()]))].sort((a, b) => b - a)
+  const cell = (value?: number): string =>
+    value === undefined ? '' : `${formatNumber(value)} ${unit}`
+  return (
+    <Table
+      label={label}
+      columns={[text.when, ...series.map(({ name }) => name)]}
+      rows={times
+        .slice(0, TABLE_ROWS_MAX)
+        .map((ms) => [formatWhen(ms), ...byTime.map((each) => cell(each.get(ms)))])}
+    />
+  )
+}

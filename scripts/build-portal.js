@@ -1,0 +1,53 @@
+// Builds the portal into dist/portal, unless its sources are unchanged. The same sources give the
+// same bytes. It is plain JavaScript, because npm runs it on install with whatever Node the user has.
+import { createHash } from 'node:crypto'
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+const root = join(import.meta.dirname, '..')
+const target = join(root, 'dist/portal')
+const STAMP = 'SOURCES'
+
+const hash = createHash('sha256')
+const files = ['portal', 'client', 'privacy', 'primitives'].flatMap((folder) =>
+  readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`),
+)
+for (const path of [...files.filter((each) => /\.\w+$/.test(each)).sort(), 'package.json'])
+  hash.update(`${path}\0`).update(readFileSync(join(root, path)))
+const stamp = `${hash.digest('hex')}\n`
+const isBuilt = () =>
+  existsSync(join(target, STAMP)) && readFileSync(join(target, STAMP), 'utf8') === stamp
+
+if (!isBuilt()) {
+  const { build, defaultClientConditions } = await import('vite')
+  const outDir = `${target}.${process.pid}`
+  await build({
+    configFile: false,
+    root: join(root, 'portal'),
+    base: './',
+    logLevel: 'error',
+    resolve: { conditions: ['stele-source', ...defaultClientConditions] },
+    oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
+    build: {
+      outDir,
+      emptyOutDir: true,
+      target: 'es2022',
+      // The content security policy allows no `data:` URL.
+      assetsInlineLimit: 0,
+      modulePreload: { polyfill: false },
+      reportCompressedSize: false,
+      chunkSizeWarningLimit: 1000,
+      rolldownOptions: {
+        // The SDK has no side effects on import, so a page loads only the functions that it uses.
+        treeshake: { moduleSideEffects: (id) => id.startsWith(join(root, 'portal/')) },
+      },
+    },
+  })
+  writeFileSync(join(outDir, STAMP), stamp)
+  // Another process may have built the same sources meanwhile, and may be reading them.
+  if (isBuilt()) rmSync(outDir, { recursive: true })
+  else {
+    rmSync(target, { recursive: true, force: true })
+    renameSync(outDir, target)
+  }
+}

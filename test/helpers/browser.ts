@@ -1,0 +1,101 @@
+// Drives the portal in Chromium, and checks each screen in two widths and both themes.
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { delimiter, join } from 'node:path'
+import { chromium } from 'playwright-core'
+
+const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
+export const PHONE = { width: 360, height: 740 }
+export const DESKTOP = { width: 1280, height: 800 }
+/** Only ends a hang. */
+const WAIT_MS = 90_000
+/** Set it to a folder to keep a picture of every screen. */
+const SCREENSHOTS = process.env['STELE_SCREENSHOTS']
+const FLAGS = ['--disable-gpu', '--disable-quic', '--disable-background-networking']
+
+function chromiumPath() {
+  const candidates = (process.env['PATH'] ?? '')
+    .split(delimiter)
+    .flatMap((folder) =>
+      ['chromium', 'chromium-browser', 'google-chrome'].map((name) => join(folder, name)),
+    )
+  const found = process.env['STELE_CHROMIUM'] ?? candidates.find((path) => existsSync(path))
+  if (found === undefined) throw new Error('install Chromium, or name it in STELE_CHROMIUM')
+  return found
+}
+
+/** Returns a function that opens a page on a new device: a browser profile of its own. */
+export async function startBrowser(t) {
+  const browser = await chromium.launch({ executablePath: chromiumPath(), args: FLAGS })
+  t.teardown(() => browser.close())
+  return async function openDevice(url, viewport = PHONE) {
+    const context = await browser.newContext({ viewport, reducedMotion: 'reduce' })
+    context.setDefaultTimeout(WAIT_MS)
+    const page = await context.newPage()
+    /** Uncaught errors and violations of the content security policy. */
+    page.faults = []
+    /** The URL, headers and body of every request, and every WebSocket frame sent. */
+    page.sent = []
+    page.on('pageerror', (error) => page.faults.push(error.stack))
+    page.on('console', (message) => {
+      if (/Content Security Policy|Trusted/.test(message.text())) page.faults.push(message.text())
+    })
+    context.on('request', (request) =>
+      page.sent.push(
+        `${request.url()} ${JSON.stringify(request.headers())} ${request.postData() ?? ''}`,
+      ),
+    )
+    page.on('websocket', (socket) =>
+      socket.on('framesent', ({ payload }) => page.sent.push(String(payload))),
+    )
+    await page.goto(url)
+    return page
+  }
+}
+
+/** Signs in as a sample person, by their full name. */
+export async function signInAs(page, fullName) {
+  await page.getByRole('button', { name: fullName }).click()
+  await page.getByRole('navigation').waitFor()
+}
+
+export const goTo = (page, path) => page.evaluate((hash) => location.assign(`#${hash}`), path)
+
+/** Asserts that the screen passes axe, fits its width, shows no hex id, and has had no fault. */
+export async function checkScreen(t, page, name) {
+  await page.waitForFunction(
+    () => document.querySelector('h1') && !document.querySelector('.loading'),
+  )
+  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(AXE)
+  const before = page.viewportSize()
+  const faults = page.faults.splice(0)
+  for (const viewport of [PHONE, DESKTOP]) {
+    await page.setViewportSize(viewport)
+    for (const colorScheme of ['dark', 'light']) {
+      await page.emulateMedia({ colorScheme })
+      const view = `${viewport.width}-${colorScheme}`
+      faults.push(...(await page.evaluate(findFaults)).map((fault) => `${view}: ${fault}`))
+      if (SCREENSHOTS === undefined) continue
+      mkdirSync(SCREENSHOTS, { recursive: true })
+      await page.screenshot({ path: join(SCREENSHOTS, `${name}-${view}.png`), fullPage: true })
+    }
+  }
+  await page.setViewportSize(before)
+  t.strictSame(faults, [], `${name} is accessible in both widths and themes`)
+}
+
+/** Runs in the page. */
+async function findFaults() {
+  const options = {
+    resultTypes: ['violations'],
+    preload: false,
+    rules: { 'target-size': { enabled: true } },
+  }
+  const { violations } = await window.axe.run(document, options)
+  const faults = violations.map(
+    ({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`,
+  )
+  if (document.documentElement.scrollWidth > innerWidth) faults.push('the page scrolls sideways')
+  const id = /\b(?=\d*[a-f])(?=[a-f]*\d)[0-9a-f]{12,}\b/.exec(document.body.innerText)
+  return id === null ? faults : [...faults, `a hex id is in view: ${id[0]}`]
+}

@@ -1,0 +1,75 @@
+// The network of `stele up` for a test: four nodes, custodians and gateways, and the sample people.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { startDevGateway } from '../../cli/demo/sample-gateways.ts'
+import { SampleNetwork } from '../../cli/demo/sample-network.ts'
+import { createClient } from '../../client/create-client.ts'
+import { loadCustodianConfig } from '../../custodian/config.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
+import { openInstitution } from '../../institution/institution.ts'
+import { openWallet } from '../../keystore/wallet-store.ts'
+import './home.ts'
+
+const read = (path) => readFileSync(path, 'utf8').trim()
+
+/** `t` needs only `teardown`. Members are numbered from 1. */
+export async function startSampleNetwork(t) {
+  const network = new SampleNetwork(undefined)
+  let institutions = []
+  t.teardown(async () => {
+    await Promise.all(institutions.map((each) => each.close()))
+    await network.stop()
+    network.removeFolder()
+  })
+  const { signal } = new AbortController()
+  await network.start({ signal, onProgress: () => {}, onWarning: console.error })
+  const folderOf = (member) => network.nodes[member - 1].folder
+  const urls = network.nodes.map(({ rpc }) => rpc)
+  institutions = await Promise.all(
+    network.nodes.map(({ folder }) => {
+      const config = loadCustodianConfig(join(folder, 'custodian.yaml'))
+      return openInstitution(config, read(config.passphraseFile), urls)
+    }),
+  )
+  const { chain, transport } = institutions[0].client
+  const gateway = (member = 1) => network.gateways[member - 1]
+
+  /** A sample person's wallet, and a client and the id of their first account. */
+  async function person(name) {
+    const { wallet: path, passphraseFile } = network.people.find((each) => each.name === name)
+    const wallet = await openWallet(path, read(passphraseFile))
+    const account = wallet.account(0)
+    return { wallet, id: account.id, client: createClient({ chain, transport, account }) }
+  }
+
+  /** Kills a gateway with SIGKILL, sets top-level keys of its configuration, and starts it again. */
+  async function restartGateway(member, changes = {}) {
+    const { child, config } = gateway(member)
+    child.process.kill('SIGKILL')
+    await child.exited
+    for (const [key, value] of Object.entries(changes)) await setYamlValue(config, [key], value)
+    network.gateways[member - 1] = await startDevGateway(folderOf(member))
+  }
+
+  /** One FHIR request with the development token. `path` is relative to the base, or a full URL. */
+  async function fhir(member, method, path, body, headers = {}) {
+    const { fhir: base, token } = gateway(member)
+    const isRaw = body === undefined || typeof body === 'string' || body instanceof Uint8Array
+    const response = await fetch(path.startsWith('http') ? path : `${base}/${path}`, {
+      method,
+      body: isRaw ? body : JSON.stringify(body),
+      headers: {
+        authorization: `Bearer ${token}`,
+        ...(body !== undefined && { 'content-type': 'application/fhir+json' }),
+        ...headers,
+      },
+    })
+    const text = await response.text()
+    const isJson = /[/+]json/.test(response.headers.get('content-type') ?? '') && text !== ''
+    const { status } = response
+    return { status, headers: response.headers, text, json: isJson ? JSON.parse(text) : undefined }
+  }
+
+  const institution = (member = 1) => institutions[member - 1]
+  return { network, chain, transport, folderOf, gateway, institution, person, restartGateway, fhir }
+}
