@@ -1,20 +1,47 @@
 // The network of `stele up` for a test: four nodes, custodians and gateways, and the sample people.
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startDevGateway } from '../../cli/demo/sample-gateways.ts'
 import { SampleNetwork } from '../../cli/demo/sample-network.ts'
 import { createClient } from '../../client/create-client.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
+import { buildPortalIfChanged } from '../../host/portal-build.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { openInstitution } from '../../institution/institution.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
+import { eventually } from './dev.ts'
 import './home.ts'
 
 const read = (path) => readFileSync(path, 'utf8').trim()
 
+/** A file with the output of `stele up --json`. It saves starting a network for each try of a test. */
+const RUNNING = process.env['STELE_TEST_UP']
+
+/** Keeps the nodes and custodians, and starts the gateways from the present sources. */
+function running(file) {
+  const { keys, people, nodes, gateways: first } = JSON.parse(read(file))
+  const gateways = []
+  const folders = nodes.map(({ name }) => join(keys, name))
+  return {
+    directory: keys,
+    nodes: nodes.map((node, i) => ({ ...node, folder: folders[i] })),
+    people,
+    gateways,
+    async start() {
+      const alive = () => first.filter(({ pid }) => existsSync(`/proc/${pid}/cmdline`))
+      for (const { pid } of alive()) process.kill(pid)
+      await buildPortalIfChanged()
+      await eventually(async () => alive().length === 0, Boolean)
+      gateways.push(...(await Promise.all(folders.map((folder) => startDevGateway(folder)))))
+    },
+    stop: () => Promise.all(gateways.map(({ child }) => child.stop())),
+    removeFolder() {},
+  }
+}
+
 /** `t` needs only `teardown`. Members are numbered from 1. */
 export async function startSampleNetwork(t) {
-  const network = new SampleNetwork(undefined)
+  const network = RUNNING === undefined ? new SampleNetwork(undefined) : running(RUNNING)
   let institutions = []
   t.teardown(async () => {
     await Promise.all(institutions.map((each) => each.close()))
