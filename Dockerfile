@@ -32,6 +32,7 @@ COPY custodian ./custodian
 COPY institution ./institution
 COPY datasets ./datasets
 COPY cedar ./cedar
+COPY gateway ./gateway
 COPY cli ./cli
 RUN chmod 755 node/stele && ln -s /app/node/stele /usr/local/bin/stele && mkdir /data && chown node:node /data
 

@@ -4,7 +4,7 @@ import { Type, type Static } from 'typebox'
 import { Compile } from 'typebox/compile'
 import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
 import { SteleError } from '../primitives/error.ts'
-import { clientsSchema } from './auth/config.ts'
+import { clientsSchema, openIdSchema } from './auth/config.ts'
 
 const CLOSED = { additionalProperties: false } as const
 const path = (description: string) => Type.String({ minLength: 1, description })
@@ -59,6 +59,7 @@ export const gatewayConfigSchema = Type.Object(
     ),
     fhir: Type.Optional(Type.Object({ ...listener('the FHIR API') }, CLOSED)),
     clients: clientsSchema,
+    openId: Type.Optional(openIdSchema),
     log: Type.Object(
       {
         level: Type.Enum(['debug', 'info', 'warn', 'error'], {

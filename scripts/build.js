@@ -1,7 +1,15 @@
 // Compiles the package into dist/. npm runs this on install, on pack and for a git dependency,
 // with whatever Node the user has, so it is plain JavaScript.
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { dirname, join } from 'node:path'
 
 const root = join(import.meta.dirname, '..')
@@ -18,7 +26,9 @@ if (!existsSync(tsc)) {
   process.exit(optional ? 0 : 1)
 }
 
-rmSync(dist, { recursive: true, force: true })
+// The portal's build replaces its own folder, and only after a change: a gateway may be reading it.
+for (const name of existsSync(dist) ? readdirSync(dist) : [])
+  if (!name.startsWith('portal')) rmSync(join(dist, name), { recursive: true })
 // Standard output belongs to npm: `npm pack` prints the name of the tarball there.
 const compiled = spawnSync(process.execPath, [tsc, '-p', join(root, 'tsconfig.build.json')], {
   stdio: ['ignore', 2, 2],

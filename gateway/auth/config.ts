@@ -1,6 +1,15 @@
-/** The systems that may call the FHIR API. */
+/** The systems and the staff that may call the FHIR API. */
 import { Type } from 'typebox'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
+
+const CLOSED = { additionalProperties: false } as const
+const ROLE_NAMES = Object.keys(ROLES) as Role[]
+
+const keys = (whose: string) =>
+  Type.String({
+    minLength: 1,
+    description: `The public keys of ${whose}: a JWK Set file, or the https URL of one.`,
+  })
 
 export const clientsSchema = Type.Array(
   Type.Object(
@@ -11,11 +20,12 @@ export const clientsSchema = Type.Array(
         maxLength: 100,
         description: 'What patients see in their audit trail.',
       }),
+      keys: Type.Optional(keys('the system')),
       scopes: Type.String({
         description: 'The most that it can be granted, such as `system/Observation.crs`.',
       }),
       role: Type.Optional(
-        Type.Enum(Object.keys(ROLES) as Role[], {
+        Type.Enum(ROLE_NAMES, {
           description: 'Certified for its account, with an active licence. Policy judges by it.',
         }),
       ),
@@ -27,7 +37,34 @@ export const clientsSchema = Type.Array(
         Type.String({ description: 'File with a fixed token. A production network refuses it.' }),
       ),
     },
-    { additionalProperties: false },
+    CLOSED,
   ),
   { maxItems: 256, default: [], description: 'The systems that may call the FHIR API.' },
+)
+
+export const openIdSchema = Type.Object(
+  {
+    issuer: Type.String({ minLength: 1, description: "The `iss` of the hospital's provider." }),
+    audience: Type.String({ minLength: 1, description: 'The `aud` of tokens for this gateway.' }),
+    keys: keys('the provider'),
+    scopes: Type.String({
+      default: 'user/*.rs',
+      description: 'The most that staff may do. SMART scopes in a token narrow it.',
+    }),
+    roleClaim: Type.String({
+      default: 'roles',
+      description: "The claim with a person's groups. Dots lead into nested claims.",
+    }),
+    roles: Type.Array(
+      Type.Object(
+        {
+          claim: Type.String({ minLength: 1, description: 'A value of that claim.' }),
+          role: Type.Enum(ROLE_NAMES, { description: 'Certified, with an active licence.' }),
+        },
+        CLOSED,
+      ),
+      { minItems: 1, maxItems: 64, description: 'The first match counts. Others are refused.' },
+    ),
+  },
+  CLOSED,
 )

@@ -22,4 +22,19 @@ export class Scopes {
   allows(type: string, permission: Permission): boolean {
     return [type, '*'].some((each) => this.#granted.get(each)?.includes(permission) === true)
   }
+
+  /** What both allow, as version 2 scopes. A scope that is granted whole keeps its spelling. */
+  narrow(requested: string): string {
+    const granted = requested.split(/\s+/).flatMap((scope) => {
+      const [, asked, letters = ''] = SCOPE.exec(scope) ?? []
+      if (asked === undefined) return []
+      const wanted = [...(VERSION_1[letters] ?? letters)] as Permission[]
+      if (wanted.length > 0 && wanted.every((each) => this.allows(asked, each))) return [scope]
+      return (asked === '*' ? [...this.#granted.keys()] : [asked]).flatMap((type) => {
+        const allowed = wanted.filter((each) => this.allows(type, each)).join('')
+        return allowed === '' ? [] : [`${scope.split('/', 1)[0]}/${type}.${allowed}`]
+      })
+    })
+    return [...new Set(granted)].join(' ')
+  }
 }

@@ -1,13 +1,20 @@
-/** Turns a bearer token into a grant. */
+/** Issues access tokens to systems, and turns any bearer token into a grant. */
 import { createHash } from 'node:crypto'
+import { SignJWT, type JWTVerifyGetKey } from 'jose'
 import { readText } from '../../host/yaml.ts'
+import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { invalidConfig, type GatewayConfig } from '../config.ts'
 import type { GatewayContext } from '../context.ts'
 import { unauthenticated } from '../refusal.ts'
 import type { Profile } from './accounts.ts'
 import type { Grant } from './caller.ts'
+import { issuerOf, keySetOf, verifyJwt } from './jwt.ts'
+import { purposeOf, staffGrantOf } from './open-id.ts'
+import { Scopes } from './scopes.ts'
 
-type ClientConfig = GatewayConfig['clients'][number]
+export type ClientConfig = GatewayConfig['clients'][number]
+
+export const TOKEN_LIFETIME_S = 300
 
 export const profileOf = ({ id, name, role, readBack }: ClientConfig): Profile => ({
   id: `client ${id}`,
@@ -20,14 +27,30 @@ export const profileOf = ({ id, name, role, readBack }: ClientConfig): Profile =
 const digestOf = (token: string): string => createHash('sha256').update(token).digest('hex')
 
 export class Tokens {
-  readonly #context: GatewayContext
+  readonly #config: GatewayConfig
+  /** The issuer and audience of this gateway's own tokens. */
+  readonly #self: string
+  readonly #secret: Uint8Array
+  readonly #staffKeys: JWTVerifyGetKey | undefined
   /** By digest, so that the time of a lookup tells nothing about a token. */
   readonly #fixed = new Map<string, ClientConfig>()
 
   constructor(context: GatewayContext) {
-    this.#context = context
     const { config, isDevelopment } = context
+    this.#config = config
+    this.#self = `${config.fhir?.url}/fhir`
+    this.#secret = context.secret('access tokens')
+    this.#staffKeys = config.openId && keySetOf(config, 'openId.keys', config.openId.keys)
     for (const [at, client] of config.clients.entries()) {
+      if (config.clients.findIndex(({ id }) => id === client.id) !== at)
+        throw invalidConfig(`clients.${at}.id`, 'must be unique')
+      if (
+        client.scopes
+          .trim()
+          .split(/\s+/)
+          .some((each) => new Scopes(each).narrow(each) === '')
+      )
+        throw invalidConfig(`clients.${at}.scopes`, 'must be scopes such as system/Patient.rs')
       if (client.tokenFile === undefined) continue
       if (!isDevelopment)
         throw invalidConfig(`clients.${at}.tokenFile`, 'is only for development networks')
@@ -35,19 +58,43 @@ export class Tokens {
     }
   }
 
+  issue(client: ClientConfig, scope: string, purpose: Purpose | undefined): Promise<string> {
+    return new SignJWT({ scope, purpose_of_use: purpose })
+      .setProtectedHeader({ alg: 'HS256', typ: 'at+jwt' })
+      .setIssuer(this.#self)
+      .setAudience(this.#self)
+      .setSubject(client.id)
+      .setExpirationTime(`${TOKEN_LIFETIME_S}s`)
+      .sign(this.#secret)
+  }
+
   /** `header` is the value of `Authorization`. Throws `GATEWAY_UNAUTHENTICATED`. */
   async verify(header: string | undefined): Promise<Grant> {
     const token = /^Bearer +(\S+)$/i.exec(header ?? '')?.[1]
     if (token === undefined) throw unauthenticated('the request needs a bearer token')
-    const client = this.#fixed.get(digestOf(token))
-    if (client === undefined) throw unauthenticated('the token is not valid')
-    return { profile: profileOf(client), scope: client.scopes }
+    const fixed = this.#fixed.get(digestOf(token))
+    if (fixed !== undefined) return { profile: profileOf(fixed), scope: fixed.scopes }
+    const { openId, clients } = this.#config
+    const issuer = issuerOf(token)
+    if (openId !== undefined && issuer === openId.issuer)
+      return staffGrantOf(token, openId, this.#staffKeys!)
+    if (issuer !== this.#self) throw unauthenticated("the token's issuer is not trusted here")
+    const options = { algorithms: ['HS256'], audience: this.#self, clockTolerance: 0 }
+    const claims = await verifyJwt(token, () => this.#secret, options)
+    const client = clients.find(({ id }) => id === claims.sub)
+    if (client === undefined) throw unauthenticated("the token's client is no longer registered")
+    const scope = new Scopes(client.scopes).narrow(String(claims['scope']))
+    return { profile: profileOf(client), scope, purpose: purposeOf(claims) }
   }
 
-  /** A stored grant under today's configuration. Undefined once its client has been removed. */
+  /**
+   * A stored grant under today's configuration. Undefined once its client has been removed, and for
+   * staff, whose standing only a fresh token can show.
+   */
   renewGrant(grant: Grant): Grant | undefined {
-    const profiles = this.#context.config.clients.map(profileOf)
-    const profile = profiles.find(({ id }) => id === grant.profile.id)
-    return profile && { ...grant, profile }
+    const client = this.#config.clients.find((each) => profileOf(each).id === grant.profile.id)
+    if (client === undefined) return undefined
+    const scope = new Scopes(client.scopes).narrow(grant.scope)
+    return { ...grant, profile: profileOf(client), scope }
   }
 }

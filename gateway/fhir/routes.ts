@@ -1,5 +1,6 @@
 /** The FHIR listener: its content types, its errors, and the list of its parts. */
 import type { FastifyInstance } from 'fastify'
+import { serveSmart } from '../auth/smart.ts'
 import { Tokens } from '../auth/tokens.ts'
 import type { GatewayContext } from '../context.ts'
 import { notFound, refusalOf } from '../refusal.ts'
@@ -8,9 +9,7 @@ import { sendRefusal } from './http.ts'
 type Part = (app: FastifyInstance, context: GatewayContext) => void | Promise<void>
 
 /** Each adds its routes. They load their heavy modules on first use. */
-const PARTS: readonly Part[] = [
-  //
-]
+const PARTS: readonly Part[] = [serveSmart]
 
 export async function serveFhir(app: FastifyInstance, context: GatewayContext): Promise<void> {
   context.service(Tokens)

@@ -1,0 +1,217 @@
+// Tokens for systems and staff, against the real routes. No ledger is needed before a first read.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { exportJWK, generateKeyPair, SignJWT } from 'jose'
+import t from 'tap'
+import { Scopes } from '../../gateway/auth/scopes.ts'
+import { serveSmart } from '../../gateway/auth/smart.ts'
+import { Tokens } from '../../gateway/auth/tokens.ts'
+import { loadGatewayConfig } from '../../gateway/config.ts'
+import { GatewayContext } from '../../gateway/context.ts'
+import { createListener } from '../../gateway/listener.ts'
+import { createLogger } from '../../host/logger.ts'
+import { testDirectory } from '../helpers/directory.ts'
+
+const ORIGIN = 'http://127.0.0.1:8600'
+const [lab, provider, stranger] = await Promise.all([1, 2, 3].map(() => generateKeyPair('ES384')))
+const LAB = {
+  id: 'lab',
+  name: 'Laboratory',
+  keys: 'lab.json',
+  scopes: 'system/Observation.crs system/Patient.rs',
+}
+const OPEN_ID = {
+  issuer: 'https://login.hospital.example',
+  audience: 'stele',
+  keys: 'provider.json',
+  roleClaim: 'realm.roles',
+  roles: [{ claim: 'doctors', role: 'physician' }],
+}
+
+async function gatewayIn(t, folder, changes = {}) {
+  for (const [name, { publicKey }] of Object.entries({ lab, provider }))
+    writeFileSync(
+      join(folder, `${name}.json`),
+      JSON.stringify({ keys: [await exportJWK(publicKey)] }),
+    )
+  const path = join(folder, 'gateway.yaml')
+  const settings = { version: 1, custodian: 'c.yaml', fhir: { port: 8600, url: ORIGIN } }
+  writeFileSync(path, JSON.stringify({ ...settings, clients: [LAB], openId: OPEN_ID, ...changes }))
+  const config = loadGatewayConfig(path)
+  const institution = { client: { chain: { genesis: { kind: 'production' } } } }
+  const parts = { institution, masterKey: new Uint8Array(32), logger: createLogger('error') }
+  const context = new GatewayContext(config, parts)
+  t.teardown(() => context.stop())
+  const tokens = context.service(Tokens)
+  const app = createListener(config, config.fhir)
+  app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
+  await serveSmart(app, context)
+  const ask = async (assertion, scope = 'system/*.rs') => {
+    const payload = new URLSearchParams({
+      grant_type: 'client_credentials',
+      client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
+      client_assertion: assertion,
+      scope,
+    }).toString()
+    return (await app.inject({ method: 'POST', url: '/auth/token', payload })).json()
+  }
+  return { app, ask, verify: (token) => tokens.verify(`Bearer ${token}`) }
+}
+
+const nowS = () => Math.floor(Date.now() / 1000)
+const sign = (claims, { privateKey }) =>
+  new SignJWT(claims).setProtectedHeader({ alg: 'ES384' }).sign(privateKey)
+const assertion = (changes = {}, key = lab) =>
+  sign(
+    {
+      iss: 'lab',
+      sub: 'lab',
+      aud: `${ORIGIN}/auth/token`,
+      exp: nowS() + 240,
+      jti: crypto.randomUUID(),
+      ...changes,
+    },
+    key,
+  )
+const staffToken = (changes = {}, key = provider) =>
+  sign(
+    {
+      iss: OPEN_ID.issuer,
+      aud: 'stele',
+      sub: 'u7',
+      name: 'Dr Kim',
+      exp: nowS() + 240,
+      realm: { roles: ['x', 'doctors'] },
+      ...changes,
+    },
+    key,
+  )
+
+t.test('a system gets the part of its request that it may have', async (t) => {
+  const { ask, verify } = await gatewayIn(t, testDirectory(t))
+  const answer = await ask(await assertion({ purpose_of_use: 'HPAYMT' }))
+  t.match(answer, { token_type: 'bearer', scope: 'system/Observation.rs system/Patient.rs' })
+  t.match(await verify(answer.access_token), {
+    profile: { name: 'Laboratory' },
+    scope: answer.scope,
+    purpose: 'HPAYMT',
+  })
+  await t.rejects(verify(`${answer.access_token.slice(0, -4)}AAAA`), /signature/)
+  await t.rejects(verify(await assertion()), /issuer is not trusted/)
+  await t.rejects(verify('nonsense'), { status: 401 })
+  for (const scope of [
+    'system/Condition.rs',
+    'system/Observation.rs?category=laboratory',
+    'system/Patient.sr',
+    '',
+  ])
+    t.equal((await ask(await assertion(), scope)).error, 'invalid_scope', scope)
+})
+
+t.test('a bad assertion is refused with its cause', async (t) => {
+  const { ask } = await gatewayIn(t, testDirectory(t))
+  const cases = [
+    [await assertion({ exp: nowS() - 120 }), /expired/],
+    [await assertion({ exp: nowS() + 3600 }), /five minutes/],
+    [await assertion({ aud: 'https://other.example/token' }), /audience/],
+    [await assertion({ jti: undefined }), /jti/],
+    [await assertion({ sub: 'other' }), /sub/],
+    [await assertion({ iss: 'other' }), /no registered client/],
+    [await assertion({}, stranger), /signature/],
+    [
+      (await assertion()).replace(/^[^.]+/, btoa('{"alg":"none"}').replaceAll('=', '')),
+      /signature/,
+    ],
+    ['x', /not valid/],
+  ]
+  for (const [text, cause] of cases)
+    t.match(await ask(text), { error: 'invalid_client', error_description: cause })
+})
+
+t.test(
+  'an assertion works once, also across a restart, and a removed client loses its token',
+  async (t) => {
+    const folder = testDirectory(t)
+    const [{ ask }, once] = [await gatewayIn(t, folder), await assertion()]
+    const tokens = (await Promise.all([ask(once), ask(once)])).flatMap(
+      (each) => each.access_token ?? [],
+    )
+    t.equal(tokens.length, 1)
+    const restarted = await gatewayIn(t, folder)
+    t.match(await restarted.ask(once), { error_description: /used before/ })
+    await t.resolves(restarted.verify(tokens[0]))
+    await t.rejects((await gatewayIn(t, folder, { clients: [] })).verify(tokens[0]), /no longer/)
+  },
+)
+
+t.test("a provider's token names the person", async (t) => {
+  const { verify } = await gatewayIn(t, testDirectory(t))
+  t.match(await verify(await staffToken({ name: 'Dr\nKim', scope: 'openid' })), {
+    profile: { kind: 'clinician', name: 'Dr Kim', role: 'physician', readBack: false },
+    scope: 'user/*.rs',
+  })
+  t.equal(
+    (await verify(await staffToken({ scope: 'user/Patient.cruds' }))).scope,
+    'user/Patient.rs',
+  )
+  t.equal((await verify(await staffToken({ scope: 'patient/*.rs' }))).scope, '')
+  await t.rejects(verify(await staffToken({ aud: 'mail' })), /audience/)
+  await t.rejects(verify(await staffToken({ exp: nowS() - 120 })), /expired/)
+  await t.rejects(verify(await staffToken({ exp: undefined })), /exp/)
+  await t.rejects(verify(await staffToken({ name: undefined })), /name/)
+  await t.rejects(verify(await staffToken({ realm: null })), { status: 403 })
+  await t.rejects(verify(await staffToken({}, stranger)), /signature/)
+})
+
+t.test('unsafe settings stop the start, and other host names are refused', async (t) => {
+  const folder = testDirectory(t)
+  const refuses = (changes, expected) => t.rejects(gatewayIn(t, folder, changes), expected)
+  await refuses(
+    { clients: [{ ...LAB, tokenFile: 'token' }] },
+    { details: { key: 'clients.0.tokenFile' } },
+  )
+  await refuses(
+    { clients: [{ ...LAB, scopes: 'Patient.read' }] },
+    { details: { key: 'clients.0.scopes' } },
+  )
+  await refuses({ clients: [LAB, LAB] }, { details: { key: 'clients.1.id' } })
+  await refuses(
+    { clients: [{ ...LAB, keys: 'http://keys.example' }] },
+    { details: { key: 'clients.0.keys' } },
+  )
+  await refuses(
+    { fhir: { host: '192.0.2.1', port: 8600, url: 'https://a.example' } },
+    { code: 'GATEWAY_TLS_REQUIRED' },
+  )
+  await refuses({ fhir: { port: 8600, url: 'http://a.example' } }, { code: 'GATEWAY_TLS_REQUIRED' })
+  await refuses(
+    { tls: { certificate: 'lab.json', key: 'lab.json' } },
+    { code: 'GATEWAY_TLS_INVALID' },
+  )
+  const { app } = await gatewayIn(t, folder)
+  const url = '/fhir/.well-known/smart-configuration'
+  t.equal((await app.inject({ url })).json().token_endpoint, `${ORIGIN}/auth/token`)
+  t.equal((await app.inject({ url, headers: { host: 'other.example' } })).statusCode, 421)
+})
+
+t.test('narrowing gives exactly what both lists of scopes allow', async (t) => {
+  const types = ['Patient', 'Observation', 'Condition']
+  const letters = fc.oneof(
+    fc.subarray([...'cruds']).map((each) => each.join('')),
+    fc.constantFrom('read', 'write', '*'),
+  )
+  const scopes = fc
+    .array(fc.tuple(fc.constantFrom('*', 'Patient', 'Observation'), letters), { maxLength: 4 })
+    .map((list) => list.map(([type, allowed]) => `system/${type}.${allowed}`).join(' '))
+  const holds = (a, b) => {
+    const [first, second] = [new Scopes(a), new Scopes(b)]
+    const both = new Scopes(first.narrow(b))
+    return types.every((type) =>
+      [...'cruds'].every(
+        (p) => both.allows(type, p) === (first.allows(type, p) && second.allows(type, p)),
+      ),
+    )
+  }
+  t.doesNotThrow(() => fc.assert(fc.property(scopes, scopes, holds), { seed: 26, numRuns: 1000 }))
+})
