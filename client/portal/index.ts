@@ -4,3 +4,17 @@ export type { PortalInstitution, PortalSettings, SamplePerson } from './settings
 export { provenStanding, type Standing } from './standing.ts'
 export type { Role } from '../../primitives/calls/attributes.ts'
 export { errorCode } from '../../primitives/error.ts'
+export {
+  cancelInvitation,
+  createInvitation,
+  listInvitations,
+  previewInvitation,
+  redeemInvitation,
+  type Invitation,
+  type InvitationPreview,
+  type InvitationSecret,
+  type Invitee,
+  type NewInvitation,
+} from './invitations.ts'
+export { parsePortalLink, portalLink, type PortalLink } from './links.ts'
+export { qrBlocks } from './qr.ts'

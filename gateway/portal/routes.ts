@@ -4,6 +4,7 @@ import type { FastifyInstance } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { notFound, refusalOf } from '../refusal.ts'
 import { PortalApi } from './api.ts'
+import { serveInvitations } from './invitations.ts'
 import { servePages } from './pages.ts'
 import { serveSamples } from './samples.ts'
 import { serveSettings } from './settings.ts'
@@ -12,6 +13,7 @@ type Part = (api: PortalApi, context: GatewayContext) => void | Promise<void>
 
 /** Each adds its methods. They load their heavy modules on first use. */
 const PARTS: readonly Part[] = [
+  serveInvitations,
   //
 ]
 

@@ -1,0 +1,112 @@
+/** One-time invitations, with which a patient or a member of staff gets an account. */
+import { concatBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import type { Role, Specialty } from '../../primitives/calls/attributes.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import type { AccountKeys } from '../account.ts'
+import type { Client } from '../create-client.ts'
+import { bytesOf } from '../hex.ts'
+import { callPortal, callPortalSigned, type PortalAddress } from './call.ts'
+
+export type Invitee =
+  | {
+      readonly kind: 'patient'
+      readonly name: string
+      /** `YYYY-MM-DD`. The patient must enter it to join. */
+      readonly birthDate: string
+      /** Imports find the account by it. */
+      readonly identifier?: { readonly system: string; readonly value: string }
+      /** In hex: the unclaimed account that holds the patient's records. */
+      readonly account?: string
+    }
+  | {
+      readonly kind: 'staff'
+      readonly name: string
+      readonly role: Role
+      readonly specialty?: Specialty
+      /** Certifies an active licence to practise. */
+      readonly licensed?: boolean
+    }
+
+export interface Invitation {
+  /** Names it for `cancelInvitation`. Nobody can join with it. */
+  readonly id: string
+  readonly kind: Invitee['kind']
+  readonly name: string
+  readonly role?: Role
+  /** In hex. Staff have none until they join. */
+  readonly account?: string
+  readonly createdMs: number
+  readonly expiresMs: number
+  /** `locked`: the birth date was wrong too often. */
+  readonly state: 'waiting' | 'joined' | 'locked'
+}
+
+export interface NewInvitation extends Invitation {
+  /** It is shown only once, because the institution keeps just a hash. */
+  readonly link: string
+}
+
+/** What the invited person knows. */
+export interface InvitationSecret {
+  readonly token: string
+  readonly birthDate?: string
+}
+
+export interface InvitationPreview {
+  readonly kind: Invitee['kind']
+  readonly expiresMs: number
+  /** A patient's comes only with the right birth date. */
+  readonly name?: string
+  readonly role?: Role
+}
+
+/** For an administrator, the institution's own account, or a clerk who invites a patient. */
+export const createInvitation = (
+  client: Client,
+  at: PortalAddress,
+  invitee: Invitee,
+): Promise<NewInvitation> =>
+  invitee.kind === 'patient'
+    ? callPortalSigned(client, at, 'invitePatient', invitee)
+    : callPortalSigned(client, at, 'inviteStaff', invitee)
+
+/** Those that have not expired, newest first. A clerk gets only those of patients. */
+export const listInvitations = async (client: Client, at: PortalAddress): Promise<Invitation[]> =>
+  (await callPortalSigned<{ items: Invitation[] }>(client, at, 'listInvitations', {})).items
+
+/** Safe to repeat. Throws `INVITATION_USED`. */
+export async function cancelInvitation(
+  client: Client,
+  at: PortalAddress,
+  id: string,
+): Promise<void> {
+  await callPortalSigned(client, at, 'cancelInvitation', { id })
+}
+
+/** Throws `INVITATION_UNKNOWN`, `_USED`, `_LOCKED` and `_BIRTH_DATE`. */
+export const previewInvitation = (
+  at: PortalAddress,
+  secret: InvitationSecret,
+): Promise<InvitationPreview> => callPortal(at, 'previewInvitation', secret)
+
+/** What the new signing key signs, so that nobody joins with another person's public keys. */
+export const redemptionBytes = (token: string, sealKey: Uint8Array): Uint8Array =>
+  concatBytes(utf8Bytes('stele/invitation/v1\0'), sealKey, utf8Bytes(token))
+
+/**
+ * Returns the account that now has these keys. Store the keys first: only the same keys can repeat
+ * the call. Throws as `previewInvitation` does, and `INVITATION_ACCOUNT_CLAIMED`.
+ */
+export async function redeemInvitation(
+  at: PortalAddress,
+  secret: InvitationSecret,
+  { signer, sealKeys }: Pick<AccountKeys, 'signer' | 'sealKeys'>,
+): Promise<Uint8Array> {
+  const { account } = await callPortal<{ account: string }>(at, 'redeemInvitation', {
+    ...secret,
+    signKey: toHex(ed25519KeyId(signer.publicKey)),
+    sealKey: toHex(sealKeys.publicKey),
+    signature: toHex(signer.sign(redemptionBytes(secret.token, sealKeys.publicKey))),
+  })
+  return bytesOf('account', account, 32)
+}

@@ -1,0 +1,97 @@
+/** What an invitation does on the ledger. Every step is safe to repeat. */
+import { certifyAttribute } from '../../client/actions/identity.ts'
+import { publishDirectory } from '../../client/actions/publish-directory.ts'
+import type { Invitee } from '../../client/portal/invitations.ts'
+import { toIdentity } from '../../custodian/patient-identity.ts'
+import { enrol, type EnrolledKind } from '../../institution/enrolment.ts'
+import { claimIdentity } from '../../institution/identity-check.ts'
+import type { Institution } from '../../institution/institution.ts'
+import { claimAccount, findOrEnrolPatient } from '../../institution/unclaimed.ts'
+import { equalBytes, fromHex } from '../../primitives/bytes.ts'
+import type { Role } from '../../primitives/calls/attributes.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import type { GatewayContext } from '../context.ts'
+import { Refusal } from '../refusal.ts'
+
+export type PublicKeys = Readonly<Record<'signKey' | 'sealKey', Uint8Array>>
+
+/** As `stele identity certify` does by default. */
+const CERTIFIED_MS = 365 * 86_400_000
+const KINDS: Partial<Record<Role, EnrolledKind>> = {
+  'privacy-officer': 'auditor',
+  researcher: 'researcher',
+}
+
+export const alreadyClaimed = (): Refusal =>
+  new Refusal(409, 'INVITATION_ACCOUNT_CLAIMED', 'this patient has joined already')
+const notPatient = (): Refusal =>
+  new Refusal(404, 'INVITATION_NOT_PATIENT', 'this institution has no such living patient')
+
+/** The account that the invitation names, that its identifier leads to, or a new unclaimed one. */
+export async function patientAccount(
+  { institution, locks }: GatewayContext,
+  { name, birthDate, identifier, account: named }: Extract<Invitee, { kind: 'patient' }>,
+): Promise<Uint8Array> {
+  const identifiers = identifier === undefined ? [] : [identifier]
+  const identity = toIdentity({ names: [name], birthDates: [birthDate], identifiers })
+  const find = async (): Promise<Uint8Array> => {
+    if (named === undefined) return (await findOrEnrolPatient(institution, identity)).account
+    await requireOwnPatient(institution, fromHex(named))
+    await claimIdentity(institution.door, fromHex(named), identity, 'check')
+    return fromHex(named)
+  }
+  const account = await locks.run('enrol-patient', find).catch((error: unknown) => {
+    if (!(error instanceof SteleError) || error.code !== 'PATIENT_MISMATCH') throw error
+    const { fields } = error.details
+    throw new Refusal(409, error.code, error.message, fields === undefined ? {} : { fields })
+  })
+  if ((await institution.door.identity(account)).deceased) throw notPatient()
+  return account
+}
+
+/** The custodian has a tag key for each patient until erasure, and one for the institution. */
+async function requireOwnPatient(
+  { client, door }: Institution,
+  account: Uint8Array,
+): Promise<void> {
+  const isOwn = equalBytes(account, client.signer().id)
+  if (isOwn || (await door.tagKey(account)) === undefined) throw notPatient()
+}
+
+export async function claimPatient(
+  institution: Institution,
+  account: Uint8Array,
+  keys: PublicKeys,
+): Promise<Uint8Array> {
+  await requireOwnPatient(institution, account)
+  await claimAccount(institution.client, { account, ...keys }).catch((error: unknown) => {
+    const isTaken = errorCode(error) === 'CLIENT_TX_FAILED' && resultOf(error) === 'ACCOUNT_CLAIMED'
+    throw isTaken ? alreadyClaimed() : error
+  })
+  return account
+}
+
+const resultOf = (error: unknown): unknown => (error as SteleError).details['result']
+
+export async function enrolStaff(
+  institution: Institution,
+  { name, role, specialty, licensed }: Extract<Invitee, { kind: 'staff' }>,
+  keys: PublicKeys,
+): Promise<Uint8Array> {
+  const { client } = institution
+  // Only a patient's tag key is kept.
+  const card = { ...keys, tagKey: new Uint8Array(32) }
+  const { account } = await enrol(institution, KINDS[role] ?? 'clinician', card, () => {
+    // Without the custodian's memory, a repeat would make a second account.
+    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian is not available; try again')
+  })
+  const untilMs = Date.now() + CERTIFIED_MS
+  const attributes = Object.entries({ role, specialty, licence: licensed ? 'active' : undefined })
+  await Promise.all([
+    publishDirectory(client, { add: [{ account, name }] }),
+    ...attributes.flatMap(([attribute, value]) =>
+      value === undefined ? [] : [certifyAttribute(client, { account, attribute, value, untilMs })],
+    ),
+  ])
+  return account
+}

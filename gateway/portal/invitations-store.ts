@@ -1,0 +1,182 @@
+/** The life of an invitation: issued, tried, redeemed once, and deleted. */
+import type {
+  Invitation,
+  InvitationPreview,
+  InvitationSecret,
+  Invitee,
+} from '../../client/portal/invitations.ts'
+import { newLinkToken } from '../../client/portal/links.ts'
+import { isUnclaimed } from '../../institution/unclaimed.ts'
+import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import type { GatewayContext } from '../context.ts'
+import { Refusal } from '../refusal.ts'
+import type { Store } from '../store.ts'
+import { alreadyClaimed, claimPatient, enrolStaff, patientAccount } from './invitations-accounts.ts'
+import type { PublicKeys } from './invitations-accounts.ts'
+
+const DAY_MS = 86_400_000
+const VALID_MS = 7 * DAY_MS
+/** After the expiry, a person whose joining was interrupted can finish it for this long. */
+const REPEAT_MS = 30 * DAY_MS
+const TRIES_MAX = 5
+
+/** Stored under the hash of its token. */
+interface Stored {
+  readonly invitee: Invitee
+  readonly account?: string
+  readonly createdMs: number
+  readonly wrongTries: number
+  /** Written before anything goes to the ledger. From then on, no other keys can redeem it. */
+  readonly keys?: string
+  readonly hasJoined?: true
+}
+
+const idOf = (token: string): string => toHex(sha256(utf8Bytes(token)))
+const expiryOf = ({ createdMs }: Stored): number => createdMs + VALID_MS
+const isOver = (stored: Stored): boolean =>
+  Date.now() >= expiryOf(stored) + (stored.keys === undefined ? 0 : REPEAT_MS)
+/** Staff have no account yet, so their name and role must do. */
+const personOf = ({ invitee, account }: Stored): string =>
+  invitee.kind === 'patient' ? account! : `${invitee.role} ${invitee.name}`
+
+const unknown = (): Refusal =>
+  new Refusal(404, 'INVITATION_UNKNOWN', 'the invitation has ended, or never existed')
+const used = (): Refusal => new Refusal(409, 'INVITATION_USED', 'the invitation has been used')
+const locked = (): Refusal =>
+  new Refusal(403, 'INVITATION_LOCKED', 'the birth date was wrong too often')
+
+export class Invitations {
+  readonly #context: GatewayContext
+  readonly #store: Store<Stored>
+
+  private constructor(context: GatewayContext, store: Store<Stored>) {
+    this.#context = context
+    this.#store = store
+  }
+
+  static async open(context: GatewayContext): Promise<Invitations> {
+    return new Invitations(context, await context.store<Stored>('invitations'))
+  }
+
+  /** Ends the person's earlier invitation. */
+  async create(invitee: Invitee): Promise<{ token: string; invitation: Invitation }> {
+    const { client } = this.#context.institution
+    const account = invitee.kind === 'patient' && (await patientAccount(this.#context, invitee))
+    const stored: Stored = {
+      invitee,
+      ...(account && { account: toHex(account) }),
+      createdMs: Date.now(),
+      wrongTries: 0,
+    }
+    return this.#store.exclusive(personOf(stored), async () => {
+      if (account && !(await isUnclaimed(client, account))) throw alreadyClaimed()
+      for (const [id, earlier] of await this.#all())
+        if (personOf(earlier) === personOf(stored) && !earlier.hasJoined)
+          await this.#store.delete(id)
+      const token = newLinkToken()
+      await this.#store.put(idOf(token), stored)
+      return { token, invitation: describe(idOf(token), stored) }
+    })
+  }
+
+  async list(): Promise<Invitation[]> {
+    return (await this.#all())
+      .map(([id, stored]) => describe(id, stored))
+      .filter(({ expiresMs }) => Date.now() < expiresMs)
+      .sort((a, b) => b.createdMs - a.createdMs)
+  }
+
+  /** `authorise` throws if the caller may not cancel that kind. */
+  cancel(id: string, authorise: (kind: Invitee['kind']) => void): Promise<void> {
+    return this.#change(id, async (stored) => {
+      if (stored === undefined) return
+      authorise(stored.invitee.kind)
+      if (stored.hasJoined) throw used()
+      await this.#store.delete(id)
+    })
+  }
+
+  preview({ token, birthDate }: InvitationSecret): Promise<InvitationPreview> {
+    const id = idOf(token)
+    return this.#change(id, async (found) => {
+      const stored = usable(found, undefined)
+      const { kind, name, role, expiresMs } = describe(id, stored)
+      if (kind === 'patient' && birthDate === undefined) return { kind, expiresMs }
+      await this.#checkBirthDate(id, stored, birthDate)
+      return { kind, expiresMs, name, ...(role && { role }) }
+    })
+  }
+
+  /** Returns the account, in hex. */
+  redeem({ token, birthDate }: InvitationSecret, publicKeys: PublicKeys): Promise<string> {
+    const { institution } = this.#context
+    const id = idOf(token)
+    const keys = toHex(publicKeys.signKey) + toHex(publicKeys.sealKey)
+    return this.#change(id, async (found) => {
+      const stored = usable(found, keys)
+      if (stored.hasJoined) return stored.account!
+      if (stored.keys === undefined) {
+        await this.#checkBirthDate(id, stored, birthDate)
+        await this.#store.put(id, { ...stored, keys })
+      }
+      const account = toHex(
+        stored.invitee.kind === 'patient'
+          ? await claimPatient(institution, fromHex(stored.account!), publicKeys)
+          : await enrolStaff(institution, stored.invitee, publicKeys),
+      )
+      await this.#store.put(id, { ...stored, keys, account, hasJoined: true })
+      return account
+    })
+  }
+
+  async deleteExpired(): Promise<void> {
+    for (const [id, stored] of await this.#all()) {
+      if (!isOver(stored)) continue
+      await this.#change(id, async (now) => now && isOver(now) && this.#store.delete(id))
+    }
+  }
+
+  async #checkBirthDate(id: string, stored: Stored, birthDate: string | undefined): Promise<void> {
+    if (stored.invitee.kind !== 'patient' || stored.invitee.birthDate === birthDate) return
+    const wrongTries = stored.wrongTries + 1
+    await this.#store.put(id, { ...stored, wrongTries })
+    if (wrongTries >= TRIES_MAX) throw locked()
+    const details = { triesLeft: TRIES_MAX - wrongTries }
+    throw new Refusal(403, 'INVITATION_BIRTH_DATE', 'the birth date does not match', details)
+  }
+
+  /** One task at a time for each person, so that a new invitation never overlaps a redemption. */
+  async #change<R>(id: string, task: (stored: Stored | undefined) => Promise<R>): Promise<R> {
+    const before = await this.#store.get(id)
+    if (before === undefined) return task(undefined)
+    return this.#store.exclusive(personOf(before), async () => task(await this.#store.get(id)))
+  }
+
+  async #all(): Promise<(readonly [string, Stored])[]> {
+    const all = []
+    for await (const entry of this.#store.entries()) all.push(entry)
+    return all
+  }
+}
+
+function usable(stored: Stored | undefined, keys: string | undefined): Stored {
+  if (stored === undefined || isOver(stored)) throw unknown()
+  if (stored.keys !== undefined && stored.keys !== keys) throw used()
+  if (stored.wrongTries >= TRIES_MAX) throw locked()
+  return stored
+}
+
+function describe(id: string, stored: Stored): Invitation {
+  const { invitee, account, createdMs, wrongTries, hasJoined } = stored
+  return {
+    id,
+    kind: invitee.kind,
+    name: invitee.name,
+    ...(invitee.kind === 'staff' && { role: invitee.role }),
+    ...(account !== undefined && { account }),
+    createdMs,
+    expiresMs: expiryOf(stored),
+    state: hasJoined ? 'joined' : wrongTries >= TRIES_MAX ? 'locked' : 'waiting',
+  }
+}

@@ -1,0 +1,109 @@
+/** The methods with which staff invite people, and people join. */
+import { Type } from 'typebox'
+import { isDate } from '../../client/charts/filter.ts'
+import { redemptionBytes } from '../../client/portal/invitations.ts'
+import type { Invitee, NewInvitation } from '../../client/portal/invitations.ts'
+import { portalLink } from '../../client/portal/links.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
+import type { Role, Specialty } from '../../primitives/calls/attributes.ts'
+import { keyIdToPublicKey, verify } from '../../primitives/signature.ts'
+import { DIRECTORY_LIMITS, displayText } from '../../primitives/staff-directory.ts'
+import type { GatewayContext } from '../context.ts'
+import { badRequest, unauthenticated } from '../refusal.ts'
+import type { PortalApi } from './api.ts'
+import { Invitations } from './invitations-store.ts'
+import { requireRole, type Signer } from './signatures.ts'
+
+const INVITERS = { patient: ['administrator', 'clerk'], staff: ['administrator'] } as const
+const SWEEP_PAUSE_MS = 3_600_000
+const OPEN = { bodyBytesMax: 1024, perMinute: 120 }
+
+const CLOSED = { additionalProperties: false } as const
+const hex = (bytes: number) => Type.String({ pattern: `^[0-9a-f]{${2 * bytes}}$` })
+const date = Type.String({ pattern: '^\\d{4}-\\d\\d-\\d\\d$' })
+const text = Type.String({ pattern: '\\S', maxLength: 256 })
+const secret = { token: Type.String({ maxLength: 64 }), birthDate: Type.Optional(date) }
+
+const patient = Type.Object(
+  {
+    kind: Type.Literal('patient'),
+    name: text,
+    birthDate: date,
+    identifier: Type.Optional(Type.Object({ system: text, value: text }, CLOSED)),
+    account: Type.Optional(hex(32)),
+  },
+  CLOSED,
+)
+const staff = Type.Object(
+  {
+    kind: Type.Literal('staff'),
+    name: text,
+    role: Type.Unsafe<Role>(Type.Enum(Object.keys(ROLES))),
+    specialty: Type.Optional(Type.Unsafe<Specialty>(Type.Enum(Object.keys(SPECIALTIES)))),
+    licensed: Type.Optional(Type.Boolean()),
+  },
+  CLOSED,
+)
+const redemption = Type.Object(
+  { ...secret, signKey: hex(33), sealKey: hex(32), signature: hex(64) },
+  CLOSED,
+)
+
+export async function serveInvitations(api: PortalApi, context: GatewayContext): Promise<void> {
+  const invitations = await Invitations.open(context)
+  context.every('deleting expired invitations', SWEEP_PAUSE_MS, () => invitations.deleteExpired())
+
+  async function invite(invitee: Invitee, signer: Signer): Promise<NewInvitation> {
+    requireRole(signer, INVITERS[invitee.kind])
+    const { token, invitation } = await invitations.create(checkedInvitee(invitee))
+    const { member } = context.institution
+    const link = portalLink(context.config.portal!.url, { kind: 'join', member, token })
+    return { ...invitation, link }
+  }
+  api.signed('invitePatient', patient, invite)
+  api.signed('inviteStaff', staff, invite)
+
+  api.signed('listInvitations', Type.Object({}, CLOSED), async (_, signer) => {
+    requireRole(signer, INVITERS.patient)
+    const all = await invitations.list()
+    return { items: all.filter(({ kind }) => kind === 'patient' || signer.role !== 'clerk') }
+  })
+
+  api.signed('cancelInvitation', Type.Object({ id: hex(32) }, CLOSED), async ({ id }, signer) => {
+    requireRole(signer, INVITERS.patient)
+    await invitations.cancel(id, (kind) => requireRole(signer, INVITERS[kind]))
+    return {}
+  })
+
+  api.open('previewInvitation', Type.Object(secret, CLOSED), (of) => invitations.preview(of), OPEN)
+
+  api.open(
+    'redeemInvitation',
+    redemption,
+    async (params) => {
+      const keys = { signKey: fromHex(params.signKey), sealKey: fromHex(params.sealKey) }
+      const publicKey = keyIdToPublicKey(keys.signKey)
+      const signed = redemptionBytes(params.token, keys.sealKey)
+      if (publicKey === undefined || !verify(publicKey, signed, fromHex(params.signature)))
+        throw unauthenticated('the new key has not signed this invitation')
+      return { account: await invitations.redeem(params, keys) }
+    },
+    OPEN,
+  )
+}
+
+function checkedInvitee(invitee: Invitee): Invitee {
+  const name = invitee.name.trim()
+  if (displayText.check(name) !== undefined)
+    throw badRequest(
+      `name must be one line of at most ${DIRECTORY_LIMITS.charactersMax} characters`,
+    )
+  if (invitee.kind === 'patient') {
+    // It may be tomorrow already where the patient was born.
+    const isPast = Date.parse(invitee.birthDate) < Date.now() + 86_400_000
+    if (!isDate(invitee.birthDate) || !isPast)
+      throw badRequest('birthDate must be a day in the past')
+  }
+  return { ...invitee, name }
+}
