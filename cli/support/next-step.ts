@@ -3,6 +3,7 @@ import { ANONYMIZATION_ERRORS } from '../../contracts/anonymization/errors.ts'
 import { AUTHORISATION_CODES, builtInRegistry, RUNTIME_CODES } from '../../contracts/index.ts'
 import { CCDA_ERRORS } from '../../interop/ccda/errors.ts'
 import { INTEROP_ERRORS } from '../../interop/errors.ts'
+import { HL7V2_ERRORS } from '../../interop/hl7v2/errors.ts'
 import { WEARABLE_ERRORS } from '../../interop/wearables/errors.ts'
 import { STEWARD_ERRORS } from '../../datasets/anonymize/errors.ts'
 import { ARCHIVE_ERRORS } from '../../node/archive/errors.ts'
@@ -33,7 +34,7 @@ const HINTS: Table = {
 }
 
 const ERRORS: readonly Table[] = [
-  HINTS, COMMAND_ERRORS, STEWARD_ERRORS, INTEROP_ERRORS, WEARABLE_ERRORS, ANONYMIZATION_ERRORS, VERIFY_ERRORS, NODE_ERRORS, HOLD_ERRORS, KEYSTORE_ERRORS, CUSTODIAN_ERRORS, CHART_NODE_ERRORS, ARCHIVE_ERRORS, SNAPSHOT_ERRORS, REPAIR_ERRORS,
+  HINTS, COMMAND_ERRORS, STEWARD_ERRORS, INTEROP_ERRORS, HL7V2_ERRORS, WEARABLE_ERRORS, ANONYMIZATION_ERRORS, VERIFY_ERRORS, NODE_ERRORS, HOLD_ERRORS, KEYSTORE_ERRORS, CUSTODIAN_ERRORS, CHART_NODE_ERRORS, ARCHIVE_ERRORS, SNAPSHOT_ERRORS, REPAIR_ERRORS,
   CCDA_ERRORS,
   LEDGER_ERRORS, WORLD_ERRORS, VAULT_ERRORS, RPC_ERRORS, PRIMITIVES_ERRORS, CEDAR_ERRORS,
 ]

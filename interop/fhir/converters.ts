@@ -2,6 +2,7 @@
 import { SteleError } from '../../primitives/error.ts'
 import { looksLikeCcda } from '../ccda/detect.ts'
 import type { Conversion } from '../conversion.ts'
+import { looksLikeHl7v2 } from '../hl7v2/split.ts'
 import { readValues, withHead } from './json-values.ts'
 import { parseJson, type BundleLimits, type SourceValue } from './source.ts'
 import type { Warn } from './warnings.ts'
@@ -14,6 +15,10 @@ export interface Converter {
 }
 
 const CONVERTERS: readonly Converter[] = [
+  {
+    recognizes: looksLikeHl7v2,
+    convert: async (bytes) => (await import('../hl7v2/convert.ts')).convertFile(bytes),
+  },
   {
     recognizes: looksLikeCcda,
     convert: async (bytes) => [(await import('../ccda/convert.ts')).convertCcda(bytes)],

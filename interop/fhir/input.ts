@@ -64,7 +64,10 @@ export async function* readBatches(
         // In a file that starts with something else, resources would be lost without a word.
         if (!isFhir && value.index > 0) throw notFhir(file)
         isFhir = true
-        const batch = unpack(value, watch, limits)
+        const unpacked = unpack(value, watch, limits)
+        const batch = value.isConverted
+          ? unpacked.map((each) => ({ ...each, isConverted: true }))
+          : unpacked
         for (const { resourceType } of batch) {
           counts.set(resourceType, (counts.get(resourceType) ?? 0) + 1)
         }

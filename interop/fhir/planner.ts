@@ -332,6 +332,7 @@ export class Planner {
     const isOneExport = isOneValue || (earlier.file === later.file && !isInBundle)
     const isUpdate =
       later.type === 'Patient' ||
+      (later.order === 'converted' && !isOneValue) ||
       (later.order === 'oldest-first' && later.key.includes('?')) ||
       (!isOneExport && (earlier.gist === later.gist || DIRECTORY_TYPES.has(later.type)))
     if (isUpdate) {
@@ -417,7 +418,8 @@ function noMention(type: string): number {
   return SHARED_TYPES.has(type) ? NO_MENTION.shared : NO_MENTION.clinical
 }
 
-function orderOf({ bundle, request }: RawResource): Head['order'] {
+function orderOf({ bundle, request, isConverted }: RawResource): Head['order'] {
+  if (isConverted === true) return 'converted'
   if (bundle?.type === 'history') return 'newest-first'
   return request?.method === 'PUT' ? 'oldest-first' : undefined
 }

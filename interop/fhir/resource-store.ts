@@ -33,7 +33,7 @@ export interface Head extends Place {
   readonly versionId?: string
   readonly changedMs?: number
   /** How a repetition of its name in the same bundle is meant, if the bundle says so. */
-  readonly order?: 'newest-first' | 'oldest-first'
+  readonly order?: 'newest-first' | 'oldest-first' | 'converted'
   /** A hash of its main code and date, which a correction seldom changes. */
   readonly gist: number
 }

@@ -54,6 +54,8 @@ export interface RawResource extends Place {
   readonly fullUrl?: string
   readonly request?: EntryRequest
   readonly bundle?: SourceBundle
+  /** A converter made it and its id, so the same id in a later bundle is an update. */
+  readonly isConverted?: boolean
 }
 
 /** One top-level JSON value: a whole file, an NDJSON line or an item of an array. */

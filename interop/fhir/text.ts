@@ -41,7 +41,10 @@ const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
     'the file wraps a CDA document; save the ClinicalDocument as a file of its own',
   ],
   [/^\s*</, 'the file is XML or HTML; only FHIR JSON is read, not FHIR XML'],
-  [/^\s*[MFB][SH]{2}\|/, 'the file is an HL7 v2 message; convert it to FHIR R4 JSON'],
+  [
+    /^\s*[MFB][SH]{2}\|/,
+    'the file is HL7 v2, not FHIR JSON; `stele record put` reads it if MSH-2 is valid',
+  ],
   [/^PK\p{Cc}{2}/u, 'the file is a ZIP archive; unpack it and give the folder'],
   [/^[^]{257}ustar/, 'the file is a tar archive; unpack it and give the folder'],
   [/^%PDF-/, 'the file is a PDF; store it with `stele record put --file`'],

@@ -12,6 +12,7 @@ import {
   UNREAD_KEYS,
   withoutNames,
 } from './elements.ts'
+import { readHl7v2 } from './hl7v2-text.ts'
 import { codesInXml, embeddedBase64, readingsOf } from './markup.ts'
 import { LABEL_EXTENSION, type SenderLabels } from './sender-labels.ts'
 import { ruleOf, type Confidentiality, type Findings, type Unjudged } from './verdict.ts'
@@ -193,7 +194,9 @@ export class ResourceScan {
     if (!complete || owner.nesting > NESTING_MAX)
       this.addUnreadable('unreadable-attachment', path, contentType)
     if (owner.nesting > NESTING_MAX) return
-    this.#judgeText(text, path, owner)
+    const message = readHl7v2(text)
+    if (message) this.#judgeText(message.vaccines, path, { ...owner, type: 'Immunization' })
+    this.#judgeText(message?.rest ?? text, path, owner)
     for (const value of parseJsonValues(text))
       this.#add({ value, key: '', path, owner, labelsOnly: false })
   }

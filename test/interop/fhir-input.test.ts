@@ -95,7 +95,8 @@ t.test('what cannot be read is refused by name, with its line and without its te
   const cases = [
     ['<?xml version="1.0"?><Patient xmlns="http://hl7.org/fhir"/>', 'FHIR_NOT_JSON', /FHIR XML/],
     [utf16('\ufeff<Bundle xmlns="http://hl7.org/fhir"/>'), 'FHIR_NOT_JSON', /is FHIR XML/],
-    ['MSH|^~\\&|LAB', 'FHIR_NOT_JSON', /HL7 v2/],
+    ['MSH|^~\\&|LAB', 'HL7_MALFORMED', /MSH-9/, 1],
+    ['MSH|LAB', 'FHIR_NOT_JSON', /HL7 v2/],
     ['PK\x03\x04', 'FHIR_NOT_JSON', /ZIP/],
     [gzipSync(good).subarray(0, 40), 'FHIR_NOT_JSON', /gzip/],
     [Buffer.from(ndjson(nora({ id: 'é' })), 'latin1'), 'FHIR_NOT_JSON', /UTF-8/],

@@ -1,0 +1,117 @@
+/** Collects the resources of one patient in one message, and gives each a lasting id. */
+import { SteleError } from '../../primitives/error.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
+import { securityLabels } from './confidentiality.ts'
+import { identifier, identifierKey, type Identifier } from './datatypes.ts'
+import { toJson, type Element } from './json.ts'
+import { checkLimit, named, type Message, type Segment } from './message.ts'
+import { Times } from './times.ts'
+
+export type Reference = { readonly reference: string }
+
+export class Chart {
+  readonly segments: readonly Segment[]
+  readonly pid: Segment
+  readonly event: string
+  /** The sender's name for itself. */
+  readonly facility: string
+  /** Of the message's text. It stands in for the key of something that has no other. */
+  readonly digest: string
+  readonly times: Times
+  readonly subject: Reference
+  /** Every resource so far, apart from the Patient. */
+  readonly added: Reference[] = []
+  readonly warnings: Set<string>
+  encounter: Element | undefined
+  readonly #scope: string
+  readonly #labels: ReturnType<typeof securityLabels>
+  readonly #entries: string[] = []
+  #length = 0
+  readonly #keyCounts = new Map<string, number>()
+
+  /** Throws `HL7_NO_PATIENT`. */
+  constructor(message: Message, segments: readonly Segment[]) {
+    const { sendingApplication, sendingFacility, event } = message.header
+    this.segments = segments
+    this.pid = named(segments, 'PID')[0]!
+    this.event = event || (named(segments, 'EVN')[0]?.get(1) ?? '')
+    this.facility = facilityOf(message)
+    this.digest = sha256Hex(Buffer.from(segments.map(({ source }) => source).join('\r')))
+    this.warnings = new Set(message.warnings)
+    this.times = new Times(segments[0]!, (text) => this.warnings.add(text))
+    const sender = [sendingApplication, sendingFacility].map((parts) => parts.find(Boolean))
+    this.#scope = JSON.stringify([sender, patientKey(this.pid, this.facility)])
+    this.#labels = securityLabels(segments)
+    this.subject = { reference: `urn:uuid:${this.#id('Patient')}` }
+  }
+
+  addPatient(patient: Element): void {
+    this.#push('Patient', this.#id('Patient'), patient, this.#labels.patient)
+  }
+
+  /** `key` names the resource in every message about it. Equal keys in a message are numbered. */
+  add(
+    type: string,
+    key: readonly (string | undefined)[],
+    resource: Element,
+    labels: readonly Element[] = [],
+  ): Reference {
+    const name = JSON.stringify([type, key])
+    const count = (this.#keyCounts.get(name) ?? 0) + 1
+    this.#keyCounts.set(name, count)
+    const id = this.#id(`${name}${count}`)
+    this.#push(type, id, resource, [...this.#labels.message, ...labels])
+    this.added.push({ reference: `urn:uuid:${id}` })
+    return this.added.at(-1)!
+  }
+
+  toBundle(): Uint8Array {
+    const entries = this.#entries.join(',')
+    return Buffer.from(`{"resourceType":"Bundle","type":"collection","entry":[${entries}]}`)
+  }
+
+  #push(resourceType: string, id: string, body: Element, security: readonly Element[]): void {
+    // With the message's time, a late or repeated message cannot replace a newer version.
+    const meta = { lastUpdated: this.times.sent, security }
+    const entry = toJson({
+      fullUrl: `urn:uuid:${id}`,
+      resource: { resourceType, id, meta, ...body },
+    })!
+    checkLimit('bundleBytesMax', (this.#length += entry.length))
+    this.#entries.push(entry)
+  }
+
+  /** A UUID with the layout of version 5, from SHA-256. */
+  #id(name: string): string {
+    const hex = sha256Hex(Buffer.from(this.#scope + name))
+    return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-5$3-8$4-$5')
+  }
+}
+
+export function facilityOf({ header }: Message): string {
+  return [...header.sendingFacility, ...header.sendingApplication].find(Boolean) ?? 'unknown'
+}
+
+/** Distinct identifiers from the fields of a PID or MRG segment, medical record numbers first. */
+export function patientIdentifiers(
+  segment: Segment,
+  fields: readonly number[],
+  facility: string,
+): Identifier[] {
+  const found = fields.flatMap((field, at) => {
+    const values = segment.all(field)
+    const isRecordNumber = (cx: (typeof values)[number]): number => Number(/^MRN?$/.test(cx(5)))
+    return values
+      .toSorted((a, b) => isRecordNumber(b) - isRecordNumber(a))
+      .flatMap((cx) => identifier(cx, facility, at === 0 ? 'MR' : `other-${at}`) ?? [])
+  })
+  return [...new Map(found.map((each) => [identifierKey(each), each])).values()]
+}
+
+/** Throws `HL7_NO_PATIENT`. */
+export function patientKey(pid: Segment | undefined, facility: string): string {
+  const key = pid && identifierKey(patientIdentifiers(pid, [3, 2, 4], facility)[0])
+  if (key !== undefined) return key
+  const message = `the HL7 v2 message has no ${pid ? 'patient identifier in PID-3' : 'PID segment'}`
+  throw new SteleError({ code: 'HL7_NO_PATIENT', message })
+}

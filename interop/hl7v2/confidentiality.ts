@@ -1,0 +1,55 @@
+/** Turns the confidentiality flags of a message into FHIR security labels. Unknown flags close. */
+import { TERMINOLOGY } from './codes.ts'
+import { table, type Element } from './json.ts'
+import type { Segment } from './message.ts'
+
+export const RESTRICTED: Element = { system: `${TERMINOLOGY}/v3-Confidentiality`, code: 'R' }
+
+/** HL7 tables 0177 and 0272, in which U is "usual control", and the ways to say no. */
+const labelCode = table({
+  none: 'U N L M NO 0 FALSE UC NORMAL',
+  V: 'V VR',
+  HIV: 'HIV AID',
+  ETH: 'ETH',
+  PSY: 'PSY',
+  STD: 'STD',
+})
+
+/** The fields that hold a flag: protection and VIP indicators, and confidentiality codes. */
+const FLAGS: ReadonlyMap<string, readonly number[]> = new Map([
+  ['MSH', [26]],
+  ['PD1', [12]],
+  ['PV1', [16]],
+  ['PV2', [22]],
+  ['ORC', [28]],
+  ['TXA', [18]],
+])
+
+/** The labels for everything in a message, and those that hold for the patient as a whole. */
+export function securityLabels(segments: readonly Segment[]): {
+  readonly message: Element[]
+  readonly patient: Element[]
+} {
+  const [message, patient] = [new Set<string>(), new Set<string>()]
+  let isAboutPatient = true
+  for (const segment of segments) {
+    const { name } = segment
+    isAboutPatient &&= !['PV1', 'ORC', 'OBR'].includes(name)
+    const flags = (FLAGS.get(name) ?? []).flatMap((field) => segment.all(field))
+    const codes = flags.map((flag) => labelCode(flag(1)) ?? 'R')
+    if (name === 'ARV' && segment.get(2) !== 'D') {
+      codes.push('R', ...segment.all(3).flatMap((value) => labelCode(value(1)) ?? []))
+    }
+    // MSH-8 is free text, and often a password.
+    if (name === 'MSH' && /^[RV]$/.test(segment.get(8))) codes.push(segment.get(8))
+    for (const code of codes.filter((each) => each !== 'none')) {
+      message.add(code)
+      if (name === 'PD1' || (name === 'ARV' && isAboutPatient)) patient.add(code)
+    }
+  }
+  return { message: [...message].map(label), patient: [...patient].map(label) }
+}
+
+function label(code: string): Element {
+  return { system: `${TERMINOLOGY}/v3-${code.length === 1 ? 'Confidentiality' : 'ActCode'}`, code }
+}

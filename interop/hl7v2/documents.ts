@@ -1,0 +1,100 @@
+/** Makes DocumentReferences: of the document in an MDM message, and of every original message. */
+import type { Header } from './ack.ts'
+import type { Chart } from './chart.ts'
+import { clinicalSystem, concept, localUri } from './codes.ts'
+import { clinician, entityIdentifier, identifierKey } from './datatypes.ts'
+import { table, type Element } from './json.ts'
+import { named } from './message.ts'
+import { attachmentsOf, TEXT_TYPES, textOf, valueType } from './observation-value.ts'
+import { addObservations } from './observations.ts'
+
+const completion = table({ final: 'AU LA', preliminary: 'DI DO IP IN PA' })
+const relation = table({ appends: 'T05 T06', replaces: 'T09 T10' })
+const DOCUMENT_TYPES: ReadonlySet<string> = new Set([...TEXT_TYPES, 'ED', 'RP'])
+
+export function mapDocument(chart: Chart): void {
+  const { segments, facility, times, event } = chart
+  const [txa] = named(segments, 'TXA')
+  if (txa === undefined) return void chart.warnings.add('the MDM message has no TXA segment')
+  const observations = named(segments, 'OBX')
+  const text = observations
+    .flatMap((obx) => (TEXT_TYPES.has(valueType(obx)) ? textOf(obx, 5) : []))
+    .join('\n')
+  const title = txa.get(25) || txa.get(2, 2) || txa.get(16)
+  const attachments = observations.flatMap((obx) => attachmentsOf(chart, obx))
+  if (text.trim() !== '') {
+    const data = Buffer.from(text).toString('base64')
+    attachments.unshift({ contentType: 'text/plain; charset=utf-8', data, title })
+  }
+  const number = entityIdentifier(txa.first(12), facility, 'document')
+  const parent = entityIdentifier(txa.first(13), facility, 'document')
+  const isCancelled = event === 'T11' || txa.get(19) === 'CA'
+  const status = txa.get(19) === 'OB' ? 'superseded' : 'current'
+  // A notice without content must not hide the text of an earlier message, unless it cancels it.
+  const isNotice = attachments.length === 0 && !isCancelled && status === 'current'
+  const key = [identifierKey(number) ?? chart.digest, isNotice ? 'notice' : 'content']
+  chart.add('DocumentReference', key, {
+    masterIdentifier: number,
+    status: isCancelled ? 'entered-in-error' : status,
+    docStatus: completion(txa.get(17)),
+    type: concept(txa.first(2), 'HL70270'),
+    subject: chart.subject,
+    date: times.instant(txa, 6) ?? times.instant(txa, 4),
+    author: txa.all(9).map(clinician),
+    authenticator: clinician(txa.first(22)) ?? clinician(txa.first(10)),
+    relatesTo: parent &&
+      relation(event) && [{ code: relation(event), target: { identifier: parent } }],
+    description: title,
+    content: (attachments.length > 0 ? attachments : [{ title: title || 'No content' }]).map(
+      (attachment) => ({ attachment }),
+    ),
+    context: { encounter: [chart.encounter], period: { start: times.dateTime(txa, 4) } },
+  })
+  addObservations(
+    chart,
+    observations.filter((obx) => !DOCUMENT_TYPES.has(valueType(obx))),
+    {},
+  )
+}
+
+/**
+ * Add it last. It cites every mapped resource and lists the message's clinical codes, so that it is
+ * at least as closed as anything in it, also where a code comes without words.
+ */
+export function addOriginal(
+  chart: Chart,
+  header: Header,
+  bytes: Uint8Array,
+  charset: string,
+): void {
+  const code = [header.type, header.event].filter(Boolean).join('^').replace(/\s+/g, ' ')
+  const attachment = {
+    contentType: `x-application/hl7-v2+er7; charset=${charset}`,
+    data: Buffer.from(bytes).toString('base64'),
+  }
+  const system = localUri('facility', chart.facility, 'message')
+  chart.add('DocumentReference', ['original', chart.digest], {
+    identifier: header.controlId && [{ system, value: header.controlId }],
+    status: 'current',
+    type: { coding: [{ system: localUri('message-type'), code }], text: 'HL7 v2 message' },
+    subject: chart.subject,
+    date: chart.times.sent,
+    content: [{ attachment }],
+    context: { event: clinicalCodes(chart), related: [...chart.added] },
+  })
+}
+
+function clinicalCodes({ segments }: Chart): Element[] {
+  const found = new Map<string, Element>()
+  for (const segment of segments) {
+    const method = ['DG1', 'PR1'].includes(segment.name) ? segment.values()[1]?.(1) : undefined
+    segment.values().forEach((value, position) => {
+      for (const at of [1, 4, 10]) {
+        const system = clinicalSystem(value(at + 2) || (position === 2 && method) || '')
+        const code = system && value(at).replace(/\s+/g, ' ')
+        if (code) found.set(`${system}|${code}`, { coding: [{ system, code }] })
+      }
+    })
+  }
+  return [...found.values()]
+}

@@ -1,0 +1,64 @@
+/** Maps a VXU message: an Immunization for each RXA, with the Observations about it. */
+import type { Chart } from './chart.ts'
+import { concept, conceptKey, standardConcept, UNKNOWN } from './codes.ts'
+import { clinician, entityIdentifier, identifierKey, quantity } from './datatypes.ts'
+import { cutOrders, named, type Segment } from './message.ts'
+import { addObservations } from './observations.ts'
+
+/** Placeholders of the CDC's implementation guide. */
+const NO_ORDER = '9999'
+const UNKNOWN_AMOUNT = 999
+const NO_VACCINE = '998'
+
+export function mapImmunizations(chart: Chart): void {
+  const [beforeOrders, ...orders] = cutOrders(chart.segments, 'RXA')
+  addObservations(chart, beforeOrders, {})
+  for (const order of orders) {
+    const [rxa] = named(order, 'RXA')
+    if (rxa === undefined) addObservations(chart, order, {})
+    else addImmunization(chart, rxa, order)
+  }
+}
+
+function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]): void {
+  const { times, facility } = chart
+  const [[orc], [rxr]] = [named(order, 'ORC'), named(order, 'RXR')]
+  const filler =
+    orc && orc.get(3) !== NO_ORDER ? entityIdentifier(orc.first(3), facility, 'FILL') : undefined
+  // Some senders give the vaccines of one visit the same order number.
+  const key = JSON.stringify([identifierKey(filler) ?? rxa.get(3), conceptKey(rxa.first(5))])
+  const given = times.dateTime(rxa, 3)
+  const [reason, completion, source] = [concept(rxa.first(18)), rxa.get(20), rxa.get(9)]
+  const isNotDone =
+    reason !== undefined || /^(?:RE|NA)$/.test(completion) || rxa.get(5) === NO_VACCINE
+  const refusal = completion === 'RE' ? standardConcept('v3-ActReason', 'PATOBJ') : undefined
+  const status = isNotDone ? 'not-done' : 'completed'
+  const isHistorical = /^0[1-8]$/.test(source)
+  const performers = (values: Segment | undefined, field: number, role: string): unknown[] =>
+    (values?.all(field) ?? [])
+      .map(clinician)
+      .map((actor) => actor && { function: standardConcept('v2-0443', role), actor })
+  const partOf = chart.add('Immunization', [key], {
+    identifier: [filler],
+    status: rxa.get(21) === 'D' ? 'entered-in-error' : status,
+    statusReason: reason ?? refusal,
+    vaccineCode: concept(rxa.first(5)) ?? UNKNOWN,
+    patient: chart.subject,
+    encounter: chart.encounter,
+    ...(given ? { occurrenceDateTime: given } : { occurrenceString: 'unknown' }),
+    recorded: times.dateTime(rxa, 22) ?? (orc && times.dateTime(orc, 9)),
+    primarySource: isHistorical || source === '00' ? !isHistorical : undefined,
+    reportOrigin: isHistorical ? concept(rxa.first(9), 'NIP001') : undefined,
+    manufacturer: { display: rxa.get(17, 2) || rxa.get(17) },
+    lotNumber: rxa.get(15),
+    expirationDate: times.date(rxa, 16),
+    site: rxr && concept(rxr.first(2), 'HL70163'),
+    route: rxr && concept(rxr.first(1), 'HL70162'),
+    doseQuantity:
+      Number(rxa.get(6)) === UNKNOWN_AMOUNT ? undefined : quantity(rxa.get(6), rxa.first(7)),
+    performer: [...performers(rxa, 10, 'AP'), ...performers(orc, 12, 'OP')],
+    reasonCode: rxa.all(19).map((indication) => concept(indication)),
+    isSubpotent: completion === 'PA' || undefined,
+  })
+  addObservations(chart, order, { key, effective: given, partOf })
+}

@@ -1,0 +1,48 @@
+/** Writes FHIR JSON: without empty values, and with the digits of each decimal as they were sent. */
+
+export type Element = Readonly<Record<string, unknown>>
+
+export class Decimal {
+  readonly text: string
+
+  private constructor(text: string) {
+    this.text = text
+  }
+
+  /** Drops only what JSON forbids: a plus sign, leading zeros and a bare point. */
+  static parse(text: string): Decimal | undefined {
+    const match = /^([+-]?)(\d{0,40})(?:\.(\d{0,40}))?([eE][+-]?\d{1,2})?$/.exec(text.trim())
+    const [, sign, whole = '', fraction = '', exponent = ''] = match ?? []
+    if (whole === '' && fraction === '') return undefined
+    const digits = `${whole.replace(/^0+/, '') || '0'}${fraction && `.${fraction}`}`
+    return new Decimal(`${sign === '-' ? '-' : ''}${digits}${exponent}`)
+  }
+}
+
+/** Undefined if nothing is left of the value. */
+export function toJson(value: unknown): string | undefined {
+  if (value instanceof Decimal) return value.text
+  if (typeof value === 'string' && value.trim() === '') return undefined
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value)
+  if (Array.isArray(value)) {
+    const items = value.flatMap((item) => toJson(item) ?? [])
+    return items.length === 0 ? undefined : `[${items.join(',')}]`
+  }
+  const members = Object.entries(value).flatMap(([key, member]) => {
+    const json = toJson(member)
+    return json === undefined ? [] : `"${key}":${json}`
+  })
+  return members.length === 0 ? undefined : `{${members.join(',')}}`
+}
+
+/** A lookup in a table from each result to the codes that give it, in any letter case. */
+export function table(
+  rows: Readonly<Record<string, string>>,
+): (code: string) => string | undefined {
+  const results = new Map(
+    Object.entries(rows).flatMap(([result, codes]) =>
+      codes.split(' ').map((code) => [code, result] as const),
+    ),
+  )
+  return (code) => results.get(code.toUpperCase())
+}

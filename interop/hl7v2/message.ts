@@ -1,0 +1,187 @@
+/** Parses one message into segments that give unescaped values and remember which were read. */
+import { Hl7Context, Hl7Message, type Hl7Segment } from '@medplum/core'
+import { SteleError } from '../../primitives/error.ts'
+import { readHeader, type Header } from './ack.ts'
+import { charsetOf, createUnescape, delimitersOf } from './encoding.ts'
+import { malformed } from './split.ts'
+
+export const MESSAGE_LIMITS = {
+  messageBytesMax: 32 * 1024 * 1024,
+  segmentCountMax: 20_000,
+  delimiterCountMax: 1_000_000,
+  patientCountMax: 100,
+  /** Of a mapped field, apart from OBX-5 and NTE-3. */
+  fieldLengthMax: 16 * 1024,
+  /** Of an OBX-5 that is not text. */
+  repetitionCountMax: 1000,
+  bundleBytesMax: 128 * 1024 * 1024,
+} as const
+
+/** One repetition of a field. Positions count from 1; an absent or null (`""`) part is empty. */
+export interface Value {
+  (component?: number, subcomponent?: number): string
+  /** With its indentation, and with any delimiter that the sender failed to escape. */
+  readonly text: () => string
+}
+
+export interface Message {
+  readonly header: Header
+  readonly segments: readonly Segment[]
+  readonly charset: string
+  readonly warnings: readonly string[]
+}
+
+interface Syntax {
+  readonly component: string
+  readonly subcomponent: string
+  readonly unescape: (text: string) => string
+}
+
+// oxlint-disable-next-line no-control-regex -- FHIR strings must not hold these
+const CONTROL_CHARACTERS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/g
+
+export class Segment {
+  readonly name: string
+  readonly source: string
+  readonly #parsed: Hl7Segment
+  readonly #syntax: Syntax
+  readonly #read = new Set<number>()
+
+  constructor(source: string, parsed: Hl7Segment, syntax: Syntax) {
+    this.name = source.slice(0, 3)
+    this.source = source
+    this.#parsed = parsed
+    this.#syntax = syntax
+  }
+
+  /** The repetitions of a field, empty ones included. */
+  lines(field: number): Value[] {
+    if (!this.#read.has(field) && !['OBX-5', 'NTE-3'].includes(`${this.name}-${field}`)) {
+      checkLimit('fieldLengthMax', this.#parsed.getField(field)?.toString().length ?? 0)
+    }
+    this.#read.add(field)
+    return this.#peek(field)
+  }
+
+  all(field: number): Value[] {
+    return this.lines(field).filter(isFilled)
+  }
+
+  first(field: number): Value {
+    return this.all(field)[0] ?? this.#value([])
+  }
+
+  get(field: number, component = 1): string {
+    return this.first(field)(component)
+  }
+
+  /** Every value of the segment. This does not count as reading them. */
+  values(): Value[] {
+    return this.#parsed.fields.flatMap((_, field) => (field === 0 ? [] : this.#peek(field)))
+  }
+
+  /** The filled fields that no mapping read, or the segment's name if it read none. */
+  unread(): string[] {
+    if (this.#read.size === 0) return [this.name]
+    // Field 1 is a sequence number.
+    return this.#parsed.fields.flatMap((_, field) =>
+      field > 1 && !this.#read.has(field) && this.#peek(field).some(isFilled)
+        ? `${this.name}-${field}`
+        : [],
+    )
+  }
+
+  #peek(field: number): Value[] {
+    return (this.#parsed.getField(field)?.components ?? []).map((parts) => this.#value(parts))
+  }
+
+  #value(parts: readonly string[]): Value {
+    const { component, subcomponent, unescape } = this.#syntax
+    const clean = (text = ''): string =>
+      text.trim() === '""' ? '' : unescape(text).replace(CONTROL_CHARACTERS, ' ')
+    const read = (at = 1, sub = 1): string => {
+      const part = parts[at - 1] ?? ''
+      return clean((subcomponent === '' ? [part] : part.split(subcomponent))[sub - 1]).trim()
+    }
+    return Object.assign(read, { text: () => clean(parts.join(component)).trimEnd() })
+  }
+}
+
+function isFilled(value: Value): boolean {
+  return /[^\s^&]/.test(value.text())
+}
+
+/** Takes a message as `splitMessages` gives it. Throws `HL7_MALFORMED` or `HL7_TOO_LARGE`. */
+export function parseMessage(bytes: Uint8Array): Message {
+  const header = readHeader(bytes)
+  if (header === undefined) throw malformed('MSH-1 and MSH-2 must hold distinct delimiters')
+  if (!/^[A-Z\d]{3}$/.test(header.type)) throw malformed('MSH-9 must hold the message type')
+  const { charset, isGuess } = charsetOf(bytes, header.charset)
+  const warnings = new Set<string>()
+  if (isGuess) warnings.add('the text is not UTF-8, so it was read as Windows-1252; set MSH-18')
+  const text = new TextDecoder(charset).decode(bytes)
+  const delimiters = delimitersOf(text)
+  if (delimiters === undefined) throw malformed('a message must start with an MSH segment')
+  const { field, component, repetition, escape, subcomponent } = delimiters
+  let delimiterCount = 0
+  for (const _ of text.matchAll(new RegExp(`[\\${field}\\${component}\\${repetition}\r\n]`, 'g'))) {
+    checkLimit('delimiterCountMax', ++delimiterCount)
+  }
+
+  const lines: string[] = []
+  let mayContinue = false
+  for (const line of text.split(/[\r\n]+/)) {
+    const start = line.trimStart()
+    if (start === '') continue
+    if (/^[A-Z][A-Z\d]{2}/.test(start) && (start[3] ?? field) === field) {
+      lines.push(start)
+      mayContinue = /^(?:OBX|NTE)/.test(start)
+    } else if (mayContinue) {
+      lines[lines.length - 1] += `\n${line}`
+      warnings.add('a line that is not a segment was read as part of the OBX or NTE before it')
+    } else throw malformed(`segment ${lines.length + 1} does not start with a segment name`)
+  }
+  checkLimit('segmentCountMax', lines.length)
+  const context = new Hl7Context('\r', field, component, repetition, escape, subcomponent)
+  const syntax = { component, subcomponent, unescape: createUnescape(delimiters, charset) }
+  const { segments: parsed } = new Hl7Message([...lines], context)
+  const segments = parsed.map((segment, at) => new Segment(lines[at]!, segment, syntax))
+  return { header, segments, charset, warnings: [...warnings] }
+}
+
+export function checkLimit(name: keyof typeof MESSAGE_LIMITS, count: number): void {
+  if (count <= MESSAGE_LIMITS[name]) return
+  const message = 'the HL7 v2 message is larger than the limit'
+  throw new SteleError({
+    code: 'HL7_TOO_LARGE',
+    message,
+    details: { [name]: MESSAGE_LIMITS[name] },
+  })
+}
+
+/** Cuts a list of segments before each one for which `starts` holds. The first list is the rest. */
+export function cutBefore(
+  segments: readonly Segment[],
+  starts: (segment: Segment) => boolean,
+): [Segment[], ...Segment[][]] {
+  const groups: [Segment[], ...Segment[][]] = [[]]
+  for (const segment of segments) {
+    if (starts(segment)) groups.push([])
+    groups.at(-1)!.push(segment)
+  }
+  return groups
+}
+
+/** The orders of a message: each starts at an ORC, or at a `main` segment without its own ORC. */
+export function cutOrders(segments: readonly Segment[], main: string): [Segment[], ...Segment[][]] {
+  let isAwaitingMain = false
+  return cutBefore(segments, ({ name }) => {
+    const starts = name === 'ORC' || (name === main && !isAwaitingMain)
+    if (name === 'ORC' || name === main) isAwaitingMain = name === 'ORC'
+    return starts
+  })
+}
+
+export function named(segments: readonly Segment[], name: string): Segment[] {
+  return segments.filter((segment) => segment.name === name)
+}

@@ -1,0 +1,126 @@
+/** Turns OBX-5 into a FHIR value or an attachment, and OBX-7 into a reference range. */
+import type { Chart } from './chart.ts'
+import { concept } from './codes.ts'
+import { quantity } from './datatypes.ts'
+import { table, type Element } from './json.ts'
+import { checkLimit, type Segment, type Value } from './message.ts'
+
+export const TEXT_TYPES: ReadonlySet<string> = new Set(['ST', 'TX', 'FT', ''])
+const CODED_TYPES: ReadonlySet<string> = new Set(['CE', 'CWE', 'CNE', 'CF', 'ID', 'IS'])
+const NUMBER = String.raw`([+-]?[\d.]{1,40})`
+const RANGE = new RegExp(`^${NUMBER} ?(?:-|to) ?${NUMBER}$`)
+const BOUND = new RegExp(`^([<>]=?) ?${NUMBER}$`)
+
+const mediaType = table({
+  'application/pdf': 'PDF',
+  'application/rtf': 'RTF',
+  'application/dicom': 'DICOM',
+  'image/jpeg': 'JPEG JPG',
+  'image/png': 'PNG',
+  'image/gif': 'GIF',
+  'image/tiff': 'TIFF TIF',
+  'text/html': 'HTML',
+  'text/xml': 'XML X-HL7-CDA-LEVEL-ONE',
+  'text/plain': 'PLAIN TXT TEXT',
+})
+
+export function valueType(obx: Segment): string {
+  return obx.get(2).toUpperCase()
+}
+
+/** The repetitions of a text field are its lines. */
+export function textOf(segment: Segment, field: number): string {
+  return segment
+    .lines(field)
+    .map((line) => line.text())
+    .join('\n')
+}
+
+/** One `value[x]` for each repetition. A value that does not fit its type is kept as text. */
+export function valuesOf(chart: Chart, obx: Segment): Element[] {
+  const type = valueType(obx)
+  if (obx.all(5).length === 0) return []
+  if (TEXT_TYPES.has(type)) return [{ valueString: textOf(obx, 5).trim() }]
+  checkLimit('repetitionCountMax', obx.all(5).length)
+  return obx.all(5).map((value) => {
+    const typed = typedValue(chart, type, value, obx.first(6))
+    if (typed !== undefined && Object.values(typed)[0] !== undefined) return typed
+    chart.warnings.add('an OBX-5 has no FHIR value of its type and was kept as text')
+    const text = type === 'SN' ? [1, 2, 3, 4].map((at) => value(at)).join('') : value.text()
+    return { valueString: `${text} ${obx.get(6)}`.trim() }
+  })
+}
+
+function typedValue(chart: Chart, type: string, value: Value, unit: Value): Element | undefined {
+  const time = (at: number): string | undefined => chart.times.convert(value(at), 'OBX-5')
+  if (CODED_TYPES.has(type)) return { valueCodeableConcept: concept(value) }
+  if (['DT', 'DTM', 'TS'].includes(type)) return { valueDateTime: time(1) }
+  if (type === 'DR' && (time(1) ?? time(2))) {
+    return { valuePeriod: chart.times.period(time(1), time(2), 'OBX-5') }
+  }
+  if (type === 'TM') {
+    const [, hour, minute, second] = /^([01]\d|2[0-3])([0-5]\d)([0-5]\d)?$/.exec(value()) ?? []
+    return { valueTime: hour && `${hour}:${minute}:${second ?? '00'}` }
+  }
+  if (type === 'NM') {
+    const [, comparator, number = value.text()] = BOUND.exec(value.text().trim()) ?? []
+    return { valueQuantity: quantity(number, unit, comparator) }
+  }
+  if (type === 'NR') return range(value(1), value(2), unit)
+  return type === 'SN' ? structuredNumber(value, unit) : undefined
+}
+
+function structuredNumber(sn: Value, unit: Value): Element | undefined {
+  const [comparator, first, separator, second] = [sn(1).replace(/^=$/, ''), sn(2), sn(3), sn(4)]
+  if (!/^(?:[<>]=?)?$/.test(comparator)) return undefined
+  if (separator + second === '') return { valueQuantity: quantity(first, unit, comparator) }
+  if (separator === '-' && comparator === '') return range(first, second, unit)
+  const [numerator, denominator] = [quantity(first, unit, comparator), quantity(second, unit)]
+  if (!/^[:/]$/.test(separator) || !numerator || !denominator) return undefined
+  return { valueRatio: { numerator, denominator } }
+}
+
+function range(from: string, to: string, unit: Value): Element | undefined {
+  const [low, high] = [quantity(from, unit), quantity(to, unit)]
+  return low && high && Number(from) <= Number(to) ? { valueRange: { low, high } } : undefined
+}
+
+/** FHIR's bounds are inclusive, so `<5` stays text alone. */
+export function referenceRange(obx: Segment): Element {
+  const [text, unit] = [obx.first(7).text().trim(), obx.first(6)]
+  const [, low = '', high = ''] = RANGE.exec(text) ?? []
+  const [, comparator, bound = ''] = BOUND.exec(text) ?? []
+  return {
+    low: quantity(comparator === '>=' ? bound : low, unit),
+    high: quantity(comparator === '<=' ? bound : high, unit),
+    text,
+  }
+}
+
+/** The encapsulated data (ED) or pointers (RP) of an OBX. */
+export function attachmentsOf(chart: Chart, obx: Segment): Element[] {
+  const type = valueType(obx)
+  if (type !== 'ED' && type !== 'RP') return []
+  checkLimit('repetitionCountMax', obx.all(5).length)
+  const title = obx.get(3, 2)
+  return obx.all(5).flatMap((value): Element[] => {
+    const subtype = value(type === 'ED' ? 3 : 4).replace(/^.*\//, '')
+    const contentType = mediaType(subtype) ?? mediaType(value(2)) ?? 'application/octet-stream'
+    const data = type === 'ED' ? decodeData(value(4), value(5)) : undefined
+    if (data !== undefined) return [{ contentType, data: data.toString('base64'), title }]
+    if (type === 'RP' && /^https?:\/\/[!-~]+$/.test(value(1))) return [{ url: value(1), title }]
+    chart.warnings.add(`an OBX-5 of type ${type} holds no readable data and was left out`)
+    return []
+  })
+}
+
+function decodeData(encoding: string, data: string): Buffer | undefined {
+  const packed = data.replace(/\s+/g, '')
+  if (packed === '') return undefined
+  if (/^A$/i.test(encoding)) return Buffer.from(data)
+  const isHex = /^hex$/i.test(encoding)
+  if (isHex && packed.length % 2 === 1) return undefined
+  if ((isHex ? /[^\da-f]/i : /[^A-Za-z\d+/=]|=[^=]/).test(packed)) return undefined
+  const bytes = Buffer.from(packed, isHex ? 'hex' : 'base64')
+  return bytes.length > 0 ? bytes : undefined
+}

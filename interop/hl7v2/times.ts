@@ -1,0 +1,77 @@
+/** Turns HL7 v2 times (DTM) into FHIR dates and times of the same precision. */
+import type { Element } from './json.ts'
+import type { Segment } from './message.ts'
+
+const DTM =
+  /^(\d{4})(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(?:(\d\d)(\.\d{1,9})?)?)?)?)?)?([+-]\d{4}|Z)?$/
+const ISO_DATE = /^\d{4}-\d\d-\d\d/
+
+export class Times {
+  /** MSH-7 as a FHIR instant. */
+  readonly sent: string | undefined
+  readonly #zone: string | undefined
+  readonly #warn: (message: string) => void
+
+  constructor(msh: Segment, warn: (message: string) => void) {
+    this.#warn = warn
+    this.#zone = parse(msh.get(7))?.zone
+    this.sent = this.instant(msh, 7)
+  }
+
+  date(segment: Segment, field: number): string | undefined {
+    return this.#read(segment.get(field), `${segment.name}-${field}`)?.date
+  }
+
+  dateTime(segment: Segment, field: number, component = 1): string | undefined {
+    return this.convert(segment.get(field, component), `${segment.name}-${field}`)
+  }
+
+  /** Undefined if the field has no time of day. */
+  instant(segment: Segment, field: number): string | undefined {
+    const value = this.dateTime(segment, field)
+    return value?.includes('T') ? value : undefined
+  }
+
+  convert(text: string, place: string): string | undefined {
+    const parts = this.#read(text, place)
+    if (parts?.time === undefined) return parts?.date
+    const zone = parts.zone ?? this.#zone
+    if (zone === undefined) this.#warn('times without an offset were read as UTC: MSH-7 has none')
+    return `${parts.date}T${parts.time}${zone ?? 'Z'}`
+  }
+
+  period(start: string | undefined, end: string | undefined, place: string): Element {
+    if (start === undefined || end === undefined) return { start, end }
+    // FHIR cannot order a day and a time within that day.
+    if (start.startsWith(end)) return { start: end, end }
+    if (end.startsWith(start)) return { start, end: start }
+    if (Date.parse(start) <= Date.parse(end)) return { start, end }
+    this.#warn(`${place} is before the start of its period and was left out`)
+    return { start }
+  }
+
+  #read(text: string, place: string): ReturnType<typeof parse> {
+    const parts = parse(text)
+    if (parts === undefined && text !== '') {
+      this.#warn(`${place} is not a valid date or time and was left out`)
+    }
+    return parts
+  }
+}
+
+function parse(
+  text: string,
+): { date: string; time: string | undefined; zone: string | undefined } | undefined {
+  const compact = ISO_DATE.test(text)
+    ? text.slice(0, 10).replaceAll('-', '') + text.slice(10).replace(/[T :]/g, '')
+    : text
+  const [, year, month, day, hour, minute = '00', second = '00', fraction = '', offset] =
+    DTM.exec(compact) ?? []
+  if (year === undefined || year === '0000') return undefined
+  const whole = `${year}-${month ?? '01'}-${day ?? '01'}T${hour ?? '00'}:${minute}:${second}`
+  if (new Date(`${whole}Z`).toJSON()?.slice(0, 19) !== whole) return undefined
+  const zone = offset?.replace(/\d\d$/, ':$&')
+  if (!/^(?:Z|[+-](?:(?:0\d|1[0-3]):[0-5]\d|14:00))$/.test(zone ?? 'Z')) return undefined
+  const date = [year, month, day].filter((part) => part !== undefined).join('-')
+  return { date, time: hour && `${hour}:${minute}:${second}${fraction}`, zone }
+}

@@ -1,0 +1,37 @@
+// Goal: HL7 v2 files reach a real chart; a resend stores nothing, and a correction is a new version.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { message, obr, obx } from '../helpers/hl7v2.ts'
+import { startSearchScene } from '../helpers/search-scene.ts'
+
+t.test('results are stored, corrected and never rolled back', async (t) => {
+  const { directory, enrol, importFile } = await startSearchScene(t)
+  const patient = await enrol(1, 'patient')
+  const put = (text) => {
+    writeFileSync(join(directory, 'feed.hl7'), text)
+    return importFile(patient, join(directory, 'feed.hl7'))
+  }
+  const recordOf = (stored, type) => stored.find(({ resourceType }) => resourceType === type).record
+  const result = message('ORU^R01', obr(), obx('NM', '5.10'))
+  const first = await put(result)
+  t.same(
+    first.map(({ confidentiality }) => confidentiality),
+    ['N', 'N', 'N', 'N'],
+  )
+  t.same(await put(result), [])
+  const later = (text) => text.replace('20240301120000', '20240302120000')
+  const second = await put(later(message('ORU^R01', obr('C'), obx('NM', '6.10', { 11: 'C' }))))
+  for (const type of ['Patient', 'Observation', 'DiagnosticReport']) {
+    t.equal(recordOf(second, type), recordOf(first, type), type)
+  }
+  t.not(recordOf(second, 'DocumentReference'), recordOf(first, 'DocumentReference'))
+  t.same(await put(result), [])
+  const renumbered = later(message('ADT^A47', 'MRG|B-100^^^&2.16.840.1.113883.19.5&ISO')).replace(
+    'B-100',
+    'B-7',
+  )
+  t.equal((await put(renumbered)).length, 2)
+  const stranger = result.replace('B-100', 'B-200').replace('Aldous^Nora', 'Torvik^Emil')
+  await t.rejects(put(stranger), { code: 'PATIENT_MISMATCH' })
+})

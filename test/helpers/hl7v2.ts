@@ -1,0 +1,68 @@
+// Small HL7 v2 messages, and the resources that they convert to.
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
+
+/** A segment from its field numbers. */
+export function segment(name: string, fields: Record<number, string>): string {
+  return Array.from(Object.assign([name], fields), (field) => field ?? '').join('|')
+}
+
+export const PID =
+  'PID|1||B-100^^^Birchfield&2.16.840.1.113883.19.5&ISO^MR||Aldous^Nora||19790402|F'
+export const msh = (type: string, time = '20240301120000+0100', sender = 'EHR|Birchfield') =>
+  `MSH|^~\\&|${sender}|Stele|Hub|${time}||${type}|c1|P|2.5.1`
+export const message = (type: string, ...segments: string[]) =>
+  [msh(type), PID, ...segments].join('\r')
+export const obr = (status = 'F') =>
+  segment('OBR', { 3: 'F1', 4: '24323-8^Metabolic panel^LN', 7: '202403010815', 25: status })
+export const obx = (type: string, value: string, more: Record<number, string> = {}) =>
+  segment('OBX', { 2: type, 3: '2345-7^Glucose^LN', 5: value, 11: 'F', ...more })
+
+export function convert(input: string | Uint8Array) {
+  const [{ bundle, unmapped, warnings }] = convertMessage(Buffer.from(input)).conversions
+  const text = Buffer.from(bundle).toString()
+  const resources = JSON.parse(text).entry.map(({ resource }) => resource)
+  const all = (type: string) => resources.filter(({ resourceType }) => resourceType === type)
+  return { text, resources, all, one: (type: string) => all(type)[0], unmapped, warnings }
+}
+
+const rxa = (more: Record<number, string>) =>
+  segment('RXA', { 3: '20240201', 5: '140^Influenza^CVX', ...more })
+
+/** What the published samples lack. */
+export const EDGE_CASES = {
+  values: message(
+    'ORU^R01',
+    obr(),
+    'NTE|1||Fasting',
+    obx('NM', '+05.10', { 6: 'mmol/L^^UCUM', 7: '3.90-5.50', 8: 'H' }),
+    'NTE|1||One~Two',
+    obx('SN', '<^0.50', { 7: '<5' }),
+    obx('SN', '^1^:^128'),
+    obx('SN', '^10^-^20'),
+    obx('SN', '^2^+'),
+    obx('NM', '1,5'),
+    obx('CWE', 'a^A^L~b^B^L'),
+    obx('TX', 'first \\T\\ line'),
+    obx('TX', 'second\\.br\\third \\X41\\'),
+    obx('TS', '202402'),
+    obx('NM', '""', { 11: 'X' }),
+    obx('ED', '^AP^PDF^Base64^JVBERi0x'),
+    obx('ED', '', { 11: 'D' }),
+  ),
+  vaccines: message(
+    'VXU^V04',
+    'ORC|RE||1',
+    rxa({ 6: '0.50', 7: 'mL^^UCUM', 9: '00', 15: 'L1' }),
+    'RXR|IM^^HL70162|LD^^HL70163',
+    'ORC|RE||9999',
+    rxa({ 6: '999', 20: 'RE' }),
+    'ORC|RE||2',
+    rxa({ 21: 'D' }),
+  ),
+  notice: message('MDM^T01', segment('TXA', { 2: 'DS', 12: 'D1' })),
+  visit: message(
+    'ADT^A01',
+    segment('PV1', { 2: 'X', 19: 'V1', 44: '20240301', 45: '202403011000' }),
+    'AL1|1|DA|^Penicillin|SV',
+  ),
+}
