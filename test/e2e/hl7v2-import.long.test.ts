@@ -2,11 +2,15 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { withImportPlan } from '../../institution/fhir-import-plan.ts'
+import { importFhir } from '../../institution/fhir-import.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import { message, obr, obx } from '../helpers/hl7v2.ts'
 import { startSearchScene } from '../helpers/search-scene.ts'
 
 t.test('results are stored, corrected and never rolled back', async (t) => {
-  const { directory, enrol, importFile } = await startSearchScene(t)
+  const { directory, enrol, importFile, hospitals } = await startSearchScene(t)
   const patient = await enrol(1, 'patient')
   const put = (text) => {
     writeFileSync(join(directory, 'feed.hl7'), text)
@@ -31,7 +35,16 @@ t.test('results are stored, corrected and never rolled back', async (t) => {
     'B-100',
     'B-7',
   )
-  t.equal((await put(renumbered)).length, 2)
+  writeFileSync(join(directory, 'feed.hl7'), renumbered)
+  const subjects = []
+  const options = {
+    source: { system: 'urn:test', value: 'ehr' },
+    onStored: (subject) => subjects.push(toHex(subject)),
+  }
+  await withImportPlan([join(directory, 'feed.hl7')], { labeller: createLabeller() }, (plan) =>
+    importFhir(hospitals[0], plan, options),
+  )
+  t.same(subjects, [toHex(patient.id), toHex(patient.id)], 'the old identifier finds the account')
   const stranger = result.replace('B-100', 'B-200').replace('Aldous^Nora', 'Torvik^Emil')
   await t.rejects(put(stranger), { code: 'PATIENT_MISMATCH' })
 })
