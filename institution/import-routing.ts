@@ -134,7 +134,7 @@ export function resourceSelector(
   }
 }
 
-function identityOf(patient: PlannedPatient, source: string): PatientIdentity {
+export function identityOf(patient: PlannedPatient, source: string): PatientIdentity {
   const { identifiers, names, birthDates, deceased } = patient
   const inSource = (ids: readonly string[]): SourceId[] => ids.map((id) => ({ source, id }))
   const [sourceIds, linkedIds] = [inSource(patient.sourceIds), inSource(patient.linkedIds)]

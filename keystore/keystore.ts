@@ -5,8 +5,8 @@ import { concatBytes, maybeFromHex, toHex, utf8Bytes } from '../primitives/bytes
 import { errorCode, SteleError } from '../primitives/error.ts'
 import { argon2id } from './argon2.ts'
 import type { KeystoreErrorCode } from './errors.ts'
-import { parseKeystore } from './format.ts'
-import type { KeystoreFile, KdfParameters, PublicData } from './format.ts'
+import { associatedData, parseKeystore } from './format.ts'
+import type { KdfParameters, PublicData } from './format.ts'
 import { decodeText } from '../host/text.ts'
 
 const SALT_BYTES = 16
@@ -126,11 +126,4 @@ export async function openKeystoreFile(path: string, kind: string, passphrase: s
 async function deriveKey(passphrase: string, kdf: KdfParameters & { readonly salt: string }): Promise<{ readonly key: Uint8Array; readonly check: Uint8Array }> {
   const derived = await argon2id(passphrase, Buffer.from(kdf.salt, 'hex'), kdf, 48)
   return { key: derived.subarray(0, 32), check: derived.subarray(32) }
-}
-
-/** Everything but the ciphertext, members in one fixed order whatever the file's. */
-function associatedData(head: Omit<KeystoreFile, 'ciphertext'>): Uint8Array {
-  const { format, version, kind, kdf, cipher, check } = head
-  const publicData = Object.entries(head.public).sort(([a], [b]) => (a < b ? -1 : 1))
-  return utf8Bytes(JSON.stringify([format, version, kind, publicData, kdf.name, kdf.memoryKiB, kdf.passes, kdf.parallelism, kdf.salt, cipher.name, cipher.nonce, check]))
 }

@@ -4,10 +4,11 @@ import type { Command } from 'commander'
 import { previewRefusals } from '../../institution/fhir-import.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
 import type { ImportPlan, ResourceSummary } from '../../interop/fhir/plan.ts'
+import { isClosed } from '../../interop/fhir/tally.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { hexBytes, openDesk } from '../support/command-options.ts'
 import { importOptions, withPlan, type ImportOptions } from '../support/import-options.ts'
-import { closedRow, ImportSummary, isClosed, unjudgedRow } from '../support/import-summary.ts'
+import { closedRow, ImportSummary, unjudgedRow } from '../support/import-summary.ts'
 import { say, table } from '../support/output.ts'
 
 interface CheckOptions extends ImportOptions {

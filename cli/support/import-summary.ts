@@ -1,65 +1,32 @@
 /** The summary of a FHIR import that `record check` prints and `record put` ends with. */
 import type { ImportPlan, PlannedPatient, ResourceSummary } from '../../interop/fhir/plan.ts'
 import { nameOf } from '../../interop/fhir/planner.ts'
-import { warningText } from '../../interop/fhir/warnings.ts'
-import {
-  compareConfidentiality,
-  CONFIDENTIALITY_LEVELS,
-  type Confidentiality,
-  type Reason,
-  type Unjudged,
-} from '../../interop/labels/verdict.ts'
+import { ImportTally, isClosed, reasonText, UNJUDGED } from '../../interop/fhir/tally.ts'
+import { CONFIDENTIALITY_LEVELS } from '../../interop/labels/verdict.ts'
 import { table } from './output.ts'
 
 /** Rows of each list, unless all are asked for. */
 const LISTED = 20
 const REASONS_SHOWN = 3
-const UNKNOWN_LABELS_MAX = 20
-
-const UNJUDGED: Readonly<Record<Unjudged['kind'], string>> = {
-  'unreadable-attachment': 'attachment that cannot be read',
-  'external-attachment': 'attachment that is not in the files',
-  'unknown-label': 'unknown security label',
-}
 
 /**
  * Counts resources one at a time and keeps the first few of each list. `record put` adds those
  * that it stores, whose level an earlier import may have raised.
  */
-export class ImportSummary {
+export class ImportSummary extends ImportTally {
   readonly #plan: ImportPlan
-  readonly #counts = new Map<string, Map<Confidentiality, number>>()
   readonly #closed = new Sample(['RESOURCE', 'LEVEL', 'TOPICS', 'WHY'])
   readonly #unjudged = new Sample(['RESOURCE', 'LEVEL', 'WHAT'])
-  readonly #unknownLabels = new Set<string>()
 
   constructor(plan: ImportPlan) {
+    super(plan)
     this.#plan = plan
   }
 
-  add(resource: ResourceSummary): void {
-    const { resourceType, confidentiality, unjudged } = resource
-    const levels = this.#counts.get(resourceType) ?? new Map<Confidentiality, number>()
-    this.#counts.set(
-      resourceType,
-      levels.set(confidentiality, (levels.get(confidentiality) ?? 0) + 1),
-    )
+  override add(resource: ResourceSummary): void {
+    super.add(resource)
     if (isClosed(resource)) this.#closed.add(() => closedRow(resource))
-    if (unjudged.length > 0) this.#unjudged.add(() => unjudgedRow(resource))
-    for (const { kind, value } of unjudged) {
-      if (kind === 'unknown-label' && this.#unknownLabels.size < UNKNOWN_LABELS_MAX) {
-        this.#unknownLabels.add(value)
-      }
-    }
-  }
-
-  warnings(): string[] {
-    return [
-      ...this.#plan.warnings.map(warningText),
-      ...[...this.#unknownLabels].map(
-        (label) => `the security label ${label} is unknown; give its meaning with --label-list`,
-      ),
-    ]
+    if (resource.unjudged.length > 0) this.#unjudged.add(() => unjudgedRow(resource))
   }
 
   /** Without lists it holds only the counts and the warnings. */
@@ -89,7 +56,7 @@ export class ImportSummary {
   }
 
   #countTable(): string {
-    const counts = [...this.#counts].sort(([a], [b]) => (a < b ? -1 : 1))
+    const counts = [...this.counts].sort(([a], [b]) => (a < b ? -1 : 1))
     if (counts.length === 0) return 'No resources.'
     const levels = CONFIDENTIALITY_LEVELS.filter(
       (level) => 'NRV'.includes(level) || counts.some(([, each]) => each.has(level)),
@@ -124,10 +91,6 @@ class Sample {
   }
 }
 
-export function isClosed({ confidentiality }: ResourceSummary): boolean {
-  return compareConfidentiality(confidentiality, 'N') > 0
-}
-
 export function closedRow(resource: ResourceSummary): string[] {
   const { confidentiality, topics, reasons, follows } = resource
   const why = reasons.slice(0, REASONS_SHOWN).map(reasonText)
@@ -145,10 +108,4 @@ export function unjudgedRow(resource: ResourceSummary): string[] {
 
 function labelOf({ resourceType, id, entry }: ResourceSummary): string {
   return nameOf({ type: resourceType, entry, ...(id !== undefined && { id }) })
-}
-
-function reasonText({ source, path, value }: Reason): string {
-  if (source === 'minimum') return `--confidentiality ${value}`
-  if (source === 'attachment') return `unread attachment in ${path}`
-  return `${source} ${source === 'word' ? `"${value}"` : value} in ${path}`
 }
