@@ -5,9 +5,12 @@ import type { GatewayContext } from '../context.ts'
 import { notFound, refusalOf } from '../refusal.ts'
 import { PortalApi } from './api.ts'
 import { serveInvitations } from './invitations.ts'
+import { serveImports } from './imports.ts'
 import { servePages } from './pages.ts'
 import { serveSamples } from './samples.ts'
 import { serveSettings } from './settings.ts'
+import { serveStaff } from './staff.ts'
+import { serveVotes } from './votes.ts'
 
 type Part = (api: PortalApi, context: GatewayContext) => void | Promise<void>
 
@@ -15,6 +18,9 @@ type Part = (api: PortalApi, context: GatewayContext) => void | Promise<void>
 const PARTS: readonly Part[] = [
   serveInvitations,
   //
+  serveImports,
+  serveStaff,
+  serveVotes,
 ]
 
 /** For one address, which a whole hospital may share. */

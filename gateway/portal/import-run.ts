@@ -1,0 +1,90 @@
+/** Imports an uploaded file as `stele record put` does, and can first enrol its patients. */
+import type {
+  ImportChoices,
+  ImportResult,
+  ImportStatus,
+  Upload,
+} from '../../client/portal/imports.ts'
+import { importFhir } from '../../institution/fhir-import.ts'
+import { IMPORTER } from '../../institution/record-lookup.ts'
+import { findOrEnrolPatient } from '../../institution/unclaimed.ts'
+import type { ImportPlan } from '../../interop/fhir/plan.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { GatewayContext } from '../context.ts'
+import { Refusal } from '../refusal.ts'
+import { asRefusal, matchPatients, withUploadPlan } from './import-plan.ts'
+
+/** The errors that the file or the chosen account causes. */
+const OF_THE_INPUT = /^(?:FHIR|PATIENT|IMPORT|USAGE)_/
+
+type Report = (progress: Partial<ImportStatus>) => void
+
+export function importFile(
+  context: GatewayContext,
+  file: Upload,
+  choices: ImportChoices,
+  report: Report,
+): Promise<ImportResult> {
+  return withUploadPlan(file, (plan) =>
+    store(context, plan, choices, report).catch((error: unknown) => {
+      const isOfInput = error instanceof SteleError && OF_THE_INPUT.test(error.code)
+      throw isOfInput && !error.retryable ? asRefusal(error) : error
+    }),
+  )
+}
+
+async function store(
+  { institution, locks, signal }: GatewayContext,
+  plan: ImportPlan,
+  { enrol = false, account }: ImportChoices,
+  report: Report,
+): Promise<ImportResult> {
+  report({ records: plan.count })
+  const matched = account === undefined ? await matchPatients(institution, plan) : []
+  // Before any account is made for a file that would then be refused.
+  if (matched.some(({ match }) => match === 'mismatch'))
+    throw new Refusal(422, 'PATIENT_MISMATCH', 'a patient differs from the owner of the account')
+  const names = new Map<string, string | undefined>()
+  let [enrolled, stored, sent, offered] = [0, 0, 0, 0]
+  for (const { match, identity, account: found } of matched) {
+    signal.throwIfAborted()
+    if (found !== undefined) names.set(toHex(found), identity.names[0])
+    if (match !== 'none' || !enrol) continue
+    const made = await locks.run('enrol-patient', () => findOrEnrolPatient(institution, identity))
+    if (made.isNew) enrolled++
+  }
+
+  const sentTo = new Map<string, number>()
+  const { unrouted, skipped, refused, stillOpen, warnings } = await importFhir(institution, plan, {
+    source: IMPORTER,
+    subject: account === undefined ? undefined : fromHex(account),
+    onAccount(_subject, resources) {
+      signal.throwIfAborted()
+      offered += resources.length
+    },
+    onProgress(subject, count) {
+      sent += count - (sentTo.get(toHex(subject)) ?? 0)
+      sentTo.set(toHex(subject), count)
+      report({ stored: Math.max(sent, stored) })
+    },
+    onStored: () => report({ stored: Math.max(sent, ++stored) }),
+  })
+  report({ stored })
+  if (unrouted.length > 0 && unrouted.length === plan.patients.length)
+    throw new Refusal(422, 'PATIENT_NO_ACCOUNT', 'no patient of the file has exactly one account')
+
+  const notStored = skipped.withdrawn + skipped.erased + skipped.directory
+  const withNames = (warning: string): string =>
+    warning.replaceAll(/account ([0-9a-f]{64})/g, (_all, id: string) => {
+      return `account of ${names.get(id) ?? 'a patient'}`
+    })
+  const open = `${stillOpen.length} earlier records belong with sensitive data, but are not closed; run \`stele record repack\``
+  return {
+    enrolled,
+    alreadyStored: offered - stored - notStored,
+    leftOut: notStored + refused,
+    skippedPatients: unrouted.length,
+    warnings: [...warnings.map(withNames), ...(stillOpen.length > 0 ? [open] : [])],
+  }
+}

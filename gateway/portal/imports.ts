@@ -1,0 +1,133 @@
+/** Takes a file from an administrator or clerk, and previews or imports it. It stays in memory. */
+import { createHash, randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { FastifyRequest } from 'fastify'
+import { Type, type Static } from 'typebox'
+import { UPLOAD_BYTES_MAX, type ImportStatus, type Upload } from '../../client/portal/imports.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import type { GatewayContext } from '../context.ts'
+import { badRequest, notFound, Refusal, refusalOf, tooLarge } from '../refusal.ts'
+import { checked, type PortalApi } from './api.ts'
+import { requireRole } from './signatures.ts'
+import { admit, CLOSED, hex, methodsFor, RECORDS_OFFICE } from './staff-methods.ts'
+
+/** Each holds a file and its plan in memory. */
+const UPLOADS_AT_ONCE = 2
+const STATUS_WAIT_MS = 1_000
+/** A result can name patients. */
+const RESULT_KEPT_MS = 600_000
+
+const uploadParams = Type.Object(
+  {
+    name: Type.String({ minLength: 1, maxLength: 255 }),
+    size: Type.Integer({ minimum: 0 }),
+    sha256: hex(32),
+    enrol: Type.Optional(Type.Boolean()),
+    account: Type.Optional(hex(32)),
+  },
+  CLOSED,
+)
+type UploadParams = Static<typeof uploadParams>
+
+interface Job {
+  readonly owner: string
+  readonly ended: Promise<void>
+  status: ImportStatus
+}
+
+export async function serveImports(api: PortalApi, context: GatewayContext): Promise<void> {
+  const jobs = new Map<string, Job>()
+  let uploads = 0
+
+  /** Checks the signed header before it reads the body. The caller must lower `uploads` again. */
+  async function receive(request: FastifyRequest, method: string) {
+    const params = paramsOf(request)
+    const signer = await api.signerOf(request, method, params)
+    admit(context, signer, method, RECORDS_OFFICE)
+    if (params.size > UPLOAD_BYTES_MAX)
+      throw tooLarge(`a file may have at most ${UPLOAD_BYTES_MAX / 2 ** 20} MiB`)
+    if (uploads >= UPLOADS_AT_ONCE)
+      throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'other imports are running; try again later')
+    uploads++
+    try {
+      return { params, owner: toHex(signer.account), file: await readFile(request, params) }
+    } catch (error) {
+      uploads--
+      throw error
+    }
+  }
+
+  await api.app.register(async (app) => {
+    app.removeAllContentTypeParsers()
+    app.addContentTypeParser('application/octet-stream', (_request, _body, done) => done(null))
+
+    app.post('/api/previewImport', async (request) => {
+      const { file } = await receive(request, 'previewImport')
+      return import('./import-preview.ts')
+        .then(({ previewFile }) => previewFile(context.institution, file))
+        .finally(() => uploads--)
+    })
+
+    app.post('/api/startImport', async (request) => {
+      const { params, owner, file } = await receive(request, 'startImport')
+      const id = randomBytes(16).toString('hex')
+      const report = (change: Partial<ImportStatus>): void => {
+        job.status = { ...job.status, ...change }
+      }
+      const ended = import('./import-run.ts')
+        .then(({ importFile }) => importFile(context, file, params, report))
+        .then(
+          (result) => report({ result }),
+          (error: unknown) => {
+            if (context.signal.aborted) return
+            const { code, message, retryable } = refusalOf(error, context.logger)
+            report({ error: { code, message, retryable } })
+          },
+        )
+        .finally(() => {
+          uploads--
+          setTimeout(() => jobs.delete(id), RESULT_KEPT_MS).unref()
+        })
+      const job: Job = { owner, ended, status: { records: 0, stored: 0 } }
+      jobs.set(id, job)
+      context.spawn('importing a file', () => ended)
+      return { job: id }
+    })
+  })
+
+  api.signed('importStatus', Type.Object({ job: hex(16) }, CLOSED), async (params, signer) => {
+    requireRole(signer, RECORDS_OFFICE)
+    const job = jobs.get(params.job)
+    if (job?.owner !== toHex(signer.account))
+      throw notFound('the gateway no longer knows this import; import the file again')
+    await Promise.race([job.ended, sleep(STATUS_WAIT_MS)])
+    return job.status
+  })
+
+  const search = Type.Object({ text: Type.String({ minLength: 1, maxLength: 200 }) }, CLOSED)
+  methodsFor(RECORDS_OFFICE, api, context)('findOwnPatients', search, async ({ text }) => {
+    const { findOwnPatients } = await import('./own-patients.ts')
+    return { patients: await findOwnPatients(context.institution, text) }
+  })
+}
+
+function paramsOf({ headers }: FastifyRequest): UploadParams {
+  let params: unknown
+  try {
+    params = JSON.parse(decodeURIComponent(String(headers['stele-params'])))
+  } catch {
+    throw badRequest('the header stele-params must hold percent-encoded JSON')
+  }
+  return checked(uploadParams, params)
+}
+
+async function readFile(
+  request: FastifyRequest,
+  { name, size, sha256 }: UploadParams,
+): Promise<Upload> {
+  const differs = (): Refusal => badRequest('the file differs from the one that was signed')
+  if (Number(request.headers['content-length']) !== size) throw differs()
+  const bytes = Buffer.concat(await request.raw.toArray())
+  if (createHash('sha256').update(bytes).digest('hex') !== sha256) throw differs()
+  return { name, bytes }
+}

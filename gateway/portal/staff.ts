@@ -1,0 +1,92 @@
+/** Lets an administrator list the institution's staff, and certify or withdraw their attributes. */
+import { Type } from 'typebox'
+import { getDirectories } from '../../client/actions/get-directories.ts'
+import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
+import {
+  STAFF_ATTRIBUTES,
+  type StaffAttribute,
+  type StaffMember,
+} from '../../client/portal/staff.ts'
+import { provenAccounts, provenValues } from '../../client/proven-rows.ts'
+import type { Institution } from '../../institution/institution.ts'
+import { attributeKey, roleRow } from '../../primitives/audit-rows.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { attributeValues } from '../../primitives/calls/attributes.ts'
+import { decode } from '../../primitives/codec.ts'
+import { isStaffOf } from '../../primitives/staff-directory.ts'
+import type { GatewayContext } from '../context.ts'
+import { badRequest, forbidden } from '../refusal.ts'
+import type { PortalApi } from './api.ts'
+import { CLOSED, hex, methodsFor } from './staff-methods.ts'
+
+const CERTIFIED_MS_MAX = 3650 * 86_400_000
+
+const change = Type.Object(
+  {
+    account: hex(32),
+    attribute: Type.Enum([...STAFF_ATTRIBUTES]),
+    certified: Type.Union([
+      Type.Null(),
+      Type.Object({ value: Type.String({ maxLength: 64 }), untilMs: Type.Integer() }, CLOSED),
+    ]),
+  },
+  CLOSED,
+)
+
+export function serveStaff(api: PortalApi, context: GatewayContext): void {
+  const { client, member } = context.institution
+  const define = methodsFor(['administrator'], api, context)
+
+  define('listStaff', Type.Object({}, CLOSED), async () => {
+    const [directory] = await getDirectories(client, { members: [member] })
+    const entries = directory?.staff ?? []
+    const ids = entries.map(({ account }) => account)
+    const accounts = await provenAccounts(client, ids, {})
+    const certifiedOf = await readCertified(context.institution, ids)
+    const staff = entries.map(({ account, name, left }): StaffMember => {
+      const { kind, suspended } = accounts.get(toHex(account))!
+      return { account: toHex(account), name, kind, left, suspended, ...certifiedOf(account) }
+    })
+    return { staff: staff.sort((a, b) => a.name.localeCompare(b.name)) }
+  })
+
+  define('certifyStaff', change, async ({ account: id, attribute, certified }, signer) => {
+    const account = fromHex(id)
+    if (!isStaffOf(member, (await provenAccounts(client, [account], {})).get(id)))
+      throw forbidden("this is not an account of this institution's staff")
+    if (equalBytes(account, signer.account))
+      throw forbidden('another administrator must change your own attributes')
+    if (certified === null) {
+      const isHeld = attribute in (await readCertified(context.institution, [account]))(account)
+      if (isHeld) await decertifyAttribute(client, { account, attribute })
+      return {}
+    }
+    const words = Object.keys(attributeValues(attribute)!)
+    if (!words.includes(certified.value))
+      throw badRequest(`the ${attribute} must be one of ${words.join(', ')}`)
+    const leftMs = certified.untilMs - client.nowMs()
+    if (leftMs <= 0 || leftMs > CERTIFIED_MS_MAX)
+      throw badRequest('the end date must be in the next ten years')
+    await certifyAttribute(client, { account, attribute, ...certified })
+    return {}
+  })
+}
+
+/** Only what this institution has certified, whether or not it has expired. */
+async function readCertified(
+  { client, member }: Institution,
+  ids: readonly Uint8Array[],
+): Promise<(account: Uint8Array) => Pick<StaffMember, StaffAttribute>> {
+  const keys = ids.flatMap((id) => STAFF_ATTRIBUTES.map((name) => attributeKey(id, name, member)))
+  const valueAt = await provenValues(client, keys, {})
+  return (account) =>
+    Object.fromEntries(
+      STAFF_ATTRIBUTES.flatMap((name) => {
+        const bytes = valueAt(attributeKey(account, name, member))
+        if (bytes === undefined) return []
+        const { value: number, until } = decode(roleRow, bytes)
+        const word = Object.entries(attributeValues(name)!).find(([, each]) => each === number)?.[0]
+        return [[name, { value: word ?? String(number), untilMs: Number(until) }]]
+      }),
+    )
+}

@@ -1,0 +1,56 @@
+/** A new invitation as a QR code and a link, to copy or print. */
+import type { JSX } from 'preact'
+import type { NewInvitation } from 'stele/portal'
+import { text } from '../text/invite.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { formatDate } from '../ui/format.ts'
+import { Card, Note, Page } from '../ui/page.tsx'
+import { QrCode } from '../ui/qr-code.tsx'
+import { useStaff } from './use-staff.ts'
+
+export function InvitationLink(props: {
+  readonly invitation: NewInvitation
+  readonly onDone: () => void
+}): JSX.Element {
+  const { name, link, expiresMs } = props.invitation
+  const { at } = useStaff()
+  const copying = useChange()
+  return (
+    <Page title={text.ready}>
+      <div class="no-print">
+        <Note tone="warning">{text.onlyOnce}</Note>
+      </div>
+      <Card title={text.readyFor(name, at.name)} lead={text.howTo}>
+        <QrCode text={link} label={text.qrLabel} />
+        <label class="field">
+          {text.link}
+          <textarea
+            readOnly
+            rows={4}
+            value={link}
+            onFocus={(event) => event.currentTarget.select()}
+          />
+        </label>
+        <p>{text.worksUntil(formatDate(expiresMs))}</p>
+      </Card>
+      <div class="actions">
+        <Button
+          kind="primary"
+          onClick={() => copying.run(() => navigator.clipboard.writeText(link))}
+        >
+          {text.copy}
+        </Button>
+        <Button icon="print" onClick={() => print()}>
+          {text.print}
+        </Button>
+        <Button kind="quiet" onClick={props.onDone}>
+          {text.done}
+        </Button>
+      </div>
+      <div class="no-print">
+        <ChangeStatus change={copying}>{text.copied}</ChangeStatus>
+      </div>
+    </Page>
+  )
+}

@@ -1,0 +1,134 @@
+/** The forms that invite a patient or a colleague. */
+import type { ComponentChildren, JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { attributeValues, createInvitation } from 'stele/portal'
+import type { Invitee, NewInvitation, OwnPatient, Role, Specialty } from 'stele/portal'
+import { roleName } from '../text/common.ts'
+import { text } from '../text/invite.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { Check, Field, Form, Select, type Option } from '../ui/form.tsx'
+import { Card, Note, Page } from '../ui/page.tsx'
+import { explainWith, useStaff } from './use-staff.ts'
+
+interface Props {
+  readonly onBack: () => void
+  readonly onMade: (invitation: NewInvitation) => void
+}
+
+/** It is the same for most patients of an institution, so the form offers it again. */
+let lastSystem = ''
+
+const optionsOf = <T extends string>(attribute: 'role' | 'specialty'): Option<T>[] =>
+  Object.keys(attributeValues(attribute)!)
+    .sort()
+    .map((word) => ({ value: word as T, label: roleName(word) }))
+
+function InviteForm(
+  props: Props & {
+    readonly title: string
+    readonly invitee: Invitee
+    readonly children: ComponentChildren
+  },
+): JSX.Element {
+  const { client, at } = useStaff()
+  const change = useChange()
+  const submit = (): Promise<boolean> =>
+    change.run(() =>
+      createInvitation(client, at, props.invitee).then(props.onMade, explainWith(text.refused)),
+    )
+  return (
+    <Page title={props.title} back={props.onBack}>
+      <Card>
+        <Form onSubmit={submit}>
+          {props.children}
+          <Button kind="primary" submit busy={change.isPending}>
+            {text.create}
+          </Button>
+          <ChangeStatus change={change} />
+        </Form>
+      </Card>
+    </Page>
+  )
+}
+
+export function PatientForm({
+  stored,
+  ...props
+}: Props & { readonly stored: OwnPatient | undefined }): JSX.Element {
+  const [name, setName] = useState(stored?.name ?? '')
+  const [birthDate, setBirthDate] = useState(
+    stored?.birthDate.length === 10 ? stored.birthDate : '',
+  )
+  const [number, setNumber] = useState('')
+  const [system, setSystem] = useState(lastSystem)
+  const hasNumber = number.trim() !== ''
+  const invitee: Invitee = {
+    kind: 'patient',
+    name: name.trim(),
+    birthDate,
+    ...(stored && { account: stored.account }),
+    ...(hasNumber && { identifier: { system: system.trim(), value: number.trim() } }),
+  }
+  return (
+    <InviteForm {...props} title={text.patient} invitee={invitee}>
+      {stored && <Note>{text.hasRecords}</Note>}
+      <Field label={text.name} value={name} onInput={setName} required />
+      <Field
+        type="date"
+        label={text.birthDate}
+        hint={text.birthDateHint}
+        value={birthDate}
+        onInput={setBirthDate}
+        required
+      />
+      {!stored && (
+        <Field label={text.number} hint={text.numberHint} value={number} onInput={setNumber} />
+      )}
+      {hasNumber && (
+        <Field
+          label={text.system}
+          hint={text.systemHint}
+          value={system}
+          onInput={(typed) => setSystem((lastSystem = typed))}
+          required
+        />
+      )}
+    </InviteForm>
+  )
+}
+
+export function StaffForm(props: Props): JSX.Element {
+  const [name, setName] = useState('')
+  const [role, setRole] = useState<Role>('physician')
+  const [specialty, setSpecialty] = useState<Specialty>()
+  const [licensed, setLicensed] = useState(false)
+  const invitee: Invitee = {
+    kind: 'staff',
+    name: name.trim(),
+    role,
+    licensed,
+    ...(specialty && { specialty }),
+  }
+  return (
+    <InviteForm {...props} title={text.colleague} invitee={invitee}>
+      <Field label={text.name} value={name} onInput={setName} required />
+      <Select<Role> label={text.role} options={optionsOf('role')} value={role} onChange={setRole} />
+      <Select<Specialty | undefined>
+        label={text.specialty}
+        options={[
+          { value: undefined, label: text.noSpecialty },
+          ...optionsOf<Specialty>('specialty'),
+        ]}
+        value={specialty}
+        onChange={setSpecialty}
+      />
+      <Check
+        label={text.licensed}
+        hint={text.licensedHint}
+        checked={licensed}
+        onChange={setLicensed}
+      />
+    </InviteForm>
+  )
+}

@@ -1,0 +1,172 @@
+/** A privacy officer's queue of break-glass uses, and the alerts. Both update themselves. */
+import type { JSX } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { describeAlerts, listAlerts, toHex, watchAlerts } from 'stele'
+import { listEmergencyReviews, reviewEmergency, type PendingReview } from 'stele/emergency'
+import { useNoticeWatch } from '../emergency/use-notice-watch.ts'
+import { text as common } from '../text/common.ts'
+import { text } from '../text/reviews.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { Dialog } from '../ui/dialog.tsx'
+import { formatMoment } from '../ui/format.ts'
+import { List, Row } from '../ui/list.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Badge, Card, Facts, Note, Page } from '../ui/page.tsx'
+import { Empty } from '../ui/states.tsx'
+import { useStaff } from './use-staff.ts'
+
+type Outcome = keyof typeof text.outcomes
+
+const ALERTS_SHOWN = 100
+/** The reason travels with the first read, which follows the notice of the emergency. */
+const REASON_PAUSE_MS = 5_000
+
+const clinicianOf = ({ person, clinicianName }: PendingReview): string =>
+  person === null ? text.unknownClinician : clinicianName
+
+export default function Reviews(): JSX.Element {
+  const { client, kind } = useStaff()
+  const queue = useLoad((signal) => listEmergencyReviews(client, { signal }), [client])
+  const isLive = useNoticeWatch(client, undefined, queue.reload)
+  const [asking, setAsking] = useState<{ review: PendingReview; outcome: Outcome }>()
+  const [done, setDone] = useState<readonly string[]>([])
+  const change = useChange()
+  useEffect(() => {
+    const awaitsReason = queue.value?.emergencies.some(
+      ({ reasonState, sinceMs }) =>
+        ['no-request', 'missing'].includes(reasonState) && Date.now() - sinceMs < 60_000,
+    )
+    const timer = awaitsReason ? setTimeout(queue.reload, REASON_PAUSE_MS) : undefined
+    return () => clearTimeout(timer)
+  }, [queue.value])
+  const record = ({ id }: PendingReview, outcome: Outcome): Promise<boolean> => {
+    setAsking(undefined)
+    return change.run(async () => {
+      await reviewEmergency(client, { emergency: id, outcome })
+      setDone((ids) => [...ids, toHex(id)])
+    })
+  }
+  return (
+    <Page title={text.title} lead={text.lead}>
+      {!isLive && <Note tone="warning">{text.notLive}</Note>}
+      <Card title={text.queue}>
+        <ChangeStatus change={change}>{text.recorded}</ChangeStatus>
+        <Loaded load={queue}>
+          {({ emergencies, gaps, stale }) => {
+            const waiting = emergencies.filter(({ id }) => !done.includes(toHex(id)))
+            return (
+              <>
+                {(stale || gaps.length > 0) && <Note tone="warning">{text.incomplete}</Note>}
+                {waiting.length === 0 && <Empty icon="check" title={text.empty} />}
+                <List>
+                  {waiting.map((review) => (
+                    <Pending
+                      key={toHex(review.id)}
+                      review={review}
+                      isBusy={change.isPending}
+                      onChoose={(outcome) => setAsking({ review, outcome })}
+                    />
+                  ))}
+                </List>
+              </>
+            )
+          }}
+        </Loaded>
+      </Card>
+      <Card title={text.alerts} lead={text.alertsLead}>
+        {kind === 'auditor' ? <Alerts /> : <Note>{text.alertsNeedAuditor}</Note>}
+      </Card>
+      {asking && (
+        <Dialog title={text.ask[asking.outcome]} onClose={() => setAsking(undefined)}>
+          <p class="row-title">{clinicianOf(asking.review)}</p>
+          <p>{text.effect[asking.outcome]}</p>
+          <div class="actions">
+            <Button kind="primary" onClick={() => record(asking.review, asking.outcome)}>
+              {text.record}
+            </Button>
+            <Button onClick={() => setAsking(undefined)}>{common.cancel}</Button>
+          </div>
+        </Dialog>
+      )}
+    </Page>
+  )
+}
+
+function Pending(props: {
+  readonly review: PendingReview
+  readonly isBusy: boolean
+  readonly onChoose: (outcome: Outcome) => void
+}): JSX.Element {
+  const { review, isBusy, onChoose } = props
+  const { reasons, overdue, reviews } = review
+  const reason = (
+    <span class="written">{reasons.join('\n') || text.withoutReason[review.reasonState]}</span>
+  )
+  return (
+    <Row
+      icon="emergency"
+      tone={overdue ? 'danger' : 'warning'}
+      title={clinicianOf(review)}
+      aside={overdue && <Badge tone="danger">{text.overdue}</Badge>}
+    >
+      <Facts
+        items={[
+          [text.used, formatMoment(review.sinceMs)],
+          [text.reason, reason],
+          [text.opened, text.access(review.full, Date.now() < review.untilMs)],
+          [text.due, formatMoment(review.reviewDueMs)],
+        ]}
+      />
+      {overdue && <p class="muted">{text.overdueHint}</p>}
+      {reviews[0] && <p class="muted">{text.second(reviews[0].outcome)}</p>}
+      {review.disputed && <p class="muted">{text.disputed}</p>}
+      <div class="actions">
+        <Button icon="check" busy={isBusy} onClick={() => onChoose('justified')}>
+          {text.outcomes.justified}
+        </Button>
+        <Button kind="danger" busy={isBusy} onClick={() => onChoose('unjustified')}>
+          {text.outcomes.unjustified}
+        </Button>
+      </div>
+    </Row>
+  )
+}
+
+function Alerts(): JSX.Element {
+  const { client } = useStaff()
+  const [isLive, setLive] = useState(true)
+  const list = useLoad(
+    async (signal) => {
+      const { alerts: all, cursor: after, stale } = await listAlerts(client, { signal })
+      const { alerts } = await describeAlerts(client, all.slice(-ALERTS_SHOWN), { signal })
+      const handlers = { onEvent: (): void => list.reload(), onError: () => setLive(false) }
+      await watchAlerts(client, handlers, { after, signal })
+      return { alerts: alerts.toReversed(), older: all.length - alerts.length, stale }
+    },
+    [client],
+  )
+  return (
+    <Loaded load={list}>
+      {({ alerts, older, stale }) => (
+        <>
+          {!isLive && <Note tone="warning">{text.notLive}</Note>}
+          {stale && <Note tone="warning">{text.incomplete}</Note>}
+          {alerts.length === 0 && <Empty icon="shield" title={text.noAlerts} />}
+          <List>
+            {alerts.map(({ sentence, timeMs }, at) => (
+              <Row
+                key={at}
+                icon="alert"
+                tone="warning"
+                title={sentence}
+                detail={formatMoment(timeMs)}
+              />
+            ))}
+          </List>
+          {older > 0 && <p class="muted">{text.older(older)}</p>}
+        </>
+      )}
+    </Loaded>
+  )
+}

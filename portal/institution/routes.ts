@@ -1,0 +1,43 @@
+/** The screens with which staff run their institution. */
+import type { Role } from 'stele/portal'
+import type { Route } from '../app/router.ts'
+import type { Session } from '../app/session.ts'
+import { menus } from '../text/staff-menus.ts'
+
+const hasRole =
+  (...roles: readonly Role[]) =>
+  ({ staff }: Session): boolean =>
+    roles.some((role) => role === staff?.role)
+
+export const routes: readonly Route[] = [
+  {
+    path: '/invite',
+    isFor: hasRole('administrator', 'clerk'),
+    menu: { label: menus.invite, icon: 'invite', order: 200 },
+    load: () => import('./invite.tsx'),
+  },
+  {
+    path: '/import',
+    isFor: hasRole('administrator', 'clerk'),
+    menu: { label: menus.import, icon: 'upload', order: 210 },
+    load: () => import('./import.tsx'),
+  },
+  {
+    path: '/staff',
+    isFor: hasRole('administrator'),
+    menu: { label: menus.staff, icon: 'people', order: 220 },
+    load: () => import('./staff.tsx'),
+  },
+  {
+    path: '/reviews',
+    isFor: (session) => session.staff?.kind === 'auditor' || hasRole('privacy-officer')(session),
+    menu: { label: menus.reviews, icon: 'shield', order: 230 },
+    load: () => import('./reviews.tsx'),
+  },
+  {
+    path: '/proposals',
+    isFor: hasRole('administrator'),
+    menu: { label: menus.proposals, icon: 'vote', order: 240 },
+    load: () => import('./proposals.tsx'),
+  },
+]

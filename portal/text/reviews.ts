@@ -1,0 +1,43 @@
+/** A privacy officer's reviews and alerts. */
+export const text = {
+  title: 'Reviews and alerts',
+  lead: 'Every use of emergency access needs a review within 72 hours.',
+  queue: 'Emergency access to review',
+  empty: 'Nothing waits for review',
+  unknownClinician: 'A clinician whose name could not be loaded',
+  used: 'Used',
+  opened: 'Asked for',
+  access: (isFull: boolean, isOpen: boolean): string =>
+    `${isFull ? 'The whole chart' : 'The emergency summary'}. ${isOpen ? 'Access is still open.' : 'Access has ended.'}`,
+  reason: 'Reason',
+  withoutReason: {
+    sealed: 'Only the patient, and the listed auditors of the patient’s hospital, can read it.',
+    'no-request': 'None. The clinician has not asked for any record.',
+    missing: 'It was not delivered, or it is not the one that the clinician signed.',
+    unavailable: 'It could not be loaded just now.',
+    stated: '',
+  },
+  due: 'Review by',
+  overdue: 'Overdue',
+  overdueHint: 'The clinician cannot use emergency access again until this is reviewed.',
+  second: (outcome: 'justified' | 'unjustified'): string =>
+    `The other institution found this ${outcome === 'justified' ? 'justified' : 'not justified'}. Your review is optional.`,
+  disputed: 'Most institutions do not list this yet. It may be very new.',
+  incomplete: 'Some details could not be loaded, so this list may be incomplete.',
+  outcomes: { justified: 'Justified', unjustified: 'Not justified' },
+  ask: { justified: 'Record this as justified?', unjustified: 'Record this as not justified?' },
+  effect: {
+    justified: 'The patient and the clinician are told. You cannot change it later.',
+    unjustified:
+      'This ends the access, and bars the clinician from this patient for 24 hours. Both are told. You cannot change it later.',
+  },
+  record: 'Record the review',
+  recorded: 'Your review is recorded. It is final.',
+  alerts: 'Alerts',
+  alertsLead: 'Unusual access to your patients’ records in the last 30 days.',
+  noAlerts: 'No alerts',
+  alertsNeedAuditor:
+    'Only an auditor’s account can see alerts. Your account has the privacy officer’s role, which covers reviews. Ask your administrator for an auditor’s account.',
+  older: (count: number): string => `${count} older alerts are not shown.`,
+  notLive: 'This page no longer updates by itself. Open it again to see what is new.',
+}

@@ -1,0 +1,10 @@
+/** Menu entries. They are apart from their screens' words, because every page loads them. */
+export const menus = {
+  invite: 'Invite',
+  import: 'Import',
+  staff: 'Staff',
+  reviews: 'Reviews',
+  proposals: 'Proposals',
+  network: 'Network',
+  emergency: 'Emergency',
+}
