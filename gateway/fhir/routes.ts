@@ -5,11 +5,13 @@ import { Tokens } from '../auth/tokens.ts'
 import type { GatewayContext } from '../context.ts'
 import { notFound, refusalOf } from '../refusal.ts'
 import { sendRefusal } from './http.ts'
+import { serveMetadata } from './metadata.ts'
+import { serveReads } from './read/routes.ts'
 
 type Part = (app: FastifyInstance, context: GatewayContext) => void | Promise<void>
 
 /** Each adds its routes. They load their heavy modules on first use. */
-const PARTS: readonly Part[] = [serveSmart]
+const PARTS: readonly Part[] = [serveSmart, serveMetadata, serveReads]
 
 export async function serveFhir(app: FastifyInstance, context: GatewayContext): Promise<void> {
   context.service(Tokens)

@@ -1,0 +1,53 @@
+/** Parses FHIR JSON so that decimals keep their text: `1.50` is more precise than `1.5`. */
+import { checkDepth } from '../../interop/fhir/json-spans.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { badRequest, Refusal } from '../refusal.ts'
+
+/** A number that JavaScript would print differently is a `JSON.rawJSON` object here. */
+export type FhirJson = Record<string, unknown>
+
+export const DEPTH_MAX = 64
+
+const { rawJSON } = JSON as JSON & { rawJSON(text: string): object }
+const NUMBER = /[:,[]\s*(-?\d[\d.eE+-]*)(?=\s*[,}\]])/g
+const decoder = new TextDecoder('utf-8', { fatal: true })
+
+const survives = (source: string): boolean => String(Number(source)) === source
+
+const keepText = (_key: string, value: unknown, context?: { source: string }): unknown =>
+  typeof value === 'number' && !survives(context!.source) ? rawJSON(context!.source) : value
+
+/** A reviver is several times slower, so it runs only where a number may need it. */
+function parseText(text: string): unknown {
+  for (const [, source] of text.matchAll(NUMBER))
+    if (!survives(source!)) return JSON.parse(text, keepText)
+  return JSON.parse(text)
+}
+
+function decode(bytes: Uint8Array): string {
+  try {
+    return decoder.decode(bytes)
+  } catch (error) {
+    if (error instanceof TypeError) throw badRequest('the body is not UTF-8')
+    throw error
+  }
+}
+
+/** `JSON.stringify` writes the numbers back as they were. Throws a `Refusal`. */
+export function parseFhirJson(bytes: Uint8Array | undefined): FhirJson {
+  const text = decode(bytes ?? new Uint8Array(0))
+  const first = /\S/.exec(text)?.[0]
+  if (first === '<')
+    throw new Refusal(415, 'GATEWAY_BAD_REQUEST', 'XML is not supported; send FHIR JSON')
+  if (first !== '{') throw badRequest('the body must be a FHIR resource, as a JSON object')
+  try {
+    checkDepth(text, DEPTH_MAX)
+    return parseText(text) as FhirJson
+  } catch (error) {
+    if (errorCode(error) === 'FHIR_TOO_LARGE')
+      throw badRequest(`the JSON nests deeper than ${DEPTH_MAX} levels`)
+    if (!(error instanceof SyntaxError)) throw error
+    const position = / at position \d+/.exec(error.message)?.[0] ?? ''
+    throw badRequest(`the body is not valid JSON${position}`)
+  }
+}

@@ -1,0 +1,61 @@
+/** Serves a patient's audit trail as FHIR AuditEvent. */
+import { keysFromSeeds } from '../../../client/account.ts'
+import { exportAudit } from '../../../client/actions/export-audit.ts'
+import { auditEventOf } from '../../../client/audit/audit-event.ts'
+import { timeOf } from '../../../client/audit/trail-range.ts'
+import type { Client } from '../../../client/create-client.ts'
+import { enrol } from '../../../institution/enrolment.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { ed25519KeyId } from '../../../primitives/signature.ts'
+import type { GatewayContext } from '../../context.ts'
+import { unlessUnknown } from './consents.ts'
+import type { Reading } from './reading.ts'
+import { fromLedger, type Served } from './served.ts'
+
+export const AUDIT_EVENTS_MAX = 10_000
+/** The role that the institution must have given a caller. Read-back is not enough. */
+export const AUDIT_ROLE = 'privacy-officer'
+
+/** Nodes show a trail only to auditor accounts. Enrolment is safe to repeat, and then sends nothing. */
+function auditorOf(context: GatewayContext): Promise<Client> {
+  return context.locks.run('auditor', async () => {
+    const keys = keysFromSeeds(context.secret('auditor sign'), context.secret('auditor seal'))
+    const signKey = ed25519KeyId(keys.signer.publicKey)
+    const card = { signKey, sealKey: keys.sealKeys.publicKey, tagKey: new Uint8Array(32) }
+    const { account } = await enrol(context.institution, 'auditor', card)
+    return context.clientOf({ id: account, ...keys })
+  })
+}
+
+/** Of this institution's patients, newest first. */
+export async function auditEventsOf(reading: Reading, subject: Uint8Array): Promise<Served[]> {
+  const { context, caller } = reading
+  if (caller.grant.profile.role !== AUDIT_ROLE) {
+    reading.warn('suppressed', `audit trails are shown only to callers with the role ${AUDIT_ROLE}`)
+    return []
+  }
+  const entries = exportAudit(await auditorOf(context), {
+    subject,
+    signal: context.signal,
+    onWarning: ({ kind }) => reading.warn('incomplete', `a node's list of the trail: ${kind}`),
+    onGap: () => reading.warn('incomplete', 'a lookup failed, so some events say less'),
+  })
+  const events: Served[] = []
+  const collect = async (): Promise<void> => {
+    for await (const entry of entries) {
+      if (events.length === AUDIT_EVENTS_MAX)
+        return reading.warn(
+          'too-costly',
+          `only the newest ${AUDIT_EVENTS_MAX} events were searched`,
+        )
+      const event = auditEventOf(entry)
+      const [patient, ...others] = event['entity'] as { readonly what: object }[]
+      const what = { ...patient!.what, reference: `Patient/${toHex(subject)}` }
+      const json = { ...event, entity: [{ ...patient, what }, ...others] }
+      const item = { subject, id: entry.decision.request, version: 1, timeMs: timeOf(entry) }
+      events.push(fromLedger(json, item))
+    }
+  }
+  await collect().catch(unlessUnknown)
+  return events
+}

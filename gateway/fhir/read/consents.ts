@@ -1,0 +1,61 @@
+/** Serves the consents on the ledger as FHIR Consent. */
+import { storedConsents, type StoredConsent } from '../../../client/directives/stored.ts'
+import { equalBytes, fromHex } from '../../../primitives/bytes.ts'
+import type { Actor } from '../../../primitives/calls/directives.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { createTagDictionary } from '../../../privacy/tags.ts'
+import { isLedgerId } from '../ids.ts'
+import type { FhirJson } from '../json.ts'
+import { patientOfConsent } from './ledger.ts'
+import type { Reading } from './reading.ts'
+import { fromLedger, type Served } from './served.ts'
+
+/** The node refuses another institution's patient as it refuses an account that does not exist. */
+export function unlessUnknown(error: unknown): [] {
+  if (errorCode(error) === 'RPC_NOT_FOUND') return []
+  throw error
+}
+
+/** Exceptions would tell the grantee what is withheld, and other grantees whom the patient sees. */
+function isOnlyFor(
+  { terms: { rules } }: StoredConsent,
+  account: Uint8Array,
+  member: number,
+): boolean {
+  const isCaller = (actor: Actor): boolean =>
+    actor.kind === 'account'
+      ? equalBytes(actor.value, account)
+      : actor.kind === 'member' && actor.value === member
+  const { effect, actors } = rules[0]!
+  return rules.length === 1 && effect === 'permit' && actors.length > 0 && actors.every(isCaller)
+}
+
+/** Of this institution's patients. Without read-back, only the plain permits for the caller. */
+export async function consentsOf(reading: Reading, patient: Uint8Array): Promise<Served[]> {
+  const { context, caller } = reading
+  const { client, door, member } = context.institution
+  const at = { patient, member, account: client.signer(), tags: undefined }
+  const { readBack } = caller.grant.profile
+  const consents = (await storedConsents(client, at, context).catch(unlessUnknown)).filter(
+    (each) => readBack || isOnlyFor(each, caller.client.signer().id, member),
+  )
+  if (consents.length === 0) return []
+  const { consentAsFhir } = await import('../../../client/directives/documents.ts')
+  const tagKey = await door.tagKey(patient)
+  const tags = tagKey && createTagDictionary(tagKey)
+  return consents.map((consent) => {
+    const json = JSON.parse(consentAsFhir(consent, { patient, tags }).text) as FhirJson
+    const { id, version, changedAtMs } = consent
+    return fromLedger(json, { subject: patient, id, version, timeMs: changedAtMs })
+  })
+}
+
+export async function consentsNamed(reading: Reading, ids: readonly string[]): Promise<Served[]> {
+  const found: Served[] = []
+  for (const id of new Set(ids.filter(isLedgerId))) {
+    const patient = await patientOfConsent(reading.context, fromHex(id))
+    const all = patient === undefined ? [] : await consentsOf(reading, patient)
+    found.push(...all.filter((each) => each.id === id))
+  }
+  return found
+}

@@ -1,0 +1,101 @@
+/** Reads one resource: its newest version, an earlier one, or all of them. */
+import { fromHex } from '../../../primitives/bytes.ts'
+import { requireScope } from '../../auth/caller.ts'
+import { badRequest, notFound } from '../../refusal.ts'
+import { locate } from '../ids.ts'
+import type { FhirJson } from '../json.ts'
+import { PageRequest, urlOf } from '../search/bundle.ts'
+import { parseWantedRange } from '../search/matching.ts'
+import { allowOnly, parseCount } from '../search/query.ts'
+import { consentsNamed } from './consents.ts'
+import type { Reading } from './reading.ts'
+import { lastUpdatedOf, updatedMs, type Served } from './served.ts'
+
+/** Each version costs a decision. */
+export const HISTORY_COUNT = { default: 20, max: 100 } as const
+
+export const etagOf = ({ version }: Served): string => `W/"${version}"`
+
+/** Not linked. Version 0 is the newest. */
+async function unlinked(
+  reading: Reading,
+  type: string,
+  name: string,
+  version: number,
+): Promise<Served | undefined> {
+  const [consent] = type === 'Consent' ? await consentsNamed(reading, [name]) : []
+  if (consent !== undefined) return consent
+  const { id, subject } = await locate(reading.context, type, name)
+  const chart = reading.chart(subject)
+  let record = fromHex(id)
+  if (type === 'Patient') {
+    const [newest] = await chart.ofTypes([type])
+    if (newest === undefined) reading.requireComplete()
+    if (newest === undefined || [0, newest.version].includes(version)) return newest
+    record = newest.record
+  }
+  const served = await chart.version(record, version)
+  return served?.type === type ? served : undefined
+}
+
+/** Undefined both if it does not exist and if it is withheld. It checks no scope. */
+export async function readVersion(
+  reading: Reading,
+  type: string,
+  id: string,
+  version = 0,
+): Promise<Served | undefined> {
+  const served = await unlinked(reading, type, id, version)
+  if (served !== undefined) await reading.link([served])
+  return served
+}
+
+/** Newest first, without the versions that are withheld. Only a single page has a total. */
+export async function history(
+  reading: Reading,
+  type: string,
+  id: string,
+  params: URLSearchParams,
+): Promise<FhirJson> {
+  requireScope(reading.caller, type, 'r')
+  const request = new PageRequest(reading, `${type}/${id}/_history`, params)
+  const asked = request.params
+  allowOnly(asked, ['_count', '_since'])
+  const count = parseCount(asked.get('_count') ?? `${HISTORY_COUNT.default}`, HISTORY_COUNT.max)
+  const since = parseWantedRange(asked.get('_since') ?? '0001')
+  if (since === undefined)
+    throw badRequest('_since must be an instant, such as 2024-03-09T08:00:00Z')
+
+  const newest = await unlinked(reading, type, id, 0)
+  if (newest === undefined) throw notFound()
+  const first = Math.min(newest.version, Number(request.after?.[0] ?? Infinity) - 1)
+  const numbers = Array.from({ length: Math.min(count, first) }, (_, at) => first - at)
+  const chart = reading.chart(newest.subject)
+  const versions: Served[] = []
+  for (let at = 0; at < numbers.length; at += 10) {
+    const part = numbers
+      .slice(at, at + 10)
+      .map(async (each) => (each === newest.version ? newest : chart.version(newest.record, each)))
+    versions.push(...((await Promise.all(part)).filter((each) => each?.type === type) as Served[]))
+  }
+  const page = versions.filter((each) => (updatedMs(each) || Infinity) >= since.start)
+  await reading.link(page)
+  const entries = page.map((each) => ({
+    fullUrl: urlOf(reading, each),
+    resource: each.json,
+    request:
+      each.version === 1
+        ? { method: 'POST', url: type }
+        : { method: 'PUT', url: `${type}/${each.json['id'] as string}` },
+    response: {
+      status: each.version === 1 ? '201 Created' : '200 OK',
+      etag: etagOf(each),
+      lastModified: lastUpdatedOf(each),
+    },
+  }))
+  // The numbers of versions have no gaps, so the newest tells how many there are anyway.
+  const last = numbers.at(-1) ?? 1
+  const hasMore = last > 1 && page.length === versions.length
+  const total = request.after === undefined && !hasMore && count > 0 ? page.length : undefined
+  return request.bundle('history', entries, total, hasMore ? [last] : undefined)
+}

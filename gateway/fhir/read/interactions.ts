@@ -1,0 +1,203 @@
+/** The reading interactions, for HTTP routes, batches, conditional writes and exports alike. */
+import { requireScope, type Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { badRequest, notFound, refusalOf, type Refusal } from '../../refusal.ts'
+import { outcomeOfRefusal } from '../http.ts'
+import { isFhirId } from '../ids.ts'
+import type { FhirJson } from '../json.ts'
+import { subsetOf } from '../search/bundle.ts'
+import { findMatches, type FindOptions } from '../search/find.ts'
+import { matchPatient } from '../search/match.ts'
+import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from '../search/parameters.ts'
+import { allowOnly, parseQuery } from '../search/query.ts'
+import { searchset } from '../search/searchset.ts'
+import { everything, everythingOf, type EverythingOptions } from './everything.ts'
+import { history, readVersion } from './instance.ts'
+import { Reading } from './reading.ts'
+import type { Served } from './served.ts'
+
+export type { Served }
+
+/** Undefined both if it does not exist and if it is withheld. The caller checks the scope. */
+export function readResource(
+  context: GatewayContext,
+  caller: Caller,
+  type: string,
+  id: string,
+): Promise<Served | undefined> {
+  return readVersion(new Reading(context, caller), type, id)
+}
+
+/**
+ * All matches, in no order. A gap is a 503, so an empty list means that the caller can see none.
+ * The caller checks the scope. By default a patient's identifier is looked up here only.
+ */
+export async function findResources(
+  context: GatewayContext,
+  caller: Caller,
+  type: string,
+  query: URLSearchParams,
+  options: FindOptions = { isLocal: true },
+): Promise<readonly Served[]> {
+  const [reading, known] = [new Reading(context, caller), await parametersOf(type)]
+  const found = await findMatches(reading, parseQuery(type, query, known), known, options)
+  await reading.link(found)
+  reading.requireComplete()
+  return found
+}
+
+/**
+ * A chart and the directory resources that it cites, within the caller's scopes. Empty if it is
+ * withheld. `issues` says what is permitted but could not be read.
+ */
+export async function readEverything(
+  context: GatewayContext,
+  caller: Caller,
+  subject: Uint8Array,
+  options: EverythingOptions = {},
+): Promise<{ readonly resources: readonly Served[]; readonly issues: Reading['issues'] }> {
+  const reading = new Reading(context, caller)
+  const resources = (await everythingOf(reading, subject, options)) ?? []
+  return { resources, issues: reading.issues }
+}
+
+export interface Answer {
+  readonly resource: FhirJson
+  /** Set for a read, which has an ETag. */
+  readonly served?: Served
+}
+
+interface Asked {
+  readonly reading: Reading
+  readonly type: string
+  readonly id: string
+  /** The last part of the path: a version, or the type within a compartment. */
+  readonly last: string
+  readonly params: URLSearchParams
+  readonly body: FhirJson | undefined
+}
+
+export interface Interaction {
+  /** Its code in a CapabilityStatement, if it is no operation. */
+  readonly code?: string
+  readonly path: string
+  /** What a POST carries. Without it, there is only GET. */
+  readonly post?: 'form' | 'parameters'
+  readonly isPostOnly?: true
+  readonly except?: readonly string[]
+  readonly answer: (asked: Asked) => Promise<Answer>
+}
+
+async function read({ reading, type, id, params }: Asked, version = 0): Promise<Answer> {
+  requireScope(reading.caller, type, 'r')
+  allowOnly(params, ['_elements'])
+  const served = await readVersion(reading, type, id, version)
+  if (served === undefined) throw notFound()
+  const elements = params.get('_elements')?.split(',')
+  return { resource: elements ? subsetOf(served.json, elements) : served.json, served }
+}
+
+async function vread(asked: Asked): Promise<Answer> {
+  if (!/^[1-9]\d{0,8}$/.test(asked.last)) throw notFound()
+  return read(asked, Number(asked.last))
+}
+
+async function search({ reading, type, params }: Asked): Promise<Answer> {
+  return { resource: await searchset(reading, type, params) }
+}
+
+function searchCompartment(asked: Asked): Promise<Answer> {
+  const { id, last: type } = asked
+  if (!SERVED_TYPES.includes(type)) throw noInteraction()
+  const params = new URLSearchParams([
+    [type === 'Patient' ? '_id' : 'patient', id],
+    ...asked.params,
+  ])
+  return search({ ...asked, type, params })
+}
+
+/** The first that fits a path answers it. The routes and `metadata` come from this list. */
+export const INTERACTIONS: readonly Interaction[] = [
+  { code: 'search-type', path: ':type', answer: search },
+  { path: ':type/_search', post: 'form', answer: search },
+  {
+    path: 'Patient/$match',
+    post: 'parameters',
+    isPostOnly: true,
+    answer: async ({ reading, params, body }) => ({
+      resource: await matchPatient(reading, params, body),
+    }),
+  },
+  { code: 'read', path: ':type/:id', except: ['AuditEvent'], answer: (asked) => read(asked) },
+  { code: 'vread', path: ':type/:id/_history/:last', except: LEDGER_TYPES, answer: vread },
+  {
+    code: 'history-instance',
+    path: ':type/:id/_history',
+    except: LEDGER_TYPES,
+    answer: async ({ reading, type, id, params }) => ({
+      resource: await history(reading, type, id, params),
+    }),
+  },
+  {
+    path: 'Patient/:id/$everything',
+    post: 'parameters',
+    answer: async ({ reading, id, params }) => ({
+      resource: await everything(reading, id, params),
+    }),
+  },
+  { path: 'Patient/:id/:last', answer: searchCompartment },
+  { path: 'Patient/:id/:last/_search', post: 'form', answer: searchCompartment },
+]
+
+const noInteraction = (): Refusal =>
+  notFound('this server has no such interaction; see /fhir/metadata')
+
+function partsOf(path: string): string[] {
+  try {
+    return path.split('/').filter(Boolean).map(decodeURIComponent)
+  } catch {
+    throw badRequest('the path has a malformed escape')
+  }
+}
+
+/** `url` is relative to the base. `posted` is the body of a POST. Throws a `Refusal`. */
+export async function answer(
+  context: GatewayContext,
+  caller: Caller,
+  url: string,
+  posted?: { readonly params: URLSearchParams; readonly body?: FhirJson },
+): Promise<Answer> {
+  const [path = '', ...query] = url.split('?')
+  const parts = partsOf(path)
+  const params = new URLSearchParams([
+    ...new URLSearchParams(query.join('?')),
+    ...(posted?.params ?? []),
+  ])
+  const found = INTERACTIONS.find((each) => {
+    const steps = each.path.split('/')
+    const fits = (step: string, at: number): boolean =>
+      step === ':id' ? isFhirId(parts[at]!) : step.startsWith(':') || step === parts[at]
+    return steps.length === parts.length && steps.every(fits)
+  })
+  const [type = '', id = ''] = parts
+  const isAllowed = posted === undefined ? !found?.isPostOnly : found?.post !== undefined
+  if (!found || !isAllowed || !SERVED_TYPES.includes(type) || found.except?.includes(type))
+    throw noInteraction()
+  const last = parts[found.path.split('/').indexOf(':last')] ?? ''
+  const reading = new Reading(context, caller)
+  return found.answer({ reading, type, id, last, params, body: posted?.body })
+}
+
+/** For a GET entry of a batch. It never throws: a failure is an OperationOutcome. */
+export async function answerGet(
+  context: GatewayContext,
+  caller: Caller,
+  relativeUrl: string,
+): Promise<{ readonly status: number; readonly resource: object }> {
+  try {
+    return { status: 200, resource: (await answer(context, caller, relativeUrl)).resource }
+  } catch (error) {
+    const refusal = refusalOf(error, context.logger)
+    return { status: refusal.status, resource: outcomeOfRefusal(refusal) }
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * Facts about charts that every institution may have proven: where a record is, and when it was
+ * stored. A caller learns them only for records that the ledger has opened to that caller.
+ */
+import { getStateProof } from '../../../client/actions/get-state-proof.ts'
+import { getStateProofs } from '../../../client/actions/get-state-proofs.ts'
+import { concatBytes, toHex, u32Bytes } from '../../../primitives/bytes.ts'
+import { chartHead, chartRow, foldChart, historyOf } from '../../../primitives/calls/chart-log.ts'
+import {
+  visibleHeights,
+  type ChartHead,
+  type ChartRow,
+} from '../../../primitives/calls/chart-log.ts'
+import { consentTerms } from '../../../primitives/calls/consent.ts'
+import { directiveRow } from '../../../primitives/calls/directives.ts'
+import { secondHalf } from '../../../primitives/calls/pack-labels.ts'
+import { decode, fixedBytes, oneOf, struct, u32, u64 } from '../../../primitives/codec.ts'
+import { stateKeyOf } from '../../../primitives/state-key.ts'
+import type { GatewayContext } from '../../context.ts'
+
+/** Tables of the `charts` contract (contracts/charts/README.md). */
+const HEADS = Uint8Array.of(7, 1)
+const ROWS = Uint8Array.of(7, 2)
+const PREFIXES = Uint8Array.of(7, 6)
+/** Of the `consent` contract. */
+const DIRECTIVES = Uint8Array.of(3, 7)
+const grantRow = struct({
+  patient: fixedBytes(32),
+  state: oneOf('live', 'revoked'),
+  version: u32,
+  sinceHeight: u64,
+  sinceMs: u64,
+  terms: consentTerms,
+})
+const olderRecord = struct({ subject: fixedBytes(32), latest: u32, current: u32 })
+
+async function proven(context: GatewayContext, key: Uint8Array): Promise<Uint8Array | undefined> {
+  return (await getStateProof(context.institution.client, { key }, { signal: context.signal }))
+    .value
+}
+
+export async function subjectOfPrefix(
+  context: GatewayContext,
+  prefix: Uint8Array,
+): Promise<Uint8Array | undefined> {
+  const value = await proven(context, concatBytes(PREFIXES, prefix))
+  return value && decode(fixedBytes(32), value)
+}
+
+/** The id of a record that began in format 1 does not end in its chart's prefix. */
+export async function subjectOfRecord(
+  context: GatewayContext,
+  record: Uint8Array,
+): Promise<Uint8Array | undefined> {
+  const subject = await subjectOfPrefix(context, secondHalf(record))
+  if (subject !== undefined) return subject
+  const older = await proven(context, stateKeyOf({ kind: 'record', id: record }))
+  return older && decode(olderRecord, older).subject
+}
+
+export async function patientOfConsent(
+  context: GatewayContext,
+  id: Uint8Array,
+): Promise<Uint8Array | undefined> {
+  const [grant, directive] = await Promise.all([
+    proven(context, stateKeyOf({ kind: 'consent', id })),
+    proven(context, concatBytes(DIRECTIVES, id)),
+  ])
+  return grant
+    ? decode(grantRow, grant).patient
+    : directive && decode(directiveRow, directive).patient
+}
+
+export async function chartHeadOf(
+  context: GatewayContext,
+  subject: Uint8Array,
+): Promise<ChartHead | undefined> {
+  const value = await proven(context, concatBytes(HEADS, subject))
+  return value && decode(chartHead, value)
+}
+
+/** The block time at which a packed version became visible. Undefined if the log lacks it. */
+export type VersionTimes = (record: Uint8Array, version: number) => number | undefined
+
+export async function versionTimes(
+  context: GatewayContext,
+  subject: Uint8Array,
+): Promise<VersionTimes> {
+  const length = (await chartHeadOf(context, subject))?.revision ?? 0
+  const keys = Array.from({ length }, (_, at) => concatBytes(ROWS, subject, u32Bytes(at)))
+  const byKey = new Map<string, ChartRow>()
+  const keep = (key: Uint8Array, value: Uint8Array | undefined): void => {
+    if (value !== undefined) byKey.set(toHex(key), decode(chartRow, value))
+  }
+  await getStateProofs(context.institution.client, keys, keep, { signal: context.signal })
+  // A second node may be behind the first, and lack the last rows.
+  const end = keys.findIndex((key) => !byKey.has(toHex(key)))
+  const rows = keys.slice(0, end < 0 ? length : end).map((key) => byKey.get(toHex(key))!)
+  const chart = foldChart(subject, rows)
+  const timeAt = new Map(rows.map(({ height, timeMs }) => [height, Number(timeMs)]))
+  const times = visibleHeights(rows).map((height) => timeAt.get(height))
+  return (record, version) => {
+    const entry = historyOf(chart, record).find((each) => each.version === version)
+    return entry && times[entry.position]
+  }
+}

@@ -1,0 +1,62 @@
+/** The HTTP routes of the reading interactions. */
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
+import type { GatewayContext } from '../../context.ts'
+import { badRequest, Refusal } from '../../refusal.ts'
+import { authenticate, sendFhir } from '../http.ts'
+import { Aliases } from '../ids.ts'
+import { parseFhirJson } from '../json.ts'
+import { etagOf } from './instance.ts'
+import { answer, INTERACTIONS, type Interaction } from './interactions.ts'
+import { updatedMs } from './served.ts'
+
+const ALIAS_SWEEP_MS = 3_600_000
+
+function postedBy(
+  request: FastifyRequest,
+  kind: Interaction['post'],
+): Parameters<typeof answer>[3] {
+  const bytes = (request.body ?? Buffer.alloc(0)) as Buffer
+  if (bytes.length === 0) return { params: new URLSearchParams() }
+  if (kind === 'form') {
+    if (!/^application\/x-www-form-urlencoded/i.test(request.headers['content-type'] ?? ''))
+      throw new Refusal(415, 'GATEWAY_BAD_REQUEST', 'send application/x-www-form-urlencoded')
+    return { params: new URLSearchParams(bytes.toString()) }
+  }
+  const body = parseFhirJson(bytes)
+  if (body['resourceType'] !== 'Parameters') throw badRequest('the body must be a Parameters')
+  const params = new URLSearchParams()
+  for (const { name, resource, ...rest } of asList(body['parameter']).map(
+    (each) => asObject(each) ?? {},
+  )) {
+    if (name === 'resource' && resource !== undefined) continue
+    const [, value] = Object.entries(rest).find(([key]) => key.startsWith('value')) ?? []
+    if (asText(name) === undefined || !['string', 'number', 'boolean'].includes(typeof value))
+      throw badRequest('each parameter needs a name and a primitive value')
+    params.append(name as string, String(value))
+  }
+  return { params, body }
+}
+
+export function serveReads(app: FastifyInstance, context: GatewayContext): void {
+  context.every('aliases', ALIAS_SWEEP_MS, () => context.service(Aliases).dropErased())
+  for (const { path, post, isPostOnly } of INTERACTIONS) {
+    app.route({
+      method: [...(isPostOnly ? [] : ['GET']), ...(post ? ['POST'] : [])],
+      url: `/fhir/${path}`,
+      onRequest: async (request) => void (await authenticate(context, request)),
+      handler: async (request, reply) => {
+        const caller = await authenticate(context, request)
+        const posted = request.method === 'POST' ? postedBy(request, post) : undefined
+        const url = request.url.replace(/^.*?\/fhir\//, '')
+        const { resource, served } = await answer(context, caller, url, posted)
+        if (served !== undefined) {
+          const timeMs = updatedMs(served)
+          reply.header('etag', etagOf(served))
+          if (timeMs > 0) reply.header('last-modified', new Date(timeMs).toUTCString())
+        }
+        return sendFhir(reply, 200, resource)
+      },
+    })
+  }
+}

@@ -1,0 +1,91 @@
+/** Turns a stored record into the resource that the gateway serves. */
+import { documentOf } from '../../../client/charts/document.ts'
+import type { ChartResource } from '../../../client/charts/types.ts'
+import { asObject, asText } from '../../../interop/fhir/json.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { Refusal } from '../../refusal.ts'
+import { parseFhirJson, type FhirJson } from '../json.ts'
+import type { Target } from './references.ts'
+
+export interface Served {
+  readonly type: string
+  /** The id in hex. `json.id` is the alias, if this gateway has one. */
+  readonly id: string
+  readonly subject: Uint8Array
+  readonly record: Uint8Array
+  readonly version: number
+  readonly json: FhirJson
+  /** What the source called it. */
+  readonly target: Target
+  /** The clinical date, as its descriptor has it. */
+  readonly date: string | undefined
+}
+
+export type Stored = Pick<ChartResource, 'subject' | 'record' | 'version' | 'descriptor' | 'bytes'>
+
+function resourceIn(bytes: Uint8Array): FhirJson | undefined {
+  // Spares decoding a large file that is plainly no JSON.
+  if (!/^\s*(?:\{|$)/.test(Buffer.from(bytes.subarray(0, 16)).toString())) return undefined
+  try {
+    const json = parseFhirJson(bytes)
+    return /^[A-Z][A-Za-z]+$/.test(asText(json['resourceType']) ?? '') ? json : undefined
+  } catch (error) {
+    if (error instanceof Refusal) return undefined
+    throw error
+  }
+}
+
+/** The references are still as stored. Content that is not FHIR becomes a DocumentReference. */
+export function servedOf(stored: Stored, timeMs: number | undefined): Served {
+  const { subject, record, version, descriptor } = stored
+  const bytes = stored.bytes!
+  const found = resourceIn(bytes) ?? {
+    ...(JSON.parse(Buffer.concat(documentOf(descriptor, bytes)).toString()) as FhirJson),
+    subject: { reference: `Patient/${toHex(subject)}` },
+  }
+  const { resourceType, id: sourceId, meta, ...rest } = found as FhirJson
+  const type = resourceType as string
+  const id = toHex(type === 'Patient' ? subject : record)
+  const lastUpdated = timeMs === undefined ? {} : { lastUpdated: new Date(timeMs).toISOString() }
+  const json = {
+    resourceType,
+    id,
+    meta: { ...asObject(meta), versionId: String(version), ...lastUpdated },
+    ...rest,
+  }
+  const { fullUrl, date } = descriptor
+  const target = { type, id, sourceId: asText(sourceId), fullUrl, identifier: rest['identifier'] }
+  return { type, id, subject, record, version, json, target, date }
+}
+
+export const lastUpdatedOf = ({ json }: Pick<Served, 'json'>): string | undefined =>
+  asText(asObject(json['meta'])?.['lastUpdated'])
+
+/** 0 if it is not known. */
+export const updatedMs = (served: Served): number => Date.parse(lastUpdatedOf(served) ?? '') || 0
+
+/** A chart may hold several Patient records. Only the newest stands for the account. */
+export function withOnePatient(list: readonly Served[]): Served[] {
+  const [newest] = list
+    .filter(({ type }) => type === 'Patient')
+    .sort((a, b) => updatedMs(b) - updatedMs(a) || Buffer.compare(a.record, b.record))
+  return list.filter((each) => each.type !== 'Patient' || each === newest)
+}
+
+/** For a resource that the gateway builds from the ledger, and that is no record. */
+export function fromLedger(
+  built: FhirJson,
+  { subject, id: record, version, timeMs }: LedgerItem,
+): Served {
+  const [type, id] = [built['resourceType'] as string, toHex(record)]
+  const date = timeMs === undefined ? undefined : new Date(timeMs).toISOString()
+  const json = { ...built, id, meta: { versionId: String(version), lastUpdated: date } }
+  return { type, id, subject, record, version, json, target: { type, id }, date }
+}
+
+interface LedgerItem {
+  readonly subject: Uint8Array
+  readonly id: Uint8Array
+  readonly version: number
+  readonly timeMs: number | undefined
+}

@@ -1,0 +1,90 @@
+/** Builds the Bundles of searches, with their links and what they lack. */
+import { createHash } from 'node:crypto'
+import { asList, asObject } from '../../../interop/fhir/json.ts'
+import { badRequest } from '../../refusal.ts'
+import { baseUrlOf, outcomeOf } from '../http.ts'
+import type { FhirJson } from '../json.ts'
+import type { Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { openCursor, sealCursor, type SortKey } from './paging.ts'
+import { allowOnly } from './query.ts'
+
+const SUBSETTED = {
+  system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationValue',
+  code: 'SUBSETTED',
+}
+
+/** One page of a request to `path`. A link to the next page carries only a cursor. */
+export class PageRequest {
+  /** The parameters of the first request. */
+  readonly params: URLSearchParams
+  readonly after: SortKey | undefined
+  readonly #reading: Reading
+  readonly #url: string
+  readonly #self: string
+  readonly #audience: string
+
+  constructor(reading: Reading, path: string, params: URLSearchParams) {
+    const { context, caller } = reading
+    this.#reading = reading
+    this.#url = `${baseUrlOf(context)}/${path}`
+    this.#self = params.size === 0 ? this.#url : `${this.#url}?${params.toString()}`
+    this.#audience = JSON.stringify([caller.grant.profile.id, path])
+    const [cursor, ...more] = params.getAll('_cursor')
+    if (more.length > 0) throw badRequest('_cursor must appear once')
+    if (cursor !== undefined) allowOnly(params, ['_cursor'])
+    const position =
+      cursor === undefined ? undefined : openCursor(this.#key, this.#audience, cursor)
+    this.params = position === undefined ? params : new URLSearchParams(position.query)
+    this.after = position?.after
+  }
+
+  get #key(): Uint8Array {
+    return this.#reading.context.secret('cursors')
+  }
+
+  /** `entries` come from `entryOf`. */
+  bundle(type: string, entries: readonly object[], total?: number, next?: SortKey): FhirJson {
+    const link = [{ relation: 'self', url: this.#self }]
+    if (next !== undefined) {
+      const position = { query: this.params.toString(), after: next }
+      const cursor = sealCursor(this.#key, this.#audience, position)
+      link.push({ relation: 'next', url: `${this.#url}?_cursor=${cursor}` })
+    }
+    const { issues } = this.#reading
+    const entry = issues.length === 0 ? entries : [...entries, outcomeEntry(outcomeOf(issues))]
+    return { resourceType: 'Bundle', type, total, link, ...(entry.length > 0 && { entry }) }
+  }
+}
+
+/** Its URL depends only on its text, so that equal answers have equal bytes. */
+function outcomeEntry(resource: object): object {
+  const hex = createHash('sha256').update(JSON.stringify(resource)).digest('hex')
+  const fullUrl = hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*$/, 'urn:uuid:$1-$2-4$3-8$4-$5')
+  return { fullUrl, resource, search: { mode: 'outcome' } }
+}
+
+export const urlOf = ({ context }: Reading, { type, json }: Served): string =>
+  `${baseUrlOf(context)}/${type}/${json['id'] as string}`
+
+export const entryOf = (
+  reading: Reading,
+  served: Served,
+  search: object,
+  resource = served.json,
+): object => ({ fullUrl: urlOf(reading, served), resource, search })
+
+export const MATCH = { mode: 'match' }
+export const INCLUDE = { mode: 'include' }
+
+/** For `_elements`. A name also selects its choices: `value` keeps `valueQuantity`. */
+export function subsetOf(json: FhirJson, elements: readonly string[]): FhirJson {
+  const isKept = (key: string): boolean =>
+    ['resourceType', 'id', 'modifierExtension', 'implicitRules'].includes(key) ||
+    elements.some((name) => key.startsWith(name) && !/^[a-z]/.test(key.slice(name.length)))
+  const meta = asObject(json['meta'])
+  return {
+    ...Object.fromEntries(Object.entries(json).filter(([key]) => isKept(key))),
+    meta: { ...meta, tag: [...asList(meta?.['tag']), SUBSETTED] },
+  }
+}

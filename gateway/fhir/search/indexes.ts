@@ -1,0 +1,131 @@
+/** Finds patients by identifier, and records by code, without knowing their charts. */
+import { findPatient } from '../../../client/actions/find-patient.ts'
+import { searchPages } from '../../../client/actions/search.ts'
+import { toIdentity } from '../../../custodian/patient-identity.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { purposeCovers } from '../../../primitives/calls/purposes.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { badRequest, forbidden, Refusal } from '../../refusal.ts'
+import { askerOf, tooCostly } from '../read/chart.ts'
+import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { matchesToken, type Token } from './matching.ts'
+import { SEARCH_LIMITS } from './query.ts'
+
+type Failures = readonly { readonly name: string; readonly code: string }[]
+
+function noteFailures(reading: Reading, failed: Failures): void {
+  for (const { name, code } of failed)
+    reading.warn('incomplete', `results from ${name} are missing (${code})`)
+}
+
+/** These depend on the caller and the terms, never on a patient. */
+function refusalOfSearch(error: unknown): unknown {
+  switch (errorCode(error)) {
+    case 'CLIENT_SEARCH_FORBIDDEN':
+      return forbidden("the network's policy does not allow this search for this role and purpose")
+    case 'CLIENT_SEARCH_BUDGET_SPENT':
+      return new Refusal(429, 'GATEWAY_RATE_LIMITED', "today's search budget is spent")
+    case 'CLIENT_SEARCH_TOO_LARGE':
+      return tooCostly('the search has too many codes for the size of the indexes')
+    case 'SEARCH_TERM_INVALID':
+      return badRequest((error as Error).message)
+    default:
+      return error
+  }
+}
+
+/** The custodian knows all patients, so an account from here is only a place to ask the ledger. */
+async function ownAccounts({ context }: Reading, { system, code }: Token): Promise<Uint8Array[]> {
+  const { door } = context.institution
+  if (system) return door.findAccounts(toIdentity({ identifiers: [{ system, value: code! }] }))
+  return (await door.searchPatients(code!)).map(({ account }) => account)
+}
+
+async function otherAccounts(reading: Reading, { system, code }: Token): Promise<Uint8Array[]> {
+  const { context, caller } = reading
+  const { client, purpose, details } = askerOf(caller)
+  const hospitals = client.chain.periods
+    .at(-1)!
+    .set.voters.map(({ member }) => member)
+    .filter((member) => member !== context.institution.member)
+  if (!system || hospitals.length === 0 || !purposeCovers('TREAT', purpose)) return []
+  const asked = {
+    identifier: `${system}|${code}`,
+    purpose,
+    details,
+    hospitals: [...new Set(hospitals)],
+  }
+  try {
+    const { accounts, failed } = await findPatient(client, asked, { signal: context.signal })
+    noteFailures(reading, failed)
+    return accounts.map(({ subject }) => subject)
+  } catch (error) {
+    const refusal = refusalOfSearch(error)
+    if (!(refusal instanceof Refusal)) throw error
+    reading.warn('suppressed', `other institutions were not searched: ${refusal.message}`)
+    return []
+  }
+}
+
+/** The Patients that the caller may read and that show one of the identifiers. */
+export async function patientsWith(
+  reading: Reading,
+  identifiers: readonly Token[],
+  isLocal: boolean,
+): Promise<Served[]> {
+  if (identifiers.some(({ code }) => code === undefined))
+    throw badRequest("a patient's identifier needs a value")
+  const names: string[] = []
+  await forEachBounded(identifiers, 4, async (token) => {
+    const found = await Promise.all([
+      ownAccounts(reading, token),
+      isLocal ? [] : otherAccounts(reading, token),
+    ])
+    names.push(...found.flat().map((account) => `Patient/${toHex(account)}`))
+  })
+  // Otherwise an identifier in a withheld Patient record could be confirmed by guessing.
+  return (await reading.named(names)).filter(({ json }) =>
+    [json['identifier']].flat().some((own) => identifiers.some((each) => matchesToken(each, own))),
+  )
+}
+
+/** Through encrypted search. The index also matches ICD prefixes, so the caller filters again. */
+export async function recordsWith(
+  reading: Reading,
+  type: string,
+  codes: readonly Token[],
+): Promise<Served[]> {
+  if (codes.some(({ code }) => code === undefined))
+    throw badRequest('a search across patients needs a code, not only a system')
+  const { client, purpose, details } = askerOf(reading.caller)
+  const code = codes.map((each) =>
+    `${each.system ? `${each.system}|` : ''}${each.code}`.replaceAll('*', '\\*'),
+  )
+  const { hitsMax } = SEARCH_LIMITS
+  const asked = {
+    where: [{ type }, { code }],
+    purpose,
+    details,
+    descriptors: false,
+    limit: hitsMax,
+  }
+  const hits = []
+  try {
+    for await (const page of searchPages(client, asked, { signal: reading.context.signal })) {
+      noteFailures(reading, page.failed)
+      if (hits.push(...page.hits) > hitsMax)
+        throw tooCostly(`more than ${hitsMax} records have this code; search by patient`)
+    }
+  } catch (error) {
+    throw refusalOfSearch(error)
+  }
+  const found: Served[] = []
+  const byChart = [...groupBy(hits, ({ subject }) => toHex(subject)).values()]
+  await forEachBounded(byChart, CHARTS_AT_ONCE, async (list) => {
+    found.push(...(await reading.chart(list[0]!.subject).records(list.map(({ record }) => record))))
+  })
+  return found.filter((each) => each.type === type)
+}

@@ -1,0 +1,115 @@
+/** FHIR's rules for comparing tokens and dates (R4 §3.1.1.4). */
+import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
+
+/** An undefined part matches anything. An empty system matches only a value that has none. */
+export interface Token {
+  readonly system: string | undefined
+  readonly code: string | undefined
+}
+
+/** In ms; `end` is exclusive. */
+export interface Range {
+  readonly start: number
+  readonly end: number
+}
+
+/** Splits where no backslash escapes the separator, and keeps the escapes. */
+export function splitAt(text: string, separator: ',' | '|'): string[] {
+  const parts = ['']
+  for (const [piece] of text.matchAll(/\\?./gs)) {
+    if (piece === separator) parts.push('')
+    else parts[parts.length - 1] += piece
+  }
+  return parts
+}
+
+export const unescaped = (text: string): string => text.replaceAll(/\\([\\|,$])/g, '$1')
+
+export function parseToken(text: string): Token | undefined {
+  const parts = splitAt(text, '|').map(unescaped)
+  if (parts.length > 2 || parts.join('') === '') return undefined
+  return { system: parts.length === 2 ? parts[0] : undefined, code: parts.at(-1) || undefined }
+}
+
+/** Of a code, Coding, CodeableConcept or Identifier. A bare code has no system of its own. */
+export function tokensOf(value: unknown): Token[] {
+  if (typeof value === 'string') return [{ system: undefined, code: value }]
+  const { coding, system, code, value: identifier } = asObject(value) ?? {}
+  if (coding !== undefined) return asList(coding).flatMap(tokensOf)
+  const text = asText(code) ?? asText(identifier)
+  return text === undefined ? [] : [{ system: asText(system) ?? '', code: text }]
+}
+
+export const matchesToken = (wanted: Token, value: unknown): boolean =>
+  tokensOf(value).some(
+    ({ system, code }) =>
+      (wanted.code === undefined || wanted.code === code) &&
+      (wanted.system === undefined || system === undefined || wanted.system === system),
+  )
+
+const DATE =
+  /^(\d{4})(?:-(\d\d)(?:-(\d\d)(?:T([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d|60)(\.\d+)?)?(Z|[+-](?:0\d|1[0-4]):[0-5]\d)?)?)?)?$/
+
+/** The span that a date covers at its precision. Without a zone it is in UTC. */
+export function parseRange(text: string): Range | undefined {
+  const [, year, month, day, hour, minute, second, fraction, zone = 'Z'] = DATE.exec(text) ?? []
+  const date = `${year}-${month ?? '01'}-${day ?? '01'}`
+  const midnight = new Date(`${date}T00:00Z`)
+  // `Date` moves a day that does not exist into the next month.
+  if (Number.isNaN(midnight.getTime()) || !midnight.toISOString().startsWith(date)) return undefined
+  if (hour === undefined) {
+    const start = midnight.getTime()
+    if (day !== undefined) return { start, end: start + 86_400_000 }
+    return { start, end: midnight.setUTCMonth(midnight.getUTCMonth() + (month ? 1 : 12)) }
+  }
+  const digits = fraction?.slice(1, 4) ?? ''
+  const ms = Number(second ?? 0) * 1000 + Number(digits.padEnd(3, '0'))
+  const start = Date.parse(`${date}T${hour}:${minute}${zone}`) + ms
+  return { start, end: start + (second === undefined ? 60_000 : 10 ** (3 - digits.length)) }
+}
+
+/** Of a date, a Period, or the outer limits of a Timing. */
+export function rangeOf(value: unknown): Range | undefined {
+  if (typeof value === 'string') return parseRange(value)
+  const { start, end, event, repeat } = asObject(value) ?? {}
+  if (start !== undefined || end !== undefined) {
+    const [first, last] = [rangeOf(start), rangeOf(end)]
+    return (first ?? last) && { start: first?.start ?? -Infinity, end: last?.end ?? Infinity }
+  }
+  return [...asList(event), ...asList(asObject(repeat)?.['boundsPeriod'])]
+    .flatMap((each) => rangeOf(each) ?? [])
+    .reduce<Range | undefined>(
+      (a, b) => (a ? { start: Math.min(a.start, b.start), end: Math.max(a.end, b.end) } : b),
+      undefined,
+    )
+}
+
+type Comparison = (value: Range, wanted: Range) => boolean
+
+const within: Comparison = (value, wanted) => value.start >= wanted.start && value.end <= wanted.end
+
+export const DATE_PREFIXES: Readonly<Record<string, Comparison>> = {
+  eq: within,
+  ne: (value, wanted) => !within(value, wanted),
+  gt: (value, wanted) => value.end > wanted.end,
+  lt: (value, wanted) => value.start < wanted.start,
+  ge: (value, wanted) => value.end > wanted.end || within(value, wanted),
+  le: (value, wanted) => value.start < wanted.start || within(value, wanted),
+  sa: (value, wanted) => value.start >= wanted.end,
+  eb: (value, wanted) => value.end <= wanted.start,
+}
+
+/** A client that does not escape the `+` of a time zone sends a space. */
+export const parseWantedRange = (text: string): Range | undefined =>
+  parseRange(text.replace(' ', '+'))
+
+/** Undefined unless the text is a date, with or without a prefix. */
+export function dateTest(text: string): ((value: unknown) => boolean) | undefined {
+  const [, prefix = 'eq', date] = /^([a-z]{2})?(.*)$/s.exec(text)!
+  const [compare, wanted] = [DATE_PREFIXES[prefix], parseWantedRange(date!)]
+  if (compare === undefined || wanted === undefined) return undefined
+  return (value) => {
+    const range = rangeOf(value)
+    return range !== undefined && compare(range, wanted)
+  }
+}
