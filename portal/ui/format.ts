@@ -3,7 +3,12 @@ import { LOCALE, text } from '../text/common.ts'
 
 const DAY = new Intl.DateTimeFormat(LOCALE, { dateStyle: 'medium' })
 const TIME = new Intl.DateTimeFormat(LOCALE, { timeStyle: 'short' })
-const NUMBER = new Intl.NumberFormat(LOCALE, { maximumFractionDigits: 2 })
+/** A result of 0.004 must not become 0. */
+const NUMBER = new Intl.NumberFormat(LOCALE, {
+  maximumFractionDigits: 2,
+  maximumSignificantDigits: 2,
+  roundingPriority: 'morePrecision',
+})
 const LIST = new Intl.ListFormat(LOCALE)
 
 export const formatDate = (ms: number): string => DAY.format(ms)

@@ -1,0 +1,161 @@
+/** Puts every element of a resource into labelled words, whatever its type. */
+import { text } from '../text/chart.ts'
+import { attachmentOf, fileOf, type AttachedFile } from './files.ts'
+import { interpretationWords, statusWords } from './flags.ts'
+import { referenceWords, typeWords, type Item } from './items.ts'
+import { isObject, joined, listOf, lookUp, objectOf, textOf, textsAt, type Json } from './json.ts'
+import { narrativeText } from './narrative.ts'
+import { codesOf, conceptOrCode, humanize, resultWords, valueWords } from './values.ts'
+
+export interface Detail {
+  readonly label: string
+  readonly words: string
+  /** The record that it refers to. */
+  readonly target?: Item | undefined
+  readonly parts?: readonly Detail[]
+}
+
+export interface Details {
+  readonly facts: readonly Detail[]
+  readonly narrative: string
+  readonly files: readonly AttachedFile[]
+  /** Codes, identifiers and addresses, which only a professional needs. */
+  readonly codes: readonly Detail[]
+  /** The limits left something out. */
+  readonly isCut: boolean
+}
+
+const LIMITS = { depth: 12, values: 3000 } as const
+const SKIPPED = /^(?:id|meta|resourceType|implicitRules|fhir_comments)$/
+const TYPE_SUFFIX =
+  /(?<=[a-z])(?:CodeableConcept|Coding|Quantity|Reference|DateTime|Instant|Period|String|Boolean|Integer|Decimal|Money|Attachment|Address|Ratio)$/
+const TECHNICAL = /^(?:urn:|https?:\/\/)\S+$|^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i
+const CODED = /^(?:intent|criticality|gender|use|category|type|severity|priority|outcome|system)$/
+const REFERENCE = /^(?:id|extension|reference|type|identifier|display)$/
+
+function labelOf(key: string): string {
+  const name = key.replace(/^_/, '')
+  const plain = name.replace(TYPE_SUFFIX, '')
+  return lookUp(text.fields, name) ?? lookUp(text.fields, plain) ?? humanize(plain)
+}
+
+const isReference = (json: Json): boolean =>
+  typeof json['reference'] === 'string' ||
+  (('display' in json || isObject(json['identifier'])) &&
+    Object.keys(json).every((key) => REFERENCE.test(key)))
+
+const isAttachment = (key: string, json: Json): boolean =>
+  'contentType' in json || /(?:^a|A)ttachment$|^(?:presentedForm|photo)$/.test(key)
+
+class Reader {
+  readonly files: AttachedFile[] = []
+  readonly codes: Detail[] = []
+  isCut = false
+  readonly #item: Item
+  #values = 0
+
+  constructor(item: Item) {
+    this.#item = item
+  }
+
+  fields(json: Json, depth: number): Detail[] {
+    return Object.entries(json)
+      .filter(([key]) => !SKIPPED.test(key))
+      .flatMap(([key, value]) => listOf(value).flatMap((each) => this.#field(key, each, depth + 1)))
+  }
+
+  #field(key: string, value: unknown, depth: number, label = labelOf(key)): Detail[] {
+    if (depth > LIMITS.depth || ++this.#values > LIMITS.values) {
+      this.isCut = true
+      return []
+    }
+    const line = (words: string, parts: readonly Detail[] = []): Detail[] =>
+      words || parts.length > 0 ? [{ label, words, parts }] : []
+    if (Array.isArray(value)) return value.flatMap((each) => this.#field(key, each, depth + 1))
+    if (!isObject(value)) return line(this.#primitive(key, value, label))
+    if (/^(?:modifierE|e)xtension$/.test(key)) return this.#extension(key, value, depth)
+    if (typeof value['div'] === 'string') return line(narrativeText(value['div']))
+    if (/(?:^i|I)dentifier$/.test(key)) {
+      const words = joined([textOf(value['value']), textOf(value['system'])], ' · ')
+      this.codes.push({ label: conceptOrCode(value['type']) || label, words })
+      return []
+    }
+    if (isAttachment(key, value)) {
+      this.files.push(attachmentOf(value))
+      return []
+    }
+    if (isReference(value)) {
+      const target = this.#item.resolve(value)
+      const words = target?.title ?? referenceWords(this.#item, value)
+      return [{ label, words: words || text.notLoaded, target }]
+    }
+    for (const coding of listOf(value['coding'])) {
+      const words = joined([...textsAt(coding, 'code'), ...textsAt(coding, 'system')], ' · ')
+      if (words) this.codes.push({ label, words })
+    }
+    const extensions = { extension: value['extension'] }
+    const words = this.#simple(key, value)
+    if (words) return line(words, this.fields(extensions, depth))
+    if (key === 'component' && resultWords(value)) {
+      const { code, ...rest } = value
+      const others = Object.entries(rest).filter(([name]) => !name.startsWith('value'))
+      const parts = this.fields(Object.fromEntries(others), depth)
+      return [{ label: conceptOrCode(code) || label, words: resultWords(value), parts }]
+    }
+    const parts = this.fields(value, depth)
+    const type = textOf(value['resourceType'])
+    const [only] = parts
+    // "Who took part: Person: Dr Rao" says no more than "Who took part: Dr Rao".
+    if (parts.length === 1 && /^(?:individual|actor|text)$/.test(Object.keys(value).join()))
+      return [{ ...only!, label }]
+    return line(type && typeWords(type), parts)
+  }
+
+  #primitive(key: string, value: unknown, label: string): string {
+    if (typeof value !== 'string') return valueWords(value)
+    if (TECHNICAL.test(value)) {
+      this.codes.push({ label, words: value })
+      return ''
+    }
+    if (/(?:^s|S)tatus$/.test(key)) return statusWords(value)
+    return CODED.test(key) && /^[a-z-]+$/.test(value) ? humanize(value) : valueWords(value)
+  }
+
+  #simple(key: string, value: Json): string {
+    const [code = ''] = codesOf(value)
+    if (key === 'interpretation') return interpretationWords(value)
+    if (key === 'telecom') return joined([textOf(value['value']), textOf(value['use'])], ' · ')
+    const known =
+      key === 'class'
+        ? lookUp(text.codeWords, code)
+        : key.endsWith('Status') && lookUp(text.statuses, code)
+    if (known) return known
+    const { use, ...rest } = value
+    const words = valueWords(rest)
+    return words && textOf(use) ? `${words} (${textOf(use)})` : words
+  }
+
+  /** An extension is named by the end of its URL. */
+  #extension(key: string, { url, ...rest }: Json, depth: number): Detail[] {
+    const label = humanize(textOf(url).split(/[/:#]/).at(-1) ?? '') || labelOf(key)
+    const parts = Object.entries(rest).flatMap(([name, value]) =>
+      listOf(value).flatMap((each) => this.#field(name, each, depth + 1, label)),
+    )
+    if (key !== 'extension') return [{ label: labelOf(key), words: parts[0] ? '' : label, parts }]
+    return 'extension' in rest && parts.length > 0 ? [{ label, words: '', parts }] : parts
+  }
+}
+
+export function detailsOf(item: Item): Details {
+  const { json, resource, title } = item
+  const none = { facts: [], narrative: '', codes: [], isCut: false }
+  if (json === undefined) return { ...none, files: resource.bytes ? [fileOf(resource.bytes)] : [] }
+  if (json['resourceType'] === 'Binary') return { ...none, files: [attachmentOf(json)] }
+  const { text: written, ...rest } = json
+  const reader = new Reader(item)
+  const facts = reader
+    .fields(rest, 0)
+    .filter(({ label, words }) => label !== text.fields.code || words !== title)
+  const narrative = narrativeText(textOf(objectOf(written)['div']) || textOf(written))
+  return { facts, narrative, files: reader.files, codes: reader.codes, isCut: reader.isCut }
+}

@@ -1,0 +1,64 @@
+/** Narrows the records that are loaded. Nothing here asks the network. */
+import { text } from '../text/chart.ts'
+import type { Item, Kind } from './items.ts'
+import { textsAt } from './json.ts'
+
+export interface Filter {
+  readonly words: string
+  readonly kind: Kind | undefined
+  readonly member: number | undefined
+  /** `YYYY-MM-DD`, or ''. Both days are included. */
+  readonly since: string
+  readonly until: string
+}
+
+export const NO_FILTER: Filter = {
+  words: '',
+  kind: undefined,
+  member: undefined,
+  since: '',
+  until: '',
+}
+
+/** The words of a text, without case and accents. */
+export const foldedWords = (written: string): string[] =>
+  written
+    .normalize('NFKD')
+    .replaceAll(/[\u0300-\u036f'’]/g, '')
+    .toLowerCase()
+    .match(/[\p{L}\p{M}\p{N}]+/gu) ?? []
+
+const searchable = new WeakMap<Item, string>()
+
+function searchableText(item: Item): string {
+  if (!searchable.has(item)) {
+    const { title, value, type, kind, flags, resource, json } = item
+    const parts = [
+      [title, value, type, text.kinds[kind], resource.source.name],
+      flags.map(({ words }) => words),
+      resource.descriptor.codes.map(({ code, display = '' }) => `${code} ${display}`),
+      textsAt(json, 'note.text'),
+    ]
+    searchable.set(item, foldedWords(parts.flat().join(' ')).join(' '))
+  }
+  return searchable.get(item)!
+}
+
+/** A date such as `2020` is kept if any day of it is in the range. */
+function isWithin(date: string, { since, until }: Filter): boolean {
+  if (since === '' && until === '') return true
+  const day = /^\d{4}(?:-\d\d){0,2}/.exec(date)?.[0]
+  if (day === undefined) return false
+  return day >= since.slice(0, day.length) && (until === '' || day <= until)
+}
+
+export function applyFilter(items: readonly Item[], filter: Filter): Item[] {
+  const words = foldedWords(filter.words)
+  return items.filter(
+    (item) =>
+      (filter.kind === undefined || item.kind === filter.kind) &&
+      (filter.member === undefined || item.resource.source.member === filter.member) &&
+      isWithin(item.date, filter) &&
+      words.every((word) => searchableText(item).includes(word)),
+  )
+}

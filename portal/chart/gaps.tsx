@@ -1,0 +1,43 @@
+/** Says what a chart lacks. */
+import type { JSX } from 'preact'
+import type { ChartResource, MissingRecord } from 'stele'
+import { useNetwork } from '../app/session.ts'
+import { text } from '../text/chart.ts'
+import { joinWords } from '../ui/format.ts'
+import { Note } from '../ui/page.tsx'
+import { withPlaceNames } from './sources.ts'
+
+export interface ShownChart {
+  readonly resources: readonly ChartResource[]
+  readonly missing: readonly MissingRecord[]
+  /** The accounts that could not be read, by their hospital's name. */
+  readonly failed: readonly { readonly place: string; readonly code: string }[]
+  readonly loadedMs: number
+  /** That of break-glass. It goes into the download too. */
+  readonly caution?: string
+}
+
+const placesOf = (gaps: ShownChart['failed']): string =>
+  joinWords([...new Set(gaps.map(({ place }) => place))])
+
+export function Gaps({ chart }: { readonly chart: ShownChart }): JSX.Element | null {
+  const network = useNetwork()
+  if (chart.missing.length + chart.failed.length === 0) return null
+  const isRefused = ({ code }: { readonly code: string }): boolean =>
+    code === 'CLIENT_ACCESS_DENIED'
+  const records = withPlaceNames(network, chart.missing).map(({ source, code }) => ({
+    place: source.name,
+    code,
+  }))
+  const refused = [...chart.failed, ...records].filter(isRefused)
+  const failed = chart.failed.filter((each) => !isRefused(each))
+  const missing = records.filter((each) => !isRefused(each))
+  return (
+    <Note tone="warning">
+      <strong>{text.incomplete}</strong>
+      {refused.length > 0 && <p>{text.refusedAt(placesOf(refused))}</p>}
+      {failed.length > 0 && <p>{text.failedAt(placesOf(failed))}</p>}
+      {missing.length > 0 && <p>{text.missingAt(missing.length, placesOf(missing))}</p>}
+    </Note>
+  )
+}

@@ -1,0 +1,44 @@
+/** A chart of one result over time, with a choice of the result. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { text } from '../text/chart.ts'
+import { Select } from '../ui/form.tsx'
+import { LineChart } from '../ui/line-chart.tsx'
+import { Card } from '../ui/page.tsx'
+import { joined } from './json.ts'
+import type { Trend } from './trends.ts'
+import { dateWords, dayWords, numberWords } from './values.ts'
+
+const nameOf = ({ name, unit }: Trend): string => joined([name, unit && `(${unit})`])
+
+export function OverTime({ trends }: { readonly trends: readonly Trend[] }): JSX.Element | null {
+  const [chosen, choose] = useState<string>()
+  const trend = trends.find(({ key }) => key === chosen) ?? trends[0]
+  if (trend === undefined) return null
+  const { key, unit, series, range, items } = trend
+  const band = range && joined([text.between(numberWords(range[0]), numberWords(range[1])), unit])
+  return (
+    <Card title={text.overTime} lead={trends.length === 1 && nameOf(trend)}>
+      {trends.length > 1 && (
+        <Select
+          label={text.whichResult}
+          options={trends.map((each) => ({ value: each.key, label: nameOf(each) }))}
+          value={key}
+          onChange={choose}
+        />
+      )}
+      <p class="muted">
+        {joined([
+          text.latest(items[0]!.value, dateWords(items[0]!.date)),
+          band ? text.band(band) : '',
+        ])}
+      </p>
+      <LineChart
+        key={key}
+        label={text.chartOf(nameOf(trend))}
+        {...{ series, unit, range }}
+        formatWhen={dayWords}
+      />
+    </Card>
+  )
+}

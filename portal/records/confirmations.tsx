@@ -1,0 +1,66 @@
+/** One past erasure, and the hospitals that have carried it out. */
+import type { JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
+import { getErasureStatus, toHex } from 'stele'
+import type { Erasure, MemberConfirmation } from 'stele'
+import { useNetwork, type OwnAccount } from '../app/session.ts'
+import { text } from '../text/records.ts'
+import { formatMoment } from '../ui/format.ts'
+import { List, Row } from '../ui/list.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Badge } from '../ui/page.tsx'
+
+const POLL_MS = 3000
+
+function Confirmation({ node, custodian }: MemberConfirmation): JSX.Element {
+  if (node === 'unreachable') return <Badge tone="warning">{text.unreachable}</Badge>
+  if (node === 'pending' || custodian === 'pending') return <Badge>{text.notYet}</Badge>
+  return (
+    <Badge tone="good" icon="check">
+      {text.confirmed}
+    </Badge>
+  )
+}
+
+export function PastErasure(props: {
+  readonly own: OwnAccount
+  readonly erasure: Erasure
+}): JSX.Element {
+  const { own, erasure } = props
+  const network = useNetwork()
+  const status = useLoad(
+    (signal) => getErasureStatus(own.client, erasure.id, { signal }),
+    [toHex(erasure.id)],
+  )
+  useEffect(() => {
+    if (status.value?.complete !== false) return undefined
+    const timer = setTimeout(status.reload, POLL_MS)
+    return () => clearTimeout(timer)
+  }, [status.value])
+  const place = network.institution(own.member).name
+  return (
+    <Row
+      icon="trash"
+      title={erasure.all ? text.pastAll(place) : text.pastSome(erasure.records.length, place)}
+      detail={formatMoment(erasure.timeMs)}
+    >
+      <Loaded load={status}>
+        {({ by, complete, members }) => (
+          <>
+            {by === 'custodian' && <p>{text.byHospital}</p>}
+            <p role="status">{complete ? text.allConfirmed : text.waiting}</p>
+            <List>
+              {members.map((each) => (
+                <Row
+                  key={each.member}
+                  title={network.institution(each.member).name}
+                  aside={<Confirmation {...each} />}
+                />
+              ))}
+            </List>
+          </>
+        )}
+      </Loaded>
+    </Row>
+  )
+}

@@ -1,0 +1,94 @@
+/** The patient's chart, from all their hospitals. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { eraseRecords, toHex } from 'stele'
+import { useNetwork, useSession } from '../app/session.ts'
+import type { Item } from '../chart/items.ts'
+import { ChartViewer } from '../chart/viewer.tsx'
+import { text as chartText } from '../text/chart.ts'
+import { text } from '../text/records.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { joinWords } from '../ui/format.ts'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Note, Page } from '../ui/page.tsx'
+import { ConfirmErasure } from './confirm.tsx'
+import { forgetChart, forgetRecord, ownChart } from './own-chart.ts'
+
+export default function Records(): JSX.Element {
+  const [network, session] = [useNetwork(), useSession()]
+  const load = useLoad(() => ownChart(network, session), [session])
+  const refreshing = useChange()
+  const [doomed, setDoomed] = useState<Item>()
+  const [hasErased, setErased] = useState(false)
+  const chart = load.value
+  if (chart === undefined) {
+    return (
+      <Page title={text.title}>
+        <Loaded load={load} label={text.opening}>
+          {() => null}
+        </Loaded>
+      </Page>
+    )
+  }
+
+  const refresh = (): Promise<boolean> =>
+    refreshing.run(async () => {
+      setErased(false)
+      forgetChart(session)
+      await ownChart(network, session)
+      load.reload()
+    })
+  async function erase({ resource }: Item): Promise<void> {
+    const { client } = session.patientAccounts.find(
+      ({ account }) => toHex(account.id) === toHex(resource.subject),
+    )!
+    await eraseRecords(client, [resource.record])
+    forgetRecord(session, resource)
+    setErased(true)
+    load.reload()
+  }
+  const placesOf = (members: readonly number[]): string =>
+    joinWords(members.map((member) => network.institution(member).name))
+  return (
+    <>
+      <ChartViewer
+        title={text.title}
+        tabTitle={text.title}
+        lead={text.lead(placesOf(session.patientAccounts.map(({ member }) => member)))}
+        chart={chart}
+        actions={
+          <Button busy={refreshing.isPending} onClick={refresh}>
+            {chartText.refresh}
+          </Button>
+        }
+        recordActions={(item) => (
+          <Button kind="danger" icon="trash" onClick={() => setDoomed(item)}>
+            {text.eraseRecord}
+          </Button>
+        )}
+      >
+        <ChangeStatus change={refreshing} pending={chartText.refreshing} />
+        {hasErased && (
+          <div role="alert">
+            <Note tone="good">
+              <p>{text.recordDone}</p>
+              <Button to="/erase">{text.seeConfirmations}</Button>
+            </Note>
+          </div>
+        )}
+        {chart.erased.length > 0 && <Note>{text.erasedAt(placesOf(chart.erased))}</Note>}
+      </ChartViewer>
+      {doomed && (
+        <ConfirmErasure
+          title={text.recordQuestion}
+          erase={() => erase(doomed)}
+          onClose={() => setDoomed(undefined)}
+        >
+          <p class="written">{text.recordWarning(doomed.title, doomed.resource.source.name)}</p>
+          <p>{text.recordLimits}</p>
+        </ConfirmErasure>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,18 @@
+/** A patient's records, and their erasure. */
+import { isPatient, type Route } from '../app/router.ts'
+import { text } from '../text/chart-menu.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/records',
+    isFor: isPatient,
+    menu: { label: text.records, icon: 'record', order: 20 },
+    load: () => import('./records.tsx'),
+  },
+  {
+    path: '/erase',
+    isFor: isPatient,
+    menu: { label: text.erase, icon: 'trash', order: 70 },
+    load: () => import('./erase.tsx'),
+  },
+]
