@@ -1,0 +1,128 @@
+/** Declares an emergency: which patient, why, and a confirmation. */
+import type { JSX } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { findPatient } from 'stele'
+import type { FoundPatient } from 'stele'
+import { parseEmergencyCard } from 'stele/emergency'
+import { navigate } from '../app/router.ts'
+import { useNetwork, useSession } from '../app/session.ts'
+import { withPlaceNames } from '../chart/sources.ts'
+import { text } from '../text/clinician.ts'
+import { text as common } from '../text/common.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { Dialog } from '../ui/dialog.tsx'
+import { Choice, Field, Form } from '../ui/form.tsx'
+import { Card, Note, Page } from '../ui/page.tsx'
+import { UserError } from '../ui/states.tsx'
+import { emergencyTarget, openEmergency } from './emergency.ts'
+import { SearchGaps, useIdentifier } from './fields.tsx'
+import { accountOf, MyEmergencies } from './my-emergencies.tsx'
+import { explain } from './problems.ts'
+import { personWords, placesOf, REASON_MAX, type Target } from './target.ts'
+
+type Way = 'chosen' | 'card' | 'number'
+type Found = Target & Partial<Pick<FoundPatient, 'failed'>>
+
+export default function BreakGlass(): JSX.Element {
+  const [network, session] = [useNetwork(), useSession()]
+  const { client } = session.staff!
+  const chosen = emergencyTarget.use()
+  const [way, setWay] = useState<Way>(chosen ? 'chosen' : 'card')
+  // The next emergency must not start with this patient.
+  useEffect(() => () => emergencyTarget.set(undefined), [])
+  const [card, setCard] = useState('')
+  const identifier = useIdentifier()
+  const [reason, setReason] = useState('')
+  const [found, setFound] = useState<Found>()
+  const finding = useChange()
+
+  async function find(): Promise<Found> {
+    if (!/[\p{L}\p{N}]/u.test(reason)) throw new UserError(text.whyNeeded)
+    if (way === 'chosen') return chosen!
+    if (way === 'card') {
+      const { accounts } = parseEmergencyCard(card, client.chain.id)
+      return { accounts: await Promise.all(accounts.map((id) => accountOf(network, client, id))) }
+    }
+    const details = { ...session.details, reason }
+    const input = { identifier: identifier.value(), emergency: true, details }
+    const { accounts, failed } = await findPatient(client, input)
+    if (accounts.length > 0) return { accounts: withPlaceNames(network, accounts), failed }
+    const unsearched = placesOf(
+      failed.map(({ member }) => ({ source: network.institution(member) })),
+    )
+    throw new UserError(unsearched ? text.notSearched(unsearched) : text.nobodyInEmergency)
+  }
+  const ways = [
+    ...(chosen ? [{ value: 'chosen' as const, ...wordsOf(chosen) }] : []),
+    { value: 'card' as const, label: text.byCard },
+    { value: 'number' as const, label: text.byNumber },
+  ]
+  function reopen(target: Target): void {
+    emergencyTarget.set(target)
+    setWay('chosen')
+    document.querySelector<HTMLElement>('main textarea')?.focus()
+  }
+  return (
+    <Page title={text.breakGlass} lead={text.breakGlassLead}>
+      <Card>
+        <Form onSubmit={() => finding.run(() => find().then(setFound, explain))}>
+          <Choice<Way> label={text.which} options={ways} value={way} onChange={setWay} />
+          {way === 'card' && (
+            <Field label={text.card} hint={text.cardHint} value={card} onInput={setCard} />
+          )}
+          {way === 'number' && identifier.fields}
+          <Field
+            type="multiline"
+            label={text.why}
+            hint={text.reasonHint}
+            maxLength={REASON_MAX}
+            value={reason}
+            onInput={setReason}
+          />
+          <ChangeStatus change={finding} pending={text.lookingUp} />
+          <Button kind="primary" submit busy={finding.isPending}>
+            {text.next}
+          </Button>
+        </Form>
+      </Card>
+      <MyEmergencies onReopen={reopen} />
+      {found && <Confirm found={found} reason={reason} onClose={() => setFound(undefined)} />}
+    </Page>
+  )
+}
+
+function wordsOf({ note, accounts }: Target): { label: string; hint?: string } {
+  const places = placesOf(accounts)
+  return note ? { label: personWords(note), hint: places } : { label: text.patientAt(places) }
+}
+
+function Confirm(props: {
+  readonly found: Found
+  readonly reason: string
+  readonly onClose: () => void
+}): JSX.Element {
+  const { found, reason, onClose } = props
+  const session = useSession()
+  const opening = useChange()
+  async function open(): Promise<void> {
+    await openEmergency(session, { target: found, reason }, 'summary')
+    navigate('/break-glass/chart')
+  }
+  return (
+    <Dialog title={text.confirmTitle} onClose={onClose}>
+      <p>{text.confirmPlaces(placesOf(found.accounts))}</p>
+      <SearchGaps failed={found.failed ?? []} unindexed={[]} />
+      <Note tone="warning">{text.told}</Note>
+      <ChangeStatus change={opening} pending={text.declaring} />
+      <div class="actions">
+        <Button busy={opening.isPending} onClick={onClose}>
+          {common.cancel}
+        </Button>
+        <Button kind="danger" busy={opening.isPending} onClick={() => opening.run(open)}>
+          {text.confirm}
+        </Button>
+      </div>
+    </Dialog>
+  )
+}

@@ -1,0 +1,125 @@
+/** Asks why a chart is opened, and then shows it, or why it is closed. */
+import type { JSX } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { navigate, usePath } from '../app/router.ts'
+import { useSession } from '../app/session.ts'
+import { text as chartText } from '../text/chart.ts'
+import { text } from '../text/clinician.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { Form } from '../ui/form.tsx'
+import { List, Row } from '../ui/list.tsx'
+import { Card, Note, Page } from '../ui/page.tsx'
+import { emergencyTarget } from './emergency.ts'
+import { UseFields } from './fields.tsx'
+import { openChart, readChosen, resetChart, type OpenChart } from './open-chart.ts'
+import { PatientChart } from './patient-chart.tsx'
+import { isClinician } from './roles.ts'
+import { personWords, placesOf, type Target, type Use } from './target.ts'
+
+type Props = OpenChart & { readonly back: string }
+
+export default function Chart(): JSX.Element | null {
+  const open = openChart.use()
+  const [back] = useState(usePath().replace(/\/chart$/, ''))
+  useEffect(() => {
+    if (open === undefined) navigate(back, { replace: true })
+  }, [open])
+  if (open === undefined) return null
+  if (open.state === 'chosen') return <Purpose {...open} back={back} />
+  return open.state === 'open' ? <Opened {...open} back={back} /> : <Closed {...open} back={back} />
+}
+
+function Patient({ target }: { readonly target: Target }): JSX.Element {
+  const places = text.recordsAt(placesOf(target.accounts))
+  return (
+    <List>
+      <Row
+        icon="person"
+        title={target.note ? personWords(target.note) : places}
+        detail={target.note && places}
+      />
+    </List>
+  )
+}
+
+function Purpose({ target, use: given, back }: Props): JSX.Element {
+  const session = useSession()
+  const [use, setUse] = useState<Use>(given ?? { purpose: 'TREAT', reason: '' })
+  const opening = useChange()
+  return (
+    <Page title={text.openTitle} lead={text.openLead} back={back}>
+      <Card>
+        <Patient target={target} />
+        <Form onSubmit={() => opening.run(() => readChosen(session, use))}>
+          <UseFields use={use} onChange={setUse} />
+          <ChangeStatus change={opening} pending={text.opening} />
+          <Button kind="primary" submit busy={opening.isPending}>
+            {text.open}
+          </Button>
+        </Form>
+      </Card>
+    </Page>
+  )
+}
+
+function Opened(props: Props): JSX.Element {
+  const { target, chart, use, ended = [], isChanged, isUnfollowed, back } = props
+  const session = useSession()
+  const refreshing = useChange()
+  const actions = (
+    <>
+      <Button
+        busy={refreshing.isPending}
+        onClick={() => refreshing.run(() => readChosen(session, use!))}
+      >
+        {chartText.refresh}
+      </Button>
+      <Button kind="quiet" onClick={() => resetChart()}>
+        {text.closeChart}
+      </Button>
+    </>
+  )
+  const notices = (
+    <div role="status" class="status stack">
+      {ended.length > 0 && <Note tone="warning">{text.endedAt(placesOf(ended))}</Note>}
+      {isChanged && <Note>{text.changed}</Note>}
+      {isUnfollowed && <Note tone="warning">{text.notFollowing}</Note>}
+    </div>
+  )
+  return (
+    <PatientChart chart={chart!} {...{ target, back, actions, notices }}>
+      <ChangeStatus change={refreshing} pending={chartText.refreshing} />
+      <p class="muted">
+        {text.openedFor(text.purposes[use!.purpose])}{' '}
+        {target.hits ? text.onlyHits : text.mayBePartial}
+      </p>
+    </PatientChart>
+  )
+}
+
+function Closed({ target, state, use, back }: Props): JSX.Element {
+  const isRefused = state === 'refused'
+  const treats = isClinician(useSession())
+  return (
+    <Page title={isRefused ? text.refusedTitle : text.endedTitle} back={back}>
+      <Card>
+        <Patient target={target} />
+        <Note tone="warning">{isRefused ? text.refused : text.ended}</Note>
+        {treats && (
+          <div class="actions">
+            <Button kind="primary" to="/ask">
+              {text.ask}
+            </Button>
+            <Button onClick={() => resetChart({ target, use, state: 'chosen' })}>
+              {text.tryAgain}
+            </Button>
+            <Button icon="emergency" to="/break-glass" onClick={() => emergencyTarget.set(target)}>
+              {text.emergencyAccess}
+            </Button>
+          </div>
+        )}
+      </Card>
+    </Page>
+  )
+}

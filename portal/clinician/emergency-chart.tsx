@@ -1,0 +1,76 @@
+/** What break-glass has opened, with its caution, its countdown and the second step. */
+import type { JSX } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { navigate } from '../app/router.ts'
+import { useSession } from '../app/session.ts'
+import { text } from '../text/clinician.ts'
+import { text as common } from '../text/common.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { Dialog } from '../ui/dialog.tsx'
+import { Note, Page } from '../ui/page.tsx'
+import { Countdown } from './countdown.tsx'
+import { closeEmergency, emergency, openEmergency, type Emergency } from './emergency.ts'
+import { PatientChart } from './patient-chart.tsx'
+
+const BACK = '/break-glass'
+
+export default function EmergencyChart(): JSX.Element | null {
+  const open = emergency.use()
+  useEffect(() => {
+    if (open === undefined) navigate(BACK, { replace: true })
+  }, [open])
+  if (open !== 'over') return open ? <Opened open={open} /> : null
+  return (
+    <Page title={text.overTitle} back={BACK}>
+      <Note tone="warning">{text.over}</Note>
+    </Page>
+  )
+}
+
+function Opened({ open }: { readonly open: Emergency }): JSX.Element {
+  const { target, chart, untilMs, isFull, isUnchecked } = open
+  const session = useSession()
+  const [isAsking, setAsking] = useState(false)
+  const extending = useChange()
+  async function extend(): Promise<void> {
+    if (await extending.run(() => openEmergency(session, open, 'full'))) setAsking(false)
+  }
+  const notices = (
+    <Note tone="warning">
+      <p class="actions">
+        <strong>{isFull ? text.fullChart : text.summary}</strong>
+        <Countdown untilMs={untilMs} />
+      </p>
+      <p>{chart.caution}</p>
+      {isUnchecked && <p>{text.notChecked}</p>}
+    </Note>
+  )
+  const actions = (
+    <>
+      {!isFull && <Button onClick={() => setAsking(true)}>{text.extend}</Button>}
+      <Button kind="quiet" onClick={() => closeEmergency()}>
+        {text.closeChart}
+      </Button>
+    </>
+  )
+  return (
+    <>
+      <PatientChart back={BACK} {...{ target, chart, actions, notices }} />
+      {isAsking && (
+        <Dialog title={text.extendTitle} onClose={() => setAsking(false)}>
+          <p>{text.extendTold}</p>
+          <ChangeStatus change={extending} pending={text.opening} />
+          <div class="actions">
+            <Button busy={extending.isPending} onClick={() => setAsking(false)}>
+              {common.cancel}
+            </Button>
+            <Button kind="danger" busy={extending.isPending} onClick={extend}>
+              {text.extend}
+            </Button>
+          </div>
+        </Dialog>
+      )}
+    </>
+  )
+}

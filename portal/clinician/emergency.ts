@@ -1,0 +1,88 @@
+/** The chart that break-glass has opened. It leaves memory when its time is over, on any screen. */
+import { toHex } from 'stele'
+import type { Client } from 'stele'
+import { breakGlass, extendBreakGlass, listEmergencies } from 'stele/emergency'
+import { errorCode } from 'stele/portal'
+import type { Session } from '../app/session.ts'
+import type { ShownChart } from '../chart/gaps.tsx'
+import { memory } from '../chart/memory.ts'
+import { text } from '../text/clinician.ts'
+import { UserError } from '../ui/states.tsx'
+import { explain } from './problems.ts'
+import { shownOf, type Target } from './target.ts'
+
+export interface Emergency {
+  readonly target: Target
+  readonly reason: string
+  /** In hex, one for each account. */
+  readonly ids: readonly string[]
+  /** When the first of them ends. */
+  readonly untilMs: number
+  readonly isFull: boolean
+  readonly chart: ShownChart
+  readonly isUnchecked?: boolean
+}
+
+export const emergency = memory<Emergency | 'over' | undefined>(undefined)
+/** A patient who was chosen on another screen. */
+export const emergencyTarget = memory<Target | undefined>(undefined)
+
+const [TICK_MS, REVIEW_POLL_MS] = [1000, 15_000]
+let timers: ReturnType<typeof setInterval>[] = []
+
+export function closeEmergency(next?: 'over'): void {
+  for (const timer of timers.splice(0)) clearInterval(timer)
+  emergency.set(next)
+}
+
+export async function openEmergency(
+  session: Session,
+  { target, reason }: Pick<Emergency, 'target' | 'reason'>,
+  step: 'summary' | 'full',
+): Promise<void> {
+  const { client } = session.staff!
+  const subjects = target.accounts.map(({ subject }) => subject)
+  const input = { subjects, details: { ...session.details, reason } }
+  const found = await (step === 'full' ? extendBreakGlass : breakGlass)(client, input).catch(
+    (error: unknown) => {
+      if (errorCode(error) === 'CLIENT_ACCESS_DENIED') throw new UserError(text.emergencyDenied)
+      return explain(error)
+    },
+  )
+  const { emergencies, caution } = found
+  closeEmergency()
+  emergency.set({
+    target,
+    reason,
+    ids: emergencies.map(({ id }) => toHex(id)),
+    untilMs: Math.min(...emergencies.map(({ untilMs }) => untilMs)),
+    isFull: emergencies.every(({ full }) => full),
+    chart: { ...shownOf(target, found), caution },
+  })
+  // One long timer would run late after the device has slept.
+  timers = [
+    setInterval(() => endIfOver(client), TICK_MS),
+    setInterval(() => void checkReviews(client), REVIEW_POLL_MS),
+  ]
+}
+
+function endIfOver(client: Client): void {
+  const open = emergency.get()
+  if (typeof open === 'object' && client.nowMs() >= open.untilMs) closeEmergency('over')
+}
+
+/** An officer who finds it unjustified ends the access early. */
+async function checkReviews(client: Client): Promise<void> {
+  const list = await listEmergencies(client).catch((error: unknown) => {
+    if (errorCode(error) === undefined) throw error
+  })
+  const open = emergency.get()
+  if (typeof open !== 'object') return
+  const isEnded = list?.emergencies.some(
+    ({ id, reviews }) =>
+      open.ids.includes(toHex(id)) && reviews.some(({ outcome }) => outcome === 'unjustified'),
+  )
+  const isUnchecked = list === undefined || list.unread.length > 0
+  if (isEnded === true) closeEmergency('over')
+  else if (isUnchecked !== (open.isUnchecked === true)) emergency.set({ ...open, isUnchecked })
+}

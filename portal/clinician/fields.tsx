@@ -1,0 +1,87 @@
+/** Fields and notes that several of the clinician's forms share. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import type { SearchResult } from 'stele'
+import { useNetwork } from '../app/session.ts'
+import { withPlaceNames } from '../chart/sources.ts'
+import { text } from '../text/clinician.ts'
+import { Field, Select, type Option } from '../ui/form.tsx'
+import { Note } from '../ui/page.tsx'
+import { UserError } from '../ui/states.tsx'
+import { placesOf, REASON_MAX, type Use } from './target.ts'
+
+const SAMPLE_SYSTEM = 'urn:example:mrn'
+
+export const optionsOf = <K extends string>(table: Readonly<Record<K, string>>): Option<K>[] =>
+  Object.entries<string>(table).map(([value, label]) => ({ value: value as K, label }))
+
+export function ReasonField(props: {
+  readonly value: string
+  readonly onInput: (reason: string) => void
+}): JSX.Element {
+  return <Field label={text.reason} hint={text.reasonHint} maxLength={REASON_MAX} {...props} />
+}
+
+export function UseFields(props: {
+  readonly use: Use
+  readonly onChange: (use: Use) => void
+}): JSX.Element {
+  const { use, onChange } = props
+  return (
+    <>
+      <Select
+        label={text.purpose}
+        options={optionsOf(text.purposes)}
+        value={use.purpose}
+        onChange={(purpose) => onChange({ ...use, purpose })}
+      />
+      <ReasonField value={use.reason} onInput={(reason) => onChange({ ...use, reason })} />
+    </>
+  )
+}
+
+/** The fields of an identifier. `value` gives `system|value`, or throws what is missing. */
+export function useIdentifier(): { readonly fields: JSX.Element; value(): string } {
+  const hasSamples = useNetwork().settings.hasSamples === true
+  const options = [
+    ...(hasSamples ? [{ value: SAMPLE_SYSTEM, label: text.sampleSystem }] : []),
+    ...optionsOf(text.systems),
+    { value: '', label: text.otherSystem },
+  ]
+  const [known, setKnown] = useState<string>(options[0]!.value)
+  const [other, setOther] = useState('')
+  const [number, setNumber] = useState('')
+  const fields = (
+    <>
+      <Select label={text.numberKind} options={options} value={known} onChange={setKnown} />
+      {known === '' && (
+        <Field label={text.system} hint={text.systemHint} value={other} onInput={setOther} />
+      )}
+      <Field label={text.number} value={number} onInput={setNumber} maxLength={200} />
+    </>
+  )
+  function value(): string {
+    const system = known || other.trim().replace(/^(?=\d+(?:\.\d+)+$)/, 'urn:oid:')
+    if (system === '' || number.trim() === '') throw new UserError(text.numberNeeded)
+    return `${system}|${number.trim()}`
+  }
+  return { fields, value }
+}
+
+export function SearchGaps(props: Pick<SearchResult, 'failed' | 'unindexed'>): JSX.Element {
+  const network = useNetwork()
+  const [failed, unindexed] = [props.failed, props.unindexed].map((list) =>
+    placesOf(
+      withPlaceNames(
+        network,
+        list.map((source) => ({ source })),
+      ),
+    ),
+  )
+  return (
+    <>
+      {failed && <Note tone="warning">{text.notSearched(failed)}</Note>}
+      {unindexed && <p class="muted">{text.unindexed(unindexed)}</p>}
+    </>
+  )
+}

@@ -1,0 +1,76 @@
+/** The emergencies that this clinician has open. */
+import type { JSX } from 'preact'
+import { toHex } from 'stele'
+import type { Client } from 'stele'
+import { listEmergencies } from 'stele/emergency'
+import { provenStanding } from 'stele/portal'
+import { navigate } from '../app/router.ts'
+import type { Network } from '../app/network.ts'
+import { useNetwork, useSession } from '../app/session.ts'
+import { text } from '../text/clinician.ts'
+import { formatMoment } from '../ui/format.ts'
+import { List, Row } from '../ui/list.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Card, Note } from '../ui/page.tsx'
+import { Empty, UserError } from '../ui/states.tsx'
+import { Countdown } from './countdown.tsx'
+import { emergency } from './emergency.ts'
+import type { PatientAccount, Target } from './target.ts'
+
+export async function accountOf(
+  network: Network,
+  client: Client,
+  subject: Uint8Array,
+): Promise<PatientAccount> {
+  const standing = await provenStanding(client, subject)
+  if (standing?.kind !== 'patient') throw new UserError(text.problems.PATIENT_UNKNOWN)
+  return { subject, source: network.institution(standing.member) }
+}
+
+async function listOpen(network: Network, client: Client) {
+  const { emergencies, unread } = await listEmergencies(client)
+  const own = emergencies.filter(
+    ({ clinician, untilMs }) =>
+      toHex(clinician) === toHex(client.signer().id) && untilMs > client.nowMs(),
+  )
+  const open = await Promise.all(
+    own.map(async (each) => ({ ...each, ...(await accountOf(network, client, each.subject)) })),
+  )
+  return { open: open.toReversed(), isIncomplete: unread.length > 0 }
+}
+
+export function MyEmergencies(props: { readonly onReopen: (target: Target) => void }): JSX.Element {
+  const network = useNetwork()
+  const { client } = useSession().staff!
+  const current = emergency.use()
+  const list = useLoad(() => listOpen(network, client), [client, current === 'over'])
+  const isLoaded = (id: Uint8Array): boolean =>
+    typeof current === 'object' && current.ids.includes(toHex(id))
+  return (
+    <Card title={text.mine}>
+      <Loaded load={list}>
+        {({ open, isIncomplete }) => (
+          <>
+            {isIncomplete && <Note tone="warning">{text.listIncomplete}</Note>}
+            {open.length === 0 && <Empty icon="shield" title={text.noneOpen} />}
+            <List>
+              {open.map(({ id, subject, source, sinceMs, untilMs }) => (
+                <Row
+                  key={toHex(id)}
+                  title={text.patientAt(source.name)}
+                  detail={text.declaredAt(formatMoment(sinceMs))}
+                  aside={<Countdown untilMs={untilMs} />}
+                  onClick={() =>
+                    isLoaded(id)
+                      ? navigate('/break-glass/chart')
+                      : props.onReopen({ accounts: [{ subject, source }] })
+                  }
+                />
+              ))}
+            </List>
+          </>
+        )}
+      </Loaded>
+    </Card>
+  )
+}

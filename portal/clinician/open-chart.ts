@@ -1,0 +1,100 @@
+/**
+ * The one chart that a clinician has open. It is followed also while another screen shows, so that
+ * it leaves memory as soon as the consent ends.
+ */
+import { fetchHits, readMergedChart, toHex, watchChart } from 'stele'
+import type { MergedChart } from 'stele'
+import { errorCode } from 'stele/portal'
+import { navigate } from '../app/router.ts'
+import type { Session } from '../app/session.ts'
+import type { ShownChart } from '../chart/gaps.tsx'
+import { memory } from '../chart/memory.ts'
+import { forgetHits } from './hits.ts'
+import { explain } from './problems.ts'
+import { isOf, shownOf, type PatientAccount, type Target, type Use } from './target.ts'
+
+export interface OpenChart {
+  readonly target: Target
+  readonly state: 'chosen' | 'open' | 'refused' | 'ended'
+  readonly use?: Use | undefined
+  readonly chart?: ShownChart
+  /** The accounts whose consent ended while the chart was open. */
+  readonly ended?: readonly PatientAccount[]
+  readonly isChanged?: boolean
+  readonly isUnfollowed?: boolean
+}
+
+export const openChart = memory<OpenChart | undefined>(undefined)
+let following = new AbortController()
+
+export function resetChart(next?: OpenChart): void {
+  following.abort()
+  following = new AbortController()
+  openChart.set(next)
+}
+
+const idsOf = ({ accounts }: Target): string => accounts.map(({ subject }) => toHex(subject)).join()
+
+/** Goes to the chart, below the path `from`. One that is open already is not read again. */
+export function choosePatient(from: string, target: Target, use?: Use): void {
+  const { state, target: before } = openChart.get() ?? {}
+  const isSame = before && idsOf(before) === idsOf(target) && !before.hits && !target.hits
+  if (state !== 'open' || !isSame) resetChart({ target, use, state: 'chosen' })
+  navigate(`${from}/chart`)
+}
+
+async function read(session: Session, { accounts, hits }: Target, use: Use): Promise<MergedChart> {
+  const { client } = session.staff!
+  const asked = { purpose: use.purpose, details: { ...session.details, reason: use.reason } }
+  if (hits !== undefined) return { ...(await fetchHits(client, { ...asked, hits })), failed: [] }
+  const subjects = accounts.map(({ subject }) => ({ subject }))
+  return readMergedChart(client, { ...asked, accounts: subjects })
+}
+
+/** Reads the chosen chart, or reads it again. */
+export async function readChosen(session: Session, use: Use): Promise<void> {
+  const { target, state } = openChart.get()!
+  const { signal } = following
+  const found = await read(session, target, use).catch((error: unknown) =>
+    errorCode(error) === 'CLIENT_ACCESS_DENIED' ? undefined : explain(error),
+  )
+  // Meanwhile the clinician chose another patient, or a consent ended.
+  if (signal.aborted) return
+  const isDenied = ({ code }: { readonly code: string }): boolean => code === 'CLIENT_ACCESS_DENIED'
+  if (!found || (target.hits && found.resources.length === 0 && found.missing.every(isDenied)))
+    return resetChart({ target: bare(target), use, state: state === 'open' ? 'ended' : 'refused' })
+  resetChart({ target, use, state: 'open', chart: shownOf(target, found) })
+  const isRead = ({ subject }: PatientAccount): boolean =>
+    target.hits ? found.resources.some(isOf(subject)) : !found.failed.some(isOf(subject))
+  const accounts = target.accounts.filter(isRead)
+  for (const account of accounts) follow(session, account, accounts.length, use)
+}
+
+/** Hits name diagnoses, so they go with the access. */
+const bare = ({ accounts, note }: Target): Target => ({ accounts, note })
+
+function follow(session: Session, account: PatientAccount, all: number, { purpose }: Use): void {
+  const { signal } = following
+  const update = (change: Partial<OpenChart>): void => {
+    if (!signal.aborted) openChart.set({ ...openChart.get()!, ...change })
+  }
+  function onError(error: unknown): void {
+    if (signal.aborted) return
+    if (errorCode(error) !== 'CHART_NOT_PERMITTED') return update({ isUnfollowed: true })
+    forgetHits(account.subject)
+    const { target, use, chart, ended = [] } = openChart.get()!
+    if (ended.length + 1 === all) return resetChart({ target: bare(target), use, state: 'ended' })
+    const isKept = (each: { readonly subject: Uint8Array }): boolean => !isOf(account.subject)(each)
+    update({
+      ended: [...ended, account],
+      target: { ...target, ...(target.hits && { hits: target.hits.filter(isKept) }) },
+      chart: { ...chart!, resources: chart!.resources.filter(isKept) },
+    })
+  }
+  const handlers = { onEvent: () => update({ isChanged: true }), onError }
+  watchChart(session.staff!.client, { subject: account.subject, purpose }, handlers)
+    .then((watch) =>
+      signal.aborted ? watch.close() : signal.addEventListener('abort', () => void watch.close()),
+    )
+    .catch(onError)
+}

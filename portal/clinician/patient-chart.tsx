@@ -1,0 +1,88 @@
+/** A chart under the name that it gives itself. Accounts that disagree on that are shown apart. */
+import type { ComponentChildren, JSX } from 'preact'
+import { useMemo, useState } from 'preact/hooks'
+import { identityConflictOf } from 'stele/portal'
+import type { ShownChart } from '../chart/gaps.tsx'
+import { keyOf } from '../chart/items.ts'
+import { joined } from '../chart/json.ts'
+import { differsFrom, peopleIn, type Person } from '../chart/people.ts'
+import { ChartViewer } from '../chart/viewer.tsx'
+import { text } from '../text/clinician.ts'
+import { Choice } from '../ui/form.tsx'
+import { Note } from '../ui/page.tsx'
+import { bornWords, personWords, placesOf, type Target } from './target.ts'
+
+export function PatientChart(props: {
+  readonly target: Target
+  readonly chart: ShownChart
+  readonly back: string
+  readonly actions: ComponentChildren
+  readonly notices: ComponentChildren
+  readonly children?: ComponentChildren
+}): JSX.Element {
+  const { target, chart, back, actions, notices, children } = props
+  const { resources } = chart
+  const { people, isApart, accounts } = useMemo(() => {
+    const present = new Set(resources.map(({ subject }) => keyOf(subject)))
+    return {
+      people: peopleIn(resources),
+      isApart: identityConflictOf(resources) !== null,
+      accounts: target.accounts
+        .map((each) => ({ ...each, key: keyOf(each.subject) }))
+        .filter(({ key }) => present.has(key)),
+    }
+  }, [resources])
+  const [chosen, choose] = useState<string>()
+  const only = isApart ? (accounts.find(({ key }) => key === chosen) ?? accounts[0]) : undefined
+  const shown = useMemo(() => {
+    if (only === undefined) return chart
+    return { ...chart, resources: resources.filter(({ subject }) => keyOf(subject) === only.key) }
+  }, [chart, only])
+
+  const personAt = (key: string): Person | undefined =>
+    people.find(({ account }) => account === key)
+  const person = only ? personAt(only.key) : (people.find(({ name }) => name) ?? people[0])
+  const unnamed = accounts.filter(({ key }) => !personAt(key)?.name)
+  const { note, hits } = target
+  const warnings = (
+    <>
+      {isApart && <Note tone="danger">{text.conflict}</Note>}
+      {note && people.some((each) => differsFrom(each, note)) && (
+        <Note tone="danger">{text.noteDiffers(personWords(note))}</Note>
+      )}
+      {!hits && unnamed.length > 0 && (
+        <Note tone="warning">
+          {people.length > 0 ? text.noIdentityAt(placesOf(unnamed)) : text.noIdentity}
+        </Note>
+      )}
+      {notices}
+    </>
+  )
+  const places = placesOf(only ? [only] : accounts)
+  const given = !person && note?.name ? text.givenName(note.name) : ''
+  return (
+    <ChartViewer
+      title={person?.name || text.chart}
+      tabTitle={text.chart}
+      lead={joined([given, bornWords(person?.birthDate), places], ' · ')}
+      owner={person ? personWords(person) : given || places}
+      chart={shown}
+      notices={warnings}
+      {...{ back, actions }}
+    >
+      {only && (
+        <Choice
+          label={text.whoseRecords}
+          options={accounts.map(({ key, source }) => ({
+            value: key,
+            label: personWords(personAt(key)),
+            hint: source.name,
+          }))}
+          value={only.key}
+          onChange={choose}
+        />
+      )}
+      {children}
+    </ChartViewer>
+  )
+}

@@ -1,0 +1,96 @@
+/** The people who share their records with this clinician. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { listPatients, toHex } from 'stele'
+import type { ListedPatient } from 'stele'
+import { useNetwork, useSession } from '../app/session.ts'
+import { foldedWords } from '../chart/filter.ts'
+import { joined } from '../chart/json.ts'
+import { withPlaceNames } from '../chart/sources.ts'
+import { dayWords } from '../chart/values.ts'
+import { text } from '../text/clinician.ts'
+import { Button } from '../ui/button.tsx'
+import { Field } from '../ui/form.tsx'
+import { List, Row } from '../ui/list.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Card, Note, Page } from '../ui/page.tsx'
+import { Empty } from '../ui/states.tsx'
+import { choosePatient } from './open-chart.ts'
+import { bornWords, placesOf } from './target.ts'
+
+const PAGE = 50
+
+export default function Patients(): JSX.Element {
+  const { client } = useSession().staff!
+  const list = useLoad((signal) => listPatients(client, { signal }), [client])
+  return (
+    <Page title={text.patients} lead={text.patientsLead}>
+      <Loaded load={list}>
+        {({ patients, unreadable }) => (
+          <>
+            {unreadable > 0 && <Note tone="warning">{text.unreadable(unreadable)}</Note>}
+            <Card>
+              {patients.length > 0 ? (
+                <PatientList patients={patients} />
+              ) : (
+                <Empty icon="people" title={text.noPatients}>
+                  <Button to="/ask">{text.ask}</Button>
+                </Empty>
+              )}
+            </Card>
+          </>
+        )}
+      </Loaded>
+      <div class="actions">
+        <p class="muted">{text.notListed}</p>
+        <Button to="/find">{text.find}</Button>
+      </div>
+    </Page>
+  )
+}
+
+function PatientList({ patients }: { readonly patients: readonly ListedPatient[] }): JSX.Element {
+  const [query, setQuery] = useState('')
+  const [shown, setShown] = useState(PAGE)
+  const words = foldedWords(query)
+  const matching = patients.filter(({ name, birthDate }) => {
+    const own = foldedWords(`${name} ${birthDate} ${bornWords(birthDate)}`)
+    return words.every((word) => own.some((each) => each.startsWith(word)))
+  })
+  return (
+    <>
+      <Field type="search" label={text.filter} value={query} onInput={setQuery} />
+      {matching.length === 0 && <Empty icon="search" title={text.noMatch} />}
+      <List>
+        {matching.slice(0, shown).map((patient) => (
+          <PatientRow key={toHex(patient.accounts[0]!.subject)} {...patient} />
+        ))}
+      </List>
+      {matching.length > shown && (
+        <Button onClick={() => setShown(shown + PAGE)}>{text.showMore}</Button>
+      )}
+      <p class="muted">{text.unverified}</p>
+    </>
+  )
+}
+
+function PatientRow(patient: ListedPatient): JSX.Element {
+  const { name, birthDate, unconfirmed } = patient
+  const accounts = withPlaceNames(useNetwork(), patient.accounts)
+  // A consent ends at the first instant after its last day.
+  const lastDay = Math.max(...accounts.map(({ until }) => until)) - 1
+  const detail = [
+    bornWords(birthDate),
+    placesOf(accounts),
+    text.sharedUntil(dayWords(lastDay)),
+    unconfirmed > 0 ? text.unconfirmed(unconfirmed) : '',
+  ]
+  return (
+    <Row
+      avatar={name}
+      title={<bdi>{name || text.noName}</bdi>}
+      detail={joined(detail, ' · ')}
+      onClick={() => choosePatient('/patients', { accounts, note: { name, birthDate } })}
+    />
+  )
+}

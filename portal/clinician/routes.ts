@@ -1,0 +1,35 @@
+/** The screens of clinicians. A researcher gets only the search, and what it finds. */
+import type { Route } from '../app/router.ts'
+import { text } from '../text/chart-menu.ts'
+import { isClinician, maySearch } from './roles.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/patients',
+    isFor: isClinician,
+    menu: { label: text.patients, icon: 'people', order: 100 },
+    load: () => import('./patients.tsx'),
+  },
+  {
+    path: '/find',
+    isFor: isClinician,
+    menu: { label: text.find, icon: 'person', order: 110 },
+    load: () => import('./find.tsx'),
+  },
+  {
+    path: '/search',
+    isFor: maySearch,
+    menu: { label: text.search, icon: 'search', order: 115 },
+    load: () => import('./search.tsx'),
+  },
+  {
+    path: '/break-glass',
+    isFor: isClinician,
+    menu: { label: text.breakGlass, icon: 'emergency', order: 130 },
+    load: () => import('./break-glass.tsx'),
+  },
+  { path: '/patients/chart', isFor: isClinician, load: () => import('./chart.tsx') },
+  { path: '/find/chart', isFor: isClinician, load: () => import('./chart.tsx') },
+  { path: '/search/chart', isFor: maySearch, load: () => import('./chart.tsx') },
+  { path: '/break-glass/chart', isFor: isClinician, load: () => import('./emergency-chart.tsx') },
+]

@@ -1,0 +1,51 @@
+/** The patient whose chart a clinician asks for. */
+import { toHex } from 'stele'
+import type { ChartSource, ListedPatient, MergedChart, SearchHit } from 'stele'
+import type { ShownChart } from '../chart/gaps.tsx'
+import { joined } from '../chart/json.ts'
+import { dateWords } from '../chart/values.ts'
+import { text } from '../text/clinician.ts'
+import { joinWords } from '../ui/format.ts'
+
+export interface PatientAccount {
+  readonly subject: Uint8Array
+  readonly source: ChartSource
+}
+
+export interface Target {
+  readonly accounts: readonly PatientAccount[]
+  /** What the patient wrote in their note. Nobody has verified it. */
+  readonly note?: Pick<ListedPatient, 'name' | 'birthDate'> | undefined
+  /** Only these records are wanted. */
+  readonly hits?: readonly SearchHit[]
+}
+
+export interface Use {
+  readonly purpose: keyof typeof text.purposes
+  readonly reason: string
+}
+
+export const REASON_MAX = 500
+
+export const isOf =
+  (subject: Uint8Array) =>
+  (other: { readonly subject: Uint8Array }): boolean =>
+    toHex(other.subject) === toHex(subject)
+
+export const placesOf = (accounts: readonly Pick<PatientAccount, 'source'>[]): string =>
+  joinWords([...new Set(accounts.map(({ source }) => source.name))])
+
+export const bornWords = (birthDate = ''): string => birthDate && text.born(dateWords(birthDate))
+export const personWords = (person?: Target['note']): string =>
+  joined([person?.name || text.noName, bornWords(person?.birthDate)], ' · ')
+
+export function shownOf(
+  { accounts }: Target,
+  { resources, missing, failed }: Pick<MergedChart, 'resources' | 'missing' | 'failed'>,
+): ShownChart {
+  const unread = failed.map(({ subject, error }) => ({
+    place: accounts.find(isOf(subject))!.source.name,
+    code: error.code,
+  }))
+  return { resources, missing, failed: unread, loadedMs: Date.now() }
+}

@@ -1,0 +1,356 @@
+// The chart for patients and clinicians, search, break-glass and erasure, on a real network.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { labellerOf } from '../../cli/support/import-options.ts'
+import {
+  emergencyCardText,
+  listEmergencyReviews,
+  reviewEmergency,
+} from '../../client/emergency/index.ts'
+import {
+  grantConsentEverywhere,
+  listErasures,
+  revokeConsentEverywhere,
+} from '../../client/index.ts'
+import { withImportPlan } from '../../institution/fhir-import-plan.ts'
+import { importFhir } from '../../institution/fhir-import.ts'
+import { checkScreen, goTo, signInAs, startBrowser } from '../helpers/browser.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+const SCRIPT = '<script>window.ran = 1</script>'
+const IMAGE = '<img src="x" onerror="window.ran = 1"/>'
+const SVG = `<svg xmlns="http://www.w3.org/2000/svg" onload="window.ran = 1">${SCRIPT}</svg>`
+const NAME = `Letter ${SCRIPT}${IMAGE}`
+
+const HOSTILE = {
+  resourceType: 'DocumentReference',
+  id: `letter-${Date.now()}`,
+  status: 'current',
+  description: NAME,
+  date: new Date().toISOString(),
+  text: {
+    status: 'generated',
+    div: `<div xmlns="http://www.w3.org/1999/xhtml"><p>Narrative ${SCRIPT}${IMAGE}</p></div>`,
+  },
+  content: [
+    {
+      attachment: {
+        contentType: 'text/html',
+        title: `Page ${IMAGE}`,
+        data: btoa(`<p>Body ${SCRIPT}${IMAGE}</p>`),
+      },
+    },
+    { attachment: { contentType: 'image/svg+xml', data: btoa(SVG) } },
+  ],
+}
+const potassium = (at) => ({
+  resourceType: 'Observation',
+  id: `potassium-${at}`,
+  status: 'final',
+  code: { coding: [{ system: 'http://loinc.org', code: '2823-3', display: 'Potassium' }] },
+  effectiveDateTime: new Date(Date.UTC(2023, 0, 1 + at)).toISOString(),
+  valueQuantity: { value: 3.4 + (at % 20) / 10, unit: 'mmol/L' },
+  referenceRange: [{ low: { value: 3.5 }, high: { value: 5.1 } }],
+})
+
+const button = (page, name) => page.getByRole('button', { name })
+const heading = (page, name) => page.getByRole('heading', { name, exact: true })
+const card = (page, name) => page.locator('section', { has: heading(page, name) })
+const shown = (page) => page.locator('main').innerText()
+const seen = (page, text) => page.getByText(text).first().waitFor()
+
+async function checkHostile(t, page) {
+  await button(page, NAME).first().click()
+  await heading(page, NAME).waitFor()
+  const text = await shown(page)
+  for (const part of [
+    `Narrative ${SCRIPT}${IMAGE}`,
+    `Page ${IMAGE}`,
+    `Body ${SCRIPT}${IMAGE}`,
+    SVG,
+  ])
+    t.ok(text.includes(part), `shown as text: ${part.slice(0, 20)}`)
+  t.equal(await page.locator('main').locator('script, img, iframe, object, [onload]').count(), 0)
+  t.equal(await page.evaluate(() => window.ran), undefined)
+  t.notMatch(`${page.url()} ${await page.title()}`, /Letter|Silva/)
+}
+
+t.test('records', LONG, async (t) => {
+  const { chain, gateway, institution, person } = await startSampleNetwork(t)
+  const openDevice = await startBrowser(t)
+  const [ana, ben, rao, weber] = await Promise.all(['ana', 'ben', 'rao', 'weber'].map(person))
+  const folder = t.testdir()
+  async function store(subject, ...resources) {
+    const file = join(folder, 'bundle.json')
+    const entry = resources.map((resource) => ({ resource }))
+    writeFileSync(file, JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry }))
+    const source = { system: 'urn:stele:importer', value: 'test' }
+    await withImportPlan([file], { labeller: await labellerOf({}) }, (plan) =>
+      importFhir(institution(1), plan, { subject, source }),
+    )
+  }
+  async function open(name, member, path) {
+    const page = await openDevice(gateway(member).portal)
+    await signInAs(page, name)
+    await goTo(page, path)
+    return page
+  }
+  await store(ana.id, HOSTILE)
+  await store(ben.id, ...Array.from({ length: 300 }, (_, at) => potassium(at)))
+  const patient = await open('Ana Silva', 1, '/records')
+  const doctor = await open('Dr Rao', 2, '/patients')
+
+  await t.test(
+    'a patient reads, filters and downloads the chart of two hospitals',
+    LONG,
+    async (t) => {
+      await heading(patient, 'Allergies').waitFor()
+      t.match(
+        await card(patient, 'Allergies').innerText(),
+        /Allergy to penicillin\s+High risk\s+City Hospital/,
+      )
+      t.match(
+        await card(patient, 'Conditions').innerText(),
+        /Acute bronchitis\n[^]*?St Brigid Hospital/,
+      )
+      await patient
+        .getByLabel('Which result')
+        .selectOption({ label: 'Hemoglobin [Mass/volume] in Blood (g/dL)' })
+      await checkScreen(t, patient, 'records')
+      await patient.getByText('Show as a table').click()
+      await patient.locator('tbody tr').first().waitFor()
+      t.equal(
+        await patient.locator('tbody tr').count(),
+        4,
+        'three results of one hospital, and one of the other',
+      )
+
+      const [saved] = await Promise.all([
+        patient.waitForEvent('download'),
+        button(patient, 'Download all records').click(),
+      ])
+      const { resourceType, entry } = JSON.parse(readFileSync(await saved.path(), 'utf8'))
+      t.equal(resourceType, 'Bundle')
+      t.equal(entry.filter(({ resource }) => resource.resourceType === 'Patient').length, 2)
+      await seen(patient, `${entry.length} records`)
+
+      await button(patient, 'Naproxen').first().click()
+      await button(patient, 'Osteoarthritis of knee').waitFor()
+      await checkScreen(t, patient, 'record')
+      await patient.goBack()
+      await checkHostile(t, patient)
+      await checkScreen(t, patient, 'record-with-files')
+
+      const requests = () => patient.sent.filter((each) => each.includes('chart_entries')).length
+      const before = requests()
+      await goTo(patient, '/erase')
+      await heading(patient, 'What goes').waitFor()
+      await goTo(patient, '/records')
+      await heading(patient, 'Allergies').waitFor()
+      t.ok(before > 0)
+      t.equal(requests(), before, 'coming back does not read the chart again')
+    },
+  )
+
+  await t.test(
+    'a clinician reads under a consent, and loses the chart with it',
+    LONG,
+    async (t) => {
+      await seen(doctor, 'Nobody shares records with you yet')
+      const choices = { grantee: { account: rao.id }, purposes: ['TREAT'], days: 30 }
+      await grantConsentEverywhere(ana.client, ana.wallet, choices, {
+        holder: { name: 'Eva Silva', birthDate: '1984-06-02' },
+      })
+
+      await goTo(doctor, '/find')
+      await doctor.getByLabel('Patient’s number').fill('mrn 1001')
+      await button(doctor, 'Look up').click()
+      await button(doctor, 'Records at City Hospital').waitFor()
+      await checkScreen(t, doctor, 'find')
+
+      await goTo(doctor, '/search')
+      await doctor.getByLabel('Code', { exact: true }).fill('718*')
+      await button(doctor, 'Search').click()
+      await seen(doctor, 'takes no wildcard')
+      await doctor.getByLabel('Common codes').selectOption({ label: 'Haemoglobin' })
+      await button(doctor, 'Search').click()
+      await heading(doctor, '4 records of 1 patient').waitFor()
+      await checkScreen(t, doctor, 'search')
+      await button(doctor, 'Open these records').click()
+      await heading(doctor, 'Open the chart').waitFor()
+      await button(doctor, 'Open').click()
+      t.equal(
+        await card(doctor, 'Test results')
+          .innerText()
+          .then((text) => text.match(/g\/dL/g).length),
+        4,
+      )
+
+      await goTo(doctor, '/patients')
+      await button(doctor, 'Eva Silva').waitFor()
+      await checkScreen(t, doctor, 'patients')
+      await button(doctor, 'Eva Silva').click()
+      await doctor.getByLabel('Reason').fill('follow-up')
+      await checkScreen(t, doctor, 'purpose')
+      await button(doctor, 'Open').click()
+      await heading(doctor, 'Ana Silva').waitFor()
+      t.match(await shown(doctor), 'The patient gave you “Eva Silva')
+      t.notMatch(await shown(doctor), 'immunodeficiency', 'a sensitive record is not shared')
+      await checkHostile(t, doctor)
+      await button(doctor, 'Back').click()
+
+      await doctor.getByText('Filter by kind').click()
+      await doctor.getByLabel('Kind', { exact: true }).selectOption('Conditions')
+      await doctor.getByLabel('Hospital', { exact: true }).selectOption('St Brigid Hospital')
+      await doctor.getByLabel('Find in these records').fill('ankle')
+      await seen(doctor, /^1 of \d+ records/)
+      t.match(await card(doctor, 'Conditions').innerText(), /Sprain of ankle[^]*St Brigid/)
+      await checkScreen(t, doctor, 'clinician-chart')
+      await button(doctor, 'Clear the filters').click()
+
+      const name = `Gout ${Date.now()}`
+      const verificationStatus = { coding: [{ code: 'refuted' }] }
+      await store(ana.id, {
+        resourceType: 'Condition',
+        id: name.replace(' ', '-'),
+        code: { text: name },
+        verificationStatus,
+      })
+      await seen(doctor, 'This chart has changed')
+      await button(doctor, 'Refresh').click()
+      t.match(await button(doctor, name).innerText(), 'Ruled out')
+
+      await revokeConsentEverywhere(ana.client, ana.wallet, { grantee: { account: rao.id } })
+      await heading(doctor, 'Your access has ended').waitFor()
+      t.notMatch(await shown(doctor), /penicillin|Gout/)
+      await button(doctor, 'Try to open it again').click()
+      await heading(doctor, 'Open the chart').waitFor()
+      await button(doctor, 'Open').click()
+      await heading(doctor, 'You cannot open this chart').waitFor()
+      t.equal(
+        await doctor
+          .locator('main')
+          .getByRole('link', { name: 'Ask for access' })
+          .getAttribute('href'),
+        '#/ask',
+      )
+      await checkScreen(t, doctor, 'refused')
+      await goTo(doctor, '/search')
+      await seen(doctor, 'No records found')
+    },
+  )
+
+  await t.test('break-glass', LONG, async (t) => {
+    async function declare() {
+      await doctor.getByLabel('Why is this an emergency?').fill('unconscious after a fall')
+      await button(doctor, 'Continue').click()
+      await seen(doctor, 'The patient and the privacy officer will be told')
+    }
+    await goTo(doctor, '/break-glass')
+    await button(doctor, 'Continue').click()
+    await seen(doctor, 'Say why this is an emergency.')
+    await doctor.getByLabel('Look up by number').check()
+    await doctor.getByLabel('Patient’s number').fill('MRN-1001')
+    await declare()
+    await checkScreen(t, doctor, 'break-glass-confirm')
+    await button(doctor, 'Open the summary').click()
+    await heading(doctor, 'Ana Silva').waitFor()
+    t.match(
+      await shown(doctor),
+      /0[34]:\d\d:\d\d left[^]*may be incomplete[^]*Allergy to penicillin/,
+    )
+    t.equal(await heading(doctor, 'Test results').count(), 0)
+    await checkScreen(t, doctor, 'emergency-summary')
+    await button(doctor, 'Open the full chart').click()
+    await button(doctor.getByRole('dialog'), 'Open the full chart').click()
+    await heading(doctor, 'Test results').waitFor()
+
+    const { emergencies } = await listEmergencyReviews(weber.client)
+    t.match(JSON.stringify(emergencies.at(-1).reasons), 'unconscious after a fall')
+    await reviewEmergency(weber.client, {
+      emergency: emergencies.at(-1).id,
+      outcome: 'unjustified',
+    })
+    await heading(doctor, 'Emergency access has ended').waitFor()
+
+    // A card that names two people's accounts.
+    await goTo(doctor, '/break-glass')
+    const accounts = [ana.wallet.account(1).id, ben.id]
+    await doctor
+      .getByLabel('Text of the card')
+      .fill(emergencyCardText({ chain: chain.id, accounts }))
+    await declare()
+    await button(doctor, 'Open the summary').click()
+    await seen(doctor, 'may belong to different people: ')
+    t.match(await shown(doctor), 'Acute bronchitis')
+    await doctor.getByLabel('Ben Okafor').check()
+    await heading(doctor, 'Ben Okafor').waitFor()
+    t.notMatch(await card(doctor, 'Other').innerText(), 'Silva')
+    await checkScreen(t, doctor, 'emergency-conflict')
+    await goTo(doctor, '/break-glass')
+    await button(doctor, 'Patient at St Brigid Hospital').waitFor()
+    await checkScreen(t, doctor, 'break-glass')
+    await button(doctor, 'Patient at St Brigid Hospital').click()
+    await heading(doctor, 'Ana Silva').waitFor()
+    await doctor.clock.setFixedTime(Date.now() + 4 * 3_600_000 + 60_000)
+    await heading(doctor, 'Emergency access has ended').waitFor()
+    t.notMatch(await shown(doctor), /Silva|Okafor|penicillin/)
+    t.strictSame(doctor.faults, [])
+    await doctor.context().close()
+  })
+
+  await t.test('a researcher gets only the search', LONG, async (t) => {
+    const page = await open('Prof Lindqvist', 4, '/break-glass')
+    await heading(page, 'Search records').waitFor()
+    t.notMatch(await page.getByRole('navigation').textContent(), /patient|Emergency/)
+    t.equal(await page.getByLabel('Purpose').inputValue(), 'Research')
+    await page.context().close()
+  })
+
+  await t.test('a patient erases one record', LONG, async (t) => {
+    const before = await listErasures(ana.client)
+    await button(patient, NAME).first().click()
+    await button(patient, 'Erase this record').click()
+    await button(patient, 'Erase for good').click()
+    await seen(patient, 'Nothing has been erased.')
+    t.equal((await listErasures(ana.client)).length, before.length)
+    await patient.getByLabel('Type ERASE').fill('erase')
+    await checkScreen(t, patient, 'erase-record')
+    await button(patient, 'Erase for good').click()
+    await seen(patient, 'The record is erased.')
+    await heading(patient, 'Allergies').waitFor()
+    t.equal(await button(patient, NAME).count(), 0)
+    await button(patient, 'Refresh').click()
+    await button(patient, 'Gout').first().waitFor()
+    t.equal(await button(patient, NAME).count(), 0, 'it is gone from the network too')
+    await patient.context().close()
+  })
+
+  await t.test('a long chart comes in pages, and is then erased', LONG, async (t) => {
+    const page = await open('Ben Okafor', 1, '/erase')
+    await button(page, 'Erase everything').waitFor()
+    const start = performance.now()
+    await goTo(page, '/records')
+    await heading(page, 'Test results').waitFor()
+    const count = await page.getByText(/^3\d\d records$/).innerText()
+    t.comment(`${count} were shown after ${Math.round(performance.now() - start)} ms`)
+    t.match(await shown(page), 'usual range: 3.5 to 5.1 mmol/L')
+    await button(page, 'Show more: Test results').click()
+    await seen(page, /^30 of 3\d\d records/)
+    t.equal(await card(page, 'Test results').getByRole('listitem').count(), 30)
+
+    await goTo(page, '/erase')
+    await button(page, 'Erase everything').click()
+    await page.getByLabel('Type ERASE').fill('ERASE')
+    await button(page, 'Erase for good').click()
+    await seen(page, 'All hospitals have confirmed.')
+    t.equal(await page.getByText('Confirmed', { exact: true }).count(), 4)
+    await checkScreen(t, page, 'erase')
+    await goTo(page, '/records')
+    await seen(page, 'Your records at City Hospital were erased.')
+    t.match(await shown(page), 'No records to show')
+  })
+})
