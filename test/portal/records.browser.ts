@@ -165,7 +165,11 @@ t.test('records', LONG, async (t) => {
         holder: { name: 'Eva Silva', birthDate: '1984-06-02' },
       })
 
-      await goTo(doctor, '/find')
+      // The importer closes a document that it cannot scan.
+    const documents = { ...choices, days: 5, types: ['DocumentReference'], confidentialityMax: 'V' }
+    await grantConsentEverywhere(ana.client, ana.wallet, documents)
+
+    await goTo(doctor, '/find')
       await doctor.getByLabel('Patient’s number').fill('mrn 1001')
       await button(doctor, 'Look up').click()
       await button(doctor, 'Records at City Hospital').waitFor()
