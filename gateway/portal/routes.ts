@@ -3,6 +3,7 @@ import rateLimit from '@fastify/rate-limit'
 import type { FastifyInstance } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { notFound, refusalOf } from '../refusal.ts'
+import { serveAccessRequests } from './access-requests.ts'
 import { PortalApi } from './api.ts'
 import { serveInvitations } from './invitations.ts'
 import { serveImports } from './imports.ts'
@@ -16,6 +17,7 @@ type Part = (api: PortalApi, context: GatewayContext) => void | Promise<void>
 
 /** Each adds its methods. They load their heavy modules on first use. */
 const PARTS: readonly Part[] = [
+  serveAccessRequests,
   serveInvitations,
   //
   serveImports,

@@ -1,0 +1,100 @@
+/** Lists a patient's current grants and directives by grantee, merged over their hospitals. */
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { attemptInto } from '../../audit/attempt.ts'
+import { loadRequesters, type Requester } from '../../audit/requesters.ts'
+import { attempt } from '../../charts/own-accounts.ts'
+import { isCurrent, storedConsents, type StoredConsent } from '../../directives/stored.ts'
+import { granteeOf } from '../../directives/targets.ts'
+import { withCommonMeanings } from '../../fhir-consent/export-conditions.ts'
+import { accountsOf, hasChart, type Sharer, type SharerAccount } from './accounts.ts'
+import { granteeKey, type Grantee, type SharingChoices } from './choices.ts'
+import { choicesOf, plainRules, type PlainRule } from './plain-rules.ts'
+
+/** Consents that mean the same, at one account or several. */
+export interface SharedTerms {
+  readonly rules: readonly PlainRule[]
+  /** Set if the sharing steps could have made them. */
+  readonly choices: SharingChoices | undefined
+  readonly copies: readonly { readonly at: SharerAccount; readonly consent: StoredConsent }[]
+  /** The hospitals that have a chart of the patient, but not these terms. */
+  readonly missingAt: readonly number[]
+}
+
+/** All consents of one grantee. A refusal, or a permit for several, is a group of its own. */
+export interface SharingGroup {
+  readonly key: string
+  readonly effect: 'permit' | 'deny'
+  readonly grantee: Grantee | undefined
+  readonly terms: readonly SharedTerms[]
+}
+
+export interface Sharing {
+  readonly groups: readonly SharingGroup[]
+  /** By account id in hex. An account is absent if its lookup failed. */
+  readonly people: ReadonlyMap<string, Requester>
+  /** The hospitals whose consents could not be read. If there are any, the list is incomplete. */
+  readonly unread: readonly number[]
+}
+
+/** Throws only if no account can be read. It makes no access request. */
+export async function listSharing(sharer: Sharer, signal: AbortSignal): Promise<Sharing> {
+  const { client } = sharer
+  const accounts = accountsOf(sharer)
+  const read = async (at: SharerAccount) => {
+    const [stored, isOpen] = await Promise.all([
+      storedConsents(client, at, { signal }),
+      hasChart(client, at),
+    ])
+    return { at, stored, isOpen }
+  }
+  const results = await Promise.all(
+    accounts.map((at) => attempt(() => read(at), { signal, attempts: 1 })),
+  )
+  const lists = results.flatMap((each) => (each instanceof SteleError ? [] : [each]))
+  if (lists.length === 0) throw results[0]
+  const nowMs = client.nowMs()
+  const all = lists.flatMap(({ at, stored }) => {
+    const current = stored.filter((each) => isCurrent(each, nowMs) && each.terms.active)
+    const tags = current.length > 0 ? at.tags && withCommonMeanings(at.tags) : undefined
+    return current.map((consent) => {
+      const rules = plainRules(consent.terms, tags, nowMs)
+      return { at, consent, tags, rules, meaning: JSON.stringify([rules, consent.terms.exclusive]) }
+    })
+  })
+  const termsOf = (same: typeof all): SharedTerms => {
+    const { consent, rules, tags } = same[0]!
+    const grantee = granteeOf(consent)
+    return {
+      rules,
+      choices: grantee && choicesOf(consent.terms, grantee, tags, nowMs),
+      copies: same.map(({ at, consent: copy }) => ({ at, consent: copy })),
+      missingAt: lists
+        .filter(({ at, isOpen }) => isOpen && !same.some((each) => each.at === at))
+        .map(({ at }) => at.member),
+    }
+  }
+  const byGrantee = groupBy(all, ({ consent, meaning }) => {
+    const grantee = granteeOf(consent)
+    return grantee === undefined ? meaning : granteeKey(grantee)
+  })
+  const groups = [...byGrantee].map(([key, own]) => ({
+    key,
+    effect: own[0]!.rules[0]!.effect,
+    grantee: granteeOf(own[0]!.consent),
+    terms: [...groupBy(own, ({ meaning }) => meaning).values()].map(termsOf),
+  }))
+  const actors = all.flatMap(({ rules }) => rules.flatMap((rule) => rule.actors))
+  const ids = actors.flatMap(({ kind, id }) => (kind === 'account' ? [fromHex(id)] : []))
+  // A name that cannot be found must not hide a consent, or the patient could not stop it.
+  const lookUp = attemptInto([], signal)
+  const signed = { account: lists[0]!.at.account, signal }
+  const personAt = await lookUp('requesters', () => loadRequesters(client, ids, lookUp, signed))
+  const people = ids.flatMap((id) => {
+    const person = personAt?.(id, nowMs)
+    return person ? [[toHex(id), person] as const] : []
+  })
+  const unread = accounts.filter((_, i) => results[i] instanceof SteleError)
+  return { groups, people: new Map(people), unread: unread.map(({ member }) => member) }
+}

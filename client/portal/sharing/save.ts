@@ -1,0 +1,155 @@
+/** Gives, changes and extends a consent at all of a patient's hospitals. Each call is safe to repeat. */
+import { soleGrantee } from '../../../primitives/calls/directive-grantee.ts'
+import { conditionsOf, type DirectiveTerms } from '../../../primitives/calls/directives.ts'
+import { checkAccount } from '../../actions/check-account.ts'
+import { revokeConsent } from '../../actions/consent.ts'
+import { ensureDirective, findOverrides, replaceConsent } from '../../actions/patient-consents.ts'
+import { sendPatientNote } from '../../actions/send-patient-note.ts'
+import { sendAndWait } from '../../actions/wait-for-receipt.ts'
+import { invalid } from '../../consent-choices.ts'
+import { sendUnlessWithdrawn } from '../../consent-sequence.ts'
+import type { Client } from '../../create-client.ts'
+import { asGrant } from '../../directives/amend.ts'
+import { isCurrent, meansTheSame, storedConsents, translated } from '../../directives/stored.ts'
+import type { StoredConsent } from '../../directives/stored.ts'
+import { granteeOf } from '../../directives/targets.ts'
+import type { Holder } from '../../wallet-holder.ts'
+import { accountsOf, atEach, hasChart } from './accounts.ts'
+import type { HospitalOutcome, Sharer, SharerAccount } from './accounts.ts'
+import { compileSharing, granteeKey, SHARING_TOPICS } from './choices.ts'
+import type { Grantee, SharingChoices } from './choices.ts'
+import type { SharedTerms } from './list.ts'
+
+interface Saving {
+  /** For the grantee's note. */
+  readonly holder: Holder | undefined
+  /** Saves the wallet. It is called before anything is sent, so that no tag loses its meaning. */
+  readonly saveWallet: () => Promise<void>
+}
+
+const isOf = (grantee: Grantee, consent: StoredConsent): boolean => {
+  const own = granteeOf(consent)
+  return own !== undefined && granteeKey(own) === granteeKey(grantee)
+}
+
+/** Leaves the grantee with exactly one consent at each hospital, and sends a person the note. */
+export function saveSharing(
+  sharer: Sharer,
+  choices: SharingChoices,
+  saving: Saving,
+): Promise<HospitalOutcome[]> {
+  const { client } = sharer
+  const termsAt = (at: SharerAccount): DirectiveTerms =>
+    compileSharing(choices, at.tags, client.nowMs())
+  return storeEverywhere(sharer, termsAt, choices.grantee, saving)
+}
+
+/** Copies terms to the hospitals that lack them, and leaves the other consents there. */
+export function extendSharing(
+  sharer: Sharer,
+  { copies }: SharedTerms,
+  saving: Saving,
+): Promise<HospitalOutcome[]> {
+  const { at: from, consent } = copies[0]!
+  const termsAt = (at: SharerAccount): DirectiveTerms => {
+    const own = copies.find((each) => each.at.relation === at.relation)
+    if (own !== undefined) return own.consent.terms
+    const terms = translated(consent.terms, from.tags, at.tags)
+    if (terms === undefined) throw invalid('tags', 'must be known to the wallet at both accounts')
+    for (const tag of consent.terms.rules.flatMap(conditionsOf).flatMap(({ tags }) => tags)) {
+      const meaning = from.tags?.meaningOf(tag)
+      // Release 0.1.0 cannot open a wallet that lists a topic.
+      if (meaning !== undefined && meaning.kind !== 'topic') at.tags?.add(meaning)
+    }
+    return { ...terms, document: null }
+  }
+  return storeEverywhere(sharer, termsAt, undefined, saving)
+}
+
+/** Whether the patient's refusals close all that these choices would open, or a part of it. */
+export async function refusalsAgainst(
+  sharer: Sharer,
+  choices: SharingChoices,
+): Promise<'all' | 'part' | 'none'> {
+  const { client } = sharer
+  const extents = await Promise.all(
+    accountsOf(sharer).map(async (at) => {
+      // Only the root is compared, so it must reach the levels that chosen topics have.
+      const isClosedToo = choices.withUnsorted || choices.topics.length > 0
+      const root = {
+        ...choices,
+        types: at.tags && choices.types,
+        topics: isClosedToo ? SHARING_TOPICS : [],
+        withUnsorted: isClosedToo,
+      }
+      const terms = compileSharing(root, at.tags, client.nowMs())
+      const found = await findOverrides(client, at, { id: new Uint8Array(32), terms })
+      return found.filter(({ directive }) => !isOf(choices.grantee, directive))
+    }),
+  )
+  if (extents.every((each) => each.some(({ extent }) => extent === 'all'))) return 'all'
+  return extents.flat().length > 0 ? 'part' : 'none'
+}
+
+async function storeEverywhere(
+  sharer: Sharer,
+  termsAt: (at: SharerAccount) => DirectiveTerms,
+  replaced: Grantee | undefined,
+  { holder, saveWallet }: Saving,
+): Promise<HospitalOutcome[]> {
+  const { client, wallet } = sharer
+  const ready = new Map<SharerAccount, DirectiveTerms>()
+  const prepared = await atEach(accountsOf(sharer), 3, async (at) => {
+    await checkAccount(client, wallet, at.relation)
+    if (await hasChart(client, at)) ready.set(at, termsAt(at))
+  })
+  await saveWallet()
+  const linked = [...ready.keys()].map(({ patient }) => patient)
+  // One attempt: sending a permit again by itself could undo a revocation from another device.
+  const stored = await atEach([...ready.keys()], 1, async (at, done) => {
+    const terms = ready.get(at)!
+    const consent = await store(client, at, terms, replaced)
+    done.push(consent)
+    const grantee = soleGrantee(terms)
+    if (grantee === undefined) return
+    const note = { consent, grantee, holder, accounts: linked }
+    await sendPatientNote(client, note, { account: at.account })
+  })
+  return [...stored, ...prepared.filter(({ error }) => error !== undefined)]
+}
+
+/** A plain permit is stored as a grant, because an account holds only a few directives. */
+async function store(
+  client: Client,
+  at: SharerAccount,
+  terms: DirectiveTerms,
+  replaced: Grantee | undefined,
+): Promise<Uint8Array> {
+  const signed = { account: at.account }
+  const stored = await storedConsents(client, at)
+  const nowMs = client.nowMs()
+  const current = stored.filter((each) => isCurrent(each, nowMs))
+  const earlier = current.filter((each) => replaced !== undefined && isOf(replaced, each))
+  const same = current.find((each) => meansTheSame(each.terms, terms, nowMs))
+  const kept = same ?? earlier[0]
+  const grant = asGrant(terms)
+  // An expired directive decides nothing, but counts towards the account's limit.
+  const expired = stored.filter(
+    (each) => each.kind === 'directive' && each.status === 'active' && !isCurrent(each, nowMs),
+  )
+  if (grant === undefined) for (const { id } of expired) await revokeConsent(client, id, signed)
+
+  let id: Uint8Array
+  if (same !== undefined) id = same.id
+  else if (kept) id = (await replaceConsent(client, at, { consent: kept, terms })).consent
+  else if (grant === undefined) id = (await ensureDirective(client, at, terms)).consent
+  else {
+    const receipt = await sendUnlessWithdrawn(client, signed, (seq, waitMs) => {
+      const call = { contract: 'consent', call: 'grant', args: { seq, ...grant } } as const
+      return sendAndWait(client, call, { ...signed, waitMs })
+    })
+    id = receipt.id
+  }
+  for (const each of earlier) if (each !== kept) await revokeConsent(client, each.id, signed)
+  return id
+}

@@ -1,0 +1,78 @@
+/** Searches the staff directories as someone types. What is typed never leaves the device. */
+import { toHex } from '../../../primitives/bytes.ts'
+import type { Role } from '../../../primitives/calls/attributes.ts'
+import { isStaffOf } from '../../../primitives/staff-directory.ts'
+import type { Client } from '../../create-client.ts'
+import { provenMembers } from '../../proven-rows.ts'
+import { fetchDirectory } from '../../staff/fetch-directory.ts'
+import { provenStanding, type Standing } from '../standing.ts'
+
+const MATCHES_MAX = 8
+
+export interface StaffFound {
+  readonly account: Uint8Array
+  readonly name: string
+  readonly member: number
+  readonly institution: string
+  readonly role: Role | undefined
+}
+
+export interface StaffSearch {
+  readonly institutions: readonly { readonly member: number; readonly name: string }[]
+  /** Each word must begin a word of the name or institution. The ledger proves every match. */
+  find(typed: string): Promise<{
+    readonly people: readonly StaffFound[]
+    readonly institutions: StaffSearch['institutions']
+    readonly hasMore: boolean
+  }>
+}
+
+const wordsOf = (name: string): string[] =>
+  name
+    .normalize('NFKD')
+    .replaceAll(/\p{Diacritic}/gu, '')
+    .toLowerCase()
+    .match(/[\p{L}\p{M}\p{N}]+/gu) ?? []
+
+/** Fetches each present member's signed directory once. */
+export async function openStaffSearch(client: Client, signal: AbortSignal): Promise<StaffSearch> {
+  const { items } = await client.call('identity_members', {}, { signal })
+  const numbers = items.map(({ member }) => member)
+  const rows = await provenMembers(client, numbers, { signal })
+  const directories = await Promise.all(
+    [...rows].map(async ([member, { name, operatorKey }]) => {
+      const { directory } = await fetchDirectory(client, { member, operatorKey }, { signal })
+      return { member, name: directory?.name ?? name, staff: directory?.staff ?? [] }
+    }),
+  )
+  const institutions = directories.map(({ member, name }) => ({ member, name }))
+  const listed = directories.flatMap(({ member, name: institution, staff }) =>
+    staff
+      .filter(({ left }) => !left)
+      .map(({ account, name }) => {
+        return { account, name, member, institution, words: wordsOf(`${name} ${institution}`) }
+      }),
+  )
+  const proven = new Map<string, Standing | undefined>()
+  async function prove({ words: _, ...entry }: (typeof listed)[number]): Promise<StaffFound[]> {
+    const key = toHex(entry.account)
+    if (!proven.has(key)) proven.set(key, await provenStanding(client, entry.account, { signal }))
+    const standing = proven.get(key)
+    const isActive = standing?.suspended === false && isStaffOf(entry.member, standing)
+    return isActive ? [{ ...entry, role: standing.role }] : []
+  }
+  return {
+    institutions,
+    async find(typed) {
+      const wanted = wordsOf(typed)
+      const fits = (words: readonly string[]): boolean =>
+        wanted.every((start) => words.some((word) => word.startsWith(start)))
+      const matches = wanted.length === 0 ? [] : listed.filter(({ words }) => fits(words))
+      return {
+        people: (await Promise.all(matches.slice(0, MATCHES_MAX).map(prove))).flat(),
+        institutions: institutions.filter(({ name }) => fits(wordsOf(name))),
+        hasMore: matches.length > MATCHES_MAX,
+      }
+    },
+  }
+}

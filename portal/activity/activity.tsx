@@ -1,0 +1,47 @@
+/** Who read what, when and why, by day and from all the patient's hospitals. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { text } from '../text/activity.ts'
+import { Button } from '../ui/button.tsx'
+import { Check } from '../ui/form.tsx'
+import { formatDay, formatTime } from '../ui/format.ts'
+import { Card, Page } from '../ui/page.tsx'
+import { useFeed } from './feed.ts'
+import { EntryRows, FeedState } from './rows.tsx'
+import type { Entry } from './trail.ts'
+
+/** Outlasts a visit to an entry. */
+let lastChoice = false
+
+const dayOf = ({ timeMs }: Entry): string =>
+  timeMs === undefined ? text.undated : formatDay(timeMs)
+
+export default function Activity(): JSX.Element {
+  const [withOwn, setWithOwn] = useState(lastChoice)
+  const feed = useFeed(withOwn)
+  const days = [...new Set(feed.entries.map(dayOf))]
+  return (
+    <Page title={text.title} lead={text.lead}>
+      <Check
+        label={text.showOwn}
+        checked={withOwn}
+        onChange={(isOn) => setWithOwn((lastChoice = isOn))}
+      />
+      <FeedState feed={feed}>
+        {days.map((day) => (
+          <Card key={day} title={day}>
+            <EntryRows
+              entries={feed.entries.filter((each) => dayOf(each) === day)}
+              format={formatTime}
+            />
+          </Card>
+        ))}
+      </FeedState>
+      {feed.hasOlder && (
+        <Button busy={feed.paging.isPending} onClick={feed.readOlder}>
+          {text.older}
+        </Button>
+      )}
+    </Page>
+  )
+}

@@ -1,0 +1,123 @@
+/** One entry of the activity: the records, the explanation and the proof. */
+import type { JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
+import { explainAccess, getProof } from 'stele'
+import { isOpeningCause } from 'stele/portal'
+import { navigate } from '../app/router.ts'
+import { usePlaces } from '../sharing/sharer.ts'
+import { text } from '../text/activity.ts'
+import { text as common, roleName } from '../text/common.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { download } from '../ui/download.ts'
+import { formatMoment } from '../ui/format.ts'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Card, Facts, Note, Page } from '../ui/page.tsx'
+import { isOwn, selectedEntry, useFeed } from './feed.ts'
+import { OpenedRecords } from './opened.tsx'
+import { Badges } from './rows.tsx'
+import { entrySentence, isEmergency } from './sentence.ts'
+import type { Entry } from './trail.ts'
+
+interface Props {
+  readonly entry: Entry
+}
+
+export default function EntryScreen(): JSX.Element {
+  const entry = selectedEntry(useFeed(true).trails)
+  const places = usePlaces()
+  useEffect(() => {
+    if (entry === undefined) navigate('/activity', { replace: true })
+  }, [entry])
+  if (entry === undefined) return <></>
+  const { timeMs, requester, member, count } = entry
+  const facts: [string, string][] = [
+    [text.when, timeMs === undefined ? text.undated : formatMoment(timeMs)],
+    [text.place, places([member])],
+  ]
+  if (requester?.role) facts.push([text.role, roleName(requester.role)])
+  return (
+    <Page title={text.entry} back="/activity">
+      <Card {...(isEmergency(entry) && { tone: 'danger' })}>
+        <p class="row-title">{entrySentence(entry)}</p>
+        <Badges entry={entry} />
+        <Facts items={facts} />
+      </Card>
+      {!isOwn(entry) && <OwnWords entry={entry} />}
+      {Boolean(count) && <OpenedRecords entry={entry} />}
+      <Explanation entry={entry} />
+      <Proof entry={entry} />
+      {!isOwn(entry) && <p class="muted">{text.concern}</p>}
+    </Page>
+  )
+}
+
+function OwnWords({ entry: { details, detailsState } }: Props): JSX.Element {
+  if (detailsState === 'invalid') return <Note tone="warning">{text.badDetails}</Note>
+  if (details === undefined) return <Note>{text.noDetails}</Note>
+  const said = [
+    [text.reason, details.reason],
+    [text.name, details.who],
+    [text.device, details.device],
+  ] as const
+  const items = said
+    .filter(([, words]) => words !== '')
+    .map(
+      ([label, words]) =>
+        [
+          label,
+          <span key={label} class="written">
+            {words}
+          </span>,
+        ] as const,
+    )
+  return (
+    <Card title={text.ownWords} lead={text.ownWordsLead}>
+      <Facts items={items} />
+    </Card>
+  )
+}
+
+function Explanation({ entry: { client, decision, key } }: Props): JSX.Element {
+  const sentences = useLoad(
+    async (signal) => {
+      const { explanation } = await explainAccess(client, decision.request, { signal })
+      if (explanation === null) return [text.noExplanation]
+      // Several rules can decide for the same cause, and the patient knows none by its number.
+      const counts = new Map<keyof typeof text.causes, number>()
+      for (const { cause, entries } of explanation.findings)
+        counts.set(cause, (counts.get(cause) ?? 0) + entries)
+      return [...counts].map(([cause, count]) =>
+        text.finding(count, isOpeningCause(cause), text.causes[cause]),
+      )
+    },
+    [key],
+  )
+  return (
+    <Card title={decision.decision === 'deny' ? text.whyRefused : text.whyAllowed}>
+      <Loaded load={sentences}>{(list) => list.map((each) => <p key={each}>{each}</p>)}</Loaded>
+    </Card>
+  )
+}
+
+function Proof({ entry: { client, decision, bundle } }: Props): JSX.Element {
+  const saving = useChange()
+  const save = (): Promise<boolean> =>
+    saving.run(async () => {
+      const proof = await getProof(client, { transaction: decision.request })
+      download(text.proofFile, proof.text)
+    })
+  if (bundle === undefined) return <Note tone="warning">{text.proofMissing}</Note>
+  return (
+    <Card title={text.proof}>
+      <p>{text.proofChecked}</p>
+      <p class="muted">{text.proofUse}</p>
+      <Button icon="download" busy={saving.isPending} onClick={save}>
+        {text.saveProof}
+      </Button>
+      <ChangeStatus change={saving} pending={common.loading}>
+        {text.proofSaved}
+      </ChangeStatus>
+    </Card>
+  )
+}

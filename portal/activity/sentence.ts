@@ -1,0 +1,77 @@
+/** Words an audit entry for the patient. It uses nothing that the requester typed. */
+import type { AuditRecord } from 'stele'
+import { capacityOf, PURPOSE_WORDS, typeNoun } from 'stele/portal'
+import { text } from '../text/activity.ts'
+import { roleName } from '../text/common.ts'
+import { joinWords } from '../ui/format.ts'
+import { isOwn } from './feed.ts'
+import type { Entry } from './trail.ts'
+
+/** With more kinds than this, a sentence gives only the total. */
+const KINDS_MAX = 2
+
+export interface RecordKind {
+  /** Such as "52 test results". */
+  readonly label: string
+  readonly records: readonly AuditRecord[]
+}
+
+/** The largest first. */
+export function kindsOf(records: readonly AuditRecord[]): RecordKind[] {
+  const nounOf = ({ type }: AuditRecord): readonly [string, string] =>
+    type === null ? text.otherRecords : typeNoun(type)
+  const kinds = new Map<string, AuditRecord[]>()
+  for (const record of records) {
+    const [noun] = nounOf(record)
+    if (!kinds.has(noun)) kinds.set(noun, [])
+    kinds.get(noun)!.push(record)
+  }
+  return [...kinds.values()]
+    .sort((a, b) => b.length - a.length)
+    .map((same) => ({
+      label: text.counted(same.length, nounOf(same[0]!)[same.length === 1 ? 0 : 1]),
+      records: same,
+    }))
+}
+
+function whoOf(entry: Entry): string {
+  if (isOwn(entry)) return text.you
+  if (entry.requester === null) return text.someone
+  const { kind, name, role, institution } = entry.requester
+  if (kind === 'institution') return institution
+  if (kind === 'patient') return text.patient
+  if (name !== null) return text.named(name, institution)
+  if (kind === 'service' || kind === 'device') return text.unnamed(text.system, institution)
+  return text.unnamed(role ? text.staffAs(roleName(role).toLowerCase()) : text.staff, institution)
+}
+
+function whatOf({ count, records }: Entry): string {
+  const kinds = kindsOf(records)
+  const isNamed = records.length === count && records.every(({ type }) => type !== null)
+  if (isNamed && kinds.length <= KINDS_MAX) return joinWords(kinds.map(({ label }) => label))
+  return text.records(count ?? 0)
+}
+
+export function entrySentence(entry: Entry): string {
+  const { decision, count, search } = entry
+  const capacity = capacityOf(entry)
+  const who = whoOf(entry)
+  const isListing =
+    ['read', 'decrypt'].includes(decision.action) && decision.sections.every((each) => each === 0)
+  const [wish, did] = text.verbs[isListing ? 'query' : decision.action]
+  const purpose = isOwn(entry) ? '' : text.forPurpose(PURPOSE_WORDS[decision.purpose])
+  // Anyone can name a capacity in a request, so a refusal shows it as a claim.
+  if (decision.decision === 'deny') return text.denied(who, wish, text.claims[capacity] ?? purpose)
+  if (search !== undefined && count !== null)
+    return count > 0 ? text.foundRecords(who, whatOf(entry), purpose) : text.foundYou(who, purpose)
+  const why = text.capacities[capacity] ?? purpose
+  if (count === null) return text.allowed(who, wish, why)
+  if (count === 0) return `${text.allowed(who, wish, why)} ${text.noMatch}`
+  if (capacity === 'recovery') return text.recovered(who, whatOf(entry))
+  const sentence = text.did(who, did, whatOf(entry), why)
+  return capacity === 'custodian' ? `${sentence} ${text.keeper}` : sentence
+}
+
+/** Break-glass, or a lookup of the patient for it. */
+export const isEmergency = (entry: Entry): boolean =>
+  capacityOf(entry) === 'emergency' || entry.decision.purpose === 'BTG'

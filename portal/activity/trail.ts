@@ -1,0 +1,152 @@
+/** Follows one account's audit trail: its newest entries as they come, and older ones on request. */
+import { describeAudit, listAudit, toHex, watchAudit } from 'stele'
+import type { Client, DescribedEntry } from 'stele'
+
+type Listing = Awaited<ReturnType<typeof listAudit>>
+
+export interface Entry extends DescribedEntry {
+  readonly key: string
+  /** The hospital that keeps the records. */
+  readonly member: number
+  /** Signs as the account that it is about. */
+  readonly client: Client
+  /** A lookup for it failed, so it says less than it could. */
+  readonly hasGaps: boolean
+}
+
+const PAGE = 20
+/** An entry comes before its proof and its details, so it is read again after these pauses. */
+const SETTLE_MS = [500, 1000, 2000, 4000, 8000]
+/** One node can leave an entry out of a subscription, so all nodes are compared now and then. */
+const COMPARE_MS = 60_000
+
+export class Trail {
+  readonly member: number
+  readonly entries = new Map<string, Entry>()
+  /** Older entries go on at this height. Undefined if there are none. */
+  next: number | undefined
+  isLoaded = false
+  isLive = true
+  error: unknown
+  readonly #client: Client
+  readonly #tagKey: Uint8Array | undefined
+  readonly #onChange: () => void
+  #newestWarnings: Listing['warnings'] = []
+  #olderWarnings: Listing['warnings'] = []
+  /** The highest block of which a proven entry has been read. */
+  #top = 0
+
+  constructor(
+    account: { client: Client; member: number; tagKey: Uint8Array | undefined },
+    onChange: () => void,
+  ) {
+    this.member = account.member
+    this.#client = account.client
+    this.#tagKey = account.tagKey
+    this.#onChange = onChange
+  }
+
+  get warnings(): Listing['warnings'] {
+    return [...this.#newestWarnings, ...this.#olderWarnings]
+  }
+
+  /** Keeps the newest entries current until `signal` aborts. Failures go to `error` and `isLive`. */
+  async follow(signal: AbortSignal): Promise<void> {
+    const announced = new Set<string>()
+    let [round, isWatching] = [0, false]
+    let wake = (): void => {}
+    const poke = (): void => {
+      round = 0
+      wake()
+    }
+    const lose = (): void => {
+      isWatching = this.isLive = false
+      this.#onChange()
+    }
+    const watch = async (): Promise<void> => {
+      const onEvent = ({ decision }: { decision: { request: string } }): void => {
+        announced.add(decision.request)
+        poke()
+      }
+      const subscription = await watchAudit(this.#client, { onEvent, onError: lose }, { signal })
+      if (signal.aborted) return subscription.close()
+      signal.addEventListener('abort', () => void subscription.close())
+      isWatching = this.isLive = true
+    }
+    addEventListener('online', poke, { signal })
+    signal.addEventListener('abort', poke)
+    while (!signal.aborted) {
+      // Made first, so that an event during the reading starts another.
+      const woken = new Promise<void>((resolve) => (wake = resolve))
+      if (!isWatching) await watch().catch(() => signal.aborted || lose())
+      await this.#reporting(() => this.#readNewest(signal), signal)
+      const isSettled =
+        [...announced].every((key) => this.entries.has(key)) &&
+        ![...this.entries.values()].some((entry) => this.#isUnsettled(entry))
+      const pauseMs = (isSettled ? undefined : SETTLE_MS[round++]) ?? COMPARE_MS
+      const timer = setTimeout(wake, pauseMs)
+      await woken
+      clearTimeout(timer)
+    }
+  }
+
+  /** Throws, and then `next` stays. */
+  async readOlder(): Promise<void> {
+    if (this.next === undefined) return
+    const { next, warnings } = await this.#read({ atHeight: this.next })
+    this.next = next
+    this.#olderWarnings = [...this.#olderWarnings, ...warnings]
+    this.#onChange()
+  }
+
+  #isUnsettled({ bundle, detailsState, hasGaps, timeMs = 0 }: Entry): boolean {
+    const isYoung = this.#client.nowMs() - timeMs < COMPARE_MS
+    return isYoung && (bundle === undefined || detailsState === 'absent' || hasGaps)
+  }
+
+  async #reporting(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    try {
+      await work()
+      this.error = undefined
+    } catch (error) {
+      if (!signal.aborted) this.error = error
+    }
+    this.#onChange()
+  }
+
+  /** Reads down to what is known already, so that a burst of entries leaves no hole. */
+  async #readNewest(signal: AbortSignal): Promise<void> {
+    const newest = await this.#read({ signal })
+    const warnings = [...newest.warnings]
+    for (let { next } = newest; this.isLoaded && next !== undefined && next > this.#top;) {
+      const part = await this.#read({ signal, atHeight: next })
+      warnings.push(...part.warnings)
+      next = part.next
+    }
+    this.#top = Math.max(this.#top, newest.entries.find(({ bundle }) => bundle)?.height ?? 0)
+    this.#newestWarnings = warnings
+    if (!this.isLoaded) this.next = newest.next
+    this.isLoaded = true
+  }
+
+  /** `listAudit` checks each proof, and compares the lists of all nodes. */
+  async #read(options: { signal?: AbortSignal; atHeight?: number }): Promise<Listing> {
+    const [client, member] = [this.#client, this.member]
+    const listing = await listAudit(client, { ...options, limit: PAGE })
+    const news = listing.entries.filter(({ decision, bundle, detailsState }) => {
+      const known = this.entries.get(toHex(decision.request))
+      if (known === undefined) return true
+      if (known.bundle !== undefined && bundle === undefined) return false
+      const hasDetailsNow = known.detailsState !== 'open' && detailsState !== known.detailsState
+      return known.hasGaps || hasDetailsNow || (known.bundle === undefined && bundle !== undefined)
+    })
+    if (news.length === 0) return listing
+    const lookups = { tagKey: this.#tagKey, ...(options.signal && { signal: options.signal }) }
+    const { entries, gaps } = await describeAudit(client, news, lookups)
+    for (const entry of entries) {
+      const key = toHex(entry.decision.request)
+      this.entries.set(key, { ...entry, key, member, client, hasGaps: gaps.length > 0 })
+    }
+    return listing
+  }
+}

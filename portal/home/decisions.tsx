@@ -1,0 +1,117 @@
+/** What needs the patient's attention: clinicians' requests, and notices that can be acted on. */
+import type { JSX } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { describeNotices, listNotices, watchNotices, type DescribedNotice } from 'stele/emergency'
+import { useSession } from '../app/session.ts'
+import { useInbox } from '../requests/inbox.ts'
+import { namedPerson } from '../sharing/names.ts'
+import { usePlaces } from '../sharing/sharer.ts'
+import { text as common } from '../text/common.ts'
+import { text } from '../text/home.ts'
+import { Button } from '../ui/button.tsx'
+import { formatMoment } from '../ui/format.ts'
+import { List, Row } from '../ui/list.tsx'
+import { useLoad, type Load } from '../ui/load.tsx'
+import { Card, Note } from '../ui/page.tsx'
+
+type Topic = keyof typeof text.notices
+
+/** Nothing settles a notice that a representative changed a consent, so it goes by itself. */
+const CHANGE_SHOWN_MS = 14 * 86_400_000
+
+function topicOf({ kind, next, timeMs }: DescribedNotice, nowMs: number): Topic | undefined {
+  if (next === null) return undefined
+  if (kind.startsWith('consent.')) return nowMs - timeMs < CHANGE_SHOWN_MS ? 'changed' : undefined
+  if (kind === 'emergency.declared') return 'emergency'
+  return next === 'veto' ? 'veto' : next === 'answer' ? 'claim' : 'family'
+}
+
+/** The time of the newest notice of each topic. */
+function useNotices(): Load<Map<Topic, number>> {
+  const { patientAccounts } = useSession()
+  const [round, setRound] = useState(0)
+  const load = useLoad(
+    async (signal) => {
+      const lists = patientAccounts.map(async ({ client }) => {
+        const { notices } = await listNotices(client, { signal })
+        return notices.length === 0
+          ? []
+          : (await describeNotices(client, notices, { signal })).notices
+      })
+      const notices = (await Promise.all(lists)).flat().sort((a, b) => a.timeMs - b.timeMs)
+      return new Map(
+        notices.flatMap((notice) => {
+          const topic = topicOf(notice, Date.now())
+          return topic === undefined ? [] : [[topic, notice.timeMs] as const]
+        }),
+      )
+    },
+    [patientAccounts],
+  )
+  useEffect(() => {
+    const stop = new AbortController()
+    // If a watch ends, the listing fails for the same reason, and shows it.
+    const handlers = { onEvent: load.reload, onError: load.reload }
+    for (const { client } of patientAccounts)
+      watchNotices(client, handlers, { signal: stop.signal }).catch(load.reload)
+    return () => stop.abort()
+  }, [patientAccounts, round])
+  const reload = (): void => {
+    load.reload()
+    setRound((count) => count + 1)
+  }
+  return { ...load, reload }
+}
+
+export function Decisions(): JSX.Element {
+  const inbox = useInbox()
+  const notices = useNotices()
+  const places = usePlaces()
+  const { patientAccounts } = useSession()
+  const requests = inbox.value?.requests ?? []
+  const topics = [...(notices.value ?? [])]
+  const unread = inbox.error
+    ? patientAccounts.map(({ member }) => member)
+    : (inbox.value?.unread ?? [])
+  const retry = (): void => {
+    inbox.reload()
+    notices.reload()
+  }
+  return (
+    <>
+      {requests.length + topics.length > 0 && (
+        <Card title={text.decisions} tone="warning">
+          <List>
+            {topics.map(([topic, timeMs]) => (
+              <Row
+                key={topic}
+                icon={topic === 'emergency' ? 'emergency' : 'alert'}
+                tone={topic === 'emergency' || topic === 'veto' ? 'danger' : 'warning'}
+                title={text.notices[topic]}
+                detail={formatMoment(timeMs)}
+                to={topic === 'changed' ? '/sharing' : '/emergency'}
+              />
+            ))}
+            {requests.map(({ id, asker }) => (
+              <Row
+                key={id}
+                icon="inbox"
+                tone="info"
+                title={text.asks(namedPerson(asker).name)}
+                detail={namedPerson(asker).detail}
+                to="/home/requests"
+              />
+            ))}
+          </List>
+        </Card>
+      )}
+      {(notices.error !== undefined || unread.length > 0) && (
+        <Note tone="warning">
+          {notices.error !== undefined && <p>{text.noticesUnread}</p>}
+          {unread.length > 0 && <p>{text.requestsUnread(places(unread))}</p>}
+          <Button onClick={retry}>{common.retry}</Button>
+        </Note>
+      )}
+    </>
+  )
+}

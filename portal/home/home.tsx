@@ -1,0 +1,105 @@
+/** The patient's first screen: what needs attention, who has access now, and recent activity. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import type { Sharing, SharingGroup } from 'stele/portal'
+import { useFeed } from '../activity/feed.ts'
+import { EntryRows, FeedState } from '../activity/rows.tsx'
+import { useNetwork } from '../app/session.ts'
+import { ListState } from '../sharing/list-state.tsx'
+import { consentDay, namedGroup } from '../sharing/names.ts'
+import { useSharing } from '../sharing/sharer.ts'
+import { StopDialog, type Stopping } from '../sharing/stop.tsx'
+import { text } from '../text/home.ts'
+import { text as sharingText } from '../text/sharing.ts'
+import { Button } from '../ui/button.tsx'
+import { formatMoment } from '../ui/format.ts'
+import { List, Row } from '../ui/list.tsx'
+import { Loaded } from '../ui/load.tsx'
+import { Card, Page } from '../ui/page.tsx'
+import { Decisions } from './decisions.tsx'
+
+const RECENT = 3
+
+export default function Home(): JSX.Element {
+  return (
+    <Page title={text.title}>
+      <Decisions />
+      <Access />
+      <Recent />
+    </Page>
+  )
+}
+
+function endOf({ terms }: SharingGroup): string {
+  const endMs = Math.max(...terms.map(({ rules }) => rules[0]!.untilMs ?? Infinity))
+  return endMs === Infinity ? text.noEnd : text.until(consentDay(endMs - 1))
+}
+
+function Access(): JSX.Element {
+  const network = useNetwork()
+  const load = useSharing()
+  const [stopping, setStopping] = useState<Stopping>()
+  const permitsOf = ({ groups }: Sharing): SharingGroup[] =>
+    groups.filter(({ effect }) => effect === 'permit')
+  const rowOf = (group: SharingGroup, sharing: Sharing): JSX.Element => {
+    const { name, detail } = namedGroup(group, sharing, network)
+    const picture = !group.grantee ? 'people' : 'member' in group.grantee ? 'hospital' : undefined
+    return (
+      <Row
+        key={group.key}
+        {...(picture ? { icon: picture } : { avatar: name })}
+        title={name}
+        detail={[detail, endOf(group)].filter(Boolean).join(', ')}
+      >
+        <Button
+          kind="danger"
+          label={sharingText.stopWith(name)}
+          onClick={() => setStopping({ group, sharing })}
+        >
+          {sharingText.stop}
+        </Button>
+      </Row>
+    )
+  }
+  return (
+    <Card title={text.access}>
+      <Loaded load={load}>
+        {(sharing) => (
+          <>
+            <ListState sharing={sharing} onRetry={load.reload} />
+            {permitsOf(sharing).length > 0 && (
+              <List>{permitsOf(sharing).map((group) => rowOf(group, sharing))}</List>
+            )}
+            <div class="actions">
+              <Button kind="primary" icon="plus" to="/sharing/new">
+                {sharingText.share}
+              </Button>
+              {sharing.groups.length > 0 && (
+                <Button kind="quiet" to="/sharing">
+                  {text.seeSharing}
+                </Button>
+              )}
+            </div>
+          </>
+        )}
+      </Loaded>
+      {stopping && (
+        <StopDialog {...stopping} onChange={load.reload} onClose={() => setStopping(undefined)} />
+      )}
+    </Card>
+  )
+}
+
+function Recent(): JSX.Element {
+  const feed = useFeed(false)
+  return (
+    <Card title={text.recent}>
+      <FeedState feed={feed}>
+        <EntryRows entries={feed.entries.slice(0, RECENT)} format={formatMoment} />
+        <Button kind="quiet" to="/activity">
+          {text.seeActivity}
+        </Button>
+      </FeedState>
+    </Card>
+  )
+}

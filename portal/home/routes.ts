@@ -1,0 +1,12 @@
+/** The patient's first screen. */
+import { isPatient, type Route } from '../app/router.ts'
+import { menu } from '../text/patient-menu.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/home',
+    isFor: isPatient,
+    menu: { label: menu.home, icon: 'home', order: 10 },
+    load: () => import('./home.tsx'),
+  },
+]

@@ -1,0 +1,106 @@
+/** The steps that ask what to share, why and for how long. */
+import type { JSX } from 'preact'
+import { SHARING_PURPOSES, SHARING_TOPICS, type SharingChoices } from 'stele/portal'
+import { periodName, text } from '../text/sharing-steps.ts'
+import { text as sharing } from '../text/sharing.ts'
+import { Check, Choice, Group } from '../ui/form.tsx'
+import { KINDS, kindsIn, typesOf } from './kinds.ts'
+import { consentDay } from './names.ts'
+import { lastDayAfter, PERIOD_DAYS } from './periods.ts'
+
+interface Props {
+  readonly choices: SharingChoices
+  readonly onChange: (changes: Partial<SharingChoices>) => void
+}
+
+const capital = (words: string): string => words.charAt(0).toUpperCase() + words.slice(1)
+
+/** Keeps the order of `all`. */
+function toggled<T>(all: readonly T[], chosen: readonly T[], item: T, isOn: boolean): T[] {
+  return all.filter((each) => (each === item ? isOn : chosen.includes(each)))
+}
+
+export function What({ choices, onChange }: Props): JSX.Element {
+  const { types, topics, withUnsorted } = choices
+  const kinds = kindsIn(types ?? [])
+  return (
+    <>
+      <Choice
+        label={text.records}
+        value={types === undefined}
+        options={[
+          { value: true, label: text.everything, hint: text.everythingHint },
+          { value: false, label: text.some },
+        ]}
+        onChange={(isAll) => onChange({ types: isAll ? undefined : [] })}
+      />
+      {types !== undefined && (
+        <Group label={text.kinds}>
+          {KINDS.map((kind) => (
+            <Check
+              key={kind}
+              label={capital(sharing.kinds[kind])}
+              checked={kinds.includes(kind)}
+              onChange={(isOn) => onChange({ types: typesOf(toggled(KINDS, kinds, kind, isOn)) })}
+            />
+          ))}
+        </Group>
+      )}
+      <Group label={text.topics} hint={text.topicsHint}>
+        {SHARING_TOPICS.map((topic) => (
+          <Check
+            key={topic}
+            label={capital(sharing.topics[topic])}
+            checked={topics.includes(topic)}
+            onChange={(isOn) => onChange({ topics: toggled(SHARING_TOPICS, topics, topic, isOn) })}
+          />
+        ))}
+        <Check
+          label={text.unsorted}
+          hint={text.unsortedHint}
+          checked={withUnsorted}
+          onChange={(isOn) => onChange({ withUnsorted: isOn })}
+        />
+      </Group>
+    </>
+  )
+}
+
+export function Why({ choices, onChange }: Props): JSX.Element {
+  const options = SHARING_PURPOSES.map((value) => {
+    const [label, hint] = text.purposes[value]
+    return { value, label, hint }
+  })
+  return (
+    <Choice
+      label={text.reason}
+      options={options}
+      value={choices.purpose}
+      onChange={(purpose) => onChange({ purpose })}
+    />
+  )
+}
+
+export function HowLong(
+  props: Props & {
+    readonly nowMs: number
+    /** The last day of the consent that is being changed. */
+    readonly before: string | undefined
+    readonly askedDays: number | undefined
+  },
+): JSX.Element {
+  const { choices, onChange, nowMs, before, askedDays } = props
+  const periods = [...new Set([...PERIOD_DAYS, ...(askedDays ? [askedDays] : [])])]
+    .sort((a, b) => a - b)
+    .map((days) => ({ value: lastDayAfter(days, nowMs), label: periodName(days) }))
+  const isListed = before === undefined || periods.some(({ value }) => value === before)
+  const options = isListed ? periods : [{ value: before, label: text.keep }, ...periods]
+  return (
+    <Choice
+      label={text.ends}
+      options={options.map((each) => ({ ...each, hint: text.until(consentDay(each.value)) }))}
+      value={choices.until}
+      onChange={(until) => onChange({ until })}
+    />
+  )
+}

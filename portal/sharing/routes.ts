@@ -1,0 +1,13 @@
+/** Who can read the patient's records, and the steps to share them. */
+import { isPatient, type Route } from '../app/router.ts'
+import { menu } from '../text/patient-menu.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/sharing',
+    isFor: isPatient,
+    menu: { label: menu.sharing, icon: 'people', order: 30 },
+    load: () => import('./sharing.tsx'),
+  },
+  { path: '/sharing/new', isFor: isPatient, load: () => import('./steps.tsx') },
+]

@@ -1,0 +1,135 @@
+/** Says in plain sentences what a consent means, also one that was made outside the portal. */
+import { PURPOSE_WORDS, typeNoun } from 'stele/portal'
+import type { PlainActor, PlainCondition, PlainRule } from 'stele/portal'
+import type { SharedTerms, Sharing, SharingChoices } from 'stele/portal'
+import type { Network } from '../app/network.ts'
+import { LOCALE } from '../text/common.ts'
+import { text } from '../text/sharing.ts'
+import { joinWords } from '../ui/format.ts'
+import { kindsIn, typesOf } from './kinds.ts'
+import { consentDay } from './names.ts'
+
+const words = text.rule
+const EITHER = new Intl.ListFormat(LOCALE, { type: 'disjunction' })
+const either = (items: readonly string[]): string => EITHER.format(new Set(items))
+
+function kindWords(types: readonly string[]): string[] {
+  const kinds = kindsIn(types)
+  const others = types.filter((type) => !typesOf(kinds).includes(type))
+  return [
+    ...new Set([
+      ...kinds.map((kind) => text.kinds[kind]),
+      ...others.map((type) => typeNoun(type)[1]),
+    ]),
+  ]
+}
+
+/** `name` is the person's or the institution's. */
+export function choiceSentences(choices: SharingChoices, name: string): string[] {
+  const { grantee, types, topics, withUnsorted, purpose, until } = choices
+  const who = 'member' in grantee ? text.staffOf(name) : name
+  const someTopics = text.someTopics(joinWords(topics.map((topic) => text.topics[topic])))
+  const isAll = topics.length === Object.keys(text.topics).length
+  return [
+    types === undefined ? text.canReadAll(who) : text.canRead(who, joinWords(kindWords(types))),
+    topics.length === 0 ? text.noTopics : isAll ? text.allTopics : someTopics,
+    ...(withUnsorted ? [text.unsorted] : []),
+    text.whyAndWhen(text.purposes[purpose], consentDay(until)),
+  ]
+}
+
+export function termsSentences(
+  { rules, choices }: SharedTerms,
+  name: string,
+  { people }: Pick<Sharing, 'people'>,
+  { institution }: Pick<Network, 'institution'>,
+): string[] {
+  if (choices !== undefined) return choiceSentences(choices, name)
+  const actorWords = ({ kind, id, member }: PlainActor): string => {
+    if (kind === 'member') return text.staffOf(institution(member!).name)
+    if (kind === 'group') return words.group(institution(member!).name)
+    if (kind !== 'account') return words[kind](id.replaceAll('-', ' '))
+    const person = people.get(id)
+    return person?.name ? words.person(person.name, person.institution) : text.unnamed.toLowerCase()
+  }
+  // An exception follows the rule that it changes.
+  const from = (position: number): string[] => [
+    ...ruleSentences(
+      rules[position]!,
+      position === 0,
+      joinWords(rules[position]!.actors.map(actorWords)),
+    ),
+    ...rules.flatMap(({ parent }, at) => (at > 0 && parent === position ? from(at) : [])),
+  ]
+  return from(0)
+}
+
+function ruleSentences(rule: PlainRule, isMain: boolean, actors: string): string[] {
+  const isPermit = rule.effect === 'permit'
+  const list = isPermit ? joinWords : either
+  const everyone = isPermit ? words.anyone : words.nobody
+  const who = actors || (isMain ? everyone : words.they)
+  const can = isPermit || who === words.nobody ? words.can : words.cannot
+  // Listing goes without saying beside reading.
+  const actions = rule.actions.filter((each) => each !== 'query' || !rule.actions.includes('read'))
+  const verbs = list(actions.map((action) => words.actions[action])) || words.use
+  // The usual limit, a highest level, reads better as a sentence of its own.
+  const ceiling = isMain && isPermit ? rule.conditions.find(isCeiling) : undefined
+  const limits = joinWords(rule.conditions.filter((each) => each !== ceiling).map(conditionWords))
+  const records = limits
+    ? words.limited(words.records, limits)
+    : isMain
+      ? words.records
+      : words.these
+  const purposes = [
+    ...rule.purposes.map((purpose) => PURPOSE_WORDS[purpose]),
+    ...(rule.localPurposes.length > 0 ? [words.localPurpose] : []),
+  ]
+  const parts = [
+    `${verbs} ${records}`,
+    purposes.length > 0 ? words.purpose(list(purposes)) : isMain && words.anyPurpose,
+    rule.fromMs !== undefined && words.from(consentDay(rule.fromMs)),
+    rule.untilMs === undefined ? isMain && words.noEnd : words.until(consentDay(rule.untilMs - 1)),
+  ]
+  const sentence = (isMain ? words.main : words.exception)(
+    who,
+    can,
+    parts.filter(Boolean).join(', '),
+  )
+  const isUnlimited = rule.conditions.every(
+    (each) => each.levels.length + each.meanings.length === 0,
+  )
+  if (ceiling === undefined)
+    return [sentence, ...(isMain && isPermit && isUnlimited ? [text.allTopics] : [])]
+  if (ceiling.levels.includes('V')) return [sentence, text.allTopics]
+  return [sentence, ceiling.levels.includes('R') ? words.notVerySensitive : text.noTopics]
+}
+
+const isCeiling = ({ levels, classes, meanings }: PlainCondition): boolean =>
+  classes.length + meanings.length === 0 &&
+  'ULMNRV'.startsWith(levels.join('')) &&
+  levels.includes('N')
+
+function conditionWords({ levels, classes, meanings, dates }: PlainCondition): string {
+  const valuesOf = (kind: string): string[] =>
+    meanings.flatMap((each) => (each.kind === kind ? [each.value] : []))
+  const kinds = [
+    ...kindWords(valuesOf('type')),
+    ...classes.map((each) => words.classes[each]),
+    ...levels.map((each) => words.levels[each]),
+  ]
+  const topics = valuesOf('topic').map((code) => text.categories[code] ?? words.otherTopic)
+  const period = [dates?.start && words.from(dates.start), dates?.end && words.until(dates.end)]
+  const parts = [
+    kinds.length > 0 && words.ofKind(either(kinds)),
+    topics.length > 0 && words.about(either(topics)),
+    valuesOf('code').length > 0 && words.coded(either(valuesOf('code'))),
+    dates !== undefined && words.dated(period.filter(Boolean).join(' ')),
+    ...meanings
+      .filter(({ kind }) => !['type', 'topic', 'code'].includes(kind))
+      .map(({ kind }) =>
+        kind === 'unknown' ? words.unknown : kind === 'author' ? words.byAuthor : words.chosen,
+      ),
+  ]
+  return either(parts.filter((part) => part !== false))
+}

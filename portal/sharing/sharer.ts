@@ -1,0 +1,26 @@
+/** The signed-in patient as the SDK's sharing functions take them. */
+import { useMemo } from 'preact/hooks'
+import { listSharing, type Sharer, type Sharing } from 'stele/portal'
+import { useNetwork, useSession } from '../app/session.ts'
+import { joinWords } from '../ui/format.ts'
+import { useLoad, type Load } from '../ui/load.tsx'
+
+export function useSharer(): Sharer {
+  const { client } = useNetwork()
+  const { wallet, patientAccounts } = useSession()
+  return useMemo(
+    () => ({ client, wallet, relations: patientAccounts.map(({ relation }) => relation) }),
+    [client, wallet, patientAccounts],
+  )
+}
+
+export function useSharing(): Load<Sharing> {
+  const sharer = useSharer()
+  return useLoad((signal) => listSharing(sharer, signal), [sharer])
+}
+
+/** Names hospitals by their member numbers. */
+export function usePlaces(): (members: readonly number[]) => string {
+  const { institution } = useNetwork()
+  return (members) => joinWords([...new Set(members)].map((member) => institution(member).name))
+}

@@ -1,0 +1,147 @@
+/** One card for each grantee and each refusal, merged over the patient's hospitals. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { learnTagMeanings } from 'stele/family'
+import { extendSharing } from 'stele/portal'
+import type { SharedTerms, Sharing, SharingGroup } from 'stele/portal'
+import { useNetwork, useSession } from '../app/session.ts'
+import { text as common } from '../text/common.ts'
+import { text } from '../text/sharing.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { Loaded } from '../ui/load.tsx'
+import { Card, Note, Page } from '../ui/page.tsx'
+import { UserError } from '../ui/states.tsx'
+import { savingOf, startWith } from './draft.ts'
+import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
+import { ListState } from './list-state.tsx'
+import { namedGroup } from './names.ts'
+import { termsSentences } from './sentences.ts'
+import { usePlaces, useSharer, useSharing } from './sharer.ts'
+import { StopDialog, type Stopping } from './stop.tsx'
+
+export default function SharingScreen(): JSX.Element {
+  const load = useSharing()
+  const [stopping, setStopping] = useState<Stopping>()
+  const cardsOf = (sharing: Sharing, effect: SharingGroup['effect']): JSX.Element[] =>
+    sharing.groups
+      .filter((group) => group.effect === effect)
+      .map((group) => (
+        <GroupCard
+          key={group.key}
+          group={group}
+          sharing={sharing}
+          onChange={load.reload}
+          onStop={() => setStopping({ group, sharing })}
+        />
+      ))
+  const share = (
+    <Button kind="primary" icon="plus" to="/sharing/new">
+      {text.share}
+    </Button>
+  )
+  return (
+    <Page title={text.title} lead={text.lead} actions={share}>
+      <Loaded load={load}>
+        {(sharing) => (
+          <>
+            <ListState sharing={sharing} onRetry={load.reload} />
+            {cardsOf(sharing, 'permit')}
+            {cardsOf(sharing, 'deny')}
+          </>
+        )}
+      </Loaded>
+      {stopping && (
+        <StopDialog {...stopping} onChange={load.reload} onClose={() => setStopping(undefined)} />
+      )}
+    </Page>
+  )
+}
+
+interface Listed extends Stopping {
+  readonly onChange: () => void
+}
+
+function GroupCard(props: Listed & { readonly onStop: () => void }): JSX.Element {
+  const { group, sharing, onStop } = props
+  const { grantee } = group
+  const named = namedGroup(group, sharing, useNetwork())
+  const isRefusal = group.effect === 'deny'
+  return (
+    <Card
+      title={named.name}
+      lead={isRefusal ? text.refusalsLead : named.detail}
+      {...(isRefusal && { tone: 'warning' })}
+    >
+      {group.terms.map((terms) => (
+        <Terms key={JSON.stringify(terms.rules)} {...props} terms={terms} name={named.name} />
+      ))}
+      <div class="actions">
+        <Button
+          kind="danger"
+          label={isRefusal ? text.lift : text.stopWith(named.name)}
+          onClick={onStop}
+        >
+          {isRefusal ? text.lift : text.stop}
+        </Button>
+        {grantee && (
+          <Button
+            to="/sharing/new"
+            label={text.changeFor(named.name)}
+            onClick={() => startWith({ grantee, ...named })}
+          >
+            {text.change}
+          </Button>
+        )}
+      </div>
+    </Card>
+  )
+}
+
+function Terms(
+  props: Listed & { readonly terms: SharedTerms; readonly name: string },
+): JSX.Element {
+  const { terms, name, sharing, onChange } = props
+  const session = useSession()
+  const sharer = useSharer()
+  const places = usePlaces()
+  const extending = useEverywhere()
+  const learning = useChange()
+  const isUnnamed = terms.rules.some(({ conditions }) =>
+    conditions.some(({ meanings }) => meanings.some(({ kind }) => kind === 'unknown')),
+  )
+  const extend = (): Promise<void> =>
+    extending.run(() => extendSharing(sharer, terms, savingOf(session))).then(onChange)
+  const learn = (): Promise<boolean> =>
+    learning.run(async () => {
+      const { account, tags } = terms.copies[0]!.at
+      const unknown = tags ? await learnTagMeanings(sharer.client, tags, { account }) : 1
+      await session.save()
+      onChange()
+      if (unknown > 0) throw new UserError(text.namesUnknown)
+    })
+  return (
+    <div class="stack tight">
+      <p>{termsSentences(terms, name, sharing, useNetwork()).join(' ')}</p>
+      <p class="muted">{text.covers(places(terms.copies.map(({ at }) => at.member)))}</p>
+      {isUnnamed && (
+        <Note>
+          <p>{text.findNamesHint}</p>
+          <Button busy={learning.isPending} onClick={learn}>
+            {text.findNames}
+          </Button>
+        </Note>
+      )}
+      {learning.state !== 'idle' && <ChangeStatus change={learning} pending={common.loading} />}
+      {!isUnnamed && (terms.missingAt.length > 0 || extending.needsRetry) && (
+        <Note tone="warning">
+          {terms.missingAt.length > 0 && <p>{text.missing(places(terms.missingAt))}</p>}
+          <Button busy={extending.change.isPending} onClick={extend}>
+            {extending.needsRetry ? common.retry : text.extend}
+          </Button>
+        </Note>
+      )}
+      <EverywhereStatus of={extending}>{text.extended}</EverywhereStatus>
+    </div>
+  )
+}

@@ -1,0 +1,111 @@
+/** Leads the patient through who, what, why and how long, to the review. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { granteeKey, type Sharing, type SharingChoices, type SharingGroup } from 'stele/portal'
+import { useNetwork } from '../app/session.ts'
+import { text } from '../text/sharing-steps.ts'
+import { Button } from '../ui/button.tsx'
+import { Form } from '../ui/form.tsx'
+import { Loaded } from '../ui/load.tsx'
+import { Page } from '../ui/page.tsx'
+import { takeDraft, type Draft } from './draft.ts'
+import { kindsIn, typesOf } from './kinds.ts'
+import { DEFAULT_DAYS, lastDayAfter } from './periods.ts'
+import { HowLong, What, Why } from './questions.tsx'
+import { Review } from './review.tsx'
+import { termsSentences } from './sentences.ts'
+import { useSharing } from './sharer.ts'
+import { Who } from './who.tsx'
+
+const QUESTIONS = [text.what, text.why, text.howLong]
+
+export default function Steps(): JSX.Element {
+  const [given] = useState(takeDraft)
+  const [draft, setDraft] = useState(given)
+  const sharing = useSharing()
+  if (draft === undefined) {
+    return (
+      <Page
+        title={text.who}
+        tabTitle={text.tab}
+        lead={text.step(1, QUESTIONS.length + 2)}
+        back="/sharing"
+      >
+        <Who onChoose={setDraft} />
+      </Page>
+    )
+  }
+  const back = given ? () => history.back() : () => setDraft(undefined)
+  if (sharing.value !== undefined)
+    return <Questions draft={draft} sharing={sharing.value} first={given ? 1 : 2} onBack={back} />
+  return (
+    <Page title={text.tab} back={back}>
+      <Loaded load={sharing}>{() => null}</Loaded>
+    </Page>
+  )
+}
+
+/** A change starts from what is shared now, and a request from what was asked. */
+function firstChoices(
+  draft: Draft,
+  group: SharingGroup | undefined,
+  nowMs: number,
+): SharingChoices {
+  const before = group?.terms[0]!.choices
+  const { grantee, purpose, request } = draft
+  const until = lastDayAfter(request?.days ?? DEFAULT_DAYS, nowMs)
+  if (before === undefined) {
+    const nothingSensitive = { topics: [], withUnsorted: false }
+    return { grantee, types: undefined, ...nothingSensitive, purpose: purpose ?? 'TREAT', until }
+  }
+  const types = before.types && typesOf(kindsIn(before.types))
+  return { ...before, types, ...(request && purpose && { purpose, until }) }
+}
+
+function Questions(props: {
+  readonly draft: Draft
+  readonly sharing: Sharing
+  /** The number of the first question among the steps. */
+  readonly first: number
+  readonly onBack: () => void
+}): JSX.Element {
+  const { draft, sharing, first, onBack } = props
+  const network = useNetwork()
+  const group = sharing.groups.find(({ key }) => key === granteeKey(draft.grantee))
+  const [nowMs] = useState(() => network.client.nowMs())
+  const [choices, setChoices] = useState(() => firstChoices(draft, group, nowMs))
+  const [at, setAt] = useState(0)
+  const [isRefused, setRefused] = useState(false)
+  const lead = text.stepFor(text.step(first + at, first + QUESTIONS.length), draft.name)
+  const back = at === 0 ? onBack : () => setAt(at - 1)
+  if (at === QUESTIONS.length) {
+    const replaced = (group?.terms ?? []).map((terms) =>
+      termsSentences(terms, draft.name, sharing, network).join(' '),
+    )
+    return <Review draft={draft} choices={choices} replaced={replaced} lead={lead} onBack={back} />
+  }
+  const isEmpty = choices.types?.length === 0
+  const next = (): void => (isEmpty ? setRefused(true) : setAt(at + 1))
+  const shared = {
+    choices,
+    onChange: (changes: Partial<SharingChoices>) => setChoices((old) => ({ ...old, ...changes })),
+  }
+  const before = group?.terms[0]!.choices?.until
+  return (
+    <Page title={QUESTIONS[at]!} tabTitle={text.tab} lead={lead} back={back}>
+      <Form onSubmit={next}>
+        {at === 0 && <What {...shared} />}
+        {at === 1 && <Why {...shared} />}
+        {at === 2 && (
+          <HowLong {...shared} nowMs={nowMs} before={before} askedDays={draft.request?.days} />
+        )}
+        <p class="field-error" role="alert">
+          {isRefused && isEmpty && text.noKind}
+        </p>
+        <Button kind="primary" submit>
+          {text.next}
+        </Button>
+      </Form>
+    </Page>
+  )
+}

@@ -1,0 +1,148 @@
+/** The patient's activity: who read what, when and why. */
+import type { RpcFinding } from 'stele/portal'
+
+const records = (count: number): string => (count === 1 ? '1 record' : `${count} records`)
+
+export const text = {
+  title: 'Activity',
+  lead: 'Every time someone asks for your records, it shows here.',
+  showOwn: 'Also show when I read my own records',
+  nothing: 'Nobody else has asked for your records',
+  nothingLately: 'Nobody else has asked for your records lately',
+  nothingHint: 'When someone does, it shows here straight away.',
+  older: 'Show older activity',
+  undated: 'A long time ago',
+  at: (when: string, place: string): string => `${when} · Records at ${place}`,
+  newEntry: (sentence: string): string => `New: ${sentence}`,
+
+  checked: 'Checked',
+  unchecked: 'Not checked',
+  emergency: 'Emergency',
+  refused: 'Refused',
+  reasonGiven: (reason: string): string => `Their reason: “${reason}”`,
+  noReason: 'We do not have their reason yet.',
+
+  warnings: {
+    withheld: (places: string): string =>
+      `${places} left out activity that others can prove. We show it here. Please tell your hospital.`,
+    unproven: (places: string): string =>
+      `${places} sent activity that failed our check. We show only what passed. Please tell your hospital.`,
+    differs: (places: string): string =>
+      `The list from ${places} does not match the others. Some activity may be missing.`,
+    silent: (places: string): string =>
+      `${places} did not answer, so we could not compare its list with the others.`,
+  },
+  proofFailed:
+    'The activity that we got failed our check, so we do not show it. Please tell your hospital.',
+  unread: (places: string): string => `We could not get the latest activity for ${places}.`,
+  notLive: 'New activity may take a minute to show.',
+  gaps: 'We could not look up some names or kinds of record.',
+
+  you: 'You',
+  someone: 'Someone we could not name',
+  patient: 'Someone with a patient account',
+  unnamed: (role: string, place: string): string => `A ${role} at ${place}`,
+  staff: 'member of staff',
+  staffAs: (role: string): string => `member of staff (${role})`,
+  system: 'computer system',
+  named: (name: string, place: string): string => `${name} (${place})`,
+  verbs: {
+    query: ['list', 'saw a list of'],
+    read: ['read', 'read'],
+    decrypt: ['unlock', 'unlocked'],
+    reshare: ['pass on', 'could pass on'],
+    write: ['change', 'could change'],
+    append: ['add to', 'could add to'],
+    export: ['export', 'could export'],
+  } as const,
+  records,
+  counted: (count: number, noun: string): string => `${count} ${noun}`,
+  otherRecords: ['other record', 'other records'] as const,
+  forPurpose: (purpose: string): string => ` for ${purpose}`,
+  capacities: {
+    emergency: ' in an emergency',
+    guardian: ' as your guardian',
+    representative: ' while acting for you',
+    family: ' while acting for you',
+  } as Readonly<Record<string, string>>,
+  claims: {
+    emergency: ', saying it was an emergency,',
+    guardian: ', saying they act for you,',
+    representative: ', saying they act for you,',
+    family: ', saying they act for you,',
+  } as Readonly<Record<string, string>>,
+  did: (who: string, verb: string, what: string, why: string): string =>
+    `${who} ${verb} ${what}${why}.`,
+  keeper: 'They work for the hospital that keeps these records.',
+  denied: (who: string, verb: string, why: string): string =>
+    `${who} asked to ${verb} your records${why} and got nothing.`,
+  allowed: (who: string, verb: string, why: string): string =>
+    `${who} had permission to ${verb} your records${why}.`,
+  noMatch: 'No record matched.',
+  foundRecords: (who: string, what: string, why: string): string =>
+    `${who} found ${what} in a search${why}.`,
+  foundYou: (who: string, why: string): string =>
+    `${who} looked you up${why}. No record was opened.`,
+  recovered: (who: string, what: string): string => `${who} restored its keys to ${what}.`,
+
+  entry: 'About this activity',
+  when: 'When',
+  role: 'Their job',
+  place: 'Kept at',
+  ownWords: 'In their own words',
+  ownWordsLead: 'They typed this themselves. Nobody has checked it.',
+  name: 'Name',
+  device: 'Device',
+  reason: 'Reason',
+  noDetails: 'We do not have what they said about this request.',
+  badDetails: 'What they said about this request failed our check, so we do not show it.',
+  opened: 'Records that were opened',
+  openedLead: 'We know that these were unlocked. We cannot know which ones were looked at.',
+  unlisted: (count: number): string => `We could not look up ${records(count)}.`,
+  sensitive: (count: number): string => `${count} sensitive`,
+  states: { replaced: 'updated since', withdrawn: 'withdrawn since', erased: 'erased since' },
+  inState: (count: number, state: string): string => `${count} ${state}`,
+  untitled: 'A record with no title',
+  showTitles: 'Show each record',
+  showTitlesHint: 'This reads your own records, so it shows in your activity.',
+  titlesReason: 'to see which records someone opened',
+  whyAllowed: 'Why it was allowed',
+  whyRefused: 'Why it was refused',
+  noExplanation: 'The reason was not recorded for activity this old.',
+  finding: (count: number, isOpened: boolean, because: string): string => {
+    if (count === 0) return `${because.charAt(0).toUpperCase()}${because.slice(1)}.`
+    return `${records(count)} ${isOpened ? 'opened' : 'stayed closed'}, because ${because}.`
+  },
+  causes: {
+    own: 'you can always read your own records',
+    directory: 'a list of staff is open to everyone',
+    'custodian-recovery': 'your hospital was restoring its keys',
+    consent: 'you chose to share',
+    implicit: 'the hospitals allow this unless you refuse it',
+    'break-glass': 'they said it was an emergency',
+    guardian: 'your guardians asked, and you did not say no',
+    representative: 'they have the right to act for you',
+    'read-back': 'the hospital that keeps your records may use them',
+    refusal: 'you chose to keep this closed',
+    policy: 'the hospitals’ rules do not allow it',
+    'no-consent': 'you had not shared this with them',
+    restricted: 'this was too sensitive for that kind of access',
+    'not-in-summary': 'an emergency opens only a short summary at first',
+    'no-capacity': 'there was no emergency, and they had no right to act for you',
+    'requester-suspended': 'their account was blocked',
+    'subject-suspended': 'your account was blocked',
+    'reader-key-in-use': 'their request was faulty',
+    action: 'their request was faulty',
+    'not-found': 'the record was not there',
+  } satisfies Record<RpcFinding['cause'], string>,
+  proof: 'Proof',
+  proofChecked:
+    'This device has checked the hospitals’ record of who asked, when, what for, and the answer.',
+  proofMissing:
+    'We have no proof for this. A new entry gets one in a moment. A very old one may have none left.',
+  proofUse: 'You can save the proof and give it to someone else to check. It holds no names.',
+  saveProof: 'Save the proof',
+  proofSaved: 'The proof is saved.',
+  proofFile: 'activity-proof.json',
+  concern: 'Worried about this? Stop sharing, and ask your hospital for its privacy officer.',
+}

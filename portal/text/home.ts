@@ -1,0 +1,21 @@
+/** The patient's first screen. */
+export const text = {
+  title: 'Home',
+  decisions: 'Needs your attention',
+  asks: (name: string): string => `${name} asks to see your records`,
+  notices: {
+    emergency: 'Your records were opened in an emergency',
+    veto: 'Someone has asked to act for you. You can say no.',
+    claim: 'A hospital asks if a new patient is you',
+    changed: 'Someone who acts for you changed your sharing',
+    family: 'Someone you look after needs your help',
+  },
+  noticesUnread: 'We could not check for all notices, such as emergencies.',
+  requestsUnread: (places: string): string => `We could not check for requests at ${places}.`,
+  access: 'Who can see your records',
+  until: (day: string): string => `until ${day}`,
+  noEnd: 'no end date',
+  seeSharing: 'See details',
+  recent: 'Recent activity',
+  seeActivity: 'See all activity',
+}

@@ -1,0 +1,98 @@
+// What the choices of the sharing steps open, as the ledger's own matcher decides it.
+import fc from 'fast-check'
+import t from 'tap'
+import { asGrant } from '../../client/directives/amend.ts'
+import { compileDirective } from '../../client/directives/choices.ts'
+import { TOPIC_CODES } from '../../client/directives/data-choices.ts'
+import { topicMeaning } from '../../client/fhir-consent/conditions.ts'
+import { withCommonMeanings } from '../../client/fhir-consent/export-conditions.ts'
+import { compileSharing, SHARING_TOPICS } from '../../client/portal/sharing/choices.ts'
+import { choicesOf, plainRules } from '../../client/portal/sharing/plain-rules.ts'
+import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
+import { encodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+
+const NOW = Date.UTC(2030, 0, 1, 12)
+const RUNS = { seed: 25, numRuns: 150 }
+const account = new Uint8Array(32).fill(7)
+const grantee = { account }
+const dictionary = (byte) => withCommonMeanings(createTagDictionary(new Uint8Array(32).fill(byte)))
+const [tags, otherTags] = [dictionary(1), dictionary(2)]
+const PLAIN = { grantee, topics: [], withUnsorted: false, purpose: 'TREAT', until: '2030-01-08' }
+
+const someTopics = fc.subarray([...SHARING_TOPICS])
+const anyChoices = fc
+  .record({
+    topics: someTopics,
+    withUnsorted: fc.boolean(),
+    types: fc.constantFrom(undefined, ['Condition'], ['Condition', 'Observation']),
+  })
+  .map((chosen) => ({ ...PLAIN, ...chosen }))
+
+/** `kinds` are the labels that the record's importer looked for. */
+function opens(choices, { topics, confidentiality, kinds = ['type', 'topic'] }) {
+  const own = topics.map((topic) => tags.tagOf(topicMeaning(TOPIC_CODES[topic])))
+  const flags = [
+    encodeFlags({ class: 'clinical', confidentiality, summary: false, internal: false }),
+  ]
+  const labels = { kinds, tags: own, keys: [], flags, indexes: [[...own.keys()]] }
+  const requester = { account, member: 2, role: 1, specialty: undefined, groups: [] }
+  const use = { timeMs: BigInt(NOW), action: 'read', purpose: 'TREAT', localPurpose: null }
+  const terms = compileSharing({ ...choices, types: undefined }, tags, NOW)
+  const matcher = directiveMatcher([terms], { ...use, declared: false, scope: 'all', requester })
+  return matcher.rulingsOn({ labels, at: 0 })[0].effect === 'permit'
+}
+
+t.test('a sensitive record opens only if every one of its topics was chosen', async (t) => {
+  const few = fc.subarray([...SHARING_TOPICS], { maxLength: 2 })
+  const property = fc.property(
+    anyChoices,
+    few,
+    fc.constantFrom('R', 'V'),
+    (choices, topics, level) => {
+      const isChosen = topics.every((topic) => choices.topics.includes(topic))
+      const expected = topics.length === 0 ? choices.withUnsorted : isChosen
+      return opens(choices, { topics, confidentiality: level }) === expected
+    },
+  )
+  t.doesNotThrow(() => fc.assert(property, RUNS))
+})
+
+t.test('an ordinary record opens, also one that was stored without topics', async (t) => {
+  const kinds = fc.constantFrom(['type'], ['type', 'topic'])
+  const property = fc.property(anyChoices, kinds, (choices, looked) =>
+    opens(choices, { topics: [], confidentiality: 'N', kinds: looked }),
+  )
+  t.doesNotThrow(() => fc.assert(property, RUNS))
+})
+
+t.test('the choices are read back from the terms, alike at every account', async (t) => {
+  for (const choices of fc.sample(anyChoices, { ...RUNS, numRuns: 30 })) {
+    const [here, there] = [tags, otherTags].map((each) => compileSharing(choices, each, NOW))
+    t.strictSame(choicesOf(here, grantee, tags, NOW), choices)
+    t.strictSame(plainRules(here, tags, NOW), plainRules(there, otherTags, NOW))
+  }
+})
+
+t.test('terms that say more than the steps can are not taken for choices', async (t) => {
+  const root = { effect: 'permit', actors: [grantee], purposes: ['TREAT'], until: PLAIN.until }
+  const read = (more) =>
+    choicesOf(compileDirective({ ...root, ...more }, tags, NOW), grantee, tags, NOW)
+  t.strictSame(read({}), { ...PLAIN, types: undefined })
+  for (const more of [
+    { purposes: ['TREAT', 'HRESCH'] },
+    { actions: ['read', 'export'] },
+    { confidentialityMax: 'R' },
+    { classes: ['imaging'] },
+    { from: '2030-01-03' },
+    { exceptions: [{ effect: 'deny', types: ['Condition'] }] },
+  ])
+    t.equal(read(more), undefined, JSON.stringify(more))
+})
+
+t.test('choices without topics fit a grant, and need no tag key for all kinds', async (t) => {
+  t.match(asGrant(compileSharing(PLAIN, undefined, NOW)), { confidentialityMax: 'N' })
+  t.throws(() => compileSharing({ ...PLAIN, topics: ['hiv'] }, undefined, NOW), {
+    details: { field: 'tags' },
+  })
+})
