@@ -1,0 +1,38 @@
+/** The notices about a wallet's own patient accounts, with the people in them and the next step. */
+import { equalBytes } from '../../primitives/bytes.ts'
+import { listNotices } from '../actions/notices.ts'
+import { attemptInto, type AuditGap } from '../audit/attempt.ts'
+import { loadRequesters, type Requester } from '../audit/requesters.ts'
+import type { Client } from '../create-client.ts'
+import { nextSteps, type NoticeStep } from '../notices/next-steps.ts'
+import type { Notice } from '../notices/notice.ts'
+import type { Wallet } from '../wallet.ts'
+
+export type OwnNotice = Notice & {
+  /** The clinician of an emergency. Null for other notices, and if the lookup failed. */
+  readonly clinician: Requester | null
+  readonly next: NoticeStep | null
+}
+
+/** Newest first. `isComplete` is false if notices or names may be missing. */
+export async function listOwnNotices(
+  client: Client,
+  wallet: Wallet,
+  signal: AbortSignal,
+): Promise<{ readonly notices: OwnNotice[]; readonly isComplete: boolean }> {
+  const { notices: all, unread, stale } = await listNotices(client, { wallet, signal })
+  const own = all.filter(({ account, subject }) => equalBytes(account, subject))
+  const gaps: AuditGap[] = []
+  const attempt = attemptInto(gaps, signal)
+  const ids = own.flatMap(({ event }) => ('clinician' in event ? [event.clinician] : []))
+  const personAt = await attempt('requesters', () =>
+    loadRequesters(client, ids, attempt, { signal }),
+  )
+  const steps = nextSteps(own, client.nowMs())
+  const notices = own.map((notice) => {
+    const { event, timeMs } = notice
+    const clinician = 'clinician' in event ? personAt?.(event.clinician, timeMs) : null
+    return { ...notice, clinician: clinician ?? null, next: steps.get(notice) ?? null }
+  })
+  return { notices: notices.reverse(), isComplete: !stale && unread.length + gaps.length === 0 }
+}

@@ -1,0 +1,44 @@
+/** A patient's accounts as a code and as check numbers, and changes that go to each of them. */
+import type { Client } from 'stele'
+import type { EmergencyCard } from 'stele/emergency'
+import type { Network } from '../app/network.ts'
+import type { Session } from '../app/session.ts'
+import { text } from '../text/emergency.ts'
+import { joinWords } from '../ui/format.ts'
+import { UserError } from '../ui/states.tsx'
+
+/** A suspended account may not look up other people. */
+export const clientOf = ({ patientAccounts }: Session): Client =>
+  (patientAccounts.find(({ suspended }) => !suspended) ?? patientAccounts[0]!).client
+
+/** The emergency card and the contact code hold the same. */
+export const cardOf = ({ wallet, patientAccounts }: Session): EmergencyCard => ({
+  chain: wallet.chain,
+  accounts: patientAccounts.map(({ account }) => account.id),
+})
+
+/** Six digits that tell people apart in a list. They prevent mix-ups, and prove nothing. */
+export function checkNumber(account: Uint8Array): string {
+  const number = account.subarray(0, 4).reduce((sum, byte) => sum * 256 + byte, 0)
+  return String(number % 1_000_000)
+    .padStart(6, '0')
+    .replace(/^.../, '$&\u00a0')
+}
+
+export const ownNumbers = (session: Session): string =>
+  cardOf(session).accounts.map(checkNumber).join(' / ')
+
+export const hospitalsOf = (network: Network, places: readonly { member: number }[]): string =>
+  joinWords(places.map(({ member }) => network.institution(member).name))
+
+/** Throws unless the change worked at every hospital. */
+export function requireAll(
+  network: Network,
+  outcomes: readonly { readonly member: number; readonly error?: unknown }[],
+): void {
+  const failed = outcomes.filter(({ error }) => error !== undefined)
+  if (failed.length === 0) return
+  throw failed.length === outcomes.length
+    ? failed[0]!.error
+    : new UserError(text.notAt(hospitalsOf(network, failed)))
+}

@@ -1,0 +1,101 @@
+/** Whether break-glass may open the patient's records, and up to which level. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { getEmergencyChoices, setEmergencyChoices } from 'stele/emergency'
+import type { EmergencyChoices, ShownEmergencyChoices } from 'stele/emergency'
+import { useNetwork, useSession } from '../app/session.ts'
+import { text } from '../text/emergency.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { Check, Form } from '../ui/form.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Card, Note } from '../ui/page.tsx'
+import { UserError } from '../ui/states.tsx'
+import { requireAll } from './accounts.ts'
+
+/** Where hospitals differ, the form starts from the choices that open least. */
+function strictestOf(all: readonly EmergencyChoices[]): EmergencyChoices {
+  const level = (['N', 'R', 'V'] as const).find((each) => all.some((one) => one.level === each))
+  return { optedOut: all.some(({ optedOut }) => optedOut), level: level ?? 'N' }
+}
+
+export function Choices(): JSX.Element {
+  const { patientAccounts } = useSession()
+  const present = useLoad(
+    (signal) =>
+      Promise.all(patientAccounts.map(({ client }) => getEmergencyChoices(client, { signal }))),
+    [patientAccounts],
+  )
+  return (
+    <Card title={text.choices} lead={text.choicesLead}>
+      <Loaded load={present}>{(all) => <ChoicesForm all={all} onChange={present.reload} />}</Loaded>
+    </Card>
+  )
+}
+
+function ChoicesForm(props: {
+  readonly all: readonly ShownEmergencyChoices[]
+  readonly onChange: () => void
+}): JSX.Element {
+  const { all } = props
+  const network = useNetwork()
+  const { patientAccounts } = useSession()
+  const [chosen, setChosen] = useState(() => strictestOf(all))
+  const change = useChange()
+  const { optedOut, level } = chosen
+  const choose = (part: Partial<EmergencyChoices>): void => {
+    if (change.isPending) return setChosen({ ...chosen })
+    change.reset()
+    setChosen({ ...chosen, ...part })
+  }
+  const save = (): Promise<boolean> =>
+    change.run(async () => {
+      const outcomes = await Promise.all(
+        patientAccounts.map(({ client, member }) =>
+          setEmergencyChoices(client, chosen).then(
+            (now) => ({ member, isRefused: now.optedOut }),
+            (error: unknown) => ({ member, isRefused: false, error }),
+          ),
+        ),
+      )
+      props.onChange()
+      requireAll(network, outcomes)
+      if (!optedOut && outcomes.some(({ isRefused }) => isRefused))
+        throw new UserError(text.stillRefused)
+    })
+  const differs = new Set(all.map((each) => `${each.optedOut} ${each.level}`)).size > 1
+  return (
+    <Form onSubmit={save}>
+      {differs && <Note tone="warning">{text.differs}</Note>}
+      <div class="stack tight">
+        <Check
+          label={text.allow}
+          hint={text.refusing}
+          checked={!optedOut}
+          onChange={(on) => choose({ optedOut: !on })}
+        />
+        {!optedOut && (
+          <Check
+            label={text.sensitive}
+            hint={text.sensitiveHint}
+            checked={level !== 'N'}
+            onChange={(on) => choose({ level: on ? 'R' : 'N' })}
+          />
+        )}
+        {!optedOut && level !== 'N' && (
+          <Check
+            label={text.mostPrivate}
+            hint={text.mostPrivateHint}
+            checked={level === 'V'}
+            onChange={(on) => choose({ level: on ? 'V' : 'R' })}
+          />
+        )}
+      </div>
+      {all.some(({ others }) => others.length > 0) && <Note>{text.otherRules}</Note>}
+      <Button kind="primary" submit busy={change.isPending}>
+        {text.saveChoices}
+      </Button>
+      <ChangeStatus change={change}>{text.saved}</ChangeStatus>
+    </Form>
+  )
+}

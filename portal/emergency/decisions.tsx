@@ -1,0 +1,109 @@
+/** What waits for the patient: requests that they can veto, and identity claims. */
+import type { JSX } from 'preact'
+import { answerClaim, toHex } from 'stele'
+import { vetoPetitionsEverywhere } from 'stele/family'
+import type { FamilyOutcome, FamilyView, PetitionView } from 'stele/family'
+import type { OwnNotice } from 'stele/portal'
+import { useNetwork, useSession } from '../app/session.ts'
+import { text } from '../text/emergency.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { formatMoment } from '../ui/format.ts'
+import { Card, Note } from '../ui/page.tsx'
+import { clientOf, hospitalsOf, requireAll } from './accounts.ts'
+
+function stateOf({ aim, state, approvals, needed, readyMs, untilMs }: PetitionView): string {
+  if (readyMs === null) return text.agreed(approvals.length, needed)
+  if (state === 'waiting') return text.startsAt(formatMoment(readyMs))
+  return aim === 'access' ? text.readsUntil(formatMoment(untilMs)) : text.anyMoment
+}
+
+/** Everything that a veto would end, in sentences. */
+const vetoable = (
+  { petitions, attested, representatives }: FamilyView,
+  hospital: string,
+): string[] => [
+  ...petitions
+    .filter(({ open }) => open)
+    .map((each) => `${text.at(text.aims[each.aim], hospital)} ${stateOf(each)}`),
+  ...(attested ? [text.attested(hospital)] : []),
+  ...(representatives.some(({ successor }) => successor) ? [text.takenOver(hospital)] : []),
+]
+
+export function Requests(props: {
+  readonly families: readonly FamilyOutcome<FamilyView>[]
+  readonly onChange: () => void
+}): JSX.Element {
+  const network = useNetwork()
+  const session = useSession()
+  const change = useChange()
+  const unread = props.families.filter(({ error }) => error !== undefined)
+  const sentences = props.families.flatMap((each) =>
+    each.error ? [] : vetoable(each.value, network.institution(each.member).name),
+  )
+  const veto = (): Promise<boolean> =>
+    change.run(async () => {
+      const outcomes = await vetoPetitionsEverywhere(clientOf(session), session.wallet)
+      props.onChange()
+      requireAll(network, outcomes)
+    })
+  const isNewRequest = change.state === 'final' && sentences.length > 0
+  return (
+    <>
+      {unread.length > 0 && (
+        <Note tone="warning">{text.unreadAt(hospitalsOf(network, unread))}</Note>
+      )}
+      {sentences.length > 0 && (
+        <Card title={text.request} tone="warning">
+          {sentences.map((sentence, at) => (
+            <p key={at}>{sentence}</p>
+          ))}
+          <p class="muted">{text.vetoHint}</p>
+          <Button kind="danger" busy={change.isPending} onClick={veto}>
+            {text.veto}
+          </Button>
+        </Card>
+      )}
+      <ChangeStatus change={change}>{!isNewRequest && text.vetoed}</ChangeStatus>
+    </>
+  )
+}
+
+type Claim = Extract<OwnNotice, { kind: 'search.claimed' }>
+
+export function Claims(props: {
+  readonly notices: readonly OwnNotice[]
+  readonly onChange: () => void
+}): JSX.Element {
+  const network = useNetwork()
+  const { patientAccounts } = useSession()
+  const change = useChange()
+  const open = props.notices.filter(
+    (each): each is Claim => each.kind === 'search.claimed' && each.next === 'answer',
+  )
+  const send = ({ event, account }: Claim, answer: 'confirmed' | 'disputed'): Promise<boolean> =>
+    change.run(async () => {
+      const { client } = patientAccounts.find((each) => toHex(each.account.id) === toHex(account))!
+      await answerClaim(client, { claim: event.claim, answer })
+      props.onChange()
+    })
+  return (
+    <>
+      {open.map((claim) => (
+        <Card key={claim.id} title={text.claim} tone="warning">
+          <p>{text.claimed(network.institution(claim.event.claimant).name)}</p>
+          <p class="muted">{text.claimHint}</p>
+          <div class="actions">
+            <Button busy={change.isPending} onClick={() => send(claim, 'confirmed')}>
+              {text.confirm}
+            </Button>
+            <Button kind="danger" busy={change.isPending} onClick={() => send(claim, 'disputed')}>
+              {text.dispute}
+            </Button>
+          </div>
+        </Card>
+      ))}
+      <ChangeStatus change={change}>{text.answered}</ChangeStatus>
+    </>
+  )
+}

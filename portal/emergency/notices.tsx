@@ -1,0 +1,105 @@
+/** The patient's notices, in plain sentences. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { toHex } from 'stele'
+import type { OwnNotice } from 'stele/portal'
+import type { Network } from '../app/network.ts'
+import { useNetwork, useSession } from '../app/session.ts'
+import { text } from '../text/emergency.ts'
+import { Button } from '../ui/button.tsx'
+import { formatMoment } from '../ui/format.ts'
+import { List, Row } from '../ui/list.tsx'
+import { Note } from '../ui/page.tsx'
+import { Empty } from '../ui/states.tsx'
+import { hospitalsOf } from './accounts.ts'
+
+const FIRST_SHOWN = 8
+
+function sentenceOf({ kind, event, clinician }: OwnNotice, network: Network): string {
+  const { said } = text
+  const who = clinician
+    ? text.personAt(clinician.name ?? text.someone, clinician.institution)
+    : text.someone
+  switch (kind) {
+    case 'emergency.declared':
+      return said.declared(who)
+    case 'emergency.extended':
+      return said.extended(who)
+    case 'emergency.reviewed':
+      return said.reviewed(who, event.outcome === 'justified')
+    case 'guardians.named':
+      return said.named
+    case 'guardians.appointed':
+      return said.appointed
+    case 'guardians.dismissed':
+      return said.dismissed
+    case 'guardians.attested':
+      return event.attested ? said.attested : said.unattested
+    case 'guardians.approved':
+      return said.approved(text.aims[event.aim], event.approvals, event.needed)
+    case 'guardians.completed':
+      return event.aim === 'takeover' ? said.takenOver : said.moved
+    case 'guardians.vetoed':
+      return said.vetoed
+    case 'search.claimed':
+      return text.claimed(network.institution(event.claimant).name)
+    case 'search.answered':
+      return said.answered(network.institution(event.claimant).name, event.answer === 'confirmed')
+    case 'consent.directed':
+      return said.directed
+    case 'consent.revokedFor':
+      return said.revoked
+  }
+}
+
+export function NoticeList(props: {
+  readonly notices: readonly OwnNotice[]
+  readonly isComplete: boolean
+}): JSX.Element {
+  const { notices, isComplete } = props
+  const network = useNetwork()
+  const { patientAccounts } = useSession()
+  const [hasAll, setAll] = useState(false)
+  const detailOf = ({ timeMs, account, disputed }: OwnNotice): string => {
+    const place = patientAccounts.filter((each) => toHex(each.account.id) === toHex(account))
+    return [formatMoment(timeMs), hospitalsOf(network, place), disputed && text.unconfirmed]
+      .filter(Boolean)
+      .join(' · ')
+  }
+  return (
+    <>
+      {!isComplete && <Note tone="warning">{text.incomplete}</Note>}
+      {notices.length === 0 && <Empty icon="shield" title={text.noNotices} />}
+      <List>
+        {notices.slice(0, hasAll ? undefined : FIRST_SHOWN).map((notice) => {
+          const isEmergency =
+            notice.kind === 'emergency.declared' || notice.kind === 'emergency.extended'
+          return (
+            <Row
+              key={notice.id}
+              icon={
+                isEmergency
+                  ? 'emergency'
+                  : notice.kind === 'emergency.reviewed'
+                    ? 'shield'
+                    : 'people'
+              }
+              tone={isEmergency ? 'danger' : undefined}
+              title={sentenceOf(notice, network)}
+              detail={detailOf(notice)}
+            >
+              {notice.kind === 'emergency.declared' && (
+                <Button kind="quiet" to="/activity">
+                  {text.seeActivity}
+                </Button>
+              )}
+            </Row>
+          )
+        })}
+      </List>
+      {!hasAll && notices.length > FIRST_SHOWN && (
+        <Button onClick={() => setAll(true)}>{text.showAll}</Button>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,15 @@
+/** A patient's emergency card, choices and contacts. */
+import { isPatient, type Route } from '../app/router.ts'
+import { menus } from '../text/staff-menus.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/emergency',
+    isFor: isPatient,
+    menu: { label: menus.emergency, icon: 'emergency', order: 50 },
+    load: () => import('./emergency.tsx'),
+  },
+  { path: '/emergency/card', isFor: isPatient, load: () => import('./card.tsx') },
+  { path: '/emergency/contacts', isFor: isPatient, load: () => import('./contacts.tsx') },
+  { path: '/emergency/helping', isFor: isPatient, load: () => import('./helping.tsx') },
+]

@@ -1,0 +1,79 @@
+/** Lets a contact read a person's chart once emergency access has started. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { readMergedChart, toHex } from 'stele'
+import { useNetwork, useSession } from '../app/session.ts'
+import type { ShownChart } from '../chart/gaps.tsx'
+import { ChartViewer } from '../chart/viewer.tsx'
+import { text } from '../text/contacts.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { Field, Form } from '../ui/form.tsx'
+import { Note } from '../ui/page.tsx'
+import { clientOf } from './accounts.ts'
+import type { WardAccount } from './ward.tsx'
+
+export interface WardChart extends ShownChart {
+  readonly name: string
+}
+
+const REASON_MAX = 200
+
+export function ReadForm(props: {
+  readonly accounts: readonly WardAccount[]
+  readonly onRead: (chart: WardChart) => void
+}): JSX.Element {
+  const { accounts, onRead } = props
+  const network = useNetwork()
+  const session = useSession()
+  const [reason, setReason] = useState('')
+  const reading = useChange()
+  const read = (): Promise<boolean> =>
+    reading.run(async () => {
+      const { resources, missing, failed } = await readMergedChart(clientOf(session), {
+        accounts: accounts.map(({ subject, account }) => ({ subject, account })),
+        capacity: 'guardian',
+        purpose: 'FAMRQT',
+        details: { ...session.details, reason },
+      })
+      const unread = failed.map(({ subject, error }) => {
+        const { member } = accounts.find((each) => toHex(each.subject) === toHex(subject))!
+        return { place: network.institution(member).name, code: error.code }
+      })
+      const name = accounts[0]!.label ?? text.unnamed
+      onRead({ name, resources, missing, failed: unread, loadedMs: Date.now() })
+    })
+  return (
+    <Form onSubmit={read}>
+      <Field
+        label={text.reason}
+        hint={text.reasonHint}
+        value={reason}
+        onInput={setReason}
+        maxLength={REASON_MAX}
+        required
+      />
+      <Button kind="primary" submit busy={reading.isPending}>
+        {text.read}
+      </Button>
+      <ChangeStatus change={reading} pending={text.opening} />
+    </Form>
+  )
+}
+
+export function WardRecords(props: {
+  readonly chart: WardChart
+  readonly onClose: () => void
+}): JSX.Element {
+  const { chart, onClose } = props
+  return (
+    <ChartViewer
+      title={text.recordsOf(chart.name)}
+      tabTitle={text.recordsTab}
+      owner={chart.name}
+      chart={chart}
+      actions={<Button onClick={onClose}>{text.close}</Button>}
+      notices={<Note tone="warning">{text.partial}</Note>}
+    />
+  )
+}

@@ -1,0 +1,182 @@
+/** The operator's page: nodes, spare capacity, throughput, latency and recent blocks. */
+import type { JSX } from 'preact'
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import { MONITOR, NetworkMonitor, type NetworkView } from 'stele/portal'
+import { useNetwork } from '../app/session.ts'
+import { LOCALE } from '../text/common.ts'
+import { text } from '../text/network.ts'
+import { formatDay, formatNumber } from '../ui/format.ts'
+import { LineChart } from '../ui/line-chart.tsx'
+import { List, Row, Table } from '../ui/list.tsx'
+import { Badge, Card, Facts, Note, Page } from '../ui/page.tsx'
+import { Empty, Loading } from '../ui/states.tsx'
+
+const PAUSE_MS = 2_000
+const CLOCK = new Intl.DateTimeFormat(LOCALE, { timeStyle: 'medium' })
+const clock = (ms: number): string => CLOCK.format(ms)
+
+interface Shown {
+  readonly view: NetworkView
+}
+
+function useMeasurements(): { readonly view?: NetworkView; readonly hasFailed?: boolean } {
+  const { client } = useNetwork()
+  const monitor = useMemo(() => new NetworkMonitor(client), [client])
+  const [state, setState] = useState<ReturnType<typeof useMeasurements>>({})
+  useEffect(() => {
+    const stop = new AbortController()
+    let timer: ReturnType<typeof setTimeout> | undefined
+    const measure = async (): Promise<void> => {
+      await monitor.measure(stop.signal).then(
+        (view) => setState({ view }),
+        () => setState((old) => ({ ...old, hasFailed: true })),
+      )
+      if (!stop.signal.aborted) timer = setTimeout(measure, PAUSE_MS)
+    }
+    void measure()
+    return () => {
+      stop.abort()
+      clearTimeout(timer)
+    }
+  }, [monitor])
+  return state
+}
+
+export default function NetworkPage(): JSX.Element {
+  const { view, hasFailed = false } = useMeasurements()
+  return (
+    <Page title={text.title} lead={view && text.updated(clock(view.timeMs))} wide>
+      {hasFailed && (
+        <div role="alert">
+          <Note tone="danger">{text.noNode}</Note>
+        </div>
+      )}
+      {view === undefined && !hasFailed && <Loading />}
+      {view && (
+        <>
+          <div class="columns">
+            <Health view={view} />
+            <Nodes view={view} />
+          </div>
+          <Graphs view={view} />
+          <Blocks view={view} />
+        </>
+      )}
+    </Page>
+  )
+}
+
+function Health({ view: { status, spare } }: Shown): JSX.Element {
+  const { reachable, voters } = status.quorum
+  const isStopped = spare.reading < 0 || status.leader === null
+  return (
+    <Card title={text.health}>
+      <div role="status">
+        <Note tone={isStopped ? 'danger' : reachable < voters ? 'warning' : 'good'}>
+          <p>{reachable === voters ? text.allUp(voters) : text.someUp(reachable, voters)}</p>
+          {status.leader === null && <p>{text.noLeader}</p>}
+        </Note>
+      </div>
+      <Facts
+        items={[
+          [text.writing, text.spare(spare.writing)],
+          [text.reading, text.spare(spare.reading)],
+        ]}
+      />
+    </Card>
+  )
+}
+
+function Nodes({ view: { status, roundTripMs } }: Shown): JSX.Element {
+  const network = useNetwork()
+  return (
+    <Card title={text.nodes}>
+      <List>
+        {status.nodes.map(({ node, member, role, reachable, height, lag, problems: reported }) => {
+          const answersHere = roundTripMs.has(node)
+          const problems = reachable
+            ? [...reported, ...(answersHere ? [] : [text.notFromHere])]
+            : []
+          const silence = answersHere ? text.cutOff : text.down
+          const tone = !reachable ? 'danger' : problems.length > 0 ? 'warning' : 'good'
+          return (
+            <Row
+              key={node}
+              icon="server"
+              tone={tone}
+              title={network.institution(member).name}
+              detail={reachable ? text.progress(formatNumber(height ?? 0), lag ?? 0) : silence}
+              aside={
+                <Badge tone={!reachable ? 'danger' : role === 'leader' ? 'good' : 'info'}>
+                  {text.roles[role]}
+                </Badge>
+              }
+            >
+              {problems.length > 0 && (
+                <Note tone="warning">
+                  {problems.map((problem) => (
+                    <p key={problem}>{problem.charAt(0).toUpperCase() + problem.slice(1)}</p>
+                  ))}
+                </Note>
+              )}
+            </Row>
+          )
+        })}
+      </List>
+    </Card>
+  )
+}
+
+function Graphs({ view: { throughput, latency } }: Shown): JSX.Element {
+  return (
+    <div class="columns">
+      <Card
+        title={text.throughput}
+        lead={text.throughputLead(MONITOR.stepMs / 1000, MONITOR.blocksAtOnce)}
+      >
+        <LineChart
+          label={text.throughput}
+          series={[{ name: text.transactions, points: throughput }]}
+          unit={text.perSecond}
+          formatWhen={clock}
+          fromZero
+        />
+      </Card>
+      <Card title={text.latency} lead={text.latencyLead}>
+        <LineChart
+          label={text.latency}
+          series={[
+            { name: text.median, points: latency.median },
+            { name: text.slowest, points: latency.slowest },
+          ]}
+          unit={text.ms}
+          formatWhen={clock}
+          fromZero
+        />
+      </Card>
+    </div>
+  )
+}
+
+function Blocks({ view: { blocks, status } }: Shown): JSX.Element {
+  const network = useNetwork()
+  const rows = blocks.map(({ height, timeMs, transactions, proposer, final }) => {
+    const member = status.nodes.find(({ node }) => node === proposer)?.member
+    return [
+      formatNumber(height),
+      `${formatDay(timeMs)}, ${clock(timeMs)}`,
+      formatNumber(transactions),
+      member === undefined ? text.formerNode : network.institution(member).name,
+      final ? text.final : text.committed,
+    ]
+  })
+  return (
+    <Card title={text.blocks}>
+      {rows.length === 0 ? (
+        <Empty icon="inbox" title={text.noBlocks} />
+      ) : (
+        <Table label={text.blocks} columns={text.blockColumns} rows={rows} />
+      )}
+    </Card>
+  )
+}

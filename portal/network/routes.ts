@@ -1,0 +1,14 @@
+/** The state of the network. Nodes tell it to anyone, so it needs no session. */
+import type { Route } from '../app/router.ts'
+import { menus } from '../text/staff-menus.ts'
+
+const screen: Route = { path: '/network', load: () => import('./network.tsx') }
+
+export const routes: readonly Route[] = [
+  {
+    ...screen,
+    isFor: ({ staff }) => staff !== undefined,
+    menu: { label: menus.network, icon: 'server', order: 300 },
+  },
+  screen,
+]

@@ -1,0 +1,460 @@
+// Staff run their institution, and patients prepare for emergencies, in Chromium on four nodes.
+import { createHash, randomUUID } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { breakGlass } from '../../client/actions/break-glass.ts'
+import { getEmergencyChoices } from '../../client/actions/emergency-choices.ts'
+import { listEmergencies } from '../../client/actions/emergency-reviews.ts'
+import { getFamily } from '../../client/actions/get-family.ts'
+import { nameGuardians } from '../../client/actions/guardians.ts'
+import {
+  getPolicy,
+  listPolicyProposals,
+  proposePolicy,
+  withdrawPolicyProposal,
+} from '../../client/actions/policy.ts'
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import { postToPortal, signedMethod } from '../../client/portal/call.ts'
+import * as portal from '../../client/portal/index.ts'
+import { loadCustodianConfig } from '../../custodian/config.ts'
+import { NO_IDENTITY } from '../../custodian/patient-identity.ts'
+import { enrolPatient } from '../../institution/enrolment.ts'
+import { readKeys } from '../../keystore/keys.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { SPECIALTIES } from '../../primitives/calls/attributes.ts'
+import { createSigner } from '../../primitives/signature.ts'
+import { checkScreen, DESKTOP, goTo, signInAs, startBrowser } from '../helpers/browser.ts'
+import { eventually } from '../helpers/dev.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+const DAY_MS = 86_400_000
+const MRN = 'https://hospital.example/mrn'
+
+const button = (page, name) => page.getByRole('button', { name, exact: true })
+const see = (page, words) => page.getByText(words).first().waitFor()
+const fileOf = (name, content) => ({
+  name,
+  mimeType: 'application/json',
+  buffer: Buffer.from(content),
+})
+
+/** A patient with one ordinary record and one closed one. */
+function bundleOf({ family, number, birthDate = '1990-04-05' }) {
+  const id = randomUUID()
+  const subject = { reference: `Patient/${id}` }
+  const resources = [
+    {
+      resourceType: 'Patient',
+      id,
+      identifier: [{ system: MRN, value: number }],
+      name: [{ given: ['Zoë'], family }],
+      birthDate,
+    },
+    {
+      resourceType: 'Observation',
+      id: randomUUID(),
+      status: 'final',
+      code: { text: 'Body height' },
+      subject,
+    },
+    { resourceType: 'Condition', id: randomUUID(), code: { text: 'HIV infection' }, subject },
+  ]
+  const entry = resources.map((resource) => ({ resource }))
+  return JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry })
+}
+
+await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }, async (t) => {
+  const { network, gateway, institution, person, folderOf } = await startSampleNetwork(t)
+  const openDevice = await startBrowser(t)
+  const at = { member: 1, portal: gateway(1).portal }
+  const [adler, rao, ana, ben, weber] = await Promise.all(
+    ['adler', 'rao', 'ana', 'ben', 'weber'].map(person),
+  )
+  const open = async (name, path, viewport) => {
+    const page = await openDevice(at.portal, viewport)
+    await signInAs(page, name)
+    await goTo(page, path)
+    return page
+  }
+  const family = `Quill${Date.now()
+    .toString(36)
+    .replaceAll(/\d/g, (digit) => 'ghijklmnop'[digit])}`
+  const [fullName, number] = [`Zoë ${family}`, String(Date.now())]
+  const desk = await open('Kim Adler', '/import', DESKTOP)
+
+  await t.test('an administrator imports a file after its preview', LONG, async (t) => {
+    const choose = (file) => desk.getByLabel('File to import').setInputFiles(file)
+    await choose(fileOf('broken.json', '{"resourceType": "Bundle", "entry": ['))
+    await see(desk, /This file cannot be read: .+ Nothing was stored/)
+
+    const file = fileOf('Zoë’s chart.json', bundleOf({ family, number }))
+    await choose(file)
+    await see(desk, 'No account')
+    await see(desk, '1 closed record')
+    await see(desk, 'Condition · HIV')
+    t.strictSame(await institution().door.searchPatients(family), [], 'a preview stores nothing')
+    await checkScreen(t, desk, 'import-preview')
+    await button(desk, 'Import 3 records').click()
+    await see(desk, '3 records stored. This is final.')
+    await checkScreen(t, desk, 'import-done')
+
+    const upload = { name: file.name, bytes: file.buffer }
+    const again = await portal.runImport(adler.client, at, upload, { enrol: true })
+    t.match(again, { stored: 0, alreadyStored: 3, enrolled: 0 }, 'a repeat stores nothing twice')
+    const other = {
+      name: 'x.json',
+      bytes: Buffer.from(bundleOf({ family, number, birthDate: '1950-01-01' })),
+    }
+    t.match((await portal.previewImport(adler.client, at, other)).patients, [{ match: 'mismatch' }])
+    await t.rejects(portal.runImport(adler.client, at, other), { code: 'PATIENT_MISMATCH' })
+  })
+
+  await t.test(
+    'a file without an identifier goes to the patient who is chosen',
+    LONG,
+    async (t) => {
+      const name = [{ given: ['Zoë'], family }]
+      const patient = { resourceType: 'Patient', id: randomUUID(), name, birthDate: '1990-04-05' }
+      await button(desk, 'Import another file').click()
+      await desk
+        .getByLabel('File to import')
+        .setInputFiles(fileOf('p.json', JSON.stringify(patient)))
+      await desk.getByLabel(`${fullName}, born 1990-04-05`).check()
+      await button(desk, 'Import 1 record').click()
+      await see(desk, '1 record stored.')
+      t.equal((await institution().door.searchPatients(family)).length, 1, 'no second account')
+    },
+  )
+
+  await t.test('an administrator invites the imported patient and a colleague', LONG, async (t) => {
+    await goTo(desk, '/invite')
+    await desk.getByLabel('Name or record number').fill(number)
+    await button(desk, 'Find').click()
+    await button(desk, `Invite ${fullName}`).click()
+    await checkScreen(t, desk, 'invite-patient')
+    await button(desk, 'Make the invitation').click()
+    const link = await desk.getByLabel('Invitation link', { exact: true }).inputValue()
+    await checkScreen(t, desk, 'invite-link')
+    const [stored] = await institution().door.searchPatients(family)
+    const [newest] = await portal.listInvitations(adler.client, at)
+    t.match(newest, { name: fullName, account: toHex(stored.account) })
+    t.ok(link.startsWith(at.portal))
+
+    await button(desk, 'Done').click()
+    await button(desk, 'Invite a colleague').click()
+    await desk.getByLabel('Full name').fill(`Nurse ${family}`)
+    await desk.getByLabel('Role').selectOption('Nurse')
+    await checkScreen(t, desk, 'invite-staff')
+    await button(desk, 'Make the invitation').click()
+    await button(desk, 'Done').click()
+    await button(desk, `Cancel the invitation of Nurse ${family}`).click()
+    await see(desk, 'The invitation is cancelled.')
+    await checkScreen(t, desk, 'invite')
+    const names = (await portal.listInvitations(adler.client, at)).map(({ name }) => name)
+    t.strictSame(
+      names.filter((name) => name.endsWith(family)),
+      [fullName],
+    )
+  })
+
+  await t.test('an administrator certifies and withdraws a specialty', LONG, async (t) => {
+    const specialty = async () => {
+      const params = { account: toHex(weber.id), consistency: 'linearizable' }
+      const { attributes } = await adler.client.callSigned('identity_account', params)
+      return attributes.find(({ attribute }) => attribute === 'specialty')?.value
+    }
+    await goTo(desk, '/staff')
+    await see(desk, 'Jo Weber')
+    await checkScreen(t, desk, 'staff')
+    await desk.getByRole('button', { name: 'Jo Weber' }).click()
+    await button(desk, 'Change specialty').click()
+    await desk.getByRole('combobox', { name: 'Specialty' }).selectOption('Public health')
+    await checkScreen(t, desk, 'staff-certify')
+    await button(desk, 'Certify').click()
+    await see(desk, /Public health, until/)
+    t.equal(await specialty(), SPECIALTIES['public-health'])
+    const listed = (await portal.listStaff(adler.client, at)).find(
+      ({ name }) => name === 'Jo Weber',
+    )
+    t.equal(listed.specialty.value, 'public-health')
+    await button(desk, 'Change specialty').click()
+    await button(desk, 'Withdraw').click()
+    await see(desk, 'Saved. This change is final.')
+    t.equal(await specialty(), undefined)
+  })
+
+  await t.test(
+    'the gateway refuses other people, other accounts and altered files',
+    LONG,
+    async (t) => {
+      const forbidden = { code: 'GATEWAY_FORBIDDEN' }
+      const upload = { name: 'a.json', bytes: Buffer.from('{}') }
+      const raoAt = { member: 2, portal: gateway(2).portal }
+      const governanceKey = createSigner(new Uint8Array(32))
+      const ballot = {
+        proposal: { kind: 'policy', id: '00'.repeat(32) },
+        vote: 'no',
+        reason: 'other',
+        governanceKey,
+      }
+      const certified = { value: 'administrator', untilMs: Date.now() + DAY_MS }
+      const certify = (client, place, account) =>
+        portal.certifyStaff(client, place, {
+          account: toHex(account),
+          attribute: 'role',
+          certified,
+        })
+      for (const [{ client }, place] of [
+        [rao, raoAt],
+        [adler, raoAt],
+        [ana, at],
+      ]) {
+        await t.rejects(portal.previewImport(client, place, upload), forbidden)
+        await t.rejects(portal.runImport(client, place, upload), forbidden)
+        await t.rejects(portal.findOwnPatients(client, place, 'Silva'), forbidden)
+        await t.rejects(portal.listStaff(client, place), forbidden)
+        await t.rejects(certify(client, place, weber.id), forbidden)
+        await t.rejects(portal.castBallot(client, place, ballot), forbidden)
+      }
+      for (const { id } of [rao, ana, adler])
+        await t.rejects(certify(adler.client, at, id), forbidden)
+      await t.rejects(portal.castBallot(adler.client, at, ballot), { message: /governance key/ })
+
+      const send = (size, body) => {
+        const params = {
+          name: 'a.json',
+          size,
+          sha256: createHash('sha256').update('{}').digest('hex'),
+        }
+        const headers = {
+          'content-type': 'application/octet-stream',
+          'stele-params': encodeURIComponent(JSON.stringify(params)),
+          ...adler.client.signedHeaders(signedMethod(1, 'previewImport'), params),
+        }
+        return postToPortal(at, 'previewImport', { headers, body })
+      }
+      await t.rejects(send(2, '[]'), { message: /differs from the one that was signed/ })
+      await t.rejects(send(portal.UPLOAD_BYTES_MAX + 1, '{}'), { code: 'GATEWAY_TOO_LARGE' })
+      const log = readFileSync(join(folderOf(1), 'gateway.log'), 'utf8')
+      t.ok(
+        log
+          .split('\n')
+          .some((line) => line.includes(toHex(adler.id)) && line.includes('startImport')),
+      )
+      t.notMatch(log, family, 'the log names who acted, and no patient')
+    },
+  )
+
+  const arrivalOf = (proposal) =>
+    eventually(
+      () => listPolicyProposals(adler.client),
+      (listed) => listed.some(({ id }) => toHex(id) === toHex(proposal)),
+    )
+  const keyFile = join(folderOf(1), 'governance.json')
+  const { passphraseFile } = loadCustodianConfig(join(folderOf(1), 'custodian.yaml'))
+  const passphrase = readFileSync(passphraseFile, 'utf8').trim()
+  const { governance } = await readKeys(keyFile, 'governance', passphrase)
+
+  await t.test('an administrator votes with a key that stays in the browser', LONG, async (t) => {
+    const proposer = institution(2).client
+    const rule =
+      '@id("no-payers")\nforbid (principal, action, resource)\nwhen { principal.role == Role::"payer" };'
+    const source = `${(await getPolicy(proposer)).source}\n${rule}\n`
+    const { id } = await proposePolicy(proposer, { source, untilMs: Date.now() + DAY_MS })
+    await arrivalOf(id)
+    await goTo(desk, '/proposals')
+    await see(desk, 'Needs your vote')
+    await checkScreen(t, desk, 'proposals')
+    await desk.getByRole('button', { name: 'Needs your vote' }).click()
+    t.equal(await desk.locator('pre').first().innerText(), rule, 'only the new rule is a change')
+    await desk.getByLabel('Yes, accept it').check()
+    await desk.getByLabel('Governance key file').setInputFiles(keyFile)
+    await desk.getByLabel('Passphrase of the key file').fill('not the passphrase')
+    await button(desk, 'Sign and send the vote').click()
+    await see(desk, 'That passphrase does not open this file.')
+    await checkScreen(t, desk, 'proposal')
+    await desk.getByLabel('Passphrase of the key file').fill(passphrase)
+    await button(desk, 'Sign and send the vote').click()
+    await see(desk, 'Your vote is recorded.')
+    t.strictSame(
+      (await listPolicyProposals(adler.client)).find(({ member }) => member === 2).yes,
+      [1],
+    )
+    const secrets = [
+      toHex(governance),
+      passphrase,
+      JSON.parse(readFileSync(keyFile, 'utf8')).ciphertext,
+    ]
+    t.notOk(desk.sent.some((request) => secrets.some((secret) => request.includes(secret))))
+    await withdrawPolicyProposal(proposer, id)
+
+    const invalid = source.replace('principal.role == Role::"payer"', 'principal.shoeSize == 3')
+    const broken = await proposePolicy(proposer, { source: invalid, untilMs: Date.now() + DAY_MS })
+    const proposal = { kind: 'policy', id: toHex(broken.id) }
+    await arrivalOf(broken.id)
+    await goTo(desk, '/more')
+    const yes = { proposal, vote: 'yes', reason: 'agreed', governanceKey: createSigner(governance) }
+    await t.rejects(portal.castBallot(adler.client, at, yes), { message: /the policy has errors/ })
+    await withdrawPolicyProposal(proposer, broken.id)
+  })
+
+  await t.test('an administrator votes against a membership change', LONG, async (t) => {
+    const proposer = institution(1).client
+    const args = {
+      change: { kind: 'remove', value: { member: 4 } },
+      until: BigInt(Date.now() + DAY_MS),
+    }
+    const { id } = await sendAndWait(proposer, { contract: 'membership', call: 'propose', args })
+    await goTo(desk, '/proposals')
+    await desk.getByRole('button', { name: /^Remove .*Needs your vote/ }).click()
+    await desk.getByLabel('No, reject it').check()
+    await desk.getByLabel('Reason').selectOption('Wrong time')
+    await desk.getByLabel('Governance key file').setInputFiles(keyFile)
+    await desk.getByLabel('Passphrase of the key file').fill(passphrase)
+    await button(desk, 'Sign and send the vote').click()
+    await see(desk, 'Your vote is recorded.')
+    const { proposals } = await proposer.call('cluster_membership', {})
+    const { ballots } = proposals.find(({ proposal }) => proposal === toHex(id))
+    t.match(ballots, [{ member: 1, vote: 'no', reason: 'timing' }])
+    await sendAndWait(proposer, {
+      contract: 'membership',
+      call: 'withdraw',
+      args: { proposal: id },
+    })
+  })
+
+  const phone = await open('Ana Silva', '/emergency')
+
+  await t.test('the patient sees break-glass live, and an officer reviews it', LONG, async (t) => {
+    await see(phone, 'What has happened')
+    const details = { who: 'Dr Rao', device: 'ward', reason: '<b>unconscious</b> after a fall' }
+    await breakGlass(rao.client, { subjects: [ana.id], details })
+    await see(phone, /Rao at .+ used emergency access/)
+
+    const officer = await open('Jo Weber', '/reviews', DESKTOP)
+    await see(officer, details.reason)
+    await see(officer, 'No alerts')
+    await checkScreen(t, officer, 'reviews')
+    await button(officer, 'Justified').click()
+    await button(officer, 'Record the review').click()
+    await see(officer, 'Nothing waits for review')
+    await see(phone, 'It was needed.')
+    t.match((await listEmergencies(ana.client)).emergencies.at(-1).reviews, [
+      { outcome: 'justified' },
+    ])
+    await officer.context().close()
+  })
+
+  await t.test('the patient names a contact, and vetoes their request', LONG, async (t) => {
+    const contact = await open('Ben Okafor', '/emergency/helping')
+    await contact.getByText('Show the code as text').click()
+    const code = await contact.getByRole('textbox', { name: 'Your contact code' }).inputValue()
+    await contact.getByText('Show the code as text').click()
+    const guardians = async () => (await getFamily(ana.client)).circle?.guardians.map(toHex)
+
+    await phone.getByRole('link', { name: 'My emergency contacts' }).click()
+    await phone.getByLabel('Their contact code').fill(code.slice(1))
+    await button(phone, 'Add this contact').click()
+    await see(phone, 'That is not a contact code')
+    await phone.getByLabel('Their contact code').fill(code)
+    await button(phone, 'Add this contact').click()
+    await see(phone, 'This will link your hospital accounts')
+    t.equal(await guardians(), undefined, 'nothing is linked before she agrees')
+    await checkScreen(t, phone, 'contacts-linking')
+    await button(phone, 'Link them and go on').click()
+    await see(phone, 'Contact 1')
+    t.strictSame(await guardians(), [toHex(ben.id)])
+    await checkScreen(t, phone, 'contacts')
+
+    await contact.getByText('Someone new').nth(1).waitFor()
+    for (const left of [1, 0]) {
+      await contact.getByLabel('Their name').first().fill('Ana')
+      await button(contact, 'Save the name').first().click()
+      await contact.getByText('Someone new').nth(left).waitFor({ state: 'detached' })
+    }
+    await button(contact, 'Ask for emergency access').click()
+    await button(contact, 'Yes, go on').click()
+    await see(contact, 'Your request is recorded.')
+    await checkScreen(t, contact, 'helping')
+
+    await goTo(phone, '/emergency')
+    await see(phone, 'Someone is asking to act for you')
+    await checkScreen(t, phone, 'emergency')
+    await button(phone, 'Stop this').click()
+    await see(phone, 'Stopped. This is final.')
+    t.notOk((await getFamily(ana.client)).petitions.some(({ open }) => open))
+    await button(contact, 'Ask for emergency access').waitFor()
+
+    await nameGuardians(ana.client, { guardians: [ben.id], accessDelayMs: 1_000 })
+    await button(contact, 'Ask for emergency access').click()
+    await button(contact, 'Yes, go on').click()
+    await contact.getByLabel('Why do you need their records?').fill('She is in hospital')
+    await button(contact, 'Read their records').click()
+    await contact.getByRole('heading', { name: 'Records of Ana' }).waitFor()
+    await checkScreen(t, contact, 'helping-records')
+    await contact.context().close()
+
+    await goTo(phone, '/emergency/contacts')
+    await button(phone, 'Remove contact 1').click()
+    await button(phone, 'Remove').click()
+    await see(phone, 'You have no contacts yet')
+    t.equal(await guardians(), undefined)
+  })
+
+  await t.test('the patient disputes an enrolment under her identifier', LONG, async (t) => {
+    const identifiers = [
+      { system: 'http://hl7.org/fhir/sid/us-ssn', value: `999-${number.slice(-6)}` },
+    ]
+    const identity = { ...NO_IDENTITY, identifiers }
+    await institution(1).door.claimIdentity(ana.id, identity, 'add')
+    await institution(1).door.index('flush')
+    const { sealKeys } = ben.wallet.account(0)
+    const bytes = () => crypto.getRandomValues(new Uint8Array(32))
+    await enrolPatient(
+      institution(2),
+      { id: bytes(), sealKey: sealKeys.publicKey, tagKey: bytes() },
+      identity,
+      false,
+    )
+    await goTo(phone, '/emergency')
+    await button(phone, 'No, that is not me').click()
+    await see(phone, /You said that the new patient at .+ is not you/)
+    await button(phone, 'No, that is not me').waitFor({ state: 'detached' })
+    t.strictSame(phone.faults, [])
+  })
+
+  await t.test('the card is drawn, and the network is shown without a session', LONG, async (t) => {
+    await goTo(phone, '/emergency/card')
+    await phone.waitForFunction(() => document.querySelector('.emergency-card')?.naturalWidth > 0)
+    await checkScreen(t, phone, 'emergency-card')
+    const visitor = await openDevice(`${at.portal}/#/network`)
+    await see(visitor, 'All 4 nodes are working.')
+    t.equal(await visitor.getByText('Keeps working if 1 more node fails.').count(), 2)
+    await checkScreen(t, visitor, 'network')
+    await visitor.context().close()
+  })
+
+  const skip = process.env['STELE_TEST_UP'] !== undefined && 'it would kill a node of that network'
+  await t.test('the serving node dies, and both pages go on', { ...LONG, skip }, async (t) => {
+    await goTo(phone, '/emergency')
+    await goTo(desk, '/network')
+    await see(desk, 'All 4 nodes are working.')
+    network.nodes[0].child.process.kill('SIGKILL')
+    await see(desk, '3 of 4 nodes are working.')
+    await desk.getByRole('listitem').first().getByText('Down', { exact: true }).waitFor()
+    t.equal(await desk.getByText('Works, but no more nodes may fail.').count(), 2)
+
+    await phone.getByLabel('Include sensitive records').check()
+    await button(phone, 'Save my choices').click()
+    await see(phone, 'Saved at all your hospitals.')
+    for (const relation of [0, 1])
+      t.equal(
+        (await getEmergencyChoices(ana.client, { account: ana.wallet.account(relation) })).level,
+        'R',
+      )
+    await checkScreen(t, desk, 'network-failed')
+  })
+})
