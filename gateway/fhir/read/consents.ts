@@ -1,6 +1,6 @@
 /** Serves the consents on the ledger as FHIR Consent. */
 import { storedConsents, type StoredConsent } from '../../../client/directives/stored.ts'
-import { equalBytes, fromHex } from '../../../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { Actor } from '../../../primitives/calls/directives.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
@@ -44,7 +44,8 @@ export async function consentsOf(reading: Reading, patient: Uint8Array): Promise
   const tagKey = await door.tagKey(patient)
   const tags = tagKey && createTagDictionary(tagKey)
   return consents.map((consent) => {
-    const json = JSON.parse(consentAsFhir(consent, { patient, tags }).text) as FhirJson
+    const built = JSON.parse(consentAsFhir(consent, { patient, tags }).text) as FhirJson
+    const json = { ...built, patient: { reference: `Patient/${toHex(patient)}` } }
     const { id, version, changedAtMs } = consent
     return fromLedger(json, { subject: patient, id, version, timeMs: changedAtMs })
   })
