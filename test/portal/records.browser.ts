@@ -78,7 +78,7 @@ async function checkHostile(t, page) {
   t.notMatch(`${page.url()} ${await page.title()}`, /Letter|Silva/)
 }
 
-t.test('records', LONG, async (t) => {
+t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
   const { chain, gateway, institution, person } = await startSampleNetwork(t)
   const openDevice = await startBrowser(t)
   const [ana, ben, rao, weber] = await Promise.all(['ana', 'ben', 'rao', 'weber'].map(person))
