@@ -153,6 +153,7 @@ export const text = {
     component: 'Part',
     contained: 'Included record',
     criticality: 'Risk',
+    date: 'Dated',
     dosageInstruction: 'How to take it',
     effective: 'When',
     encounter: 'Visit',
