@@ -27,7 +27,7 @@ function topicOf({ kind, next, timeMs }: DescribedNotice, nowMs: number): Topic 
 }
 
 /** The time of the newest notice of each topic. */
-function useNotices(): Load<Map<Topic, number>> {
+function useNotices(): Load<{ newest: Map<Topic, number>; isPartial: boolean }> {
   const { patientAccounts } = useSession()
   const [round, setRound] = useState(0)
   const load = useLoad(
@@ -38,13 +38,15 @@ function useNotices(): Load<Map<Topic, number>> {
           ? []
           : (await describeNotices(client, notices, { signal })).notices
       })
-      const notices = (await Promise.all(lists)).flat().sort((a, b) => a.timeMs - b.timeMs)
-      return new Map(
-        notices.flatMap((notice) => {
-          const topic = topicOf(notice, Date.now())
-          return topic === undefined ? [] : [[topic, notice.timeMs] as const]
-        }),
-      )
+      // One hospital's failure must not hide an emergency at another.
+      const answers = await Promise.allSettled(lists)
+      const notices = answers.flatMap((each) => (each.status === 'fulfilled' ? each.value : []))
+      const newest = new Map<Topic, number>()
+      for (const notice of notices.sort((a, b) => a.timeMs - b.timeMs)) {
+        const topic = topicOf(notice, Date.now())
+        if (topic !== undefined) newest.set(topic, notice.timeMs)
+      }
+      return { newest, isPartial: answers.some(({ status }) => status === 'rejected') }
     },
     [patientAccounts],
   )
@@ -69,7 +71,8 @@ export function Decisions(): JSX.Element {
   const places = usePlaces()
   const { patientAccounts } = useSession()
   const requests = inbox.value?.requests ?? []
-  const topics = [...(notices.value ?? [])]
+  const topics = [...(notices.value?.newest ?? [])]
+  const isPartial = notices.value?.isPartial === true
   const unread = inbox.error
     ? patientAccounts.map(({ member }) => member)
     : (inbox.value?.unread ?? [])
@@ -105,9 +108,9 @@ export function Decisions(): JSX.Element {
           </List>
         </Card>
       )}
-      {(notices.error !== undefined || unread.length > 0) && (
+      {(isPartial || unread.length > 0) && (
         <Note tone="warning">
-          {notices.error !== undefined && <p>{text.noticesUnread}</p>}
+          {isPartial && <p>{text.noticesUnread}</p>}
           {unread.length > 0 && <p>{text.requestsUnread(places(unread))}</p>}
           <Button onClick={retry}>{common.retry}</Button>
         </Note>
