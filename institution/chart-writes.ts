@@ -141,14 +141,15 @@ async function pendingPacks(chart: StoredChart, id: Uint8Array): Promise<number>
   return pending.packs.length
 }
 
-/** Refuses before any upload if the labels alone would not fit. */
-function requireRoom(
+/** Refuses before any upload if the labels, and `spareBytes` besides, would not fit. */
+export function requireRoom(
   client: Client,
   { log }: StoredChart,
-  packs: readonly EntryInput[][],
+  packs: readonly (readonly EntryInput[])[],
   kinds: readonly LabelKind[],
+  spareBytes = 0,
 ): void {
-  const room = CHART_LIMITS.bytesMax - log.head.bytes
+  const room = CHART_LIMITS.bytesMax - log.head.bytes - spareBytes
   if (packs.length * TRANSACTION_LIMITS.transactionBytesMax <= room) return
   const sizes = packs.map(
     (pack) => encode(packLabels, packLabelsOf(pack, kinds, client.random)).length,

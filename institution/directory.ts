@@ -48,7 +48,10 @@ export async function importDirectory(
 }
 
 /** The custodian keeps it like a patient's. The first import makes it. */
-async function directoryTagKey(parts: Parts, subject: Uint8Array): Promise<Uint8Array | undefined> {
+export async function directoryTagKey(
+  parts: Parts,
+  subject: Uint8Array,
+): Promise<Uint8Array | undefined> {
   const { client, door } = parts
   const read = (): Promise<Uint8Array | undefined> => retry(client, () => door.tagKey(subject))
   const kept = await read()

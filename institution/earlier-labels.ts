@@ -8,10 +8,12 @@ import type { PlannedResource } from '../interop/fhir/plan.ts'
 import { CitationGraph, packLevel, unpackLevel, type Level } from '../interop/fhir/spread.ts'
 import { topicsOf, type Confidentiality } from '../interop/labels/verdict.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
+import { fromHex, toHex } from '../primitives/bytes.ts'
 import { isWithinConfidentiality } from '../primitives/calls/labels.ts'
-import { firstHalf } from '../primitives/calls/pack-labels.ts'
+import { firstHalf, isIdInChart } from '../primitives/calls/pack-labels.ts'
 import type { Institution } from './institution.ts'
 import { findRecord, recordIdOf, type RecordScope } from './record-lookup.ts'
+import { entryKeyIn, recordIdIn, RecordNames } from './record-names.ts'
 import { IMPORT_DEFAULTS, retry } from './retry.ts'
 
 /** A record that is stored at a lower level than what it cites now asks for. */
@@ -68,24 +70,38 @@ export class EarlierLabels {
       verdicts: resources.flatMap(({ leaves }) => leaves.map(toRemembered)),
       resources: resources.map(({ name, former, citedAs, cites }) => ({
         ...this.#entry(name, null),
-        keys: [...new Set([name, former?.name ?? name])].map((each) =>
-          firstHalf(recordIdOf(this.#scope, each, 0)),
-        ),
+        keys: [...new Set([name, former?.name ?? name])].flatMap((each) => this.#keysOf(each)),
         citedAs: citedAs.map(wellFormed),
         cites: cites.map(wellFormed),
       })),
     }
   }
 
+  #keysOf(name: string): Uint8Array[] {
+    const derived = (): Uint8Array => firstHalf(recordIdOf(this.#scope, name, 0))
+    const id = recordIdIn(name)
+    if (id === undefined) return [derived()]
+    const record = fromHex(id)
+    // Any other id is that of a format 1 record, or the sender's own.
+    return [firstHalf(record), ...(isIdInChart(this.#scope.subject, record) ? [] : [derived()])]
+  }
+
   #raise(resources: readonly PlannedResource[], labels: RememberedLabels): PlannedResource[] {
     const inherited = new Map<string, number>()
-    for (const [{ source, name }, level] of inheritedLevels(labels)) {
+    const byKey = new Map<string, number>()
+    const names = new RecordNames(labels.resources)
+    for (const [{ source, name, keys }, level] of inheritedLevels(labels, names)) {
+      for (const key of keys.map(toHex)) byKey.set(key, level | (byKey.get(key) ?? 0))
       if (source === wellFormed(this.#scope.source.value))
         inherited.set(name, level | (inherited.get(name) ?? 0))
     }
-    return resources.map((resource) => {
+    return resources.map((given) => {
+      const resource = names.withFormerNames(given)
       const planned = packLevel(resource)
-      const raised = planned | (inherited.get(wellFormed(resource.name)) ?? 0)
+      const raised =
+        planned |
+        (inherited.get(wellFormed(resource.name)) ?? 0) |
+        (byKey.get(entryKeyIn(resource.name) ?? '') ?? 0)
       if (raised === planned) return resource
       const level = unpackLevel(raised)
       const topics = topicsOf(level.sensitivities)
@@ -143,19 +159,20 @@ export class EarlierLabels {
 }
 
 /** The resources that cite something closed, directly or through others, with the packed level. */
-function inheritedLevels({
-  verdicts,
-  resources,
-}: RememberedLabels): [RememberedResource, number][] {
+function inheritedLevels(
+  { verdicts, resources }: RememberedLabels,
+  names = new RecordNames(resources),
+): [RememberedResource, number][] {
   const graph = new CitationGraph()
   for (const { cites } of resources) {
     graph.add(
       0,
-      cites.map((name) => [name, false]),
+      cites.flatMap((name) => names.spellings(name)).map((name) => [name, false]),
     )
   }
   const passOn = (name: string, level: number): void => {
-    for (const { row } of graph.citersOf(name)) graph.raise(row, level)
+    for (const spelling of names.spellings(name))
+      for (const { row } of graph.citersOf(spelling)) graph.raise(row, level)
   }
   for (const verdict of verdicts) passOn(verdict.name, packLevel(verdict as Level))
   graph.spread((row, level) => resources[row]!.citedAs.forEach((name) => passOn(name, level)))

@@ -121,6 +121,18 @@ export async function importFhir(
   return { unrouted, stillOpen: stillOpen.flat(), relabelled, skipped, refused, warnings: all }
 }
 
+/** Stores resources in a chart that the caller has chosen and checked, as packs. It does not flush. */
+export async function importChart(
+  institution: Parts,
+  route: Omit<Route, 'patient'>,
+  resources: readonly PlannedResource[],
+  options: Pick<FhirImportOptions, 'source' | 'onStored'>,
+): Promise<Pick<FhirImportResult, 'stillOpen'>> {
+  const run = new ImportRun(institution, options, () => undefined)
+  await run.storePacks({ ...route, patient: undefined }, resources)
+  return { stillOpen: run.stillOpen.flat() }
+}
+
 /** Stores the accounts of one import, and collects what its result reports. */
 class ImportRun {
   readonly stillOpen: OpenRecord[][] = []

@@ -5,16 +5,18 @@ import { resolverOf, type Resolver } from '../interop/fhir/facets.ts'
 import type { KnownResource } from '../interop/fhir/record.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import { fromHex, toHex } from '../primitives/bytes.ts'
+import { tagsOf } from '../primitives/calls/chart-log.ts'
 import { encodeFlags, LABEL_KINDS } from '../primitives/calls/pack-labels.ts'
 import { SteleError } from '../primitives/error.ts'
 import { appendEntries, changeChart } from './chart-writes.ts'
 import { encodeNote } from './entry-note.ts'
 import type { StoredRecord } from './record-import.ts'
 import { secretOf, type RecordScope } from './record-lookup.ts'
-import { resourceEntry, taggerOf } from './resource-entry.ts'
+import { recordIdIn } from './record-names.ts'
+import { instanceOf, resourceEntry, taggerOf, type Tagger } from './resource-entry.ts'
 import { IMPORT_DEFAULTS } from './retry.ts'
 import { latestVersion, readStoredChart } from './stored-chart.ts'
-import type { PackParts, StoredChart } from './stored-chart.ts'
+import type { ChartRecord, PackParts, StoredChart } from './stored-chart.ts'
 import { findBar, hasPlace, versionsByName, type ClosedVersion } from './version-rules.ts'
 
 export interface PackImportOptions {
@@ -74,7 +76,7 @@ export async function planVersions(
       const current = { confidentiality: resource.confidentiality, ...timeOf(clamp(resource)) }
       const isThere = await hasPlace(
         current,
-        [...stored.live, ...planned],
+        [...stored.live, ...planned].slice(resource.isCurrent === true ? -1 : 0),
         at === versions.length - 1,
       )
       const bar = isThere ? undefined : await findBar(resource, stored.closed, nowMs)
@@ -121,7 +123,9 @@ export async function importPacked(
         content: { kind: 'digest', value: fromHex(digest) },
         changedMs: changedMs === undefined ? null : BigInt(Math.trunc(changedMs)),
       })
-      return { ...resourceEntry(resource, labelling), ...place, note }
+      const entry = resourceEntry(resource, labelling)
+      const tags = withFirstTags(entry.tags, chart.byId(place.record), place.known, labelling.tagOf)
+      return { ...entry, tags, ...place, note }
     })
     await appendEntries(parts, chart, {
       kinds: LABEL_KINDS,
@@ -138,6 +142,24 @@ export async function importPacked(
     return plan.closed
   })
   for (const { resource, state } of closed) onClosed?.(resource, state)
+}
+
+/**
+ * A rule may name a record by the id that its first version had. If a later version comes under the
+ * record id and that first id is not known, its tag cannot be told from the others, so all stay.
+ */
+function withFirstTags(
+  tags: readonly Uint8Array[],
+  { packed: [first] }: ChartRecord,
+  { name, resource: { resourceType, id, otherNames } }: KnownResource,
+  tagOf: Tagger,
+): readonly Uint8Array[] {
+  if (first === undefined || recordIdIn(name) === undefined) return tags
+  const own = `${resourceType}/${id}`
+  const before = new Set(tagsOf(first).map(toHex))
+  const names = [own, ...(otherNames?.[own] ?? [])]
+  if (names.some((each) => before.has(toHex(tagOf(instanceOf(each)))))) return tags
+  return [...new Set([...tags.map(toHex), ...before])].map(fromHex)
 }
 
 /** Covers all that decides how entries divide into packs. It is keyed, because the ledger shows it. */

@@ -5,6 +5,7 @@ import type { EntryInput } from '../client/packs/plan-packs.ts'
 import type { FhirResource } from '../interop/fhir/bundle.ts'
 import { SYSTEM, type Coding } from '../interop/fhir/codings.ts'
 import { facetsOf, fullUrlOf, type Resolver } from '../interop/fhir/facets.ts'
+import { REFERENCE_SYSTEM } from '../interop/fhir/record.ts'
 import { SteleError } from '../primitives/error.ts'
 import { PACK_BYTES } from '../privacy/packs/pack-format.ts'
 import type { TagDictionary, TagMeaning } from '../privacy/tags.ts'
@@ -32,6 +33,13 @@ export function taggerOf(tags: TagDictionary): Tagger {
     return known.get(name)!
   }
 }
+
+/** What the tag says by which a rule names one resource, such as `Condition/7`. */
+export const instanceOf = (value: string): TagMeaning => ({
+  kind: 'instance',
+  system: REFERENCE_SYSTEM,
+  value,
+})
 
 /** The type, and every code in its written and its canonical spelling. */
 export function typeAndCodes(resourceType: string, codes: readonly Coding[]): TagMeaning[] {
@@ -68,6 +76,10 @@ export function resourceEntry(
   const meanings = [
     ...typeAndCodes(resourceType, codes),
     ...facets,
+    ...facets.flatMap((facet) => {
+      const names = facet.system === REFERENCE_SYSTEM && resource.otherNames?.[facet.value]
+      return Array.isArray(names) ? names.map((value: string) => ({ ...facet, value })) : []
+    }),
     ...(source === undefined ? [] : [{ kind: 'source', ...source } as const]),
   ]
   const tags = [...new Set(meanings.map(tagOf))]

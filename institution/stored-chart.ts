@@ -4,13 +4,16 @@ import type { Client } from '../client/create-client.ts'
 import type { CustodianDoorClient } from '../custodian/socket-client.ts'
 import type { Naming } from '../interop/fhir/names.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../primitives/bytes.ts'
-import { flagsOf, historyOf, type ChartEntry } from '../primitives/calls/chart-log.ts'
+import { flagsOf, historyOf, tagsOf, type ChartEntry } from '../primitives/calls/chart-log.ts'
+import { recordIdOf as recordIdInChart } from '../primitives/calls/chart-log.ts'
 import type { Confidentiality } from '../primitives/calls/labels.ts'
-import { decodeFlags, firstHalf, idInChart } from '../primitives/calls/pack-labels.ts'
+import { decodeFlags, firstHalf, idInChart, isIdInChart } from '../primitives/calls/pack-labels.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { RpcChartOriginals } from '../primitives/rpc-types.ts'
 import { decodeNote, type EntryNote } from './entry-note.ts'
 import { contentOf, entryKeyOf, recordIdOf, type RecordScope } from './record-lookup.ts'
+import { recordIdIn } from './record-names.ts'
+import { typeAndCodes } from './resource-entry.ts'
 import { retry } from './retry.ts'
 import type { ClosedVersion, StoredVersion } from './version-rules.ts'
 
@@ -126,6 +129,8 @@ export class StoredChart {
   }
 
   byName(scope: RecordScope, name: string): ChartRecord {
+    const named = this.#namedById(scope, name)
+    if (named !== undefined) return named
     const key = entryKeyOf(scope, name)
     const first = this.log.chart.histories.get(bytesToText(key))?.[0]
     const own = first === undefined ? this.#formatOneId(scope, name) : first.original
@@ -217,6 +222,23 @@ export class StoredChart {
   /** Whether a format 1 record can go on in packs: no other record has its entry key. */
   canContinue({ record, packed }: ChartRecord): boolean {
     return packed.length > 0 || !this.log.chart.histories.has(bytesToText(firstHalf(record)))
+  }
+
+  /** A resource whose id is a record id of this chart is that record. A Patient's is the account. */
+  #namedById({ subject, tags }: RecordScope, name: string): ChartRecord | undefined {
+    const id = recordIdIn(name)
+    if (id === undefined) return undefined
+    const { chart } = this.log
+    if (name.endsWith(`Patient/${toHex(subject)}`)) {
+      const tag = tags.tagOf(typeAndCodes('Patient', [])[0]!)
+      const entry = chart.entries.findLast(
+        (each) => each.state === 'live' && tagsOf(each).some((own) => equalBytes(own, tag)),
+      )
+      return entry && this.byId(recordIdInChart(chart, entry))
+    }
+    const found = this.byId(fromHex(id))
+    if (found.packed.some((entry) => decodeFlags(flagsOf(entry)).internal)) return undefined
+    return latestVersion(found) > 0 || isIdInChart(subject, found.record) ? found : undefined
   }
 
   #formatOneId(scope: RecordScope, name: string): Uint8Array | undefined {

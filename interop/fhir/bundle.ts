@@ -45,6 +45,10 @@ export interface FhirResource {
   readonly otherPatients?: readonly string[]
   /** The request of its entry. A conditional update names the resource by an identifier. */
   readonly request?: EntryRequest
+  /** It is the present state of its record, not part of an export, so only the newest version is compared with it. */
+  readonly isCurrent?: boolean
+  /** Further names of the resource itself and of those it refers to, by `Type/id`. Its entry is tagged with them too. */
+  readonly otherNames?: Readonly<Record<string, readonly string[]>>
   readonly class: CoarseClass
   readonly confidentiality: Confidentiality
   /** Why it is sensitive, ascending. */

@@ -52,7 +52,7 @@ export const OWNER = {
 } as const
 
 /** Types that patients share. In the bundle of one patient they stay with that patient. */
-const SHARED_TYPES: ReadonlySet<string> = new Set(
+export const SHARED_TYPES: ReadonlySet<string> = new Set(
   `ActivityDefinition CodeSystem ConceptMap DeviceDefinition Endpoint HealthcareService
   InsurancePlan Library Measure Medication MedicationKnowledge ObservationDefinition
   OrganizationAffiliation PlanDefinition Questionnaire ResearchStudy Schedule Slot

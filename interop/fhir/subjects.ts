@@ -31,12 +31,18 @@ export interface Scope {
 }
 
 /** Where types say whom they are about: most as `subject` or `patient`. */
-const SUBJECT_FIELDS = ['subject', 'patient', 'beneficiary', 'individual', 'candidate'] as const
+export const SUBJECT_FIELDS = [
+  'subject',
+  'patient',
+  'beneficiary',
+  'individual',
+  'candidate',
+] as const
 /** Of an appointment, its answer and a task; staff and rooms stand there too. */
 const ACTOR_FIELDS = ['participant.actor', 'actor', 'for'] as const
 
 /** Roles in which a relative, who may be a patient too, appears in somebody else's data. */
-const RELATIVE_ROLES: ReadonlySet<string> = new Set(
+export const RELATIVE_ROLES: ReadonlySet<string> = new Set(
   `agent asserter attester author extension guarantor informationSource payee payor performer
   policyHolder recorder requester source subscriber verification`.split(/\s+/),
 )
