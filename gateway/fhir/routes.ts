@@ -7,11 +7,12 @@ import { notFound, refusalOf } from '../refusal.ts'
 import { sendRefusal } from './http.ts'
 import { serveMetadata } from './metadata.ts'
 import { serveReads } from './read/routes.ts'
+import { serveWrites } from './write/routes.ts'
 
 type Part = (app: FastifyInstance, context: GatewayContext) => void | Promise<void>
 
 /** Each adds its routes. They load their heavy modules on first use. */
-const PARTS: readonly Part[] = [serveSmart, serveMetadata, serveReads]
+const PARTS: readonly Part[] = [serveSmart, serveMetadata, serveReads, serveWrites]
 
 export async function serveFhir(app: FastifyInstance, context: GatewayContext): Promise<void> {
   context.service(Tokens)

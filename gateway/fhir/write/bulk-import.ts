@@ -1,0 +1,135 @@
+/** `POST $import`: stores an NDJSON body patient by patient, and reports the lines refused. */
+import { createHash } from 'node:crypto'
+import type { Readable } from 'node:stream'
+import type { FastifyReply, FastifyRequest } from 'fastify'
+import { ScratchStore } from '../../../host/scratch-store.ts'
+import { flushIndex } from '../../../institution/flush-index.ts'
+import { asText } from '../../../interop/fhir/json.ts'
+import { loadValidator } from '../../../interop/validation/validate.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { badRequest, tooLarge, type Refusal } from '../../refusal.ts'
+import { authenticate, outcomeOf, outcomeOfRefusal, sendFhir, type OutcomeIssue } from '../http.ts'
+import { parseBody } from './body.ts'
+import { ENTRIES_MAX } from './bundle.ts'
+import { groupLines, readLines, type Line } from './import-lines.ts'
+import { asRefusal } from './refusals.ts'
+import { warningOf } from './responses.ts'
+import { BODY_BYTES_MAX, IMPORT_BYTES_MAX } from './routes.ts'
+import { transact } from './transact.ts'
+import { writeOf, type Write } from './write.ts'
+
+const LIMITS = { bytesMax: IMPORT_BYTES_MAX, lineBytesMax: BODY_BYTES_MAX, linesMax: 1_000_000 }
+const PATIENTS_AT_ONCE = 4
+const ISSUES_MAX = 1000
+
+export async function bulkImport(
+  context: GatewayContext,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  const caller = await authenticate(context, request)
+  const scratch = new ScratchStore()
+  const run = new BulkImport(context, caller, scratch)
+  try {
+    // A refusal must leave the connection open for its response.
+    const body = (request.raw as Readable).iterator({ destroyOnReturn: false })
+    const lines = await readLines(body, scratch, LIMITS, run.refuse).catch((error: unknown) => {
+      reply.header('connection', 'close')
+      throw asRefusal(error) ?? error
+    })
+    if (lines.length === 0) throw badRequest('the body has no line with a JSON resource')
+    const { directory, patients, rest } = groupLines(lines)
+    const hasPatient = (group: readonly Line[]): boolean =>
+      group.some(({ name, patient }) => name === patient)
+    await run.store(directory)
+    // The others may name these patients by an identifier.
+    for (const groups of [
+      patients.filter(hasPatient),
+      patients.filter((each) => !hasPatient(each)),
+    ])
+      await forEachBounded(groups, PATIENTS_AT_ONCE, (group) => run.store(group))
+    // Stored together, they could be taken for the resources of one patient.
+    await forEachBounded(rest, PATIENTS_AT_ONCE, (line) => run.store([line]))
+  } finally {
+    scratch.close()
+  }
+  return sendFhir(reply, 200, run.report(await flushIndex(context.institution.door)))
+}
+
+class BulkImport {
+  readonly #context: GatewayContext
+  readonly #caller: Caller
+  readonly #scratch: ScratchStore
+  /** By line number. A line that goes to several patients counts once, and a refusal wins. */
+  readonly #outcomes = new Map<number, 'created' | 'updated' | 'unchanged' | 'refused'>()
+  readonly #errors: OutcomeIssue[] = []
+  readonly #warnings: OutcomeIssue[] = []
+  #enrolled = 0
+
+  constructor(context: GatewayContext, caller: Caller, scratch: ScratchStore) {
+    this.#context = context
+    this.#caller = caller
+    this.#scratch = scratch
+  }
+
+  readonly refuse = (line: number, refusal: Refusal): void => {
+    this.#outcomes.set(line, 'refused')
+    if (this.#errors.length >= ISSUES_MAX) return
+    const [first] = (outcomeOfRefusal(refusal) as { issue: OutcomeIssue[] }).issue
+    this.#errors.push({ ...first!, diagnostics: `line ${line}: ${first!.diagnostics}` })
+  }
+
+  async store(lines: readonly Line[]): Promise<void> {
+    this.#context.signal.throwIfAborted()
+    const bytes = lines.reduce((sum, { length }) => sum + length, 0)
+    if (lines.length > ENTRIES_MAX || bytes > BODY_BYTES_MAX) {
+      const limit = `${ENTRIES_MAX} resources and ${BODY_BYTES_MAX / 2 ** 20} MiB`
+      const refusal = tooLarge(`one import takes at most ${limit} for each chart`)
+      return lines.forEach(({ number }) => this.refuse(number, refusal))
+    }
+    const writes: Write[] = []
+    for (const line of lines) writes.push(await this.#writeOf(line))
+    const options = { isAtomic: false, isImport: true }
+    const { written } = await transact(this.#context, this.#caller, writes, options)
+    writes.forEach((write, at) => {
+      const { number } = lines[at]!
+      if (write.enrolled?.isNew === true) this.#enrolled++
+      if (write.refusal !== undefined) return this.refuse(number, write.refusal)
+      const { status, isChanged, warnings } = written.get(write)!
+      if (!this.#outcomes.has(number))
+        this.#outcomes.set(number, status === 201 ? 'created' : isChanged ? 'updated' : 'unchanged')
+      for (const each of this.#warnings.length < ISSUES_MAX ? warnings : [])
+        this.#warnings.push(warningOf(`line ${number}: ${each}`))
+    })
+  }
+
+  report(warnings: readonly string[]): object {
+    const counts = { created: 0, updated: 0, unchanged: 0, refused: 0, enrolled: this.#enrolled }
+    for (const outcome of this.#outcomes.values()) counts[outcome]++
+    const issues = [...this.#errors, ...warnings.map(warningOf), ...this.#warnings]
+    const parameter = [
+      ...Object.entries(counts).map(([name, valueInteger]) => ({ name, valueInteger })),
+      ...(issues.length === 0 ? [] : [{ name: 'outcome', resource: outcomeOf(issues) }]),
+    ]
+    return { resourceType: 'Parameters', parameter }
+  }
+
+  async #writeOf({ position, length, name }: Line): Promise<Write> {
+    const bytes = this.#scratch.read(position, length)
+    const { json, plain } = parseBody(bytes)
+    const request =
+      name === undefined
+        ? { method: 'POST', url: asText(json['resourceType']) ?? '', fullUrl: urnOf(bytes) }
+        : { method: 'PUT', url: name }
+    return writeOf(this.#caller, request, json, (await loadValidator()).validate(plain))
+  }
+}
+
+/** A line without an id is known by its content, so that a repeated import stores nothing new. */
+const urnOf = (bytes: Uint8Array): string =>
+  createHash('sha256')
+    .update(bytes)
+    .digest('hex')
+    .replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, 'urn:uuid:$1-$2-$3-$4-$5')

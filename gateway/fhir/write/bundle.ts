@@ -1,0 +1,141 @@
+/** Transaction and batch bundles. */
+import { STATUS_CODES } from 'node:http'
+import type { FastifyReply, FastifyRequest } from 'fastify'
+import { asList, asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
+import { loadValidator, type Issue } from '../../../interop/validation/validate.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { badRequest, forbidden, Refusal, tooLarge } from '../../refusal.ts'
+import { authenticate, baseUrlOf, outcomeOfRefusal, sendFhir } from '../http.ts'
+import { answerGet } from '../read/interactions.ts'
+import { parseBody } from './body.ts'
+import { etagOf, locationOf, outcomeOfWritten, preferenceOf } from './responses.ts'
+import { representationOf, type Preference } from './responses.ts'
+import type { Written } from './results.ts'
+import { transact } from './transact.ts'
+import { invalid, writeOf, type Write } from './write.ts'
+
+export const ENTRIES_MAX = 20_000
+/** Each costs an access decision. */
+const READS_MAX = 100
+const REFUSALS_SHOWN_MAX = 100
+
+/** A write, or the URL of a GET. */
+type Step = Write | string
+
+const isWrite = (step: Step): step is Write => typeof step !== 'string'
+const statusLine = (status: number): string => `${status} ${STATUS_CODES[status]}`
+
+export async function writeBundle(
+  context: GatewayContext,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  const caller = await authenticate(context, request)
+  const { json: bundle, plain } = parseBody(request.body as Uint8Array | undefined)
+  const { type } = bundle
+  if (bundle['resourceType'] !== 'Bundle' || (type !== 'transaction' && type !== 'batch'))
+    throw badRequest('the base URL takes a Bundle of type transaction or batch')
+  const isAtomic = type === 'transaction'
+  const steps = await stepsOf(bundle, plain, caller, `${baseUrlOf(context)}/`)
+  const security = valuesAt(plain, 'meta.security')
+  const writes = steps.filter(isWrite)
+  const { written, warnings } = await transact(context, caller, writes, { isAtomic, security })
+  if (isAtomic && writes.some(({ refusal }) => refusal)) throw refusalOfAll(steps)
+
+  const preference = preferenceOf(request.headers['prefer']) ?? 'minimal'
+  const [first] = written.keys()
+  const entry: object[] = []
+  for (const step of steps) {
+    if (!isWrite(step)) entry.push(await readEntry(context, caller, step))
+    else if (step.refusal !== undefined) {
+      const outcome = outcomeOfRefusal(step.refusal)
+      entry.push({ response: { status: statusLine(step.refusal.status), outcome } })
+    } else {
+      const general = step === first ? warnings : []
+      entry.push(await writtenEntry(context, caller, written.get(step)!, preference, general))
+    }
+  }
+  const response = { resourceType: 'Bundle', type: `${type}-response` }
+  return sendFhir(reply, 200, entry.length === 0 ? response : { ...response, entry })
+}
+
+async function stepsOf(
+  bundle: JsonObject,
+  plain: JsonObject,
+  caller: Caller,
+  base: string,
+): Promise<Step[]> {
+  const entries = asList(bundle['entry'])
+  if (entries.length > ENTRIES_MAX) throw tooLarge(`a bundle has at most ${ENTRIES_MAX} entries`)
+  const validator = await loadValidator()
+  const isBatch = bundle['type'] === 'batch'
+  const plainEntries = asList(plain['entry']).map(asObject)
+  // In a batch, an invalid resource fails only its own entry.
+  const envelopes = plainEntries.map((entry) => entry && { ...entry, resource: undefined })
+  const hasList = isBatch && Array.isArray(plain['entry'])
+  const refusal = invalid(validator.validate(hasList ? { ...plain, entry: envelopes } : plain))
+  if (refusal !== undefined) throw refusal
+
+  const steps = entries.map((item, at): Step => {
+    const { fullUrl, request, resource } = item as JsonObject
+    const { method, url, ifMatch, ifNoneExist } = request as Record<string, string | undefined>
+    const relative = url?.startsWith(base) ? url.slice(base.length) : (url ?? '')
+    if (method === 'GET' || method === 'HEAD') return relative
+    const given = plainEntries[at]!['resource']
+    const issues: Issue[] = isBatch && given !== undefined ? validator.validate(given) : []
+    const asked = { method: method!, url: relative, ifMatch, ifNoneExist, fullUrl: asText(fullUrl) }
+    return writeOf(caller, asked, asObject(resource), issues)
+  })
+  const reads = steps.filter((step) => typeof step === 'string')
+  if (reads.length > READS_MAX) throw tooLarge(`a bundle has at most ${READS_MAX} GET entries`)
+  // Reads come after the commit, when it is too late to refuse the transaction.
+  for (const url of isBatch ? [] : reads) {
+    const type = /^\/?([A-Za-z]*)/.exec(url)![1]!
+    if (!caller.scopes.allows(type, 'r') && !caller.scopes.allows(type, 's'))
+      throw forbidden(`the token lacks the scope ${type}.rs`)
+  }
+  return steps
+}
+
+/** Has the status of the first refused entry, and one issue for each. */
+function refusalOfAll(steps: readonly Step[]): Refusal {
+  const refused = steps.flatMap((step, at) =>
+    isWrite(step) && step.refusal ? [{ at, refusal: step.refusal }] : [],
+  )
+  const issues = refused.slice(0, REFUSALS_SHOWN_MAX).flatMap(({ at, refusal }) => {
+    const { issue } = outcomeOfRefusal(refusal) as { issue: object[] }
+    return issue.map((each) => ({ ...each, expression: [`Bundle.entry[${at}]`] }))
+  })
+  const { status, code, message } = refused[0]!.refusal
+  return new Refusal(status, code, message, { issues })
+}
+
+async function readEntry(context: GatewayContext, caller: Caller, url: string): Promise<object> {
+  const { status, resource } = await answerGet(context, caller, url)
+  const response = { status: statusLine(status) }
+  return status < 400 ? { resource, response } : { response: { ...response, outcome: resource } }
+}
+
+async function writtenEntry(
+  context: GatewayContext,
+  caller: Caller,
+  written: Written,
+  preference: Preference,
+  warnings: readonly string[],
+): Promise<object> {
+  const hasOutcome =
+    preference === 'operationoutcome' || written.warnings.length + warnings.length > 0
+  const resource =
+    preference === 'representation' ? await representationOf(context, caller, written) : undefined
+  return {
+    ...(resource && { fullUrl: `${baseUrlOf(context)}/${written.type}/${written.id}`, resource }),
+    response: {
+      status: statusLine(written.status),
+      location: locationOf(written),
+      etag: etagOf(written),
+      lastModified: written.lastUpdated,
+      ...(hasOutcome && { outcome: outcomeOfWritten(written, warnings) }),
+    },
+  }
+}

@@ -1,0 +1,116 @@
+/** A chart that a request writes to, as it was when the request read it. */
+import { randomBytes } from 'node:crypto'
+import { directoryTagKey } from '../../../institution/directory.ts'
+import { decodeNote } from '../../../institution/entry-note.ts'
+import type { Institution } from '../../../institution/institution.ts'
+import { entryKeyOf, IMPORTER, versionsOf } from '../../../institution/record-lookup.ts'
+import type { RecordScope } from '../../../institution/record-lookup.ts'
+import { instanceOf, typeAndCodes } from '../../../institution/resource-entry.ts'
+import { retry } from '../../../institution/retry.ts'
+import { latestVersion, readStoredChart, StoredChart } from '../../../institution/stored-chart.ts'
+import type { ChartRecord } from '../../../institution/stored-chart.ts'
+import { bytesToText, equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
+import { foldChart, recordIdOf, tagsOf } from '../../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../../primitives/calls/chart-log.ts'
+import { idInChart } from '../../../primitives/calls/pack-labels.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { createTagDictionary } from '../../../privacy/tags.ts'
+import { Refusal } from '../../refusal.ts'
+import { unknownPatient } from './refusals.ts'
+
+export const SOURCE = { ...IMPORTER, value: 'FHIR gateway' } as const
+
+export class OpenChart {
+  /** The account, in hex. */
+  readonly account: string
+  readonly isDirectory: boolean
+  readonly tagKey: Uint8Array
+  readonly scope: RecordScope
+  readonly stored: StoredChart
+  readonly #institution: Institution
+  #byTag: Map<string, ChartEntry> | undefined
+
+  constructor(institution: Institution, stored: StoredChart, tagKey: Uint8Array) {
+    const { subject } = stored.log.chart
+    this.#institution = institution
+    this.account = toHex(subject)
+    this.isDirectory = equalBytes(subject, institution.client.signer().id)
+    this.tagKey = tagKey
+    this.scope = { subject, tags: createTagDictionary(tagKey), source: SOURCE }
+    this.stored = stored
+  }
+
+  /** Refuses an account whose chart this institution does not keep. */
+  static async open(institution: Institution, account: string): Promise<OpenChart> {
+    const { client, door } = institution
+    const subject = fromHex(account)
+    const isDirectory = equalBytes(subject, client.signer().id)
+    const tagKey = await (isDirectory
+      ? directoryTagKey(institution, subject)
+      : retry(client, () => door.tagKey(subject)))
+    if (tagKey === undefined && !isDirectory) throw unknownPatient()
+    if (tagKey === undefined) {
+      const message = "the custodian has lost the directory's tag key; restore or recover it"
+      throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
+    }
+    const stored = await readStoredChart(institution, subject).catch((error: unknown) => {
+      throw errorCode(error) === 'RPC_NOT_FOUND' ? unknownPatient() : error
+    })
+    if (stored.log.head.erased) throw unknownPatient()
+    return new OpenChart(institution, stored, tagKey)
+  }
+
+  /** Stands in for the chart of a patient who is enrolled only once the request has passed. */
+  static empty(institution: Institution, account: string): OpenChart {
+    const head = { revision: 0, bytes: 0, pending: null, erased: false }
+    const log = { head, rows: [], chart: foldChart(fromHex(account), []), originals: 0 }
+    const tagKey = new Uint8Array(randomBytes(32))
+    return new OpenChart(institution, new StoredChart(institution, log, []), tagKey)
+  }
+
+  /** The place of a name such as `Condition/7`. It is keyed, so it differs for each patient. */
+  placeOf(name: string): ChartRecord {
+    return this.stored.byId(idInChart(this.scope.subject, entryKeyOf(this.scope, name)))
+  }
+
+  /** The record that was stored under a name, if there is one. */
+  named(name: string): ChartRecord | undefined {
+    const place = this.placeOf(name)
+    return latestVersion(place) > 0 ? place : undefined
+  }
+
+  /** The live record that an `instance` tag names, however it was stored. */
+  tagged(name: string): ChartRecord | undefined {
+    const { chart } = this.stored.log
+    if (chart.entries.length === 0) return undefined
+    this.#byTag ??= new Map(
+      chart.entries
+        .filter(({ state }) => state === 'live')
+        .flatMap((entry) => tagsOf(entry).map((tag) => [bytesToText(tag), entry] as const)),
+    )
+    const entry = this.#byTag.get(bytesToText(this.scope.tags.tagOf(instanceOf(name))))
+    return entry && this.stored.byId(recordIdOf(chart, entry))
+  }
+
+  /** The record with this id, if it holds a resource of this type. */
+  async ofType(type: string, id: string): Promise<ChartRecord | undefined> {
+    const found = this.stored.byId(fromHex(id))
+    if (latestVersion(found) === 0) return undefined
+    const newest = found.packed.at(-1)
+    const tags = newest
+      ? tagsOf(newest).map(toHex)
+      : (await versionsOf(this.#institution.client, found.record))
+          .slice(-1)
+          .flatMap(({ sections }) => sections.flatMap((section) => section.tags))
+    const wanted = toHex(this.scope.tags.tagOf(typeAndCodes(type, [])[0]!))
+    return tags.includes(wanted) ? found : undefined
+  }
+
+  /** `meta.lastUpdated` of the newest version, if it has one. */
+  async changedMsOf({ packed }: ChartRecord): Promise<number | undefined> {
+    const entry = packed.at(-1)
+    const note = entry && (await this.stored.notesOf(entry.pack.pack)).get(entry.slot)
+    const changedMs = (note && decodeNote(note)?.changedMs) ?? undefined
+    return changedMs === undefined ? undefined : Number(changedMs)
+  }
+}

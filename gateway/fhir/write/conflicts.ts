@@ -1,0 +1,101 @@
+/** `Patient/ID/$conflicts`: where the sources of one person's records contradict or repeat. */
+import type { FastifyReply, FastifyRequest } from 'fastify'
+import { identifiersOf } from '../../../interop/fhir/search.ts'
+import { findConflicts, type SourcedResource } from '../../../interop/validation/conflicts.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { requireScope, type Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { badRequest, notFound } from '../../refusal.ts'
+import { authenticate, outcomeOf, sendFhir, type OutcomeIssue } from '../http.ts'
+import { locate } from '../ids.ts'
+import { Reading } from '../read/reading.ts'
+import { readEverything, type Served } from '../read/interactions.ts'
+import { patientsWith } from '../search/indexes.ts'
+import { sourceOf } from './results.ts'
+
+const ACCOUNTS_MAX = 16
+const IDENTIFIERS_MAX = 8
+
+export async function reportConflicts(
+  context: GatewayContext,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  const caller = await authenticate(context, request)
+  requireScope(caller, 'Patient', 'r')
+  const parameters = new URL(request.url, 'http://gateway').searchParams
+  if ([...parameters.keys()].some((name) => !['patient', '_format', '_pretty'].includes(name)))
+    throw badRequest('$conflicts takes only the parameter patient')
+  const named = parameters.getAll('patient').map((each) => each.replace(/^Patient\//, ''))
+  if (named.length >= ACCOUNTS_MAX) throw badRequest(`name at most ${ACCOUNTS_MAX} accounts`)
+
+  const issues: OutcomeIssue[] = []
+  const charts = new Map<string, readonly Served[]>()
+  const read = async (account: string): Promise<readonly Served[]> => {
+    if (!charts.has(account)) {
+      charts.set(account, [])
+      const found = await readEverything(context, caller, fromHex(account))
+      issues.push(...found.issues)
+      // Without the directory, which is about nobody.
+      charts.set(
+        account,
+        found.resources.filter(({ subject }) => toHex(subject) === account),
+      )
+    }
+    return charts.get(account)!
+  }
+  const readNamed = async (name: string): Promise<readonly Served[]> =>
+    read((await locate(context, 'Patient', name)).id)
+
+  const own = await readNamed((request.params as { id: string }).id)
+  if (own.length === 0) throw notFound()
+  for (const name of named) {
+    if ((await readNamed(name)).length > 0) continue
+    const diagnostics = `nothing of Patient/${name} could be read, so it was not compared`
+    issues.push({ severity: 'warning', code: 'not-found', diagnostics })
+  }
+  const others = await namesakes(context, caller, own, issues)
+  await forEachBounded(others.slice(0, ACCOUNTS_MAX), 4, async (each) => void (await read(each)))
+
+  const conflicts = findConflicts([...charts.values()].flatMap(sourced)).map(
+    ({ kind, references, message }): OutcomeIssue => ({
+      severity: 'warning',
+      code: kind === 'duplicate' ? 'duplicate' : 'conflict',
+      diagnostics: `${message} (${references.join(', ')})`,
+    }),
+  )
+  const accounts = [...charts.values()].filter((list) => list.length > 0).length
+  const diagnostics = `conflicts and duplicates: ${conflicts.length}; accounts compared: ${accounts}`
+  const summary = { severity: 'information', code: 'informational', diagnostics } as const
+  return sendFhir(reply, 200, outcomeOf([summary, ...conflicts, ...issues]))
+}
+
+/** The accounts that the caller may read and that show one of the patient's identifiers. */
+async function namesakes(
+  context: GatewayContext,
+  caller: Caller,
+  own: readonly Served[],
+  issues: OutcomeIssue[],
+): Promise<string[]> {
+  const patient = own.find(({ type }) => type === 'Patient')
+  const tokens = identifiersOf(patient?.json['identifier'])
+    .filter(({ system }) => system !== '')
+    .slice(0, IDENTIFIERS_MAX)
+    .map(({ system, value }) => ({ system, code: value }))
+  if (tokens.length === 0 || !caller.scopes.allows('Patient', 's')) return []
+  const reading = new Reading(context, caller)
+  const found = await patientsWith(reading, tokens, false)
+  issues.push(...reading.issues)
+  return found.map(({ id }) => id)
+}
+
+/** A source is an account, and within it each value of `meta.source`. */
+function sourced(chart: readonly Served[]): SourcedResource[] {
+  const account = chart.find(({ type }) => type === 'Patient')?.json['id'] as string | undefined
+  return chart.map(({ type, subject, json }) => ({
+    reference: `${type}/${json['id'] as string}`,
+    source: `Patient/${account ?? toHex(subject)} ${sourceOf(json)}`.trim(),
+    json: JSON.parse(JSON.stringify(json)) as unknown,
+  }))
+}

@@ -1,0 +1,15 @@
+/** Codes of FHIR writes. Code → what it means; what to do next. */
+export const FHIR_WRITE_ERRORS = {
+  GATEWAY_INVALID_RESOURCE:
+    'The resource is not valid FHIR R4. Each issue names an element and the rule that it breaks.',
+  GATEWAY_NOT_WRITABLE:
+    'The FHIR API does not delete or patch, and does not create this type. The message says what to use instead.',
+  GATEWAY_NO_PATIENT:
+    'The resource is not about exactly one patient of this institution. Create the Patient first, or send it in the same transaction.',
+  GATEWAY_REFERENCE_FAILED:
+    'The resource refers to an entry that was refused, or has a conditional reference without a match. Correct the target, and send both again.',
+  GATEWAY_PRECONDITION_FAILED:
+    '`If-Match` names another version than the current one, or a condition has several matches. Read the resource again, or narrow the condition.',
+  GATEWAY_RECORD_CLOSED:
+    'The record was erased, or withdrawn with this content, so it is not stored again. Leave it out.',
+} as const

@@ -1,0 +1,176 @@
+/** Decides which chart each write goes to: a patient's, or the institution's directory. */
+import { asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
+import { linksOf, type Link } from '../../../interop/fhir/links.ts'
+import { SHARED_TYPES } from '../../../interop/fhir/planner.ts'
+import { saysPatient } from '../../../interop/fhir/references.ts'
+import { identifiersOf } from '../../../interop/fhir/search.ts'
+import { RELATIVE_ROLES, SUBJECT_FIELDS } from '../../../interop/fhir/subjects.ts'
+import { DIRECTORY_TYPES } from '../../../interop/labels/elements.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { Refusal } from '../../refusal.ts'
+import type { Lookups } from './lookups.ts'
+import { noPatient, unknownPatient } from './refusals.ts'
+import type { Siblings } from './siblings.ts'
+import { refusing, type Write } from './write.ts'
+
+export interface Homed {
+  readonly write: Write
+  readonly links: readonly Link[]
+  /** The account that each reference to a patient means. */
+  readonly patients: Map<JsonObject, string>
+  /** Accounts in hex. A Medication that two patients cite is copied to both. */
+  readonly homes: Set<string>
+}
+
+export interface HomeParts {
+  readonly siblings: Siblings
+  readonly lookups: Pick<Lookups, 'patient' | 'match' | 'chartOf' | 'checkIdentifier'>
+  /** The account of each Patient resource. */
+  readonly accounts: ReadonlyMap<Write, string>
+  /** The institution's own account. */
+  readonly directory: string
+  /** Whether a practitioner or the like is at level U. A labelled one stays with its patient. */
+  readonly isUnlabelled: (write: Write) => boolean
+}
+
+export const isShared = (type: string): boolean =>
+  SHARED_TYPES.has(type) || DIRECTORY_TYPES.has(type)
+
+/** The references that say whom a resource is about. */
+export const subjectsOf = (resource: JsonObject): JsonObject[] =>
+  SUBJECT_FIELDS.flatMap((field) => valuesAt(resource, field))
+    .map(asObject)
+    .filter((value) => value !== undefined)
+
+/** A write that fits no chart gets its `refusal`. */
+export async function findHomes(writes: readonly Write[], parts: HomeParts): Promise<Homed[]> {
+  const all: Homed[] = writes.map((write) => {
+    return { write, links: linksOf(write.resource), patients: new Map(), homes: new Set() }
+  })
+  for (const each of all) await refusing([each.write], () => findOwnHome(each, parts))
+  const homeless = all.filter(({ write, homes }) => homes.size === 0 && !write.refusal)
+  if (homeless.length > 0) await adopt(all, homeless, parts)
+  return all
+}
+
+async function findOwnHome(homed: Homed, parts: HomeParts): Promise<void> {
+  const { write, links, patients, homes } = homed
+  const subjects = subjectsOf(write.resource)
+  const named = { about: new Set<string>(), relatives: new Set<string>() }
+  for (const { target, root, isUrl } of links) {
+    const reference = asText(target['reference'])
+    const sibling = reference === undefined ? undefined : parts.siblings.find(reference)
+    // A practitioner's details do not decide the label of a resource that names them.
+    if (sibling?.refusal !== undefined && sibling !== write && !DIRECTORY_TYPES.has(sibling.type)) {
+      const message = `it refers to a ${sibling.type} of this request that was refused`
+      throw new Refusal(422, 'GATEWAY_REFERENCE_FAILED', message)
+    }
+    if (isUrl || (sibling !== undefined && sibling.type !== 'Patient')) continue
+    const isSubject = subjects.includes(target)
+    if (sibling === undefined && !mayBePatient(target, isSubject)) continue
+    const account = sibling ? parts.accounts.get(sibling) : await storedPatient(target, parts)
+    const isRelative = write.type === 'Patient' || (!isSubject && RELATIVE_ROLES.has(root))
+    if (account === undefined) {
+      if (isRelative || (!isSubject && reference === undefined)) continue
+      throw unknownPatient()
+    }
+    if (sibling === undefined) await parts.lookups.checkIdentifier(account, target['identifier'])
+    patients.set(target, account)
+    named[isRelative ? 'relatives' : 'about'].add(account)
+  }
+  if (write.type === 'Patient') return void homes.add(parts.accounts.get(write)!)
+  const [account, other] = named.about.size > 0 ? named.about : named.relatives
+  if (other !== undefined) throw noPatient('the resource is about more than one patient')
+  if (account !== undefined) homes.add(account)
+  else if (DIRECTORY_TYPES.has(write.type) && parts.isUnlabelled(write)) homes.add(parts.directory)
+}
+
+function mayBePatient(target: JsonObject, isSubject: boolean): boolean {
+  const reference = asText(target['reference'])
+  if (reference !== undefined && !reference.startsWith('urn:')) return saysPatient(reference)
+  if (reference === undefined && target['identifier'] === undefined) return false
+  return asText(target['type'])?.endsWith('Patient') ?? isSubject
+}
+
+async function storedPatient(
+  target: JsonObject,
+  { siblings, lookups, accounts }: HomeParts,
+): Promise<string | undefined> {
+  const [identifier] = identifiersOf(target['identifier'])
+  const escaped = (text: string): string => encodeURIComponent(text.replace(/[\\|,$]/g, '\\$&'))
+  const token = [identifier?.system, identifier?.value].flatMap((each) =>
+    each ? escaped(each) : [],
+  )
+  const reference = asText(target['reference']) ?? `Patient?identifier=${token.join('|')}`
+  const sibling = siblings.find(reference)
+  if (sibling !== undefined) return accounts.get(sibling)
+  const [, id, query] =
+    /^Patient(?:\/([^/?]+)(?:\/_history\/.*)?|\?(.+))$/s.exec(siblings.relative(reference)) ?? []
+  const found =
+    query === undefined ? id : await lookups.match('Patient', query, { isRepeated: true })
+  return found === undefined ? undefined : lookups.patient(found)
+}
+
+/** Places the resources that name no patient, by those that they are linked with. */
+async function adopt(
+  all: readonly Homed[],
+  homeless: readonly Homed[],
+  { siblings, lookups, directory }: HomeParts,
+): Promise<void> {
+  const byWrite = new Map(all.map((each) => [each.write, each]))
+  const referencesOf = ({ links }: Homed): string[] =>
+    links.flatMap(({ target }) => asText(target['reference']) ?? [])
+  const edges = all.flatMap((from) =>
+    referencesOf(from).flatMap((reference) => {
+      const sibling = siblings.find(reference)
+      const to = sibling && byWrite.get(sibling)
+      return to === undefined ? [] : [{ from, to }]
+    }),
+  )
+  const cited = groupBy(edges, ({ from }) => from)
+  const add = ({ homes }: Homed, accounts: Iterable<string | undefined>): void => {
+    for (const account of accounts) if (account && account !== directory) homes.add(account)
+  }
+  const open = new Set(homeless)
+  const passOn = (from: Homed): void => {
+    const waiting = [from]
+    for (const each of waiting) {
+      for (const { to } of cited.get(each) ?? []) {
+        const before = to.homes.size
+        if (open.has(to)) add(to, each.homes)
+        if (to.homes.size > before) waiting.push(to)
+      }
+    }
+  }
+  all.forEach(passOn)
+
+  const patients = new Set(all.flatMap(({ homes }) => [...homes]).filter((id) => id !== directory))
+  for (const each of homeless) {
+    const { type, id } = each.write
+    if (each.homes.size === 0 && id !== undefined) add(each, [await lookups.chartOf(type, id)])
+    // A Provenance belongs with its targets.
+    if (each.homes.size === 0 && !isShared(type)) {
+      for (const { to } of cited.get(each) ?? []) add(each, to.homes)
+      for (const reference of referencesOf(each)) {
+        const [, target, stored] = /^(\w+)\/([^/]+)/.exec(siblings.relative(reference)) ?? []
+        if (stored !== undefined && siblings.find(reference) === undefined)
+          add(each, [await lookups.chartOf(target!, stored)])
+      }
+    }
+    if (each.homes.size > 0) passOn(each)
+  }
+  for (const each of homeless) {
+    const { write, homes } = each
+    // As in a file of one patient. A subject that is given in another way may be another person.
+    if (homes.size === 0 && patients.size === 1 && subjectsOf(write.resource).length === 0)
+      add(each, patients)
+    if (homes.size > 1 && !isShared(write.type))
+      write.refusal = noPatient('the resource is linked with more than one patient')
+    if (homes.size > 0) continue
+    const kind = DIRECTORY_TYPES.has(write.type) ? `labelled ${write.type}` : write.type
+    write.refusal = noPatient(
+      `this ${kind} refers to no patient; give its subject as Patient/ID, contain it, ` +
+        'or send it in one transaction with a resource that refers to it',
+    )
+  }
+}

@@ -1,0 +1,96 @@
+/** Remembers a transaction that changes several charts until all of them have changed. */
+import { randomUUID } from 'node:crypto'
+import type { PlannedResource } from '../../../interop/fhir/plan.ts'
+import type { GatewayContext } from '../../context.ts'
+import type { Store } from '../../store.ts'
+
+export interface ChartChange {
+  /** In hex. */
+  readonly account: string
+  readonly resources: readonly PlannedResource[]
+}
+
+interface Entry {
+  readonly atMs: number
+  readonly charts: readonly {
+    readonly account: string
+    readonly resources: readonly (Omit<PlannedResource, 'bytes'> & { readonly text: string })[]
+  }[]
+}
+
+const ENTRY_BYTES_MAX = 400 * 1024 * 1024
+/** An entry holds patient data, so it is not kept for ever. */
+const KEPT_MS = 7 * 86_400_000
+
+export class Journal {
+  readonly #context: GatewayContext
+  /** Entries whose request is still at work. */
+  readonly #running = new Set<string>()
+  #mayHaveWork = true
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** If `task` fails or the process ends, `finish` stores the changes later. */
+  async cover<T>(changes: readonly ChartChange[], task: () => Promise<T>): Promise<T> {
+    const [store, key] = [await this.#open(), randomUUID()]
+    const charts = changes.map(({ account, resources }) => ({
+      account,
+      resources: resources.map(({ bytes, ...rest }) => {
+        return { ...rest, text: Buffer.from(bytes).toString() }
+      }),
+    }))
+    this.#running.add(key)
+    try {
+      await store.put(key, { atMs: Date.now(), charts })
+      const result = await task()
+      await store.delete(key)
+      return result
+    } catch (error) {
+      this.#mayHaveWork = true
+      throw error
+    } finally {
+      this.#running.delete(key)
+    }
+  }
+
+  /** Stores what is left of interrupted transactions. Throws if one must be tried again. */
+  async finish(): Promise<void> {
+    if (!this.#mayHaveWork) return
+    this.#mayHaveWork = false
+    const failures: unknown[] = []
+    const note = (error: unknown): void => void failures.push(error)
+    try {
+      const store = await this.#open()
+      for await (const [key, entry] of store.entries()) {
+        if (!this.#running.has(key)) await this.#replay(store, key, entry).catch(note)
+      }
+    } catch (error) {
+      note(error)
+    }
+    if (failures.length === 0) return
+    this.#mayHaveWork = true
+    throw failures[0]
+  }
+
+  async #replay(store: Store<Entry>, key: string, { atMs, charts }: Entry): Promise<void> {
+    if (Date.now() - atMs > KEPT_MS) {
+      this.#context.logger.error({}, 'an interrupted FHIR transaction was given up after a week')
+      return store.delete(key)
+    }
+    const changes = charts.map(({ account, resources }) => ({
+      account,
+      resources: resources.map(({ text, ...rest }) => {
+        return { ...rest, bytes: new TextEncoder().encode(text) }
+      }),
+    }))
+    await (await import('./commit.ts')).replay(this.#context, changes)
+    await store.delete(key)
+    this.#context.logger.info({ charts: charts.length }, 'finished an interrupted FHIR transaction')
+  }
+
+  #open(): Promise<Store<Entry>> {
+    return this.#context.store<Entry>('transactions', ENTRY_BYTES_MAX)
+  }
+}

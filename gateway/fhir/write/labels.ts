@@ -1,0 +1,77 @@
+/** Has the importer's planner describe and label the rewritten resources of one request. */
+import { referenceNames } from '../../../interop/fhir/citations.ts'
+import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
+import { ImportPlan, type PlannedResource } from '../../../interop/fhir/plan.ts'
+import { Planner } from '../../../interop/fhir/planner.ts'
+import { memorySpool } from '../../../interop/fhir/resource-store.ts'
+import { WarningList } from '../../../interop/fhir/warnings.ts'
+import { createLabeller } from '../../../interop/labels/labeller.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { isLedgerId } from '../ids.ts'
+import { asRefusal } from './refusals.ts'
+import type { Rewritten } from './rewrite.ts'
+import { type Write } from './write.ts'
+
+export const labeller = createLabeller()
+
+export interface Draft extends Rewritten {
+  readonly write: Write
+  /** The chart and the record, in hex. */
+  readonly account: string
+  readonly record: string
+  /** Further names by which the record can be found. */
+  readonly otherNames: readonly string[]
+}
+
+/**
+ * One planned resource for each draft, in order. `security` holds the labels of the bundle.
+ * Undefined if a write was refused.
+ */
+export function labelDrafts(
+  drafts: readonly Draft[],
+  security: readonly unknown[],
+): PlannedResource[] | undefined {
+  const planner = new Planner({ labeller, spool: memorySpool(), warn: () => {} })
+  const entries = drafts.map((draft, entry) => ({ draft, entry }))
+  // One planner for all charts, so that a label also follows a reference into another chart.
+  for (const ofChart of groupBy(entries, ({ draft }) => draft.account).values()) {
+    const bundle = { type: 'collection', security }
+    planner.add(
+      ofChart.map(({ draft: { write, resource }, entry }) => {
+        const text = JSON.stringify(resource)
+        const json = JSON.parse(text) as JsonObject
+        return { resourceType: write.type, json, bytes: Buffer.from(text), entry, bundle }
+      }),
+    )
+  }
+  const decisions = planner.finish()
+  if (decisions.refusal !== undefined) {
+    const { write } = drafts[decisions.refusal.details['entry'] as number]!
+    write.refusal = asRefusal(decisions.refusal)
+    return undefined
+  }
+  const plan = new ImportPlan(decisions, labeller, new WarningList())
+  const all = plan.patients.flatMap((patient) => plan.resourcesOf(patient))
+  const planned = [...all, ...plan.directory(), ...plan.unassigned()]
+  const byEntry = new Map(planned.map((resource) => [resource.entry, resource]))
+  return drafts.map((draft, entry) => named(byEntry.get(entry)!, draft))
+}
+
+function named({ former: _former, ...planned }: PlannedResource, draft: Draft): PlannedResource {
+  const { write, record, digest, otherNames } = draft
+  // A file or request may cite it by what its sender called it, before or after this one.
+  const id = write.id ?? asText(write.resource['id'])
+  const senderNames = [
+    ...(id === undefined || (isLedgerId(id) && !write.isUpdate) ? [] : [`${write.type}/${id}`]),
+    ...referenceNames(write.fullUrl),
+  ]
+  const { citedAs } = planned
+  return {
+    ...planned,
+    name: `${write.type}/${record}`,
+    digest,
+    isCurrent: true,
+    citedAs: citedAs.length === 0 ? [] : [...new Set([...citedAs, ...senderNames])],
+    ...(otherNames.length > 0 && { otherNames: { [`${write.type}/${planned.id}`]: otherNames } }),
+  }
+}

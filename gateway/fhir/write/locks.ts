@@ -1,0 +1,26 @@
+/** Holds several of the gateway's locks at once. */
+import type { KeyedLock } from '../../../vault/disk/keyed-lock.ts'
+
+export const chartLock = (account: string): string => `chart ${account}`
+
+/** Takes them in sorted order, so two requests never deadlock. `release` frees one early. */
+export async function withLocks<T>(
+  locks: KeyedLock,
+  keys: Iterable<string>,
+  task: (release: (key: string) => void) => Promise<T>,
+): Promise<T> {
+  const held = new Map<string, () => void>()
+  try {
+    for (const key of [...new Set(keys)].sort()) {
+      await new Promise<void>((taken) => {
+        void locks.run(key, () => {
+          taken()
+          return new Promise<void>((release) => held.set(key, release))
+        })
+      })
+    }
+    return await task((key) => held.get(key)?.())
+  } finally {
+    for (const release of held.values()) release()
+  }
+}

@@ -1,0 +1,117 @@
+/** What one request asks about stored data. Every search runs under the caller's account. */
+import { toIdentity } from '../../../custodian/patient-identity.ts'
+import { claimIdentity } from '../../../institution/identity-check.ts'
+import { retry } from '../../../institution/retry.ts'
+import { identifiersOf } from '../../../interop/fhir/search.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { requireScope, type Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { badRequest } from '../../refusal.ts'
+import { Aliases, isLedgerId, prefixOf, subjectOf, type Alias } from '../ids.ts'
+import { findResources } from '../read/interactions.ts'
+import { subjectOfPrefix, subjectOfRecord } from '../read/ledger.ts'
+import type { OpenChart } from './chart.ts'
+import { severalMatches } from './refusals.ts'
+
+export class Lookups {
+  readonly #context: GatewayContext
+  readonly #caller: Caller
+  readonly #answers = new Map<string, Promise<unknown>>()
+
+  constructor(context: GatewayContext, caller: Caller) {
+    this.#context = context
+    this.#caller = caller
+  }
+
+  mayUpdate(type: string): boolean {
+    return this.#caller.scopes.allows(type, 'u')
+  }
+
+  maySearch(type: string): boolean {
+    return this.#caller.scopes.allows(type, 's')
+  }
+
+  /** The server's id for one that a client chose. */
+  alias(type: string, name: string): Promise<string | undefined> {
+    return this.#once(`alias ${type}/${name}`, async () => {
+      const id = await this.#context.service(Aliases).resolve(type, name)
+      return id === name ? undefined : id
+    })
+  }
+
+  /** An alias must not hide a record or an account of the ledger, nor replace another alias. */
+  async isFree({ type, alias }: Alias): Promise<boolean> {
+    if ((await this.alias(type, alias)) !== undefined) return false
+    if (!isLedgerId(alias)) return true
+    const subject = await (type === 'Patient'
+      ? subjectOfPrefix(this.#context, fromHex(prefixOf(type, alias)))
+      : subjectOfRecord(this.#context, fromHex(alias)))
+    return subject === undefined
+  }
+
+  /** The account, if the id or alias names a patient of this institution. */
+  patient(name: string): Promise<string | undefined> {
+    return this.#once(`patient ${name}`, async () => {
+      const { client, door } = this.#context.institution
+      const id = (await this.alias('Patient', name)) ?? name
+      if (!isLedgerId(id) || id === toHex(client.signer().id)) return undefined
+      return (await retry(client, () => door.tagKey(fromHex(id)))) && id
+    })
+  }
+
+  /** The patient of this institution to whose chart an id or alias leads. */
+  chartOf(type: string, name: string): Promise<string | undefined> {
+    return this.#once(`chart ${type}/${name}`, async () => {
+      const subject = await subjectOf(this.#context, this.#caller, type, name)
+      return subject && this.patient(toHex(subject))
+    })
+  }
+
+  /** Throws `PATIENT_MISMATCH` if the identifier in a reference contradicts the account. */
+  async checkIdentifier(account: string, identifier: unknown): Promise<void> {
+    const identifiers = identifiersOf(identifier)
+    if (identifiers.length === 0) return
+    const { client, door } = this.#context.institution
+    await this.#once(`check ${account} ${JSON.stringify(identifiers)}`, () =>
+      retry(client, () =>
+        claimIdentity(door, fromHex(account), toIdentity({ identifiers }), 'check'),
+      ),
+    )
+  }
+
+  /**
+   * The id of the only match that the caller may read, within `chart` if one is given. With
+   * `isRepeated`, an earlier answer in this request is good enough.
+   */
+  match(
+    type: string,
+    query: string,
+    {
+      chart,
+      isRepeated = false,
+    }: { readonly chart?: OpenChart; readonly isRepeated?: boolean } = {},
+  ): Promise<string | undefined> {
+    requireScope(this.#caller, type, 's')
+    const parameters = new URLSearchParams(query)
+    // A search ignores these, so the condition would match more than its sender meant.
+    if (
+      [...parameters].some(([name, value]) => value === '' || /^_(?!id$|lastUpdated$)/.test(name))
+    )
+      throw badRequest('a condition takes only search parameters, each with a value')
+    const search = async (): Promise<string | undefined> => {
+      if (chart?.stored.log.head.revision === 0 && chart.stored.originals.size === 0)
+        return undefined
+      if (chart?.isDirectory === false) parameters.append('patient', chart.account)
+      const found = await findResources(this.#context, this.#caller, type, parameters)
+      const own = found.filter(({ subject }) => !chart || toHex(subject) === chart.account)
+      if (own.length > 1) throw severalMatches()
+      return own[0]?.id
+    }
+    return isRepeated ? this.#once(`match ${chart?.account} ${type}?${query}`, search) : search()
+  }
+
+  #once<T>(question: string, ask: () => Promise<T>): Promise<T> {
+    if (!this.#answers.has(question)) this.#answers.set(question, ask())
+    return this.#answers.get(question) as Promise<T>
+  }
+}

@@ -1,0 +1,177 @@
+/** Takes writes as far as they go without a change: to checked resources for each chart. */
+import { isForDirectory } from '../../../institution/directory.ts'
+import { previewChart } from '../../../institution/import-preview.ts'
+import { latestVersion } from '../../../institution/stored-chart.ts'
+import type { FhirResource } from '../../../interop/fhir/bundle.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import type { GatewayContext } from '../../context.ts'
+import { badRequest, forbidden, Refusal } from '../../refusal.ts'
+import { OpenChart } from './chart.ts'
+import type { Change } from './commit.ts'
+import type { Homed } from './homes.ts'
+import { labelDrafts, type Draft } from './labels.ts'
+import type { Lookups } from './lookups.ts'
+import type { PatientTarget } from './patients.ts'
+import { resolveReferences } from './references.ts'
+import { noPatient } from './refusals.ts'
+import { rewrite } from './rewrite.ts'
+import type { Siblings } from './siblings.ts'
+import { findTarget, lastingNames, type Target } from './targets.ts'
+import { refusing, type Write } from './write.ts'
+
+const AT_ONCE = 8
+
+export interface PrepareParts {
+  readonly context: GatewayContext
+  readonly lookups: Lookups
+  readonly siblings: Siblings
+  readonly patients: ReadonlyMap<Write, PatientTarget>
+  readonly security: readonly unknown[]
+  readonly takesAnyId: boolean
+}
+
+/** Each step gives some writes their `refusal`, and then returns false. */
+export class Preparation {
+  readonly targets = new Map<Write, Target[]>()
+  readonly drafts = new Map<Target, Draft>()
+  readonly warnings = new Map<Write, Set<string>>()
+  readonly changes: Change[] = []
+  readonly #homed: readonly Homed[]
+  readonly #parts: PrepareParts
+  readonly #charts = new Map<string, Promise<OpenChart>>()
+
+  constructor(homed: readonly Homed[], parts: PrepareParts) {
+    this.#homed = homed
+    this.#parts = parts
+    for (const { account, isProvisional } of parts.patients.values()) {
+      if (!isProvisional) continue
+      const chart = OpenChart.empty(parts.context.institution, account)
+      this.#charts.set(account, Promise.resolve(chart))
+    }
+  }
+
+  /** Assigns the ids, and rewrites the references. */
+  async draft(): Promise<boolean> {
+    const { lookups, siblings, patients, takesAnyId, context } = this.#parts
+    const keepsPatient = (write: Write): boolean => patients.get(write)!.keeps
+    await this.#forEach(async (homed) => {
+      const found: Target[] = []
+      for (const account of homed.homes) {
+        const chart = await this.#open(account)
+        found.push(await findTarget(homed, chart, { lookups, takesAnyId, keepsPatient }))
+      }
+      const { write } = homed
+      if (found[0]!.keeps && write.condition === undefined)
+        this.warn(write, `it exists, and stays as it is without the scope ${write.type}.u`)
+      this.targets.set(write, found)
+    })
+    if (!this.#isClean()) return false
+    this.#separateRepeats()
+
+    const { client } = context.institution
+    const lastUpdated = new Date(client.nowMs()).toISOString()
+    const directory = (): Promise<OpenChart> => this.#open(toHex(client.signer().id))
+    const parts = { siblings, lookups, targets: this.targets, directory, warn: this.warn }
+    await this.#forEach(async ({ write }) => {
+      for (const target of this.targets.get(write)!.filter(({ keeps }) => !keeps)) {
+        const { chart, place, id } = target
+        const replacements = await resolveReferences(target, parts)
+        this.drafts.set(target, {
+          ...rewrite(write.resource, { id, lastUpdated }, replacements),
+          write,
+          account: chart.account,
+          record: toHex(place.record),
+          otherNames: chart.isDirectory ? lastingNames(write, chart) : [],
+        })
+      }
+    })
+    return this.#isClean()
+  }
+
+  /** Labels the drafts, and asks of each chart whether it takes them; or only of `accounts`. */
+  async check(accounts?: ReadonlySet<string>): Promise<boolean> {
+    const targets = this.#allTargets().filter((target) => this.drafts.has(target))
+    const drafts = targets.map((target) => this.drafts.get(target)!)
+    const planned = labelDrafts(drafts, this.#parts.security)
+    if (planned === undefined) return false
+    const all = targets.map((target, at) => ({ target, resource: planned[at]! }))
+    const writeOf = ({ entry }: FhirResource): Write => targets[entry]!.homed.write
+    const refuse = (resource: FhirResource, refusal: Refusal): void =>
+      void (writeOf(resource).refusal ??= refusal)
+
+    const byChart = [...groupBy(all, ({ target }) => target.chart)].filter(
+      ([{ account }]) => accounts?.has(account) ?? true,
+    )
+    await forEachBounded(byChart, AT_ONCE, ([chart, list]) => {
+      const resources = list.map(({ resource }) => resource)
+      return refusing(resources.map(writeOf), async () => {
+        const { institution } = this.#parts.context
+        const preview = await previewChart(institution, chart.stored, chart.scope, resources)
+        for (const each of chart.isDirectory ? resources : []) {
+          if (!isForDirectory(each)) refuse(each, noPatient(CLOSED_IN_DIRECTORY))
+        }
+        for (const each of preview.refused) refuse(each, notCollected())
+        for (const { resource, state } of preview.closed)
+          refuse(resource, new Refusal(410, 'GATEWAY_RECORD_CLOSED', `the record was ${state}`))
+        const changed = preview.versions.map(({ known }) => planned[known.resource.entry]!)
+        for (const each of changed) {
+          const isReplacing = latestVersion(targets[each.entry]!.place) > 0
+          if (isReplacing && !this.#parts.lookups.mayUpdate(each.resourceType))
+            refuse(each, forbidden(`the token lacks the scope ${each.resourceType}.u`))
+        }
+        this.changes.push({ chart, resources, changed })
+      })
+    })
+    return this.#isClean()
+  }
+
+  readonly warn = (write: Write, message: string): void => {
+    this.warnings.set(write, (this.warnings.get(write) ?? new Set<string>()).add(message))
+  }
+
+  /** Exports often repeat a practitioner, so the first copy counts. Other repeats are refused. */
+  #separateRepeats(): void {
+    const first = new Map<string, Target>()
+    for (const target of this.#allTargets()) {
+      const { chart, place, homed } = target
+      const { write } = homed
+      const names = [toHex(place.record), ...(chart.isDirectory ? lastingNames(write, chart) : [])]
+      const earlier = names.flatMap((name) => first.get(name) ?? [])[0]
+      const isNew = latestVersion(place) === 0
+      if (earlier === undefined || (!isNew && earlier.id !== target.id)) {
+        for (const name of names) first.set(name, target)
+      } else if (chart.isDirectory || (!write.isUpdate && write.condition !== undefined)) {
+        this.targets.set(write, [{ ...earlier, homed, keeps: true }])
+        if (contentOf(write) !== contentOf(earlier.homed.write))
+          this.warn(write, `an earlier entry is the same ${write.type}, and was stored instead`)
+      } else write.refusal = badRequest('an earlier entry of the request writes the same resource')
+    }
+  }
+
+  #allTargets(): Target[] {
+    return this.#homed.flatMap(({ write }) => this.targets.get(write)!)
+  }
+
+  #forEach(step: (homed: Homed) => Promise<void>): Promise<void> {
+    return forEachBounded(this.#homed, AT_ONCE, (each) => refusing([each.write], () => step(each)))
+  }
+
+  #isClean(): boolean {
+    return this.#homed.every(({ write }) => write.refusal === undefined)
+  }
+
+  #open(account: string): Promise<OpenChart> {
+    if (!this.#charts.has(account))
+      this.#charts.set(account, OpenChart.open(this.#parts.context.institution, account))
+    return this.#charts.get(account)!
+  }
+}
+
+const CLOSED_IN_DIRECTORY = 'it refers to sensitive data, so it cannot go into the directory'
+
+const contentOf = ({ resource }: Write): string => JSON.stringify({ ...resource, id: undefined })
+
+const notCollected = (): Refusal =>
+  new Refusal(403, 'COLLECTION_REFUSED', 'the patient has forbidden the collection of this data')

@@ -1,0 +1,111 @@
+/** Works out what each reference of a resource becomes once its target has a server id. */
+import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
+import { parseSearch } from '../../../interop/fhir/search.ts'
+import { DIRECTORY_TYPES } from '../../../interop/labels/elements.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { Refusal } from '../../refusal.ts'
+import { isLedgerId } from '../ids.ts'
+import type { OpenChart } from './chart.ts'
+import type { Lookups } from './lookups.ts'
+import type { Replacements } from './rewrite.ts'
+import { identifierNameOf, type Siblings } from './siblings.ts'
+import { findNamed, type Target } from './targets.ts'
+import { type Write } from './write.ts'
+
+export interface ReferenceParts {
+  readonly siblings: Siblings
+  readonly lookups: Lookups
+  readonly targets: ReadonlyMap<Write, readonly Target[]>
+  readonly directory: () => Promise<OpenChart>
+  readonly warn: (write: Write, message: string) => void
+}
+
+const LITERAL = /^([A-Z][A-Za-z]+)\/([A-Za-z0-9.-]{1,64})(\/_history\/[^/]+)?$/
+
+export async function resolveReferences(
+  from: Target,
+  parts: ReferenceParts,
+): Promise<Replacements> {
+  const { write, links, patients } = from.homed
+  const inRequest = (reference: string): string | undefined => {
+    const sibling = parts.siblings.find(reference)
+    const copies = (sibling && parts.targets.get(sibling)) ?? []
+    const to = copies.find(({ chart }) => chart === from.chart) ?? copies[0]
+    return to && `${sibling!.type}/${to.id}`
+  }
+  const references = new Map<JsonObject, JsonObject>()
+  const binaries = new Map<string, string>()
+  for (const { target, isUrl } of links) {
+    const patient = patients.get(target)
+    const given = asText(target['reference'])
+    const known = patient === undefined ? given && inRequest(given) : `Patient/${patient}`
+    if (known !== undefined) references.set(target, { reference: known })
+    if (known !== undefined || given === undefined) continue
+    const reference = parts.siblings.relative(given)
+    if (isUrl) {
+      const stored = reference.startsWith('Binary/') && (await literal(reference, from, parts))
+      if (stored) binaries.set(given, stored)
+    } else if (/^[A-Z][A-Za-z]+\?/.test(reference)) {
+      references.set(target, await conditional(reference, from, parts))
+    } else if (reference.startsWith('urn:') || LITERAL.test(reference)) {
+      const stored = await literal(reference, from, parts)
+      if (stored !== undefined) references.set(target, { reference: stored })
+      else parts.warn(write, `the reference ${reference} was not resolved, and stays as it is`)
+    }
+  }
+  const url = (given: string): string | undefined =>
+    parts.siblings.find(given)?.type === undefined ? binaries.get(given) : inRequest(given)
+  return { references, url }
+}
+
+/** Only records of the same chart and of the directory are found. */
+async function literal(
+  reference: string,
+  from: Target,
+  { lookups, directory }: ReferenceParts,
+): Promise<string | undefined> {
+  if (reference.startsWith('urn:uuid:')) {
+    const uuid = reference.slice('urn:uuid:'.length).toLowerCase()
+    for (const type of DIRECTORY_TYPES) {
+      const found = findNamed(await directory(), `${type}/${uuid}`)
+      if (found !== undefined) return `${type}/${toHex(found.record)}`
+    }
+  }
+  const [, type, id, version = ''] = LITERAL.exec(reference) ?? []
+  if (type === undefined || id === undefined) return undefined
+  // A bulk import may have stored a record under an id that looks like the server's.
+  const own = findNamed(from.chart, `${type}/${id}`)
+  if (own !== undefined) return `${type}/${toHex(own.record)}`
+  const alias = await lookups.alias(type, id)
+  if (isLedgerId(id) && alias === undefined) return `${type}/${id}${version}`
+  const chart = DIRECTORY_TYPES.has(type) ? await directory() : from.chart
+  const found = (alias && (await chart.ofType(type, alias))) || findNamed(chart, `${type}/${id}`)
+  return found && `${type}/${toHex(found.record)}`
+}
+
+async function conditional(
+  reference: string,
+  from: Target,
+  { lookups, directory, warn }: ReferenceParts,
+): Promise<JsonObject> {
+  const type = reference.slice(0, reference.indexOf('?'))
+  const query = reference.slice(type.length + 1)
+  const isInDirectory = DIRECTORY_TYPES.has(type)
+  const chart = isInDirectory ? await directory() : from.chart
+  let id: string | undefined
+  if (type !== 'Patient' && (!isInDirectory || lookups.maySearch(type))) {
+    const name = isInDirectory ? identifierNameOf(reference) : undefined
+    const tagged = name === undefined ? undefined : chart.tagged(name)
+    id = tagged
+      ? toHex(tagged.record)
+      : await lookups.match(type, query, { chart, isRepeated: true })
+  }
+  if (id !== undefined) return { reference: `${type}/${id}` }
+  const [{ system = '', value } = { value: undefined }] = parseSearch(reference)?.identifiers ?? []
+  if (!isInDirectory || value === undefined) {
+    const message = `the conditional reference ${reference} has no match`
+    throw new Refusal(422, 'GATEWAY_REFERENCE_FAILED', message)
+  }
+  warn(from.homed.write, `${reference} has no match, and became a reference by identifier`)
+  return { reference: undefined, type, identifier: { ...(system && { system }), value } }
+}

@@ -1,0 +1,43 @@
+/** The refusals that several steps of a write give, and those made from the importer's errors. */
+import { SteleError } from '../../../primitives/error.ts'
+import { Refusal } from '../../refusal.ts'
+
+export const noPatient = (message: string): Refusal =>
+  new Refusal(422, 'GATEWAY_NO_PATIENT', message)
+
+/** The same for an id that nobody has and for another institution's patient. */
+export const unknownPatient = (): Refusal =>
+  noPatient('the patient is not one of this institution; create the Patient first')
+
+export const preconditionFailed = (message: string): Refusal =>
+  new Refusal(412, 'GATEWAY_PRECONDITION_FAILED', message)
+
+export const severalMatches = (): Refusal => preconditionFailed('the condition has several matches')
+
+export const notDeleted = (): Refusal =>
+  new Refusal(
+    405,
+    'GATEWAY_NOT_WRITABLE',
+    'records are never deleted or patched; send the whole resource with PUT, ' +
+      'or withdraw a misfiled record with `stele record withdraw`',
+  )
+
+/** Their messages quote no data. Their details may name accounts, and stay behind. */
+const CALLER_FAULT = /^(?:FHIR_|CCDA_|HL7|IMPORT_CHART_FULL$|IMPORT_RESOURCE_TOO_LARGE$)/
+
+/** Undefined if the error is not the caller's to correct. */
+export function asRefusal(error: unknown): Refusal | undefined {
+  if (error instanceof Refusal) return error
+  if (!(error instanceof SteleError)) return undefined
+  const { code, message, details } = error
+  if (code === 'IMPORT_CHART_ERASED') return unknownPatient()
+  if (code === 'PATIENT_MISMATCH') {
+    const fields = (details['fields'] as string[] | undefined) ?? ['identifier']
+    return new Refusal(409, code, `${message} (fields: ${fields.join(', ')})`)
+  }
+  if (code === 'UPGRADE_VOTE_MISSING')
+    return new Refusal(501, code, 'FHIR writes need protocol 2; see `stele member upgrade`')
+  if (!CALLER_FAULT.test(code)) return undefined
+  const rule = typeof details['rule'] === 'string' ? ` (${details['rule']})` : ''
+  return new Refusal(code.endsWith('_TOO_LARGE') ? 413 : 422, code, message + rule)
+}

@@ -1,0 +1,43 @@
+/** The parts of a response to a write, for HTTP headers and bundle entries alike. */
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { outcomeOf, type OutcomeIssue } from '../http.ts'
+import { readResource } from '../read/interactions.ts'
+import type { Written } from './results.ts'
+
+export type Preference = 'minimal' | 'representation' | 'operationoutcome'
+
+export const preferenceOf = (header: string | string[] | undefined): Preference | undefined =>
+  /\breturn="?(minimal|representation|operationoutcome)\b/.exec(
+    String(header).toLowerCase(),
+  )?.[1] as Preference | undefined
+
+export const locationOf = ({ type, id, version }: Written): string =>
+  `${type}/${id}/_history/${version}`
+
+export const etagOf = ({ version }: Written): string => `W/"${version}"`
+
+export const warningOf = (diagnostics: string): OutcomeIssue => ({
+  severity: 'warning',
+  code: 'informational',
+  diagnostics,
+})
+
+export function outcomeOfWritten(written: Written, warnings: readonly string[]): object {
+  const verb = written.status === 201 ? 'created' : written.isChanged ? 'updated' : 'unchanged'
+  const diagnostics = `${verb}: ${locationOf(written)}`
+  return outcomeOf([
+    { severity: 'information', code: 'informational', diagnostics },
+    ...[...written.warnings, ...warnings].map(warningOf),
+  ])
+}
+
+/** A resource that the caller did not send is shown only if the caller may read it. */
+export async function representationOf(
+  context: GatewayContext,
+  caller: Caller,
+  { resource, type, id }: Written,
+): Promise<object | undefined> {
+  if (resource !== undefined || !caller.scopes.allows(type, 'r')) return resource
+  return (await readResource(context, caller, type, id))?.json
+}

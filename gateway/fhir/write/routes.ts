@@ -1,0 +1,99 @@
+/** The HTTP routes of the writing interactions. Their modules load on first use. */
+import type { FastifyInstance, FastifyRequest, RouteHandlerMethod } from 'fastify'
+import type { GatewayContext } from '../../context.ts'
+import { Refusal, tooLarge } from '../../refusal.ts'
+import { authenticate } from '../http.ts'
+import { Journal } from './journal.ts'
+import { notDeleted } from './refusals.ts'
+
+export const BODY_BYTES_MAX = 64 * 2 ** 20
+export const IMPORT_BYTES_MAX = 2 ** 30
+const JOURNAL_PAUSE_MS = 2000
+
+interface Accepted {
+  readonly types: RegExp
+  /** For the refusal of another content type. */
+  readonly wanted: string
+  readonly bytesMax: number
+  readonly takesGzip?: boolean
+}
+
+const RESOURCE: Accepted = {
+  types: /^application\/(?:fhir\+json|json|json\+fhir)$/,
+  wanted: 'application/fhir+json; XML is not supported',
+  bytesMax: BODY_BYTES_MAX,
+}
+const NDJSON: Accepted = {
+  types: /^application\/(?:fhir\+ndjson|(?:x-)?ndjson|(?:x-)?gzip)$/,
+  wanted: 'the resources themselves as application/fhir+ndjson; no URL is fetched',
+  bytesMax: IMPORT_BYTES_MAX,
+  takesGzip: true,
+}
+const CONVERTED: Accepted = {
+  types: /hl7|cda|^(?:text|application)\/xml$|^text\/plain$/,
+  wanted: 'HL7 v2 as x-application/hl7-v2+er7, or C-CDA as application/xml',
+  bytesMax: BODY_BYTES_MAX,
+}
+
+function checkHeaders({ headers }: FastifyRequest, accepted: Accepted): void {
+  const unsupported = (message: string): Refusal => new Refusal(415, 'GATEWAY_BAD_REQUEST', message)
+  const type = (headers['content-type'] ?? '').split(';', 1)[0]!.trim().toLowerCase()
+  if (!accepted.types.test(type)) throw unsupported(`send ${accepted.wanted}`)
+  const encoding = headers['content-encoding'] ?? 'identity'
+  if (encoding !== 'identity' && !(encoding === 'gzip' && accepted.takesGzip === true))
+    throw unsupported('this Content-Encoding is not supported here')
+  if (Number(headers['content-length']) > accepted.bytesMax)
+    throw tooLarge(`the body may have at most ${accepted.bytesMax / 2 ** 20} MiB`)
+}
+
+export async function serveWrites(app: FastifyInstance, context: GatewayContext): Promise<void> {
+  context.every('transactions', JOURNAL_PAUSE_MS, () => context.service(Journal).finish())
+  const route = (
+    server: FastifyInstance,
+    [method, url]: readonly [string, string],
+    accepted: Accepted,
+    handler: RouteHandlerMethod,
+  ): void => {
+    const onRequest = async (request: FastifyRequest): Promise<void> => {
+      await authenticate(context, request)
+      checkHeaders(request, accepted)
+    }
+    server.route({ method, url: `/fhir${url}`, bodyLimit: accepted.bytesMax, onRequest, handler })
+  }
+
+  route(app, ['POST', ''], RESOURCE, async (request, reply) =>
+    (await import('./bundle.ts')).writeBundle(context, request, reply),
+  )
+  const single = [
+    ['POST', '/:type'],
+    ['PUT', '/:type'],
+    ['PUT', '/:type/:id'],
+  ] as const
+  for (const each of single) {
+    route(app, each, RESOURCE, async (request, reply) =>
+      (await import('./single.ts')).writeOne(context, request, reply),
+    )
+  }
+  for (const url of ['/fhir/:type', '/fhir/:type/:id']) {
+    const refuse = async (request: FastifyRequest): Promise<never> => {
+      await authenticate(context, request)
+      throw notDeleted()
+    }
+    app.route({ method: ['DELETE', 'PATCH'], url, onRequest: refuse, handler: refuse })
+  }
+  route(app, ['POST', '/$ingest'], CONVERTED, async (request, reply) =>
+    (await import('./store-converted.ts')).ingest(context, request, reply),
+  )
+  app.get('/fhir/Patient/:id/$conflicts', async (request, reply) => {
+    await authenticate(context, request)
+    return (await import('./conflicts.ts')).reportConflicts(context, request, reply)
+  })
+  // In a scope of its own, where the body stays a stream.
+  await app.register(async (scope) => {
+    scope.removeAllContentTypeParsers()
+    scope.addContentTypeParser('*', (_request, stream, done) => done(null, stream))
+    route(scope, ['POST', '/$import'], NDJSON, async (request, reply) =>
+      (await import('./bulk-import.ts')).bulkImport(context, request, reply),
+    )
+  })
+}

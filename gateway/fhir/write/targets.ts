@@ -1,0 +1,114 @@
+/** Decides which record each write becomes a version of, and so its id. */
+import { randomUUID } from 'node:crypto'
+import { latestVersion, type ChartRecord } from '../../../institution/stored-chart.ts'
+import { asText } from '../../../interop/fhir/json.ts'
+import { UUID_URN } from '../../../interop/fhir/names.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { isIdInChart } from '../../../primitives/calls/pack-labels.ts'
+import { badRequest, Refusal } from '../../refusal.ts'
+import { isLedgerId } from '../ids.ts'
+import type { OpenChart } from './chart.ts'
+import { isShared, type Homed } from './homes.ts'
+import type { Lookups } from './lookups.ts'
+import { noPatient, preconditionFailed } from './refusals.ts'
+import { identifierNames, isOwnIdentifier } from './siblings.ts'
+import { uuidOf, type Write } from './write.ts'
+
+/** A write in one chart. */
+export interface Target {
+  readonly homed: Homed
+  readonly chart: OpenChart
+  readonly place: ChartRecord
+  /** The resource's id: the account for a Patient, and otherwise the record id. */
+  readonly id: string
+  /** The stored resource stays as it is, as after a conditional create with a match. */
+  readonly keeps: boolean
+}
+
+export interface TargetParts {
+  readonly lookups: Lookups
+  /** An id in the server's format may be a sender's own, as in another gateway's export. */
+  readonly takesAnyId: boolean
+  readonly keepsPatient: (write: Write) => boolean
+}
+
+const notThisPatients = (type: string): Refusal =>
+  noPatient(
+    `this patient has no ${type} with this id; a resource cannot move to another patient, ` +
+      'and ids of 64 hexadecimal digits are assigned by the server',
+  )
+
+export async function findTarget(
+  homed: Homed,
+  chart: OpenChart,
+  parts: TargetParts,
+): Promise<Target> {
+  const { write } = homed
+  const { type, condition, isUpdate, ifMatch } = write
+  const isPatient = type === 'Patient'
+  const place = isPatient
+    ? chart.stored.byName(chart.scope, `Patient/${chart.account}`)
+    : ((await askedFor(write, chart, parts)) ?? sentBefore(write, chart))
+  const version = latestVersion(place)
+  const id = isPatient ? chart.account : toHex(place.record)
+  const state = place.packed.at(-1)?.state ?? place.original?.state ?? 'live'
+  if (state === 'erased')
+    throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'the record of this resource was erased')
+  const own = asText(write.resource['id']) ?? ''
+  if (isUpdate && isLedgerId(own) && own !== id && !parts.takesAnyId)
+    throw badRequest('the id of the resource is not that of the record to update')
+  if (ifMatch !== undefined && ifMatch !== version)
+    throw preconditionFailed('If-Match does not name the current version')
+  const keeps = isPatient
+    ? parts.keepsPatient(write)
+    : !isUpdate &&
+      (condition !== undefined || (chart.isDirectory && !parts.lookups.mayUpdate(type)))
+  return { homed, chart, place, id, keeps: keeps && version > 0 && state === 'live' }
+}
+
+/** The record that the request names by a condition or an id. */
+async function askedFor(
+  write: Write,
+  chart: OpenChart,
+  { lookups, takesAnyId }: TargetParts,
+): Promise<ChartRecord | undefined> {
+  const { type, id, condition } = write
+  const isSearched = condition !== undefined && !(chart.isDirectory && isOwnIdentifier(write))
+  const match = isSearched ? await lookups.match(type, condition, { chart }) : undefined
+  if (match !== undefined) return chart.stored.byId(fromHex(match))
+  if (id === undefined) return undefined
+  const record = (await lookups.alias(type, id)) ?? (isLedgerId(id) ? id : undefined)
+  if (record === undefined) return undefined
+  const found = await chart.ofType(type, record)
+  if (found !== undefined) return found
+  // An alias is recorded before its resource, which a failure may then have kept out.
+  const mayBeNew =
+    record === id
+      ? takesAnyId && (await lookups.chartOf(type, id)) === undefined
+      : isIdInChart(chart.scope.subject, fromHex(record)) || (isShared(type) && !chart.isDirectory)
+  if (!mayBeNew) throw notThisPatients(type)
+  return undefined
+}
+
+/** The names under which a write is recognized when it is sent again. */
+export function lastingNames(write: Write, { isDirectory }: OpenChart): string[] {
+  const ids = [write.id, uuidOf(write)].flatMap((id) => (id ? `${write.type}/${id}` : []))
+  return isDirectory ? [...identifierNames(write), ...ids] : ids
+}
+
+/** Other ids than UUIDs may mean something else in the files that `record put` stored. */
+export const findNamed = (chart: OpenChart, name: string): ChartRecord | undefined =>
+  chart.named(name) ??
+  (name.includes('?') || UUID_URN.test(name.replace(/^\w+\//, 'urn:uuid:'))
+    ? chart.tagged(name)
+    : undefined)
+
+/** The record of an earlier write with one of these names, or else the place for a new one. */
+function sentBefore(write: Write, chart: OpenChart): ChartRecord {
+  const names = lastingNames(write, chart)
+  for (const name of names) {
+    const found = findNamed(chart, name)
+    if (found !== undefined) return found
+  }
+  return chart.placeOf(names[0] ?? randomUUID())
+}

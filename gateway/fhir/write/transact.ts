@@ -1,0 +1,155 @@
+/** Carries out the writes of one request: checks them all, enrols new patients, and stores. */
+import { flushIndex } from '../../../institution/flush-index.ts'
+import { claimIdentity } from '../../../institution/identity-check.ts'
+import { retry } from '../../../institution/retry.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { baseUrlOf } from '../http.ts'
+import { Aliases, type Alias } from '../ids.ts'
+import { commit } from './commit.ts'
+import { findHomes } from './homes.ts'
+import { labeller } from './labels.ts'
+import { chartLock, withLocks } from './locks.ts'
+import { Lookups } from './lookups.ts'
+import { enrol, findPatient, identityOf, type PatientTarget } from './patients.ts'
+import { Preparation } from './prepare.ts'
+import { resultsOf, type Written } from './results.ts'
+import { Siblings } from './siblings.ts'
+import { refusing, type Write } from './write.ts'
+
+export interface TransactOptions {
+  /** One refusal stops all writes. Otherwise the others are stored. */
+  readonly isAtomic: boolean
+  /** `meta.security` of the bundle, which holds for every entry. */
+  readonly security?: readonly unknown[]
+  /** For a bulk import, which takes ids in the server's format as the sender's, and flushes itself. */
+  readonly isImport?: boolean
+}
+
+export interface Transacted {
+  /** A write that is not here has a `refusal`, or was stopped by another's. */
+  readonly written: ReadonlyMap<Write, Written>
+  readonly warnings: readonly string[]
+}
+
+/** Resolves once the writes are committed, and can be searched. */
+export async function transact(
+  context: GatewayContext,
+  caller: Caller,
+  writes: readonly Write[],
+  options: TransactOptions,
+): Promise<Transacted> {
+  const run = new Run(context, caller, writes, options)
+  // Two requests must not give one alias to two resources.
+  const ids = writes.flatMap(({ type, id }) => (id === undefined ? [] : `alias ${type}/${id}`))
+  const written = await withLocks(context.locks, ids, () => run.untilDone())
+  const flushes = written.size > 0 && options.isImport !== true
+  return { written, warnings: flushes ? await flushIndex(context.institution.door) : [] }
+}
+
+class Run {
+  readonly #context: GatewayContext
+  readonly #writes: readonly Write[]
+  readonly #options: TransactOptions
+  readonly #lookups: Lookups
+  readonly #siblings: Siblings
+
+  constructor(
+    context: GatewayContext,
+    caller: Caller,
+    writes: readonly Write[],
+    options: TransactOptions,
+  ) {
+    this.#context = context
+    this.#writes = writes
+    this.#options = options
+    this.#lookups = new Lookups(context, caller)
+    this.#siblings = new Siblings(writes, baseUrlOf(context))
+  }
+
+  /** An attempt that does not store has refused a write or enrolled a patient, so this ends. */
+  async untilDone(): Promise<ReadonlyMap<Write, Written>> {
+    for (;;) {
+      const open = this.#writes.filter(({ refusal }) => refusal === undefined)
+      const isStopped = this.#options.isAtomic && open.length < this.#writes.length
+      if (isStopped || open.length === 0) return new Map()
+      const written = await this.#attempt(open)
+      if (written !== undefined) return written
+    }
+  }
+
+  async #attempt(writes: readonly Write[]): Promise<Map<Write, Written> | undefined> {
+    const [context, lookups, siblings] = [this.#context, this.#lookups, this.#siblings]
+    const { security = [], isImport: takesAnyId = false } = this.#options
+    const isClean = (): boolean => writes.every(({ refusal }) => refusal === undefined)
+    const patients = new Map<Write, PatientTarget>()
+    const patientWrites = writes.filter(({ type }) => type === 'Patient')
+    await forEachBounded(patientWrites, 8, (write) =>
+      refusing([write], async () => {
+        patients.set(write, await findPatient(context, lookups, write, takesAnyId))
+      }),
+    )
+    if (!isClean()) return undefined
+
+    const isBundleOpen = labeller.judgeLabels({ meta: { security } }).confidentiality === 'U'
+    const directory = toHex(context.institution.client.signer().id)
+    const homed = await findHomes(writes, {
+      siblings,
+      lookups,
+      accounts: new Map([...patients].map(([write, { account }]) => [write, account])),
+      directory,
+      isUnlabelled: ({ type, resource }) =>
+        isBundleOpen && labeller.judge(type, resource).confidentiality === 'U',
+    })
+    if (!isClean()) return undefined
+
+    const parts = { context, lookups, siblings, patients, security, takesAnyId }
+    const preparation = new Preparation(homed, parts)
+    const homes = new Set(homed.flatMap((each) => [...each.homes]))
+    const newcomers = patientWrites.filter((write) => patients.get(write)!.isProvisional)
+    if (newcomers.length > 0) {
+      // A rehearsal, so that a request that fails enrols nobody. Ids need the real accounts.
+      if (!(await preparation.draft())) return undefined
+      for (const write of newcomers) homes.delete(patients.get(write)!.account)
+      homes.delete(directory)
+      if (homes.size > 0 && !(await preparation.check(homes))) return undefined
+      for (const write of newcomers) {
+        await refusing([write], () => enrol(context, write))
+        if (this.#options.isAtomic && write.refusal !== undefined) break
+      }
+      return undefined
+    }
+    return withLocks(context.locks, [...homes].map(chartLock), async (release) => {
+      if (!(await preparation.draft()) || !(await preparation.check())) return undefined
+      await this.#rememberPatients(preparation, patientWrites)
+      if (!isClean()) return undefined
+      await this.#rememberAliases(preparation)
+      const versions = await commit(context, preparation.changes, release)
+      return resultsOf(context, writes, preparation, versions)
+    })
+  }
+
+  async #rememberPatients({ targets }: Preparation, writes: readonly Write[]): Promise<void> {
+    const { client, door } = this.#context.institution
+    for (const write of writes) {
+      const { chart, keeps } = targets.get(write)![0]!
+      if (keeps) continue
+      await refusing([write], () =>
+        retry(client, () => claimIdentity(door, chart.scope.subject, identityOf(write), 'add')),
+      )
+    }
+  }
+
+  /** Before the resources, so that no acknowledged or journalled resource lacks its alias. */
+  async #rememberAliases({ targets }: Preparation): Promise<void> {
+    const aliases: Alias[] = []
+    for (const [{ type, id: alias }, [target]] of targets) {
+      if (alias === undefined || alias === target!.id) continue
+      const each = { type, alias, id: target!.id }
+      if (await this.#lookups.isFree(each)) aliases.push(each)
+    }
+    if (aliases.length > 0) await this.#context.service(Aliases).setAll(aliases)
+  }
+}

@@ -1,0 +1,138 @@
+/** One create or update, whether it came alone, in a bundle or in a bulk import. */
+import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
+import { UUID_URN } from '../../../interop/fhir/names.ts'
+import type { Issue } from '../../../interop/validation/validate.ts'
+import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
+import { requireScope, type Caller } from '../../auth/caller.ts'
+import { badRequest, notFound, Refusal } from '../../refusal.ts'
+import { isFhirId, isLedgerId } from '../ids.ts'
+import { asRefusal, notDeleted } from './refusals.ts'
+
+export interface Write {
+  readonly resource: JsonObject
+  readonly type: string
+  readonly isUpdate: boolean
+  /** Of an update: a server id, or one that the client chose. */
+  readonly id?: string | undefined
+  /** The search parameters of a conditional create or update. */
+  readonly condition?: string | undefined
+  readonly ifMatch?: number | undefined
+  readonly fullUrl?: string | undefined
+  /** Set once it is known that this write will not be stored. */
+  refusal?: Refusal | undefined
+  /** The account that was found or made for a Patient who had none when the request began. */
+  enrolled?: { readonly account: string; readonly isNew: boolean }
+}
+
+/** The request line and headers, or `Bundle.entry.request`. `url` is relative to the base. */
+export interface WriteRequest {
+  readonly method: string
+  readonly url: string
+  readonly ifMatch?: string | undefined
+  readonly ifNoneExist?: string | undefined
+  readonly fullUrl?: string | undefined
+}
+
+const NOT_CREATED: Readonly<Record<string, string>> = {
+  AuditEvent: 'the ledger writes the audit trail; an AuditEvent cannot be created',
+  Bundle: 'a Bundle is not stored; post a transaction or batch to the base URL',
+  Consent:
+    'a stored Consent would look like a consent on the ledger but have no effect; ' +
+    'only the patient can consent, in the portal or with `stele consent`',
+  OperationOutcome: 'an OperationOutcome is a message, not a record',
+  Parameters: 'Parameters is a message, not a record',
+  Subscription: 'a Subscription is not a record; post it on its own to /Subscription',
+}
+
+/** The UUID of an entry's `urn:uuid:`, which lasts when the bundle is sent again. */
+export const uuidOf = ({ fullUrl = '' }: Write): string | undefined =>
+  UUID_URN.test(fullUrl) ? fullUrl.slice('urn:uuid:'.length).toLowerCase() : undefined
+
+/** Never throws for a bad request: the write then has its `refusal`. `issues` are the validator's. */
+export function writeOf(
+  caller: Caller,
+  request: WriteRequest,
+  resource: JsonObject | undefined,
+  issues: readonly Issue[],
+): Write {
+  const known = {
+    resource: resource ?? {},
+    type: asText(resource?.['resourceType']) ?? '',
+    isUpdate: request.method === 'PUT',
+    fullUrl: request.fullUrl,
+  }
+  try {
+    const target = readTarget(caller, request, resource)
+    return { ...known, ...target, refusal: invalid(issues) }
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error
+    return { ...known, refusal: error }
+  }
+}
+
+function readTarget(
+  caller: Caller,
+  { method, url, ifMatch, ifNoneExist }: WriteRequest,
+  resource: JsonObject | undefined,
+): Pick<Write, 'id' | 'condition' | 'ifMatch'> {
+  if (method !== 'POST' && method !== 'PUT') throw notDeleted()
+  const [, type = '', inUrl, query] = /^\/?([^/?]*)(?:\/([^?]+))?\/?(?:\?(.*))?$/s.exec(url) ?? []
+  if (!RESOURCE_TYPES.includes(type))
+    throw notFound('the URL must start with a resource type of R4')
+  if (Object.hasOwn(NOT_CREATED, type))
+    throw new Refusal(405, 'GATEWAY_NOT_WRITABLE', NOT_CREATED[type]!)
+  requireScope(caller, type, method === 'PUT' ? 'u' : 'c')
+  if (resource?.['resourceType'] !== type) throw badRequest(`the resource must be a ${type}`)
+  if (method === 'POST') {
+    if (inUrl !== undefined) throw badRequest(`create with POST ${type}, or choose the id with PUT`)
+    // Some clients put the condition of a create into the URL.
+    return { condition: conditionOf(ifNoneExist?.replace(/^[^=]*\?/, '') ?? query) }
+  }
+  const id = inUrl ?? asText(resource['id'])
+  const condition = inUrl === undefined ? conditionOf(query) : undefined
+  if (inUrl === undefined && condition === undefined)
+    throw badRequest('an update needs an id or search parameters in its URL')
+  if (id !== undefined && !isFhirId(id))
+    throw badRequest('an id has 1 to 64 letters, digits, hyphens and full stops')
+  // A resource that was read by its alias carries the server's id.
+  const own = asText(resource['id'])
+  if (own !== id && (own === undefined || !isLedgerId(own) || isLedgerId(id!)))
+    throw badRequest('the id of the resource must be the id in the URL')
+  return { id, condition, ifMatch: ifMatch === undefined ? undefined : versionIn(ifMatch) }
+}
+
+function conditionOf(query = ''): string | undefined {
+  const parameters = query.split('&').filter((each) => !/^(?:_format=|_pretty=|$)/.test(each))
+  return parameters.length === 0 ? undefined : parameters.join('&')
+}
+
+function versionIn(etag: string): number {
+  const version = /^(?:W\/)?"?(\d{1,9})"?$/.exec(etag.trim())?.[1]
+  if (version === undefined) throw badRequest('If-Match must be an ETag such as W/"1"')
+  return Number(version)
+}
+
+/** 400 if the structure is wrong, 422 if only a rule is broken. Undefined if nothing is an error. */
+export function invalid(all: readonly Issue[]): Refusal | undefined {
+  const errors = all.filter(({ severity }) => severity === 'error')
+  if (errors.length === 0) return undefined
+  const issues = errors.map(({ severity, code, message, expression }) => ({
+    severity,
+    code,
+    diagnostics: message,
+    expression: [expression],
+  }))
+  const status = errors.some(({ code }) => code === 'structure') ? 400 : 422
+  return new Refusal(status, 'GATEWAY_INVALID_RESOURCE', errors[0]!.message, { issues })
+}
+
+/** Runs a step for some writes. If the caller is at fault, they get the refusal. */
+export async function refusing(writes: readonly Write[], step: () => unknown): Promise<void> {
+  try {
+    await step()
+  } catch (error) {
+    const refusal = asRefusal(error)
+    if (refusal === undefined) throw error
+    for (const write of writes) write.refusal ??= refusal
+  }
+}

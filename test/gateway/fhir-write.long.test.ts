@@ -1,0 +1,487 @@
+// FHIR writes against a real network. Each case makes its own patients.
+import { randomBytes, randomUUID } from 'node:crypto'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { request as httpRequest } from 'node:http'
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import t from 'tap'
+import { revokeConsent, setDirective, withdrawRecords } from '../../client/actions/all.ts'
+import { getChartLog } from '../../client/actions/store-entries.ts'
+import { compileDirective } from '../../client/directives/choices.ts'
+import { withImportPlan } from '../../institution/fhir-import-plan.ts'
+import { importFhir } from '../../institution/fhir-import.ts'
+import { IMPORTER } from '../../institution/record-lookup.ts'
+import { instanceOf } from '../../institution/resource-entry.ts'
+import { levelOf } from '../../institution/stored-chart.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { flagsOf, historyOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+import { eventually } from '../helpers/dev.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+const net = await startSampleNetwork(t)
+const { client, door } = net.institution(1)
+const directory = toHex(client.signer().id)
+const labeller = createLabeller()
+const synthea = corpusPath('fhir/synthea')
+
+const send = (method, path, body, headers) => net.fhir(1, method, path, body, headers)
+const MRN = 'https://hospital.example/mrn'
+const HIV = { coding: [{ system: 'http://snomed.info/sct', code: '86406008' }] }
+const mrn = () => [{ system: MRN, value: randomUUID() }]
+const urn = () => `urn:uuid:${randomUUID()}`
+const patient = (more = {}) => ({
+  resourceType: 'Patient',
+  identifier: mrn(),
+  name: [{ family: 'Okafor', given: ['Ada'] }],
+  birthDate: '1980-02-03',
+  ...more,
+})
+const observation = (reference, more = {}) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  code: { coding: [{ system: 'http://loinc.org', code: '8867-4' }] },
+  subject: { reference },
+  ...more,
+})
+const condition = (reference, more = {}) => ({
+  resourceType: 'Condition',
+  code: HIV,
+  subject: { reference },
+  ...more,
+})
+const procedure = (reference, reason) => ({
+  resourceType: 'Procedure',
+  status: 'completed',
+  subject: { reference },
+  reasonReference: [{ reference: reason }],
+})
+const post = (resource, fullUrl = urn(), more = {}) => ({
+  fullUrl,
+  resource,
+  request: { method: 'POST', url: resource.resourceType, ...more },
+})
+const bundle = (entry, type = 'transaction') => ({ resourceType: 'Bundle', type, entry })
+const statuses = ({ json, text }) =>
+  json.entry?.map(({ response }) => Number.parseInt(response.status)) ?? text
+const idsOf = ({ json }) => json.entry.map(({ response }) => response.location.split('/')[1])
+const diagnosis = ({ json }) => json.issue.map(({ diagnostics }) => diagnostics).join('\n')
+
+async function create(resource) {
+  const { status, json, text } = await send('POST', resource.resourceType, resource)
+  if (status !== 201) throw new Error(`${status} ${text}`)
+  return json
+}
+async function newPatient() {
+  const made = await create(patient())
+  return { made, account: made.id, me: `Patient/${made.id}` }
+}
+const chartOf = async (account) => (await getChartLog(client, fromHex(account))).chart
+const versionsIn = async (account) =>
+  (await chartOf(account)).entries.filter((entry) => !decodeFlags(flagsOf(entry)).internal)
+const newest = async (account, id) => historyOf(await chartOf(account), fromHex(id)).at(-1)
+const accountsWith = (identifiers) =>
+  door.findAccounts({
+    identifiers,
+    names: [],
+    birthDates: [],
+    sourceIds: [],
+    linkedIds: [],
+    deceased: false,
+  })
+
+/** As `stele record put`. Returns the record of each stored resource, by the resource's id. */
+async function recordPut(t, account, resources) {
+  const file = join(t.testdir(), 'export.ndjson')
+  writeFileSync(file, resources.map((each) => JSON.stringify(each)).join('\n'))
+  const records = {}
+  const onStored = (_subject, { id }, { record }) => (records[id] = toHex(record))
+  await withImportPlan([file], { labeller }, (plan) =>
+    importFhir(net.institution(1), plan, { subject: fromHex(account), source: IMPORTER, onStored }),
+  )
+  return records
+}
+
+await t.test('Synthea bundles', { ...LONG, skip: !synthea && CORPUS_ABSENT }, async (t) => {
+  const names = readdirSync(synthea).sort()
+  const [shared, people] = [/Information/, /^[A-Z]/].map((kind) =>
+    names.filter((n) => kind.test(n)),
+  )
+  const chosen = process.env['STELE_TEST_ALL'] ? people : [people[0], people[1], people[11]]
+  for (const name of [chosen[0], ...shared, ...chosen.slice(1)]) {
+    const path = join(synthea, name)
+    const answer = await send('POST', '', readFileSync(path))
+    if (!t.equal(answer.status, 200, name)) t.comment(answer.text.slice(0, 600))
+    const expected = await withImportPlan([path], { labeller }, (plan) => [...plan.summaries()])
+    const ids = idsOf(answer)
+    const account = ids[expected.find(({ resourceType }) => resourceType === 'Patient')?.entry]
+    const charts = await Promise.all([directory, account ?? directory].map(chartOf))
+    const stored = expected.map(({ entry, resourceType }) => {
+      if (resourceType === 'Patient') return 'N'
+      return levelOf(charts.flatMap((chart) => historyOf(chart, fromHex(ids[entry]))).at(-1))
+    })
+    t.same(
+      stored,
+      expected.map(({ confidentiality }) => confidentiality),
+      'the levels of record check',
+    )
+    if (name !== chosen[1] && name !== shared[0]) continue
+    const count = async () =>
+      (await versionsIn(directory)).length + (await versionsIn(account ?? directory)).length
+    const before = await count()
+    const again = await send('POST', '', readFileSync(path))
+    t.same([idsOf(again), [...new Set(statuses(again))]], [ids, [200]], 'a repeat finds the same')
+    t.equal(await count(), before, 'and stores nothing')
+  }
+})
+
+await t.test('create and update', LONG, async (t) => {
+  const { made, account, me } = await newPatient()
+  const same = await send('POST', 'Patient', { ...made, id: undefined })
+  t.match(same, { status: 200, json: { id: account, meta: made.meta } }, 'the same patient again')
+  const twin = await send('POST', 'Patient', { ...made, birthDate: '1999-09-09' })
+  t.equal(twin.status, 409)
+  t.match(diagnosis(twin), /birthDate/)
+  t.notMatch(twin.text, new RegExp(`${account}|1980|1999`))
+
+  const code = { system: 'https://hospital.example/lab', code: randomUUID() }
+  const text = JSON.stringify(
+    observation(me, { code: { coding: [code] }, valueQuantity: { value: 7 } }),
+  )
+  const first = await send('POST', 'Observation', text.replace(':7}', ':1.50}'))
+  const path = `Observation/${first.json.id}`
+  t.equal(first.status, 201)
+  t.equal(first.headers.get('location'), `${net.gateway(1).fhir}/${path}/_history/1`)
+  const read = await send('GET', path)
+  t.match(read.text, '"value":1.50')
+  const found = await send('GET', `Observation?code=${code.system}|${code.code}`)
+  t.match(found.json.entry, [{ resource: { id: first.json.id } }], 'searchable at once')
+
+  const put = (body, headers) => send('PUT', path, body, headers)
+  t.equal((await put(read.text)).headers.get('etag'), 'W/"1"', 'unchanged content')
+  const amended = { ...read.json, status: 'amended' }
+  t.equal((await put(amended, { 'if-match': 'W/"2"' })).status, 412)
+  const rivals = await Promise.all(
+    ['amended', 'corrected'].map((status) => put({ ...amended, status }, { 'if-match': 'W/"1"' })),
+  )
+  t.same(rivals.map(({ status }) => status).sort(), [200, 412], 'no update is lost')
+  const closed = await put({ ...amended, code: HIV }, { prefer: 'return=minimal' })
+  t.same([closed.text, closed.headers.get('etag')], ['', 'W/"3"'])
+  const back = await put(read.text, { prefer: 'return=OperationOutcome' })
+  t.match(diagnosis(back), /^updated: .*_history\/4$/, 'earlier content becomes current again')
+
+  const many = await Promise.all([1, 2, 3].map(() => create(observation(me))))
+  t.equal(new Set(many.map(({ id }) => id)).size, 3, 'concurrent creates')
+  const other = await newPatient()
+  t.equal((await put({ ...amended, subject: { reference: other.me } })).status, 422, 'no move')
+  const wrongType = condition(me, { id: first.json.id })
+  t.equal((await send('PUT', `Condition/${first.json.id}`, wrongType)).status, 422)
+
+  const records = [fromHex(many[0].id)]
+  await withdrawRecords(client, { subject: fromHex(account), records, reason: 'entered-in-error' })
+  t.equal((await send('PUT', `Observation/${many[0].id}`, many[0])).status, 410)
+})
+
+await t.test('ids that the client chooses, and conditions', LONG, async (t) => {
+  const [id, visit] = [`p-${randomBytes(6).toString('hex')}`, mrn()]
+  const person = patient({ id })
+  t.match(await send('PUT', `Patient/${id}`, person), { status: 201, json: { id } })
+  const me = `Patient/${id}`
+  const own = observation(me, { id, identifier: visit })
+  t.match(await send('PUT', `Observation/${id}`, own), { status: 201, json: own })
+  t.match((await send('GET', `Observation/${id}`)).json, own)
+
+  const query = `identifier=${MRN}|${visit[0].value}`
+  const body = observation(me, { identifier: visit, status: 'amended' })
+  const kept = await send('POST', 'Observation', body, { 'if-none-exist': query })
+  t.match(kept, { status: 200, json: { id, status: 'final' } })
+  const updated = await send('PUT', `Observation?${query}`, body)
+  t.match(updated, { status: 200, json: { id, meta: { versionId: '2' } } })
+  t.equal((await send('PUT', 'Observation?identifier=', body)).status, 400)
+
+  const fresh = mrn()
+  const header = { 'if-none-exist': `identifier=${MRN}|${fresh[0].value}` }
+  const once = () => send('POST', 'Observation', observation(me, { identifier: fresh }), header)
+  t.same((await Promise.all([once(), once()])).map(({ status }) => status).sort(), [200, 201])
+  const several = await send('PUT', 'Observation?code=8867-4', body)
+  t.equal(several.status, 412)
+
+  const [npi, unknown] = [mrn(), mrn()]
+  const doctor = await create({ resourceType: 'Practitioner', identifier: npi })
+  const again = { resourceType: 'Practitioner', identifier: [...mrn(), ...npi] }
+  t.match(await send('POST', 'Practitioner', again), { status: 200, json: { id: doctor.id } })
+  const by = (type, [{ value }]) => `${type}?identifier=${MRN}|${value}`
+  const entries = [
+    post(
+      observation(by('Patient', person.identifier), {
+        performer: [npi, unknown].map((each) => ({ reference: by('Practitioner', each) })),
+        derivedFrom: [{ reference: by('Observation', visit) }],
+      }),
+    ),
+    { request: { method: 'GET', url: me } },
+  ]
+  const { json } = await send('POST', '', bundle(entries), { prefer: 'return=representation' })
+  t.has(json.entry[0].resource, {
+    subject: { reference: me },
+    derivedFrom: [{ reference: `Observation/${id}` }],
+  })
+  t.same(json.entry[0].resource.performer, [
+    { reference: `Practitioner/${doctor.id}` },
+    { type: 'Practitioner', identifier: unknown[0] },
+  ])
+  t.match(json.entry[0].response.outcome.issue[1], { severity: 'warning' })
+  t.equal(json.entry[1].resource.id, id)
+})
+
+await t.test('labels follow references, however the target was stored', LONG, async (t) => {
+  const { made, account, me } = await newPatient()
+  const records = await recordPut(t, account, [
+    { ...made, id: 'p', meta: undefined },
+    condition('Patient/p', { id: 'hiv' }),
+    observation('Patient/p', { id: 'pulse' }),
+  ])
+  const levelAfter = async (resource) => levelOf(await newest(account, (await create(resource)).id))
+  t.equal(await levelAfter(procedure(me, `Condition/${records.hiv}`)), 'V', 'from record put')
+  t.equal(await levelAfter(procedure(me, `Observation/${records.pulse}`)), 'N')
+  const alias = randomBytes(6).toString('hex')
+  const early = await create(procedure(me, `Condition/${alias}`))
+  await send('PUT', `Condition/${alias}`, condition(me, { id: alias }))
+  t.equal(levelOf(await newest(account, early.id)), 'V', 'a closed resource that comes last')
+  t.equal(await levelAfter(procedure(me, `Condition/${alias}`)), 'V', 'by alias')
+
+  const pulse = observation(me, { id: records.pulse, status: 'amended' })
+  const updated = await send('PUT', `Observation/${records.pulse}`, pulse)
+  t.equal(updated.headers.get('etag'), 'W/"2"')
+  const tags = createTagDictionary(await door.tagKey(fromHex(account)))
+  const wanted = toHex(tags.tagOf(instanceOf('Observation/pulse')))
+  t.ok(
+    tagsOf(await newest(account, records.pulse))
+      .map(toHex)
+      .includes(wanted),
+    'instance tag',
+  )
+  const exported = await recordPut(t, account, [{ ...pulse, status: 'corrected' }])
+  t.same(exported, { [records.pulse]: records.pulse }, 'record put knows a record id')
+})
+
+await t.test('a transaction is stored whole or not at all', LONG, async (t) => {
+  const { account, me } = await newPatient()
+  const [newcomer, url, drug] = [patient(), urn(), urn()]
+  const request = (reference) => ({
+    resourceType: 'MedicationRequest',
+    status: 'active',
+    intent: 'order',
+    subject: { reference },
+    medicationReference: { reference: drug },
+  })
+  const good = [
+    post(newcomer, url),
+    post(request(url)),
+    post(request(me)),
+    post({ resourceType: 'Medication', code: { text: 'Paracetamol' } }, drug),
+  ]
+  const bad = [
+    [422, post(observation(me, { status: 'done' }))],
+    [422, post(observation(`Patient/${'0'.repeat(64)}`))],
+    [422, post(observation(url, { encounter: { reference: 'Encounter?identifier=a|b' } }))],
+    [405, { request: { method: 'DELETE', url: me } }],
+  ]
+  for (const [status, last] of bad) {
+    const answer = await send('POST', '', bundle([...good, last]))
+    t.equal(answer.status, status, diagnosis(answer))
+    t.match(answer.json.issue[0].expression[0], /^Bundle\.entry\[4\]/)
+  }
+  t.same([(await versionsIn(account)).length, await accountsWith(newcomer.identifier)], [1, []])
+
+  const answer = await send('POST', '', bundle(good))
+  t.same(statuses(answer), [201, 201, 201, 201])
+  const counts = await Promise.all([account, idsOf(answer)[0]].map(versionsIn))
+  t.same(
+    counts.map(({ length }) => length),
+    [3, 3],
+    'each patient has the Medication',
+  )
+
+  const broken = urn()
+  const batch = [
+    post(observation(me)),
+    post(condition(me, { onsetDateTime: 'soon' }), broken),
+    post(procedure(me, broken)),
+    { request: { method: 'GET', url: `Patient/${'0'.repeat(64)}` } },
+  ]
+  t.same(statuses(await send('POST', '', bundle(batch, 'batch'))), [201, 422, 422, 404])
+})
+
+await t.test('what a patient forbids to collect refuses the transaction', LONG, async (t) => {
+  const ben = await net.person('ben')
+  const tags = createTagDictionary(await door.tagKey(ben.id))
+  const code = { system: 'https://hospital.example/lab', code: randomUUID() }
+  const rule = { effect: 'deny', actions: ['collect'], codes: [code] }
+  const { consent } = await setDirective(ben.client, compileDirective(rule, tags, Date.now()))
+  t.teardown(() => revokeConsent(ben.client, consent))
+  const [newcomer, me] = [patient(), `Patient/${toHex(ben.id)}`]
+  const before = (await versionsIn(toHex(ben.id))).length
+  const entries = [newcomer, observation(me), observation(me, { code: { coding: [code] } })]
+  const answer = await send('POST', '', bundle(entries.map((each) => post(each))))
+  t.match(answer, { status: 403, json: { issue: [{ expression: ['Bundle.entry[2]'] }] } })
+  t.equal((await versionsIn(toHex(ben.id))).length, before)
+  t.same(await accountsWith(newcomer.identifier), [])
+})
+
+await t.test('bad input', LONG, async (t) => {
+  const ben = `Patient/${toHex((await net.person('ben')).id)}`
+  const elsewhere = await net.fhir(2, 'POST', 'Observation', observation(ben))
+  const nobody = await net.fhir(2, 'POST', 'Observation', observation(`Patient/${'a'.repeat(64)}`))
+  t.same([elsewhere.status, elsewhere.text], [422, nobody.text])
+  const cases = [
+    [401, /token/, 'POST', 'Patient', patient(), { authorization: 'Bearer no' }],
+    [415, /XML/, 'POST', 'Patient', '<Patient/>', { 'content-type': 'application/fhir+xml' }],
+    [415, /XML/, 'POST', 'Patient', '<Patient/>'],
+    [400, /JSON/, 'POST', 'Patient', '{"resourceType":'],
+    [400, /colour/, 'POST', 'Patient', patient({ colour: 'red' })],
+    [400, /must be a Patient/, 'POST', 'Patient', observation(ben)],
+    [400, /id in the URL/, 'PUT', 'Patient/1', patient({ id: '2' })],
+    [400, /transaction or batch/, 'POST', '', bundle(undefined, 'collection')],
+    [404, /resource type/, 'POST', 'Potato', patient()],
+    [405, /only the patient/, 'POST', 'Consent', { resourceType: 'Consent' }],
+    [405, /audit trail/, 'POST', 'AuditEvent', { resourceType: 'AuditEvent' }],
+    [405, /withdraw/, 'DELETE', ben],
+    [405, /withdraw/, 'PATCH', ben, '[]'],
+    [422, /no patient/, 'POST', 'Medication', { resourceType: 'Medication' }],
+    [422, /not one of this/, 'POST', 'Observation', observation(`Patient/${directory}`)],
+    [415, /no URL is fetched/, 'POST', '$import', { resourceType: 'Parameters' }],
+  ]
+  for (const [status, message, ...request] of cases) {
+    const answer = await send(...request)
+    t.match([answer.status, diagnosis(answer)], [status, message], `${status} ${message}`)
+  }
+  const { fhir, token } = net.gateway(1)
+  const headers = {
+    authorization: `Bearer ${token}`,
+    'content-type': 'application/fhir+json',
+    'content-length': 64 * 2 ** 20 + 1,
+  }
+  const large = httpRequest(fhir, { method: 'POST', headers })
+  const response = new Promise((resolve, reject) =>
+    large.on('response', resolve).on('error', reject),
+  )
+  large.flushHeaders()
+  t.equal((await response).statusCode, 413, 'refused before a byte of the body was sent')
+  large.destroy()
+})
+
+await t.test('bulk import, converted messages and conflicts', LONG, async (t) => {
+  const [a, b, doctor, hiv] = [0, 1, 2, 3].map(() => randomBytes(6).toString('hex'))
+  const result = (source, value) =>
+    observation(`Patient/${a}`, {
+      meta: { source },
+      effectiveDateTime: '2024-03-09T08:00:00Z',
+      valueQuantity: { value, unit: '/min' },
+      performer: [{ reference: `Practitioner/${doctor}` }],
+    })
+  const lines = [
+    { ...procedure(`Patient/${b}`, `Condition/${hiv}`), id: b },
+    result('https://lab.example', 60),
+    result('https://ward.example', 90),
+    observation('Patient/nobody'),
+    condition(`Patient/${b}`, { id: hiv }),
+    patient({ id: a }),
+    patient({ id: b }),
+    { resourceType: 'Practitioner', id: doctor },
+  ].map((each) => JSON.stringify(each))
+  const run = async (body) => {
+    const { json, text } = await send('POST', '$import', body, {
+      'content-type': 'application/fhir+ndjson',
+    })
+    const values = json.parameter?.map((each) => [each.name, each.valueInteger ?? each.resource])
+    return values ? Object.fromEntries(values) : text
+  }
+  const text = [...lines, '', '{"broken'].join('\r\n')
+  const first = await run(gzipSync(text))
+  t.has(first, { created: 7, updated: 0, unchanged: 0, refused: 2, enrolled: 2 })
+  const errors = first.outcome.issue.filter(({ severity }) => severity === 'error')
+  t.same(errors.map(({ diagnostics }) => diagnostics.split(':')[0]).sort(), ['line 10', 'line 4'])
+  t.has(await run(text), { created: 0, updated: 0, unchanged: 7, refused: 2, enrolled: 0 })
+  t.match(await run(gzipSync(text).subarray(0, 200)), /gzip file is damaged/)
+  const [account] = await accountsWith(JSON.parse(lines[6]).identifier)
+  t.same((await versionsIn(toHex(account))).map(levelOf).sort(), ['N', 'V', 'V'])
+  t.equal((await send('GET', `Procedure/${b}`)).json.subject.reference, `Patient/${b}`)
+
+  const person = JSON.parse(lines[5])
+  await net.fhir(3, 'POST', 'Patient', { ...person, birthDate: '1955-05-05' })
+  const alone = await send('GET', `Patient/${a}/$conflicts`)
+  t.same(
+    alone.json.issue.map(({ code }) => code),
+    ['informational', 'conflict'],
+    diagnosis(alone),
+  )
+  t.notMatch(alone.text, /1955/, 'nothing of an account that the caller may not read')
+  const second = await create(patient({ birthDate: '1981-02-03' }))
+  t.match(
+    diagnosis(await send('GET', `Patient/${a}/$conflicts?patient=${second.id}`)),
+    /1981-02-03/,
+  )
+
+  const message = [
+    `MSH|^~\\&|LAB|H|STELE|H|20240309080000+0000||ADT^A04^ADT_A01|${a}|P|2.5.1`,
+    `PID|1||${a}^^^H&1.2.3.4&ISO^MR||Okafor^Ada||19800203|F`,
+    'ZZZ|1|local',
+  ].join('\r')
+  const ingest = () =>
+    send('POST', '$ingest', message, { 'content-type': 'x-application/hl7-v2+er7' })
+  t.match(diagnosis(await ingest()), /^stored [1-9][^]*ZZZ/)
+  t.match(diagnosis(await ingest()), /^stored 0 /)
+})
+
+await t.test('a killed gateway loses nothing, and scopes apply to each entry', LONG, async (t) => {
+  const [one, two] = [await newPatient(), await newPatient()]
+  const acknowledged = await create(observation(one.me))
+  await net.restartGateway(1)
+  t.equal((await send('GET', `Observation/${acknowledged.id}`)).status, 200)
+
+  const development = { id: 'development', name: 'Development system', role: 'physician' }
+  const configured = (scopes) => ({
+    clients: [{ ...development, scopes, readBack: true, tokenFile: 'gateway-token' }],
+  })
+  t.teardown(() => net.restartGateway(1, configured('system/*.cruds')))
+  const folder = join(net.folderOf(1), 'gateway', 'transactions', 'files')
+  const entries = () =>
+    readdirSync(folder, { recursive: true, withFileTypes: true }).filter(
+      (each) => each.isFile() && /^[0-9a-f]+$/.test(each.name),
+    )
+  // The entry appears before the first pack is made.
+  const { child } = net.gateway(1)
+  const watcher = setInterval(() => entries().length > 0 && child.process.kill('SIGKILL'), 1)
+  const both = bundle([one, two].map(({ me }) => post(observation(me))))
+  await t.rejects(send('POST', '', both), 'no answer')
+  clearInterval(watcher)
+  const [{ parentPath, name }] = entries()
+  t.notMatch(readFileSync(join(parentPath, name), 'latin1'), /Observation/, 'encrypted')
+  await net.restartGateway(1, configured('system/Observation.c system/Patient.c'))
+  await eventually(async () => entries().length === 0, Boolean, 300_000)
+  const counts = async () =>
+    (await Promise.all([one, two].map(({ account }) => versionsIn(account)))).map(
+      ({ length }) => length,
+    )
+  t.same(await counts(), [3, 2], 'the journal was finished')
+  t.same(statuses(await send('POST', '', both)), [200, 200], 'and the repeat stores nothing')
+
+  const mixed = bundle([post(observation(one.me)), post(condition(one.me))])
+  t.equal((await send('POST', '', mixed)).status, 403)
+  const headers = { 'if-none-exist': 'code=8867-4' }
+  t.equal((await send('POST', 'Observation', observation(one.me), headers)).status, 403)
+  both.entry[0].resource.status = 'amended'
+  t.equal((await send('POST', '', both)).status, 403, 'a create does not replace')
+  const known = await send('POST', 'Patient', {
+    resourceType: 'Patient',
+    identifier: one.made.identifier,
+  })
+  t.match(known, { status: 200, json: { resourceType: 'OperationOutcome' } })
+  t.notMatch(known.text, /Okafor/, 'a write-only caller reads nothing')
+  t.same(await counts(), [3, 2])
+})

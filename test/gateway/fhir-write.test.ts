@@ -1,0 +1,142 @@
+// The parts of a FHIR write that need no network.
+import { gzipSync } from 'node:zlib'
+import fc from 'fast-check'
+import t from 'tap'
+import { Scopes } from '../../gateway/auth/scopes.ts'
+import { parseFhirJson } from '../../gateway/fhir/json.ts'
+import { findHomes } from '../../gateway/fhir/write/homes.ts'
+import { groupLines, readLines } from '../../gateway/fhir/write/import-lines.ts'
+import { withLocks } from '../../gateway/fhir/write/locks.ts'
+import { rewrite } from '../../gateway/fhir/write/rewrite.ts'
+import { Siblings } from '../../gateway/fhir/write/siblings.ts'
+import { writeOf } from '../../gateway/fhir/write/write.ts'
+import { RecordNames } from '../../institution/record-names.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+
+const caller = { scopes: new Scopes('system/*.cruds') }
+const put = (resourceType, id, more = {}) =>
+  writeOf(
+    caller,
+    { method: 'PUT', url: `${resourceType}/${id}` },
+    { resourceType, id, ...more },
+    [],
+  )
+const to = (reference) => ({ reference })
+
+t.test('rewriting sets the id, time and references, and keeps decimals', async (t) => {
+  const text = `{"resourceType":"Observation","id":"old","meta":{"versionId":"9"},
+    "text":{"div":"<a href=\\"urn:a\\">urn:a</a>"},"identifier":[{"value":"urn:a"}],
+    "subject":{"reference":"urn:a"},"valueQuantity":{"value":1.50}}`
+  const given = parseFhirJson(Buffer.from(text))
+  const run = (resource, lastUpdated) =>
+    rewrite(
+      resource,
+      { id: 'new', lastUpdated },
+      { references: new Map([[given.subject, to('Patient/1')]]), url: () => 'Patient/1' },
+    )
+  const { resource, digest } = run(given, 'now')
+  t.equal(
+    JSON.stringify(resource),
+    '{"resourceType":"Observation","id":"new","meta":{"lastUpdated":"now"},' +
+      '"text":{"div":"<a href=\\"Patient/1\\">urn:a</a>"},"identifier":[{"value":"urn:a"}],' +
+      '"subject":{"reference":"Patient/1"},"valueQuantity":{"value":1.50}}',
+  )
+  t.equal(given.subject.reference, 'urn:a', 'the input stays')
+  t.equal(run(Object.fromEntries(Object.entries(given).reverse()), 'later').digest, digest)
+  t.not(run({ ...given, valueQuantity: { value: 1.5 } }, 'now').digest, digest)
+})
+
+t.test('each write finds its chart, or is refused', async (t) => {
+  const writes = [
+    put('Patient', 'a'),
+    put('MedicationRequest', 'm1', {
+      subject: to('Patient/a'),
+      medicationReference: to('Medication/m'),
+    }),
+    put('MedicationRequest', 'm2', {
+      subject: to('Patient/b'),
+      medicationReference: to('Medication/m'),
+    }),
+    put('Medication', 'm', { ingredient: [{ itemReference: to('Substance/s') }] }),
+    put('Substance', 's'),
+    put('Provenance', 'p', { target: [to('MedicationRequest/m2')] }),
+    put('Practitioner', 'd'),
+    put('Observation', 'o', { subject: to('Patient/a'), performer: [to('Patient/b')] }),
+    put('Observation', 'both', { subject: to('Patient/a'), focus: [to('Patient/b')] }),
+    put('Observation', 'stranger', { subject: to('Patient/c') }),
+    put('Medication', 'alone'),
+  ]
+  const homed = await findHomes(writes, {
+    siblings: new Siblings(writes, 'http://127.0.0.1/fhir'),
+    lookups: { patient: async (id) => ({ b: 'B' })[id], chartOf() {}, checkIdentifier() {} },
+    accounts: new Map([[writes[0], 'A']]),
+    directory: 'D',
+    isUnlabelled: () => true,
+  })
+  t.same(
+    homed.map(({ write, homes }) => write.refusal?.status ?? [...homes].join('')),
+    ['A', 'A', 'B', 'AB', 'AB', 'B', 'D', 'A', 422, 422, 422],
+  )
+})
+
+t.test('NDJSON is grouped by patient, however it is cut into chunks', async (t) => {
+  const body = Buffer.from(
+    [
+      put('Provenance', 'p', { target: [to('Condition/é')] }),
+      put('Condition', 'é', { subject: to('Patient/a'), evidence: [{ detail: [to('Binary/f')] }] }),
+      put('Binary', 'f'),
+      put('Patient', 'b'),
+      put('Location', 'l'),
+      put('Medication', 'm'),
+    ]
+      .map(({ resource }) => `${JSON.stringify(resource)}\r\n`)
+      .join('') + '\n[]',
+  )
+  const limits = { bytesMax: 1000, lineBytesMax: 200, linesMax: 8 }
+  const read = async (bytes, size, changes) => {
+    const chunks = async function* () {
+      for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
+    }
+    const refused = []
+    const scratch = { append: () => 0 }
+    const lines = await readLines(chunks(), scratch, { ...limits, ...changes }, (n) =>
+      refused.push(n),
+    )
+    const { directory, patients, rest } = groupLines(lines)
+    return JSON.stringify([
+      refused,
+      ...[directory, ...patients, rest].map((all) => all.map((l) => l.number)),
+    ])
+  }
+  const isGrouped = async (size, isZipped) =>
+    (await read(isZipped ? gzipSync(body) : body, size)) === '[[8],[5],[2,3,1],[4],[6]]'
+  const property = fc.asyncProperty(fc.integer({ min: 1, max: 500 }), fc.boolean(), isGrouped)
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 30 }))
+  for (const changes of [{ bytesMax: 300 }, { lineBytesMax: 50 }, { linesMax: 7 }])
+    await t.rejects(read(gzipSync(body), 64, changes), { status: 413 })
+})
+
+t.test("a record id stands for its sender's names, but not for an identifier", async (t) => {
+  const id = 'ab'.repeat(32)
+  const citedAs = ['Encounter/7', 'Encounter?identifier=s|1']
+  const names = new RecordNames([
+    { name: 'Patient/1 Encounter/7', citedAs, keys: [fromHex(id.slice(32))] },
+  ])
+  const cited = `labelled Encounter/${id}`
+  t.same(names.spellings(cited), [cited, 'labelled Encounter/7'])
+  const { otherNames } = names.withFormerNames({ name: 'Observation/1', cites: [cited] })
+  t.same(otherNames, { [`Encounter/${id}`]: ['Encounter/7'] })
+})
+
+t.test('requests that name locks in opposite orders take turns', async (t) => {
+  const [locks, steps] = [new KeyedLock(), []]
+  const run = (keys) =>
+    withLocks(locks, keys, async () => {
+      steps.push('start')
+      await new Promise(setImmediate)
+      steps.push('end')
+    })
+  await Promise.all([run(['a', 'b']), run(['b', 'a'])])
+  t.same(steps, ['start', 'end', 'start', 'end'])
+})
