@@ -66,7 +66,7 @@ export async function findRoutes(
       if (accounts.length !== 1) unrouted.push({ patient, accounts })
       else {
         // A refused export teaches no account anything, so all are checked before any is added.
-        await claimIdentity(door, accounts[0]!, identity, 'check')
+        await claimIdentity(door, accounts[0]!, withoutAccountId(identity, accounts[0]!), 'check')
         await addRoute(accounts[0]!, patient)
       }
     }
@@ -89,7 +89,7 @@ export async function routePatients(
   const mode = given !== undefined && samePerson === true ? 'confirm' : 'add'
   for (const { subject, patient } of routes) {
     if (patient === undefined) continue
-    const identity = identityOf(patient, source.value)
+    const identity = withoutAccountId(identityOf(patient, source.value), subject)
     const result = await retry(client, () => claimIdentity(door, subject, identity, mode))
     const isFirst = !result.wasKnown && !(await hasRecords(client, subject))
     const doubt = doubtOf(result, isFirst)
@@ -139,6 +139,11 @@ export function identityOf(patient: PlannedPatient, source: string): PatientIden
   const inSource = (ids: readonly string[]): SourceId[] => ids.map((id) => ({ source, id }))
   const [sourceIds, linkedIds] = [inSource(patient.sourceIds), inSource(patient.linkedIds)]
   return toIdentity({ identifiers, names, birthDates, sourceIds, linkedIds, deceased })
+}
+
+/** An export of the FHIR API calls the patient by the account id, which contradicts no source. */
+function withoutAccountId(identity: PatientIdentity, account: Uint8Array): PatientIdentity {
+  return { ...identity, sourceIds: identity.sourceIds.filter(({ id }) => id !== toHex(account)) }
 }
 
 /** What the operator should know about a claim that was accepted. */
