@@ -94,6 +94,6 @@ function exitCodeOf(error: unknown): number {
   const code = error instanceof SteleError ? error.code : ''
   if (code.startsWith('USAGE_') || code === 'SEARCH_TERM_INVALID' || code === 'SEARCH_CURSOR_INVALID') return EXIT.usage
   if (code === 'NO_LEADER' || code === 'CLIENT_UNREACHABLE' || code === 'CLIENT_TIMED_OUT' || code === 'CLIENT_SEARCH_UNANSWERED') return EXIT.notReady
-  if (code.startsWith('PROOF_') || code.startsWith('CERTIFICATE_') || code === 'VERIFY_DAMAGED') return EXIT.verificationFailed
+  if (code.startsWith('PROOF_') || code.startsWith('CERTIFICATE_') || code === 'VERIFY_DAMAGED' || code === 'DEVICE_PROOF_INVALID') return EXIT.verificationFailed
   return EXIT.failure
 }

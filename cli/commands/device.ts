@@ -1,8 +1,16 @@
 /** `stele device`: data from wearables and home devices. */
 import type { Command } from 'commander'
 import { registerDeviceCheck } from './device-check.ts'
+import { registerDeviceRead } from './device-read.ts'
+import { registerDeviceSend } from './device-send.ts'
+import { registerDeviceSettings } from './device-settings.ts'
 
 export function register(program: Command): void {
-  const device = program.command('device').description('read data from wearables and home devices')
+  const device = program
+    .command('device')
+    .description('register wearables and home devices, and send and read their data')
   registerDeviceCheck(device)
+  registerDeviceSettings(device)
+  registerDeviceSend(device)
+  registerDeviceRead(device)
 }

@@ -2,6 +2,7 @@
 import rateLimit from '@fastify/rate-limit'
 import type { FastifyInstance } from 'fastify'
 import type { GatewayContext } from '../context.ts'
+import { serveDevices } from '../devices/routes.ts'
 import { notFound, refusalOf } from '../refusal.ts'
 import { serveAccessRequests } from './access-requests.ts'
 import { PortalApi } from './api.ts'
@@ -19,6 +20,7 @@ type Part = (api: PortalApi, context: GatewayContext) => void | Promise<void>
 const PARTS: readonly Part[] = [
   serveAccessRequests,
   serveInvitations,
+  serveDevices,
   //
   serveImports,
   serveStaff,
