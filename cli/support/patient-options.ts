@@ -57,7 +57,7 @@ function parseText(value: string): string {
 }
 
 /** A system is a URI and has no bar. A value may have one. */
-function parseIdentifier(text: string): Identifier {
+export function parseIdentifier(text: string): Identifier {
   const [, system, value] = /^([^|]*[^|\s][^|]*)\|(.*\S.*)$/.exec(parseText(text)) ?? []
   if (system === undefined || value === undefined) {
     throw new InvalidArgumentError(
