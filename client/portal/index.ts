@@ -31,3 +31,16 @@ export * from './sharing/index.ts'
 export { MONITOR, NetworkMonitor, type NetworkView } from './network-monitor.ts'
 export { listOwnNotices, type OwnNotice } from './own-notices.ts'
 export * from '../devices/index.ts'
+export { lockBox, openBox } from './box.ts'
+export { mergeWallets } from './merge-wallets.ts'
+export { PASSPHRASE_COST, passphraseKey, type PassphraseCost } from './passphrase-key.ts'
+export { newRecoveryCode, parseRecoveryCode } from './recovery-code.ts'
+export {
+  offerWallet,
+  ownWalletCopy,
+  putWalletCopy,
+  recoverWallet,
+  takeWallet,
+  type CopyOwner,
+  type WalletCopy,
+} from './wallet-copies.ts'

@@ -12,4 +12,9 @@ export const INVITATION_ERRORS = {
     'The patient has a wallet already. If it is lost, use the recovery code, or see docs/family.md.',
   INVITATION_NOT_PATIENT:
     'The account is not that of a living patient of this institution, or it was erased.',
+  WALLET_COPY_UNKNOWN:
+    'This institution has no copy for the recovery code, or the device link was used or has expired. Use the newest code at one of your own hospitals, or make a new link.',
+  WALLET_COPY_CHANGED:
+    'Another device has changed the recovery copy. Read it, merge, and write again.',
+  WALLET_COPY_ERASED: 'The account was erased, so the institution keeps no recovery copy for it.',
 } as const

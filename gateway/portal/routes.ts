@@ -13,6 +13,7 @@ import { serveSamples } from './samples.ts'
 import { serveSettings } from './settings.ts'
 import { serveStaff } from './staff.ts'
 import { serveVotes } from './votes.ts'
+import { serveWalletCopies } from './wallet-copies.ts'
 
 type Part = (api: PortalApi, context: GatewayContext) => void | Promise<void>
 
@@ -21,6 +22,7 @@ const PARTS: readonly Part[] = [
   serveAccessRequests,
   serveInvitations,
   serveDevices,
+  serveWalletCopies,
   //
   serveImports,
   serveStaff,

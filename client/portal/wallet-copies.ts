@@ -1,0 +1,130 @@
+/** Encrypted copies of a wallet that institutions keep, for a recovery or for another device. */
+import { hkdf } from '@noble/hashes/hkdf.js'
+import { sha256 } from '@noble/hashes/sha2.js'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import type { Client } from '../create-client.ts'
+import { clientError } from '../errors.ts'
+import { exportBackup, importWallet, type WalletFile } from '../wallet-file.ts'
+import { lockBox, openBox } from './box.ts'
+import { callPortal, callPortalSigned, type PortalAddress } from './call.ts'
+import { newLinkToken } from './links.ts'
+
+/** The content is padded to whole blocks, so that its size does not count the hospitals. */
+export const COPY_LIMITS = { blockBytes: 8 * 1024, bytesMax: 64 * 1024 } as const
+
+export interface WalletCopy {
+  /** Tag keys never go into a copy. */
+  readonly wallet: WalletFile
+  readonly name: string
+  /** Of two codes, the one with the higher `generation` counts. */
+  readonly recovery: { readonly code: string; readonly generation: number }
+}
+
+export interface StoredCopy {
+  /** 0 if there is none. */
+  readonly version: number
+  /** Undefined if there is none, or if it was made before the account got these keys. */
+  readonly content: WalletCopy | undefined
+}
+
+/** The client signs as the account, and `seed` is that of the account's relation. */
+export interface CopyOwner {
+  readonly client: Client
+  readonly at: PortalAddress
+  readonly seed: Uint8Array
+}
+
+/** Each institution gets unrelated values, so that two cannot link their patients by them. */
+const derive = (
+  { chain }: Client,
+  at: PortalAddress,
+  secret: Uint8Array,
+  use: string,
+): Uint8Array =>
+  hkdf(sha256, secret, chain.id, utf8Bytes(`stele/wallet-copy/v1/${at.member}/${use}`), 32)
+
+const idOf = (client: Client, at: PortalAddress, secret: string): string =>
+  toHex(derive(client, at, utf8Bytes(secret), 'id'))
+
+function seal(client: Client, at: PortalAddress, secret: string, of: WalletCopy): Promise<string> {
+  const wallet = exportBackup(importWallet(of.wallet))
+  const json = utf8Bytes(JSON.stringify({ wallet, name: of.name, recovery: of.recovery }))
+  const { blockBytes, bytesMax } = COPY_LIMITS
+  if (json.length > bytesMax) {
+    const details = { field: 'relations', rule: `must fit a copy of ${bytesMax} bytes` }
+    throw clientError('CLIENT_WALLET_INVALID', { details })
+  }
+  const padded = new Uint8Array(Math.ceil(json.length / blockBytes) * blockBytes).fill(0x20)
+  padded.set(json)
+  return lockBox(derive(client, at, utf8Bytes(secret), 'key'), padded)
+}
+
+async function open(
+  client: Client,
+  at: PortalAddress,
+  secret: string,
+  copy: string,
+): Promise<WalletCopy> {
+  const json = await openBox(derive(client, at, utf8Bytes(secret), 'key'), copy)
+  if (json !== undefined) return JSON.parse(new TextDecoder().decode(json)) as WalletCopy
+  throw clientError('CLIENT_RESPONSE_INVALID', { details: { field: 'copy', rule: 'must decrypt' } })
+}
+
+/** Replaces the account's copy, if it still has `version`. Throws `WALLET_COPY_CHANGED`. */
+export async function putWalletCopy(
+  { client, at, seed }: CopyOwner,
+  content: WalletCopy,
+  version: number,
+): Promise<void> {
+  const { code } = content.recovery
+  await callPortalSigned(client, at, 'putWalletCopy', {
+    id: idOf(client, at, code),
+    copy: await seal(client, at, code, content),
+    // With this, the person's other devices follow a new code and do not bring the old one back.
+    codeBox: await lockBox(derive(client, at, seed, 'code'), utf8Bytes(code)),
+    version,
+  })
+}
+
+export async function ownWalletCopy({ client, at, seed }: CopyOwner): Promise<StoredCopy> {
+  type Answer = { version: number; copy: string; codeBox?: string }
+  const { version, copy, codeBox } = await callPortalSigned<Answer>(client, at, 'ownWalletCopy', {})
+  const code = await openBox(derive(client, at, seed, 'code'), codeBox ?? '')
+  return {
+    version,
+    content: code && (await open(client, at, new TextDecoder().decode(code), copy)),
+  }
+}
+
+/** `code` comes from `parseRecoveryCode`. Throws `WALLET_COPY_UNKNOWN`. */
+export const recoverWallet = (
+  client: Client,
+  at: PortalAddress,
+  code: string,
+): Promise<WalletCopy> => fetchCopy(client, at, 'getWalletCopy', code)
+
+/** Leaves a copy for another device. The token, which opens it, goes into a `portalLink`. */
+export async function offerWallet(
+  client: Client,
+  at: PortalAddress,
+  content: WalletCopy,
+): Promise<{ readonly token: string; readonly validMs: number }> {
+  const token = newLinkToken()
+  const params = { id: idOf(client, at, token), copy: await seal(client, at, token, content) }
+  const { validMs } = await callPortalSigned<{ validMs: number }>(client, at, 'offerWallet', params)
+  return { token, validMs }
+}
+
+/** Works once. Throws `WALLET_COPY_UNKNOWN`. */
+export const takeWallet = (client: Client, at: PortalAddress, token: string): Promise<WalletCopy> =>
+  fetchCopy(client, at, 'takeWallet', token)
+
+async function fetchCopy(
+  client: Client,
+  at: PortalAddress,
+  method: string,
+  secret: string,
+): Promise<WalletCopy> {
+  const { copy } = await callPortal<{ copy: string }>(at, method, { id: idOf(client, at, secret) })
+  return open(client, at, secret, copy)
+}

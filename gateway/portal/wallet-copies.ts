@@ -1,0 +1,160 @@
+/** Keeps each account's recovery copy: an encrypted wallet that this institution cannot read. */
+import { Type } from 'typebox'
+import { listErasures } from '../../client/actions/erase.ts'
+import { COPY_LIMITS } from '../../client/portal/wallet-copies.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import type { GatewayContext } from '../context.ts'
+import { forbidden, Refusal } from '../refusal.ts'
+import type { PortalApi } from './api.ts'
+import type { Signer } from './signatures.ts'
+
+interface Copy {
+  readonly id: string
+  readonly copy: string
+  readonly codeBox: string
+  readonly version: number
+  readonly isPatient: boolean
+}
+
+const SWEEP_PAUSE_MS = 3_600_000
+const OFFER_MS = 600_000
+const OFFERS_MAX = 1_000
+/** A box adds a nonce and a tag. */
+const COPY_BYTES_MAX = COPY_LIMITS.bytesMax + 28
+const WRITE = { bodyBytesMax: 2 * COPY_BYTES_MAX + 1024 }
+const READ = { bodyBytesMax: 1024, perMinute: 30 }
+
+const CLOSED = { additionalProperties: false } as const
+const hex = (bytesMax: number) => Type.String({ pattern: '^[0-9a-f]+$', maxLength: 2 * bytesMax })
+const byId = Type.Object({ id: Type.String({ pattern: '^[0-9a-f]{64}$' }) }, CLOSED)
+const offer = Type.Object({ ...byId.properties, copy: hex(COPY_BYTES_MAX) }, CLOSED)
+const put = Type.Object(
+  { ...offer.properties, codeBox: hex(128), version: Type.Integer({ minimum: 0 }) },
+  CLOSED,
+)
+
+const unknown = (): Refusal => new Refusal(404, 'WALLET_COPY_UNKNOWN', 'there is no such copy')
+
+function ownerOf({ account, isOwn }: Signer): string {
+  if (!isOwn) throw forbidden('this institution keeps copies only for its own accounts')
+  return toHex(account)
+}
+
+export async function serveWalletCopies(api: PortalApi, context: GatewayContext): Promise<void> {
+  const { client, door } = context.institution
+  const copies = await context.store<Copy>('wallet-copies')
+  /** Id → accounts. One wallet can have two here, such as a nurse who is also a patient. */
+  const owners = await context.store<readonly string[]>('wallet-copy-ids')
+
+  const setOwner = (id: string, account: string, isOwner: boolean): Promise<void> =>
+    owners.exclusive(id, async () => {
+      const others = ((await owners.get(id)) ?? []).filter((each) => each !== account)
+      const all = isOwner ? [account, ...others] : others
+      await (all.length > 0 ? owners.put(id, all) : owners.delete(id))
+    })
+
+  /** Returns whether the patient is erased. */
+  async function dropIfErased(account: string): Promise<boolean> {
+    const erasures = await listErasures(client, { subject: fromHex(account) })
+    if (!erasures.some(({ all }) => all)) return false
+    await copies.exclusive(account, async () => {
+      const held = await copies.get(account)
+      if (held !== undefined) await setOwner(held.id, account, false)
+      await copies.delete(account)
+    })
+    return true
+  }
+
+  async function livingOwnerOf(signer: Signer): Promise<string> {
+    const account = ownerOf(signer)
+    if (signer.kind !== 'patient' || !(await dropIfErased(account))) return account
+    throw new Refusal(410, 'WALLET_COPY_ERASED', 'the account was erased')
+  }
+
+  context.every('dropping the wallet copies of erased patients', SWEEP_PAUSE_MS, async () => {
+    for await (const [account, { isPatient }] of copies.entries()) {
+      context.signal.throwIfAborted()
+      // Asking the custodian is cheap, but it also lacks a tag key after a restore.
+      if (isPatient && (await door.tagKey(fromHex(account))) === undefined)
+        await dropIfErased(account)
+    }
+  })
+
+  api.signed(
+    'putWalletCopy',
+    put,
+    async ({ version, ...copy }, signer) => {
+      const account = await livingOwnerOf(signer)
+      return copies.exclusive(account, async () => {
+        const held = await copies.get(account)
+        if (version !== (held?.version ?? 0))
+          throw new Refusal(409, 'WALLET_COPY_CHANGED', 'another device has changed the copy')
+        await setOwner(copy.id, account, true)
+        await copies.put(account, {
+          ...copy,
+          version: version + 1,
+          isPatient: signer.kind === 'patient',
+        })
+        if (held !== undefined && held.id !== copy.id) await setOwner(held.id, account, false)
+        return {}
+      })
+    },
+    WRITE,
+  )
+
+  api.signed('ownWalletCopy', Type.Object({}, CLOSED), async (_, signer) => {
+    const { version = 0, copy, codeBox } = (await copies.get(await livingOwnerOf(signer))) ?? {}
+    return { version, copy, codeBox }
+  })
+
+  api.open(
+    'getWalletCopy',
+    byId,
+    async ({ id }) => {
+      for (const account of (await owners.get(id)) ?? []) {
+        const held = await copies.get(account)
+        if (held?.id !== id || (held.isPatient && (await dropIfErased(account)))) continue
+        return { copy: held.copy }
+      }
+      throw unknown()
+    },
+    READ,
+  )
+
+  serveOffers(api)
+}
+
+/** Copies for another device. They are only in memory, and each account has one at a time. */
+function serveOffers(api: PortalApi): void {
+  const offers = new Map<string, { id: string; copy: string; untilMs: number }>()
+  const dropExpired = (): void => {
+    for (const [account, { untilMs }] of offers) if (untilMs <= Date.now()) offers.delete(account)
+  }
+
+  api.signed(
+    'offerWallet',
+    offer,
+    async (copy, signer) => {
+      dropExpired()
+      offers.delete(ownerOf(signer))
+      if (offers.size >= OFFERS_MAX)
+        throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many devices are being added')
+      offers.set(ownerOf(signer), { ...copy, untilMs: Date.now() + OFFER_MS })
+      return { validMs: OFFER_MS }
+    },
+    WRITE,
+  )
+
+  api.open(
+    'takeWallet',
+    byId,
+    async ({ id }) => {
+      dropExpired()
+      const found = [...offers].find(([, each]) => each.id === id)
+      if (found === undefined) throw unknown()
+      offers.delete(found[0])
+      return { copy: found[1].copy }
+    },
+    READ,
+  )
+}
