@@ -1,14 +1,46 @@
 /** The screen for someone who is not signed in. */
 import type { JSX } from 'preact'
-import { useNetwork } from '../app/session.ts'
+import { usePortal } from '../app/session.ts'
 import { text } from '../text/account.ts'
-import { Page } from '../ui/page.tsx'
+import { Button } from '../ui/button.tsx'
+import { Loaded } from '../ui/load.tsx'
+import { Card, Page } from '../ui/page.tsx'
+import { enter } from './enter.ts'
 import { Samples } from './samples.tsx'
+import { Unlock, useLocks } from './unlock.tsx'
 
 export function SignIn(): JSX.Element {
+  const portal = usePortal()
+  const stored = useLocks()
+  const samples = portal.network.settings.hasSamples === true && <Samples />
   return (
     <Page title={text.welcome} lead={text.welcomeLead}>
-      {useNetwork().settings.hasSamples === true && <Samples />}
+      {stored.value && (
+        <Unlock
+          locks={stored.value}
+          title={text.welcomeBack}
+          onOpen={(vault) => enter(portal, vault)}
+        >
+          <Button kind="quiet" to="/recover">
+            {text.haveCode}
+          </Button>
+        </Unlock>
+      )}
+      {samples}
+      <Loaded load={stored}>
+        {(locks) =>
+          locks === null && (
+            <Card title={text.newHere}>
+              <p>{text.howToJoin}</p>
+              <p>{text.howToAddDevice}</p>
+              <div class="actions">
+                <Button to="/join">{text.haveInvitation}</Button>
+                <Button to="/recover">{text.haveCode}</Button>
+              </div>
+            </Card>
+          )
+        }
+      </Loaded>
     </Page>
   )
 }

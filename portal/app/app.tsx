@@ -1,6 +1,7 @@
 /** Connects, keeps the session, and shows the screen of the present route. */
 import type { JSX } from 'preact'
 import { useEffect, useErrorBoundary, useMemo, useState } from 'preact/hooks'
+import { AutoLock } from '../account/auto-lock.tsx'
 import { SignIn } from '../account/sign-in.tsx'
 import { text } from '../text/common.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
@@ -46,6 +47,7 @@ function Connected({ network }: { readonly network: Network }): JSX.Element {
       <Frame path={path}>
         <Current key={path} path={path} />
       </Frame>
+      {session && <AutoLock />}
     </PortalContext.Provider>
   )
 }

@@ -1,4 +1,4 @@
-/** Signing in, joining and the account's settings. */
+/** Signing in and locking. The first screen loads these. */
 export const text = {
   welcome: 'Your health records, under your control',
   welcomeLead: 'See your records from every hospital, choose who can read them, and see who did.',
@@ -6,4 +6,27 @@ export const text = {
   samplesLead: 'These people and their records are made up.',
   roleAt: (role: string, places: string): string => `${role} at ${places}`,
   signingIn: 'Signing in…',
+  account: 'Account',
+  newHere: 'New here?',
+  howToJoin: 'You join by invitation. Ask your hospital for your link or QR code, and open it.',
+  howToAddDevice: 'Joined on another device? Open Account there, and choose “Add a device”.',
+  haveInvitation: 'I have an invitation',
+  haveCode: 'I have a recovery code',
+  welcomeBack: 'Welcome back',
+  confirm: 'First, show that it is you',
+  passphrase: 'Passphrase',
+  unlockByPasskey: 'Unlock with passkey',
+  unlockByPassphrase: 'Unlock with passphrase',
+  unlocking: 'Unlocking…',
+  wrongPassphrase: 'That passphrase is not right. Try again.',
+  wrongPasskey:
+    'That passkey does not open this account here. Try another, or use your recovery code.',
+  passkeyCancelled: 'The passkey was not used. Please try again.',
+  noPasskeys: 'This browser or device cannot lock your account with a passkey. Use a passphrase.',
+  passkeyName: 'Stele health records',
+  walletGone: 'Your account is no longer on this device. Load this page again.',
+  walletExists: 'An account was just set up in another tab. Open your link again.',
+  stillThere: 'Are you still there?',
+  locksSoon: 'To keep your records safe, this page will lock in less than a minute.',
+  stay: 'Stay signed in',
 }

@@ -1,0 +1,60 @@
+/** Locks the portal when nobody has used it for a while, and warns shortly before. */
+import type { JSX } from 'preact'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { usePortal } from '../app/session.ts'
+import { text } from '../text/account.ts'
+import { Button } from '../ui/button.tsx'
+import { Dialog } from '../ui/dialog.tsx'
+import { removals } from './storage.ts'
+
+const LOCK_MS = 600_000
+const WARN_MS = LOCK_MS - 60_000
+const CHECK_MS = 1_000
+const ACTIVITY = ['pointerdown', 'keydown', 'wheel', 'input', 'click']
+
+/** The first clock runs while the device sleeps, and the second cannot be set back. */
+const now = (): readonly [number, number] => [Date.now(), performance.now()]
+
+export function AutoLock(): JSX.Element | null {
+  const { signOut } = usePortal()
+  const [isWarning, setWarning] = useState(false)
+  const last = useRef(now())
+
+  /** Locks if the time is up. Returns how long the portal has been idle. */
+  function check(): number {
+    const idleMs = Math.max(...now().map((ms, at) => ms - last.current[at]!))
+    if (idleMs >= LOCK_MS) signOut()
+    setWarning(idleMs >= WARN_MS)
+    return idleMs
+  }
+  function restartBefore(limitMs: number): void {
+    if (check() >= limitMs) return
+    last.current = now()
+    setWarning(false)
+  }
+
+  useEffect(() => {
+    const stop = new AbortController()
+    const options = { signal: stop.signal, capture: true, passive: true }
+    // Only the warning's own button ends it, so that a tap on it cannot reach the page behind.
+    for (const name of ACTIVITY) addEventListener(name, () => restartBefore(WARN_MS), options)
+    document.addEventListener('visibilitychange', check, options)
+    removals.addEventListener('message', signOut, options)
+    const timer = setInterval(check, CHECK_MS)
+    return () => {
+      stop.abort()
+      clearInterval(timer)
+    }
+  }, [])
+
+  if (!isWarning) return null
+  const stay = (): void => restartBefore(LOCK_MS)
+  return (
+    <Dialog title={text.stillThere} onClose={stay}>
+      <p>{text.locksSoon}</p>
+      <Button kind="primary" onClick={stay}>
+        {text.stay}
+      </Button>
+    </Dialog>
+  )
+}

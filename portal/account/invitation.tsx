@@ -1,0 +1,142 @@
+/** Reads an invitation: from a pasted link to the name of the person whom it is for. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import type { SteleError } from 'stele'
+import { errorCode, parsePortalLink, portalLink, previewInvitation } from 'stele/portal'
+import type { PortalLink } from 'stele/portal'
+import { useNetwork } from '../app/session.ts'
+import { text } from '../text/account-screens.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { Field, Form } from '../ui/form.tsx'
+import { List, Row } from '../ui/list.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Card, Note } from '../ui/page.tsx'
+import { UserError } from '../ui/states.tsx'
+import type { Invited } from './redeem.ts'
+
+const REFUSALS: Readonly<Record<string, string>> = {
+  INVITATION_UNKNOWN: text.invitationEnded,
+  INVITATION_NOT_PATIENT: text.invitationEnded,
+  INVITATION_USED: text.invitationUsed,
+  INVITATION_ACCOUNT_CLAIMED: text.invitationUsed,
+  INVITATION_LOCKED: text.invitationLocked,
+}
+
+/** Throws the error again, in plain words if it is the refusal of an invitation. */
+export function explainRefusal(cause: unknown): never {
+  const code = errorCode(cause) ?? ''
+  if (code === 'INVITATION_BIRTH_DATE')
+    throw new UserError(text.wrongBirthDate(Number((cause as SteleError).details['triesLeft'])))
+  throw code in REFUSALS ? new UserError(REFUSALS[code], { cause }) : cause
+}
+
+export function PasteLink({
+  onLink,
+}: {
+  readonly onLink: (link: PortalLink) => void
+}): JSX.Element {
+  const [pasted, setPasted] = useState('')
+  const [error, setError] = useState<string>()
+  const submit = (): void => {
+    const link = parsePortalLink(pasted)
+    if (link?.kind === 'join') onLink(link)
+    else setError(text.notAnInvitation)
+  }
+  return (
+    <Card>
+      <Form onSubmit={submit}>
+        <Field
+          label={text.link}
+          hint={text.linkHint}
+          required
+          value={pasted}
+          onInput={setPasted}
+          error={error}
+        />
+        <Button kind="primary" submit>
+          {text.next}
+        </Button>
+      </Form>
+    </Card>
+  )
+}
+
+interface IdentifyProps {
+  readonly link: PortalLink
+  readonly onKnown: (invited: Invited) => unknown
+  /** Shown below a link that still works. */
+  readonly children?: JSX.Element
+}
+
+/** A patient must enter their birth date before the hospital tells the name. */
+export function Identify({ link, onKnown, children }: IdentifyProps): JSX.Element {
+  const { member, token } = link
+  const at = useNetwork().institution(member)
+  const first = useLoad(() => previewInvitation(at, { token }).catch(explainRefusal), [token])
+  const [birthDate, setBirthDate] = useState('')
+  const checking = useChange()
+  const submit = (isPatient: boolean): Promise<boolean> =>
+    checking.run(async () => {
+      const secret = { token, ...(isPatient && { birthDate }) }
+      const { kind, name } = await previewInvitation(at, secret).catch(explainRefusal)
+      await onKnown({ ...secret, member, kind, name: name! })
+    })
+  if (first.error instanceof UserError) {
+    return (
+      <div role="alert">
+        <Note tone="warning">{first.error.message}</Note>
+      </div>
+    )
+  }
+  return (
+    <Loaded load={first}>
+      {({ kind, name, role }) => (
+        <>
+          <Card title={text.invitedBy(at.name)}>
+            <Form onSubmit={() => submit(kind === 'patient')}>
+              {kind === 'patient' ? (
+                <Field
+                  label={text.birthDate}
+                  hint={text.birthDateHint}
+                  type="date"
+                  required
+                  value={birthDate}
+                  onInput={setBirthDate}
+                />
+              ) : (
+                <p>{text.invitedAs(name!, role!)}</p>
+              )}
+              <Button kind="primary" submit busy={checking.isPending}>
+                {text.next}
+              </Button>
+            </Form>
+            <ChangeStatus change={checking} pending={text.checking} />
+          </Card>
+          {children}
+        </>
+      )}
+    </Loaded>
+  )
+}
+
+/** A wallet stays with the portal at which it was made, so the link must go there. */
+export function OtherPortals({ link }: { readonly link: PortalLink }): JSX.Element | null {
+  const { institutions, member: own } = useNetwork().settings
+  const others = institutions.filter(({ member, portal }) => member !== own && portal !== undefined)
+  if (others.length === 0) return null
+  return (
+    <Card title={text.usedBefore} lead={text.usedBeforeLead}>
+      <List>
+        {others.map(({ member, name, portal }) => (
+          <Row
+            key={member}
+            icon="hospital"
+            title={text.alreadyAt(name)}
+            onClick={() => location.replace(portalLink(portal!, link))}
+          />
+        ))}
+      </List>
+    </Card>
+  )
+}

@@ -1,0 +1,162 @@
+/** Opens an invitation: it makes a new wallet, or adds a hospital to the one on this device. */
+import type { JSX } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { createWallet, exportWallet } from 'stele'
+import { newRecoveryCode, type PortalLink } from 'stele/portal'
+import { navigate } from '../app/router.ts'
+import { usePortal } from '../app/session.ts'
+import { text } from '../text/account-screens.ts'
+import { Button } from '../ui/button.tsx'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Card, Note, Page } from '../ui/page.tsx'
+import { UserError } from '../ui/states.tsx'
+import { enter, refresh } from './enter.ts'
+import { explainRefusal, Identify, OtherPortals, PasteLink } from './invitation.tsx'
+import { useLink } from './link.ts'
+import { Protect } from './protect.tsx'
+import { join, type Invited } from './redeem.ts'
+import { Unlock, useLocks } from './unlock.tsx'
+import { currentVault, Vault, type AddLock } from './vault.ts'
+
+export default function Join(): JSX.Element {
+  const arrived = useLink('join')
+  return <Steps key={arrived?.token} arrived={arrived} />
+}
+
+function Steps({ arrived }: { readonly arrived: PortalLink | undefined }): JSX.Element {
+  const portal = usePortal()
+  const { session } = portal
+  const stored = useLocks()
+  const [link, setLink] = useState(arrived)
+  const step = (hasWallet: boolean): JSX.Element => {
+    if (link === undefined) return <PasteLink onLink={setLink} />
+    return hasWallet ? (
+      <AddHospital link={link} vault={currentVault()!} />
+    ) : (
+      <NewWallet link={link} />
+    )
+  }
+  if (session?.sample !== undefined) {
+    return (
+      <Page title={text.join} back="/account">
+        <Note>{text.sampleCannotJoin}</Note>
+      </Page>
+    )
+  }
+  return (
+    <Page title={stored.value ? text.addHospital : text.join} back={session ? '/account' : '/'}>
+      <Loaded load={stored}>
+        {(locks) =>
+          locks === null || session !== undefined ? (
+            step(locks !== null)
+          ) : (
+            <Unlock
+              locks={locks}
+              title={text.unlockFirst}
+              lead={text.unlockFirstLead}
+              onOpen={(vault) => enter(portal, vault)}
+            />
+          )
+        }
+      </Loaded>
+    </Page>
+  )
+}
+
+function NewWallet({ link }: { readonly link: PortalLink }): JSX.Element {
+  const { chain } = usePortal().network.client
+  const [invited, setInvited] = useState<Invited>()
+  const [vault, setVault] = useState<Vault>()
+  if (invited === undefined) {
+    return (
+      <Identify link={link} onKnown={setInvited}>
+        <OtherPortals link={link} />
+      </Identify>
+    )
+  }
+  if (vault !== undefined) return <Redeem invited={invited} vault={vault} />
+  const create = async (lock: AddLock): Promise<void> => {
+    const wallet = exportWallet(createWallet({ chain: chain.id }))
+    const recovery = { code: newRecoveryCode(), generation: 1 }
+    const keyring = { wallet, name: invited.name, recovery, joinings: [], isCodeNew: true }
+    setVault(await Vault.create(keyring, lock, false))
+  }
+  return (
+    <>
+      <Note tone="good">{text.hello(invited.name)}</Note>
+      <Protect onLock={create} />
+    </>
+  )
+}
+
+function AddHospital({
+  link,
+  vault,
+}: {
+  readonly link: PortalLink
+  readonly vault: Vault
+}): JSX.Element {
+  const { session } = usePortal()
+  const begun = vault.keyring.joinings.find(({ token }) => token === link.token)
+  const [invited, setInvited] = useState<Invited | undefined>(
+    begun && { ...begun, ...link, kind: begun.kind },
+  )
+  const [isConfirmed, setConfirmed] = useState(begun !== undefined)
+  const check = (known: Invited): void => {
+    const own = vault.keyring.wallet.holder?.birthDate
+    // Another person's records would otherwise be shown as part of this person's chart.
+    if (known.kind === 'patient' && own !== undefined && own !== known.birthDate)
+      throw new UserError(text.someoneElse)
+    if (known.kind === 'staff' && session!.staff !== undefined)
+      throw new UserError(text.hasStaffAccount)
+    setInvited(known)
+  }
+  if (invited === undefined) return <Identify link={link} onKnown={check} />
+  if (isConfirmed) return <Redeem invited={invited} vault={vault} />
+  return (
+    <Card title={text.isThisYou}>
+      <p>{text.addTo(invited.name, vault.keyring.name)}</p>
+      <div class="actions">
+        <Button kind="primary" onClick={() => setConfirmed(true)}>
+          {text.yesAdd}
+        </Button>
+        <Button to="/account">{text.no}</Button>
+      </div>
+    </Card>
+  )
+}
+
+function Redeem({
+  invited,
+  vault,
+}: {
+  readonly invited: Invited
+  readonly vault: Vault
+}): JSX.Element {
+  const portal = usePortal()
+  const { name } = portal.network.institution(invited.member)
+  const joined = useLoad(async () => {
+    await join(portal.network, vault, invited).catch(explainRefusal)
+    return refresh(portal, vault)
+  }, [vault])
+  const needsCode = joined.value !== undefined && vault.keyring.isCodeNew
+  useEffect(() => {
+    if (needsCode) navigate('/account/code', { replace: true })
+  }, [needsCode])
+  return (
+    <Loaded load={joined} label={text.joining(name)}>
+      {() =>
+        !needsCode && (
+          <>
+            <div role="status">
+              <Note tone="good">{text.added(name)}</Note>
+            </div>
+            <Button kind="primary" to="/">
+              {text.done}
+            </Button>
+          </>
+        )
+      }
+    </Loaded>
+  )
+}

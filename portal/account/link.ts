@@ -1,0 +1,30 @@
+/** Takes a one-time link out of the address bar as soon as it arrives, and keeps it in memory. */
+import { useEffect, useState } from 'preact/hooks'
+import { parsePortalLink, type PortalLink } from 'stele/portal'
+
+let arrived: PortalLink | undefined
+
+export function watchForLinks(): void {
+  const take = (): void => {
+    const [path] = /^#\/(?:join|device)(?=\?)/.exec(location.hash) ?? []
+    if (path === undefined) return
+    arrived = parsePortalLink(location.hash)
+    history.replaceState(null, '', path)
+  }
+  take()
+  addEventListener('hashchange', take)
+}
+
+/** The link that this screen was opened with. It is forgotten when the screen closes. */
+export function useLink(kind: PortalLink['kind']): PortalLink | undefined {
+  const [link, setLink] = useState(arrived)
+  useEffect(() => {
+    const update = (): void => setLink(arrived)
+    addEventListener('hashchange', update)
+    return () => {
+      removeEventListener('hashchange', update)
+      if (arrived?.kind === kind) arrived = undefined
+    }
+  }, [kind])
+  return link?.kind === kind ? link : undefined
+}

@@ -1,0 +1,23 @@
+/** The screens for joining, recovery and the account. */
+import { isAnyone, type Route } from '../app/router.ts'
+import { text } from '../text/account.ts'
+import { watchForLinks } from './link.ts'
+
+watchForLinks()
+
+const hasVault: Route['isFor'] = ({ sample }) => sample === undefined
+
+export const routes: readonly Route[] = [
+  { path: '/join', load: () => import('./join.tsx') },
+  { path: '/device', load: () => import('./new-device.tsx') },
+  { path: '/recover', load: () => import('./recover.tsx') },
+  {
+    path: '/account',
+    isFor: isAnyone,
+    menu: { label: text.account, icon: 'person', order: 900 },
+    load: () => import('./account.tsx'),
+  },
+  { path: '/account/device', isFor: hasVault, load: () => import('./add-device.tsx') },
+  { path: '/account/lock', isFor: hasVault, load: () => import('./change-lock.tsx') },
+  { path: '/account/code', isFor: hasVault, load: () => import('./recovery-code.tsx') },
+]
