@@ -666,6 +666,12 @@ export interface RpcDirective {
   readonly changedAtMs: number
 }
 
+export interface RpcChangedCharts {
+  readonly subjects: readonly string[] | null
+  /** pass it as `after` next time */
+  readonly height: number
+}
+
 export interface RpcCustodyStatus {
   /** the voters */
   readonly voters: readonly number[]
@@ -737,6 +743,25 @@ export interface RpcPackRepairs {
     /** the holders that vote, answer and still have their shares */
     readonly live: readonly number[]
   }[]
+}
+
+export interface RpcReadableCharts {
+  readonly items: readonly {
+    /** account id */
+    readonly subject: string
+    /** empty without `changedAfter` */
+    readonly records: readonly {
+      /** record id */
+      readonly record: string
+      /** its newest version */
+      readonly version: number
+      /** the block that stored or last relabelled it; 0 in format 1 */
+      readonly height: number
+    }[]
+  }[]
+  readonly next: RpcSubjectPlace | null
+  /** the committed block whose state the response shows */
+  readonly asOf: AsOf
 }
 
 export interface RpcSubjectPlace {
@@ -1665,6 +1690,32 @@ export interface SignedMethods {
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: RpcCustodySubjects
+  }
+  /** Lists the patients whose charts one of the caller's accounts may read now. */
+  custody_readable: {
+    readonly params: {
+      /** account id */
+      readonly reader: string
+      readonly purpose: 'BIORCH' | 'BTG' | 'CAREMGT' | 'CLINTRCH' | 'CLINTRCHNPC' | 'CLINTRCHPC' | 'CLINTRL' | 'CLMATTCH' | 'COC' | 'COVAUTH' | 'COVERAGE' | 'DISASTER' | 'DONAT' | 'DSRCH' | 'ELIGDTRM' | 'ELIGVER' | 'ENROLLM' | 'ERTREAT' | 'ETREAT' | 'FAMRQT' | 'FRAUD' | 'GOV' | 'HACCRED' | 'HCOMPL' | 'HDECD' | 'HDIRECT' | 'HDM' | 'HLEGAL' | 'HMARKT' | 'HOPERAT' | 'HOUTCOMS' | 'HPAYMT' | 'HPRGRP' | 'HQUALIMP' | 'HRESCH' | 'HSYSADMIN' | 'HTEST' | 'LABELING' | 'MEMADMIN' | 'METAMGT' | 'MILCDM' | 'MILDCRG' | 'PATADMIN' | 'PATRQT' | 'PATSFTY' | 'PERFMSR' | 'POARCH' | 'POPHLTH' | 'PRECLINTRCH' | 'PUBHLTH' | 'PWATRNY' | 'RECORDMGT' | 'REMITADV' | 'SUPNWK' | 'SYSDEV' | 'THREAT' | 'TRAIN' | 'TRANSRCH' | 'TREAT'
+      /** only this patient */
+      readonly subject?: string
+      readonly from?: RpcSubjectPlace
+      /** list the permitted records that changed above this height; 0 lists all */
+      readonly changedAfter?: number
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcReadableCharts
+  }
+  /** Lists the accounts whose charts changed in the blocks above a height. */
+  custody_changed: {
+    readonly params: {
+      /** block height */
+      readonly after: number
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcChangedCharts
   }
   /** Returns the caller's search index, and who holds shares of its keys. */
   index_state: {

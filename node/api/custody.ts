@@ -7,27 +7,32 @@ import {
   subjects,
   successors,
 } from '../../contracts/charts/tables.ts'
-import { readerOf, takesPart } from '../../contracts/index.ts'
+import { readAccount, readerOf, takesPart } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { sha256 } from '../../primitives/hash.ts'
-import type { CustodyPort } from '../../rpc/methods/custody.ts'
+import type { CustodyPort, ReadableQuery } from '../../rpc/methods/custody.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type {
+  ChangedCharts,
   CustodyStatus,
   CustodySubjects,
   PackRepairs,
+  ReadableCharts,
   SubjectPlace,
 } from '../../rpc/shapes/custody.ts'
 import { allMembers } from '../charts/pack-inventory.ts'
 import type { PackMonitor, Survey } from '../charts/pack-monitor.ts'
+import { changedCharts, readableCharts } from '../charts/readable-charts.ts'
+import { presentSources } from './chart-reader.ts'
 import { requireCharts } from './chart.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
+import { Turns } from './turns.ts'
 
-type CustodyNode = NodeView<'config' | 'executor' | 'rules' | 'world'>
+type CustodyNode = NodeView<'clock' | 'config' | 'executor' | 'rules' | 'store' | 'world'>
 type Group = Survey['groups'][number]
 
 const REPAIRS_PER_PAGE = 512
@@ -44,6 +49,7 @@ export class NodeCustody implements CustodyPort {
   readonly #node: CustodyNode
   readonly #monitor: PackMonitor
   readonly #head: Head
+  readonly #turns = new Turns(32)
 
   constructor(node: CustodyNode, monitor: PackMonitor, head: Head) {
     this.#node = node
@@ -131,6 +137,20 @@ export class NodeCustody implements CustodyPort {
       }
     }
     return { total, items, next: null }
+  }
+
+  async readable(query: ReadableQuery, caller: Caller): Promise<ReadableCharts> {
+    this.#requireInstitution(caller)
+    if (readAccount(this.#reader, fromHex(query.reader))?.member !== caller.member)
+      throw forbidden('an institution may ask only about its own accounts')
+    const { asOf } = this.#head
+    const sources = () => presentSources(this.#node.parts)
+    return { ...(await readableCharts(sources, query, () => this.#turns.next())), asOf }
+  }
+
+  async changed(after: number, caller: Caller): Promise<ChangedCharts> {
+    this.#requireInstitution(caller)
+    return changedCharts(this.#node.parts.store, after)
   }
 
   #requireInstitution({ kind, member }: Caller): void {

@@ -1,20 +1,40 @@
-/** Methods for repairing key shares and for recovering a custodian. */
+/** Methods for institutions: repair of key shares, recovery of a custodian, and the gateway's feeds. */
 import { Type } from 'typebox'
+import { PURPOSES, type Purpose } from '../../primitives/calls/purposes.ts'
 import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import type { Caller, ReadBarrier } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF } from '../samples.ts'
-import { auth, hash } from '../schema.ts'
-import { custodyStatus, custodySubjects, packRepairs, subjectPlace } from '../shapes/custody.ts'
+import { accountId, auth, hash, oneOf } from '../schema.ts'
+import {
+  changedCharts,
+  custodyStatus,
+  custodySubjects,
+  packRepairs,
+  readableCharts,
+  subjectPlace,
+} from '../shapes/custody.ts'
 import type {
+  ChangedCharts,
   CustodyStatus,
   CustodySubjects,
   PackRepairs,
+  ReadableCharts,
   SubjectPlace,
 } from '../shapes/custody.ts'
 import { callerOf } from '../signed.ts'
 
+export interface ReadableQuery {
+  readonly reader: string
+  readonly purpose: Purpose
+  readonly subject?: string
+  readonly from?: SubjectPlace
+  readonly changedAfter?: number
+}
+
 export interface CustodyPort {
+  readable(query: ReadableQuery, caller: Caller): Promise<ReadableCharts>
+  changed(after: number, caller: Caller): Promise<ChangedCharts>
   status(caller: Caller): Promise<CustodyStatus>
   repairs(skip: number, unless: string | undefined, caller: Caller): Promise<PackRepairs>
   subjects(from: SubjectPlace | undefined, caller: Caller): Promise<CustodySubjects>
@@ -121,4 +141,72 @@ const subjects = defineMethod({
   },
 })
 
-export const custodyMethods = [status, repairs, subjects] as const
+const height = (description: string) => Type.Integer({ minimum: 0, description })
+
+const readable = defineMethod({
+  name: 'custody_readable',
+  summary: "Lists the patients whose charts one of the caller's accounts may read now.",
+  description:
+    'For institutions, whose own node holds the same facts. It opens nothing and makes no audit entry, so a gateway can avoid denials. A response may be empty although `next` is not null. A patient who has only format 1 records is found only as `subject`.',
+  params: {
+    reader: accountId,
+    purpose: oneOf(PURPOSES),
+    auth,
+    subject: Type.Optional(hash('only this patient')),
+    from: Type.Optional(subjectPlace),
+    changedAfter: Type.Optional(
+      height('list the permitted records that changed above this height; 0 lists all'),
+    ),
+    consistency,
+  },
+  result: readableCharts,
+  errors,
+  examples: [
+    {
+      name: 'one new record',
+      params: { reader: SAMPLE.clinician, purpose: 'TREAT', changedAfter: 900, auth: SAMPLE.auth },
+      result: {
+        items: [
+          {
+            subject: SAMPLE.patient,
+            records: [{ record: SAMPLE.record, version: 1, height: 912 }],
+          },
+        ],
+        next: null,
+        asOf: SAMPLE_AS_OF,
+      },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'read',
+  timeoutMs: 30_000,
+  handle: async (ports, params, context) => {
+    await fresh(ports, params.consistency, context)
+    return ports.custody.readable(params, callerOf(context))
+  },
+})
+
+const changed = defineMethod({
+  name: 'custody_changed',
+  summary: 'Lists the accounts whose charts changed in the blocks above a height.',
+  description:
+    'For institutions. `subjects` is null if these blocks are more than 256, or are pruned: any chart may have changed.',
+  params: { after: height('block height'), auth, consistency },
+  result: changedCharts,
+  errors,
+  examples: [
+    {
+      name: 'one chart',
+      params: { after: 1040, auth: SAMPLE.auth },
+      result: { subjects: [SAMPLE.patient], height: 1042 },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'read',
+  handle: async (ports, params, context) => {
+    await fresh(ports, params.consistency, context)
+    return ports.custody.changed(params.after, callerOf(context))
+  },
+})
+
+export const custodyMethods = [status, repairs, subjects, readable, changed] as const

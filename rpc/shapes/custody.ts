@@ -71,3 +71,28 @@ export const custodySubjects = record({
   next: nullable(subjectPlace),
 })
 export type CustodySubjects = Static<typeof custodySubjects>
+
+export const readableCharts = record({
+  items: Type.Array(
+    record({
+      subject: accountId,
+      records: Type.Array(
+        record({
+          record: hash('record id'),
+          version: whole('its newest version'),
+          height: whole('the block that stored or last relabelled it; 0 in format 1'),
+        }),
+        { description: 'empty without `changedAfter`' },
+      ),
+    }),
+  ),
+  next: nullable(subjectPlace),
+  asOf,
+})
+export type ReadableCharts = Static<typeof readableCharts>
+
+export const changedCharts = record({
+  subjects: nullable(Type.Array(accountId)),
+  height: whole('pass it as `after` next time'),
+})
+export type ChangedCharts = Static<typeof changedCharts>

@@ -1,0 +1,107 @@
+/** Tells an institution which charts have changed, and which of them one of its accounts may read. */
+import { authorityFor } from '../../contracts/access/authority.ts'
+import type { ChartUse, UseSources } from '../../contracts/access/authority.ts'
+import { permittedEntries } from '../../contracts/access/chart-decision.ts'
+import { readChart, readRows } from '../../contracts/charts/read.ts'
+import { heads, subjectCounts, subjects } from '../../contracts/charts/tables.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { chartsEvents } from '../../primitives/calls/charts.ts'
+import { decode } from '../../primitives/codec.ts'
+import { receiptSchema } from '../../primitives/receipt.ts'
+import type { ReadableQuery } from '../../rpc/methods/custody.ts'
+import type { ChangedCharts, ReadableCharts } from '../../rpc/shapes/custody.ts'
+import type { ChainStore } from '../chain/chain-store.ts'
+import { permittedOlderRecords } from './older-records.ts'
+import { allMembers } from './pack-inventory.ts'
+
+type Item = ReadableCharts['items'][number]
+
+/** A page ends after this many charts, or with the chart that passes this many records. */
+const PAGE = { charts: 1_000, records: 5_000 } as const
+const BLOCKS_MAX = 256
+
+/** `pause` lets the node do other work between two charts, so `sources` is asked for each. */
+export async function readableCharts(
+  sources: () => UseSources,
+  query: ReadableQuery,
+  pause: () => Promise<void>,
+): Promise<Omit<ReadableCharts, 'asOf'>> {
+  const { subject, from = { member: 0, position: 0 } } = query
+  if (subject !== undefined) {
+    const item = await readable(sources, query, fromHex(subject), pause)
+    return { items: item === undefined ? [] : [item], next: null }
+  }
+  const items: Item[] = []
+  let [charts, records] = [0, 0]
+  for (const member of allMembers(sources().reader).filter((each) => each >= from.member)) {
+    const count = sources().reader.get(subjectCounts, member) ?? 0
+    for (let position = member === from.member ? from.position : 0; position < count; position++) {
+      if (charts++ === PAGE.charts || records >= PAGE.records)
+        return { items, next: { member, position } }
+      await pause()
+      const id = sources().reader.get(subjects, member, position)!
+      const item = await readable(sources, query, id, pause)
+      if (item !== undefined) items.push(item)
+      records += item?.records.length ?? 0
+    }
+  }
+  return { items, next: null }
+}
+
+/** With `changedAfter`, a chart without such a record is left out. */
+async function readable(
+  sources: () => UseSources,
+  { reader: requester, purpose, changedAfter }: ReadableQuery,
+  subject: Uint8Array,
+  pause: () => Promise<void>,
+): Promise<Item | undefined> {
+  const present = sources()
+  if (changedAfter) {
+    const revision = present.reader.get(heads, subject)?.revision ?? 0
+    const [last] = revision > 0 ? readRows(present.reader, subject, revision - 1, revision) : []
+    if (last === undefined || last.height <= changedAfter) return undefined
+  }
+  const use: ChartUse = {
+    subject,
+    requester: fromHex(requester),
+    part: 'body',
+    action: 'read',
+    purpose,
+    capacity: 'self',
+    readerKey: new Uint8Array(32),
+  }
+  const authority = authorityFor(present, use)
+  if (typeof authority === 'string' || authority.subject.kind !== 'patient') return undefined
+  if (changedAfter === undefined) return { subject: toHex(subject), records: [] }
+  const chart = readChart(present.reader, subject)
+  const selection = { classes: [], keys: [], changedAfter: BigInt(changedAfter), after: null }
+  const records = permittedEntries(chart, authority, use, selection).map((entry) => ({
+    record: toHex(recordIdOf(chart, entry)),
+    version: entry.version,
+    height: Number(entry.changedAt),
+  }))
+  const older = changedAfter === 0 ? await permittedOlderRecords(sources, use, pause) : []
+  for (const { record, version } of older)
+    records.push({ record: toHex(record), version, height: 0 })
+  return records.length === 0 ? undefined : { subject: toHex(subject), records }
+}
+
+export async function changedCharts(
+  store: Pick<ChainStore, 'floor' | 'height' | 'receipts'>,
+  after: number,
+): Promise<ChangedCharts> {
+  const { height } = store
+  if (height - after > BLOCKS_MAX) return { subjects: null, height }
+  const found = new Set<string>()
+  for (let at = after + 1; at <= height; at++) {
+    if (at < store.floor) return { subjects: null, height }
+    for (const bytes of await store.receipts(at)) {
+      for (const { contract, name, data } of decode(receiptSchema, bytes).events) {
+        if (contract === 'charts' && name === 'changed')
+          found.add(toHex(decode(chartsEvents.changed, data).subject))
+      }
+    }
+  }
+  return { subjects: [...found], height }
+}
