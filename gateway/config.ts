@@ -5,6 +5,7 @@ import { Compile } from 'typebox/compile'
 import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
 import { SteleError } from '../primitives/error.ts'
 import { clientsSchema, openIdSchema } from './auth/config.ts'
+import { mllpSchema } from './mllp/config.ts'
 
 const CLOSED = { additionalProperties: false } as const
 const path = (description: string) => Type.String({ minLength: 1, description })
@@ -58,6 +59,7 @@ export const gatewayConfigSchema = Type.Object(
       ),
     ),
     fhir: Type.Optional(Type.Object({ ...listener('the FHIR API') }, CLOSED)),
+    mllp: Type.Optional(mllpSchema),
     clients: clientsSchema,
     openId: Type.Optional(openIdSchema),
     log: Type.Object(

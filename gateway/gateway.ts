@@ -12,6 +12,7 @@ import type { GatewayConfig } from './config.ts'
 import { GatewayContext } from './context.ts'
 import { serveFhir } from './fhir/routes.ts'
 import { createListener, listen } from './listener.ts'
+import { serveMllp } from './mllp/listener.ts'
 import { servePortal } from './portal/routes.ts'
 
 export interface Gateway {
@@ -62,6 +63,7 @@ export async function startGateway(
       await serve(app, context)
       await listen(app, listener)
     }
+    if (config.mllp !== undefined) undo.push(await serveMllp(context, config.mllp))
     return { context, stop }
   } catch (error) {
     await stop()

@@ -66,7 +66,15 @@ export async function configureGateways(
       institutions,
       portal: { port: portal, url: origins[i], samples: '../people' },
       fhir: { port: fhir, url: `http://127.0.0.1:${fhir}` },
-      clients: [{ ...client, role: 'physician', readBack: true, tokenFile: 'gateway-token' }],
+      clients: [
+        {
+          ...client,
+          role: 'physician',
+          readBack: true,
+          endpoints: ['loopback'],
+          tokenFile: 'gateway-token',
+        },
+      ],
     })
   }
 }

@@ -1,6 +1,7 @@
 /** The systems and the staff that may call the FHIR API. */
 import { Type } from 'typebox'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
+import { endpointsSchema } from '../fhir/subscriptions/config.ts'
 
 const CLOSED = { additionalProperties: false } as const
 const ROLE_NAMES = Object.keys(ROLES) as Role[]
@@ -33,6 +34,7 @@ export const clientsSchema = Type.Array(
         default: false,
         description: "Lets it read this institution's own patients without a consent.",
       }),
+      endpoints: endpointsSchema,
       tokenFile: Type.Optional(
         Type.String({ description: 'File with a fixed token. A production network refuses it.' }),
       ),

@@ -12,18 +12,23 @@ import {
   SERVED_TYPES,
 } from './search/parameters.ts'
 import { checkFormat, RESULT_PARAMETERS } from './search/query.ts'
+import { SUBSCRIPTION_CAPABILITY } from './subscriptions/routes.ts'
 
 const HL7 = 'http://hl7.org/fhir/OperationDefinition'
+const BULK = 'http://hl7.org/fhir/uv/bulkdata/OperationDefinition'
 
 /** Without `type`, an operation is on the whole server. */
 const OPERATIONS: readonly { type?: string; name: string; definition: string }[] = [
   { type: 'Patient', name: 'everything', definition: `${HL7}/Patient-everything` },
   { type: 'Patient', name: 'match', definition: `${HL7}/Patient-match` },
+  { name: 'export', definition: `${BULK}/export` },
+  { type: 'Patient', name: 'export', definition: `${BULK}/patient-export` },
+  { type: 'Group', name: 'export', definition: `${BULK}/group-export` },
 ]
 
 /** Resources with routes of their own. Each replaces the entry that its type would get. */
 const OTHER_RESOURCES: readonly ({ type: string } & Record<string, unknown>)[] = [
-  //
+  SUBSCRIPTION_CAPABILITY,
 ]
 
 const securityOf = (context: GatewayContext): object => ({

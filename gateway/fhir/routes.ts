@@ -4,15 +4,24 @@ import { serveSmart } from '../auth/smart.ts'
 import { Tokens } from '../auth/tokens.ts'
 import type { GatewayContext } from '../context.ts'
 import { notFound, refusalOf } from '../refusal.ts'
+import { serveExport } from './export/routes.ts'
 import { sendRefusal } from './http.ts'
 import { serveMetadata } from './metadata.ts'
 import { serveReads } from './read/routes.ts'
 import { serveWrites } from './write/routes.ts'
+import { serveSubscriptions } from './subscriptions/routes.ts'
 
 type Part = (app: FastifyInstance, context: GatewayContext) => void | Promise<void>
 
 /** Each adds its routes. They load their heavy modules on first use. */
-const PARTS: readonly Part[] = [serveSmart, serveMetadata, serveReads, serveWrites]
+const PARTS: readonly Part[] = [
+  serveSmart,
+  serveMetadata,
+  serveReads,
+  serveWrites,
+  serveExport,
+  serveSubscriptions,
+]
 
 export async function serveFhir(app: FastifyInstance, context: GatewayContext): Promise<void> {
   context.service(Tokens)

@@ -142,7 +142,17 @@ export async function findMatches(
   known: TypeParameters,
   { isLocal = false }: FindOptions = {},
 ): Promise<readonly Served[]> {
-  let found = await candidatesOf(reading, query, known, isLocal)
+  return keepMatches(reading, await candidatesOf(reading, query, known, isLocal), query, known)
+}
+
+/** Applies every parameter but those that name the patient. */
+export async function keepMatches(
+  reading: Reading,
+  candidates: readonly Served[],
+  query: Query,
+  known: TypeParameters,
+): Promise<readonly Served[]> {
+  let found = candidates
   const isReference = ({ parameter }: Filter): number => Number(parameter.type === 'reference')
   for (const filter of query.filters.toSorted((a, b) => isReference(a) - isReference(b))) {
     if (isReference(filter)) await reading.link(found)

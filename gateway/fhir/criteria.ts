@@ -1,0 +1,33 @@
+/** A search as text, such as `Observation?code=2339-0`, that filters resources already in hand. */
+import { badRequest } from '../refusal.ts'
+import type { Reading } from './read/reading.ts'
+import type { Served } from './read/served.ts'
+import { keepMatches } from './search/find.ts'
+import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from './search/parameters.ts'
+import { parseQuery, RESULT_PARAMETERS, type Query } from './search/query.ts'
+
+export const isChartType = (type: string): boolean =>
+  SERVED_TYPES.includes(type) && !LEDGER_TYPES.includes(type)
+
+/** `name` is what the caller called the text. Throws a `Refusal`. */
+export async function parseCriteria(name: string, text: string): Promise<Query> {
+  const [type = '', ...query] = text.replace(/^\//, '').split('?')
+  if (!isChartType(type))
+    throw badRequest(
+      `${name} must start with a type that charts hold, as in Observation?status=final`,
+    )
+  const params = new URLSearchParams(query.join('?'))
+  const shaping = RESULT_PARAMETERS.find((each) => params.has(each))
+  if (shaping !== undefined) throw badRequest(`${name} may not have ${shaping}`)
+  return parseQuery(type, params, await parametersOf(type))
+}
+
+/** It does not look at the parameters that name the patient. */
+export async function matching(
+  reading: Reading,
+  query: Query,
+  candidates: readonly Served[],
+): Promise<readonly Served[]> {
+  const ofType = candidates.filter(({ type }) => type === query.type)
+  return keepMatches(reading, ofType, query, await parametersOf(query.type))
+}

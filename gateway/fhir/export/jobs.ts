@@ -1,0 +1,151 @@
+/** The exports of this gateway: their owners, limits, progress and expiry. */
+import { randomUUID } from 'node:crypto'
+import type { Purpose } from '../../../primitives/calls/purposes.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { notFound, Refusal, refusalOf } from '../../refusal.ts'
+import type { Store } from '../../store.ts'
+import type { ExportRequest } from './request.ts'
+import { runExport } from './run.ts'
+import { deleteParts, SpoolWriter, type Spooled } from './spool.ts'
+
+const LIMITS = {
+  running: { caller: 2, gateway: 8 },
+  kept: { caller: 16, gateway: 64 },
+} as const
+const RUN_MS_MAX = 12 * 3_600_000
+const KEPT_MS = 3_600_000
+const SWEEP_MS = 60_000
+
+export interface Job extends Spooled {
+  /** The id of the caller's profile. */
+  readonly owner: string
+  readonly purpose: Purpose
+  readonly url: string
+  readonly transactionTime: string
+  percent: number
+  /** Undefined while it runs. */
+  expiresMs?: number
+  failure?: { readonly code: string; readonly message: string }
+}
+
+export class ExportJobs {
+  readonly #context: GatewayContext
+  readonly #jobs = new Map<string, Job>()
+  readonly #running = new Map<string, { cancel: AbortController; ended: Promise<void> }>()
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** A job that was running has no token to go on with, so it fails. */
+  async load(): Promise<void> {
+    for await (const [id, job] of (await this.#store()).entries()) this.#jobs.set(id, job)
+    for (const job of this.#jobs.values()) {
+      if (job.expiresMs !== undefined) continue
+      const message = 'the gateway stopped during the export; start a new one'
+      await this.#end(job, { code: 'EXPORT_INTERRUPTED', message })
+    }
+    this.#context.every('deleting expired exports', SWEEP_MS, async () => {
+      for (const job of this.#jobs.values()) if (isExpired(job)) await this.remove(job)
+    })
+  }
+
+  async start(caller: Caller, url: string, request: ExportRequest): Promise<Job> {
+    const { institution, signal } = this.#context
+    // Versions carry their block's time. Whatever this export misses is in a later block.
+    const { committed } = await institution.client.call('chain_head', {}, { signal })
+    const transactionTime = new Date(committed.timeMs + 1).toISOString()
+    const [owner, purpose] = [caller.grant.profile.id, caller.purpose]
+    this.#checkLimits(owner)
+    const job: Job = {
+      id: randomUUID(),
+      owner,
+      purpose,
+      url,
+      transactionTime,
+      percent: 0,
+      parts: [],
+    }
+    this.#jobs.set(job.id, job)
+    await this.#save(job).catch((error: unknown) => {
+      this.#jobs.delete(job.id)
+      throw error
+    })
+    const cancel = new AbortController()
+    const ended = this.#run(job, caller, request, cancel.signal)
+    this.#running.set(job.id, { cancel, ended })
+    this.#context.spawn('an export', () => ended.finally(() => this.#running.delete(job.id)))
+    return job
+  }
+
+  /** Another caller's job looks like none. */
+  get(caller: Caller, id: string): Job {
+    const job = this.#jobs.get(id)
+    if (job?.owner !== caller.grant.profile.id || isExpired(job))
+      throw notFound('there is no such export; an export expires an hour after it ends')
+    return job
+  }
+
+  async remove(job: Job): Promise<void> {
+    const running = this.#running.get(job.id)
+    running?.cancel.abort()
+    await running?.ended
+    // If the gateway stops during the deletion, its next sweep finishes it.
+    job.expiresMs = 0
+    await this.#save(job)
+    await deleteParts(this.#context, job)
+    await (await this.#store()).delete(job.id)
+    this.#jobs.delete(job.id)
+  }
+
+  #checkLimits(owner: string): void {
+    const kept = [...this.#jobs.values()].filter((job) => !isExpired(job))
+    const lists = { kept, running: kept.filter(({ expiresMs }) => expiresMs === undefined) }
+    for (const state of ['running', 'kept'] as const) {
+      const [jobs, { caller, gateway }] = [lists[state], LIMITS[state]]
+      if (jobs.length < gateway && jobs.filter((job) => job.owner === owner).length < caller)
+        continue
+      const limit = `a caller may have ${caller} exports ${state}, and the gateway ${gateway}`
+      throw new Refusal(429, 'EXPORT_LIMIT', `${limit}; wait, or delete one`)
+    }
+  }
+
+  async #run(job: Job, caller: Caller, request: ExportRequest, cancel: AbortSignal): Promise<void> {
+    const context = this.#context
+    const overdue = AbortSignal.timeout(RUN_MS_MAX)
+    try {
+      await runExport(context, {
+        caller,
+        request,
+        spool: new SpoolWriter(context, job, () => this.#save(job)),
+        signal: AbortSignal.any([context.signal, cancel, overdue]),
+        onProgress: (percent) => (job.percent = percent),
+      })
+    } catch (error) {
+      if (context.signal.aborted || cancel.aborted) return
+      const { code, message } = overdue.aborted
+        ? { code: 'EXPORT_TOO_LARGE', message: 'an export may take 12 hours; narrow it' }
+        : refusalOf(error, context.logger)
+      return this.#end(job, { code, message })
+    }
+    await this.#end(job)
+  }
+
+  /** The end is on disk before a caller can see it. */
+  async #end(job: Job, failure?: Job['failure']): Promise<void> {
+    const end = { expiresMs: Date.now() + KEPT_MS, ...(failure && { failure }) }
+    await this.#save({ ...job, ...end }).finally(() => Object.assign(job, end))
+    if (failure !== undefined) await deleteParts(this.#context, job)
+  }
+
+  async #save(job: Job): Promise<void> {
+    await (await this.#store()).put(job.id, job)
+  }
+
+  #store(): Promise<Store<Job>> {
+    return this.#context.store('exports', 1024 * 1024)
+  }
+}
+
+const isExpired = ({ expiresMs = Infinity }: Job): boolean => expiresMs <= Date.now()

@@ -1,0 +1,106 @@
+/** Checks the parameters of a request that starts an export. */
+import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
+import { requireScope, type Caller } from '../../auth/caller.ts'
+import { badRequest, forbidden, Refusal } from '../../refusal.ts'
+import { isChartType, parseCriteria } from '../criteria.ts'
+import { isFhirId } from '../ids.ts'
+import { parseFhirJson } from '../json.ts'
+import { parseWantedRange } from '../search/matching.ts'
+import { SERVED_TYPES } from '../search/parameters.ts'
+import type { Query } from '../search/query.ts'
+
+const SUPPORTED = ['_type', '_typeFilter', '_since', '_outputFormat', 'patient']
+/** A client that does not escape the `+` sends a space. */
+const NDJSON = /^(?:application\/(?:fhir[+ ])?)?ndjson$/
+const PATIENTS_MAX = 10_000
+const FILTERS_MAX = 100
+
+export interface ExportRequest {
+  readonly types: readonly string[] | undefined
+  /** A resource must match one of those for its type, if there are any. */
+  readonly filters: readonly Query[]
+  readonly sinceMs: number | undefined
+  /** Ids or aliases. */
+  readonly patients: readonly string[] | undefined
+  /** What `handling=lenient` left out. */
+  readonly ignored: readonly string[]
+}
+
+/** The parameters in the body of a POST. */
+export function postedParameters(bytes: Uint8Array | undefined): [string, string][] {
+  if (bytes === undefined || bytes.length === 0) return []
+  const body = parseFhirJson(bytes)
+  if (body['resourceType'] !== 'Parameters') throw badRequest('the body must be a Parameters')
+  return asList(body['parameter']).map((each) => {
+    const parameter = asObject(each) ?? {}
+    const [, value] = Object.entries(parameter).find(([key]) => key.startsWith('value')) ?? []
+    const [name, text] = [asText(parameter['name']), asObject(value)?.['reference'] ?? value]
+    if (name === undefined || text === undefined || typeof text === 'object')
+      throw badRequest('each parameter needs a name, and a primitive value or a reference')
+    return [name, String(text)]
+  })
+}
+
+/** Throws a `Refusal`. */
+export async function parseExportRequest(
+  caller: Caller,
+  params: URLSearchParams,
+  { isLenient, baseUrl }: { readonly isLenient: boolean; readonly baseUrl: string },
+): Promise<ExportRequest> {
+  const ignored = new Set<string>()
+  const unsupported = (message: string): never[] => {
+    if (!isLenient) throw badRequest(`${message}; Prefer: handling=lenient would ignore it`)
+    if (ignored.size < FILTERS_MAX) ignored.add(message)
+    return []
+  }
+  const quoted = (text: string): string => JSON.stringify(text.slice(0, 80))
+  const listOf = (name: string, separator: RegExp = /,/): string[] | undefined =>
+    params.has(name)
+      ? params.getAll(name).flatMap((list) => list.split(separator).map((each) => each.trim()))
+      : undefined
+
+  for (const name of params.keys())
+    if (!SUPPORTED.includes(name)) unsupported(`the parameter ${quoted(name)} is not supported`)
+  if (!params.getAll('_outputFormat').every((format) => NDJSON.test(format)))
+    throw badRequest('_outputFormat must be application/fhir+ndjson')
+
+  const [since, ...moreSince] = params.getAll('_since')
+  const sinceMs = since === undefined ? undefined : parseWantedRange(since)?.start
+  if (since !== undefined && (sinceMs === undefined || moreSince.length > 0))
+    throw badRequest('_since must be one instant, such as 2024-03-09T08:00:00Z')
+
+  const types = listOf('_type')?.flatMap((type) =>
+    isChartType(type) ? [type] : unsupported(`the _type ${quoted(type)} is not exported`),
+  )
+  for (const type of types ?? []) requireScope(caller, type, 'r')
+  if (!SERVED_TYPES.some((type) => caller.scopes.allows(type, 'r')))
+    throw forbidden('the token has no scope to read')
+
+  const patients = listOf('patient')?.map((each) =>
+    each.replace(`${baseUrl}/`, '').replace(/^Patient\//, ''),
+  )
+  if (patients !== undefined && (patients.length > PATIENTS_MAX || !patients.every(isFhirId)))
+    throw badRequest(`patient must be Patient/ID, at most ${PATIENTS_MAX} times`)
+
+  // Other commas separate the values of one search parameter.
+  const texts = listOf('_typeFilter', /,(?=[A-Z][A-Za-z]+\?)/) ?? []
+  if (texts.length > FILTERS_MAX)
+    throw badRequest(`there may be at most ${FILTERS_MAX} _typeFilter`)
+  const filters: Query[] = []
+  const unfiltered = new Set<string>()
+  for (const text of texts) {
+    try {
+      const query = await parseCriteria('_typeFilter', text)
+      if (query.patients.length + query.patientIdentifiers.length > 0)
+        throw badRequest('_typeFilter may not name the patient, which the parameter patient does')
+      filters.push(query)
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error
+      unsupported(error.message)
+      // Filters are alternatives, so keeping the others would drop what this one asks for.
+      unfiltered.add(text.split('?', 1)[0]!)
+    }
+  }
+  const kept = filters.filter(({ type }) => !unfiltered.has(type))
+  return { types, filters: kept, sinceMs, patients, ignored: [...ignored] }
+}

@@ -1,0 +1,78 @@
+/** The routes of Bulk Data `$export`: kick-off, status, download and deletion. */
+import { Readable } from 'node:stream'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { requireScope } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { badRequest, forbidden, notFound, Refusal } from '../../refusal.ts'
+import { authenticate, baseUrlOf } from '../http.ts'
+import { ExportJobs, type Job } from './jobs.ts'
+import { parseExportRequest, postedParameters } from './request.ts'
+import { OUTCOMES } from './run.ts'
+import { download } from './spool.ts'
+
+type JobRoute = { Params: { id: string; file?: string } }
+
+export async function serveExport(app: FastifyInstance, context: GatewayContext): Promise<void> {
+  const jobs = context.service(ExportJobs)
+  await jobs.load()
+  const baseUrl = baseUrlOf(context)
+  const urlOf = ({ id }: Job): string => `${baseUrl}/_export/${id}`
+  const onRequest = async (request: FastifyRequest) => void (await authenticate(context, request))
+  const options = { onRequest, exposeHeadRoute: false }
+
+  async function kickOff(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
+    const caller = await authenticate(context, request)
+    const prefer = String(request.headers['prefer'])
+    if (!/\brespond-async\b/i.test(prefer))
+      throw badRequest('an export needs the header Prefer: respond-async')
+    const url = new URL(request.url, baseUrl)
+    const posted = postedParameters(request.body as Buffer | undefined)
+    const params = new URLSearchParams([...url.searchParams, ...posted])
+    const isLenient = /\bhandling\s*=\s*"?lenient\b/i.test(prefer)
+    const asked = await parseExportRequest(caller, params, { isLenient, baseUrl })
+    const job = await jobs.start(caller, url.href, asked)
+    return reply.code(202).header('content-location', urlOf(job)).send()
+  }
+  for (const level of ['', '/Patient', '/Group/all']) {
+    const url = `/fhir${level}/$export`
+    app.route({ method: ['GET', 'POST'], url, ...options, handler: kickOff })
+  }
+
+  app.get<JobRoute>('/fhir/_export/:id', options, async (request, reply) => {
+    const job = jobs.get(await authenticate(context, request), request.params.id)
+    if (job.failure !== undefined) throw new Refusal(500, job.failure.code, job.failure.message)
+    if (job.expiresMs === undefined) {
+      const headers = { 'x-progress': `${job.percent}% complete`, 'retry-after': '1' }
+      return reply.code(202).headers(headers).send()
+    }
+    // No counts: a revocation before the download would make them wrong.
+    const files = [...new Set(job.parts)]
+      .sort()
+      .map((type) => ({ type, url: `${urlOf(job)}/${type}.ndjson` }))
+    return reply.header('expires', new Date(job.expiresMs).toUTCString()).send({
+      transactionTime: job.transactionTime,
+      request: job.url,
+      requiresAccessToken: true,
+      output: files.filter(({ type }) => type !== OUTCOMES),
+      error: files.filter(({ type }) => type === OUTCOMES),
+    })
+  })
+
+  app.get<JobRoute>('/fhir/_export/:id/:file', options, async (request, reply) => {
+    const caller = await authenticate(context, request)
+    const job = jobs.get(caller, request.params.id)
+    const type = job.parts.find((each) => `${each}.ndjson` === request.params.file)
+    if (type === undefined || job.expiresMs === undefined || job.failure !== undefined)
+      throw notFound('the export has no such file')
+    if (type !== OUTCOMES) requireScope(caller, type, 'r')
+    if (caller.purpose !== job.purpose)
+      throw forbidden(`the export is for the purpose ${job.purpose}; state it for downloads too`)
+    const lines = download(context, caller, job, type)
+    return reply.type('application/fhir+ndjson').send(Readable.from(lines, { objectMode: false }))
+  })
+
+  app.delete<JobRoute>('/fhir/_export/:id', options, async (request, reply) => {
+    await jobs.remove(jobs.get(await authenticate(context, request), request.params.id))
+    return reply.code(202).send()
+  })
+}

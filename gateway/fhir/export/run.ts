@@ -1,0 +1,102 @@
+/** Reads the charts of one export into its spool. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { refusalOf } from '../../refusal.ts'
+import { matching } from '../criteria.ts'
+import { outcomeOf, type OutcomeIssue } from '../http.ts'
+import { locate } from '../ids.ts'
+import { everythingOf } from '../read/everything.ts'
+import { Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { readableCharts, versionKey } from '../readable.ts'
+import type { ExportRequest } from './request.ts'
+import type { SpoolWriter } from './spool.ts'
+
+export const OUTCOMES = 'OperationOutcome'
+const CHARTS_AT_ONCE = 4
+const RETRY_PAUSES_MS = [1_000, 4_000, 15_000, 60_000]
+
+export interface Run {
+  readonly caller: Caller
+  readonly request: ExportRequest
+  readonly spool: SpoolWriter
+  readonly signal: AbortSignal
+  readonly onProgress: (percent: number) => void
+}
+
+export async function runExport(context: GatewayContext, run: Run): Promise<void> {
+  const { request, spool, signal } = run
+  const note = (issue: OutcomeIssue, subject?: string): Promise<void> =>
+    spool.add(OUTCOMES, { text: JSON.stringify(outcomeOf([issue])), ...(subject && { subject }) })
+  const patiently = async <T>(task: () => Promise<T>, attempt = 0): Promise<T> => {
+    signal.throwIfAborted()
+    try {
+      return await task()
+    } catch (error) {
+      signal.throwIfAborted()
+      const [refusal, pauseMs] = [refusalOf(error, context.logger), RETRY_PAUSES_MS[attempt]]
+      if (!refusal.retryable || pauseMs === undefined) throw refusal
+      await sleep(pauseMs, undefined, { signal })
+      return patiently(task, attempt + 1)
+    }
+  }
+
+  for (const diagnostics of request.ignored)
+    await note({ severity: 'warning', code: 'not-supported', diagnostics })
+  const subjects = await patiently(() => subjectsOf(context, run))
+  let done = 0
+  await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
+    const { resources, gaps } = await patiently(() => readPatient(context, run, subject))
+    for (const { type, id, json, record, version, subject: home } of resources) {
+      const tie =
+        toHex(home) === subject ? { version: versionKey(record, version) } : { shared: id }
+      await spool.add(type, { text: JSON.stringify(json), subject, ...tie })
+    }
+    for (const gap of gaps) {
+      const diagnostics = `Patient/${subject}: ${gap}`
+      await note({ severity: 'error', code: 'incomplete', diagnostics }, subject)
+    }
+    run.onProgress(Math.floor((100 * ++done) / subjects.length))
+  })
+  await spool.finish()
+}
+
+/** A named patient who is withheld or does not exist is left out without a remark. */
+async function subjectsOf(context: GatewayContext, { caller, request }: Run): Promise<string[]> {
+  if (request.patients !== undefined) {
+    const subjects = new Set<string>()
+    for (const id of request.patients) subjects.add((await locate(context, 'Patient', id)).id)
+    return [...subjects]
+  }
+  return (await readableCharts(context, caller, {})).map(({ subject }) => subject)
+}
+
+async function readPatient(
+  context: GatewayContext,
+  { caller, request: { types, sinceMs: since, filters } }: Run,
+  subject: string,
+): Promise<{ readonly resources: readonly Served[]; readonly gaps: readonly string[] }> {
+  // Asked now, so that a consent that has ended meanwhile leaves no denial in the trail.
+  const readable = await readableCharts(context, caller, { subject })
+  if (readable.length === 0) return { resources: [], gaps: [] }
+  const reading = new Reading(context, caller)
+  try {
+    const all = (await everythingOf(reading, fromHex(subject), { types, since })) ?? []
+    const matches = await Promise.all(filters.map((query) => matching(reading, query, all)))
+    const kept = new Set(matches.flat())
+    return {
+      resources: all.filter(
+        (each) => kept.has(each) || !filters.some(({ type }) => type === each.type),
+      ),
+      gaps: reading.issues.map(({ diagnostics }) => diagnostics),
+    }
+  } catch (error) {
+    // One chart that cannot be read must not cost the others.
+    const refusal = refusalOf(error, context.logger)
+    if (refusal.retryable) throw refusal
+    return { resources: [], gaps: [refusal.message] }
+  }
+}

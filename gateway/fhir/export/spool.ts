@@ -1,0 +1,105 @@
+/** The encrypted parts in which an export waits, and their download under today's permissions. */
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { Refusal } from '../../refusal.ts'
+import type { Store } from '../../store.ts'
+import { permittedVersions } from '../readable.ts'
+
+const PART_CHARACTERS = 1024 * 1024
+/** A part ends with the line that fills it, and one resource may be very large. */
+const PART_BYTES_MAX = 512 * 1024 * 1024
+const EXPORT_CHARACTERS_MAX = 4 * 1024 ** 3
+
+export interface Line {
+  readonly text: string
+  /** The patient for whom it was read. Undefined for a remark on the request. */
+  readonly subject?: string
+  /** Its `versionKey`. Without one, it is served while any record of the patient is permitted. */
+  readonly version?: string
+  /** The id of a directory resource, which many patients may cite. */
+  readonly shared?: string
+}
+
+/** `parts` has the type of each part, by its number. */
+export interface Spooled {
+  readonly id: string
+  readonly parts: string[]
+}
+
+const partsOf = (context: GatewayContext): Promise<Store<Line[]>> =>
+  context.store('export-parts', PART_BYTES_MAX)
+
+export class SpoolWriter {
+  readonly #context: GatewayContext
+  readonly #job: Spooled
+  readonly #save: () => Promise<void>
+  readonly #open = new Map<string, { readonly lines: Line[]; characters: number }>()
+  #characters = 0
+
+  /** `save` stores `job`. It runs before each part is written, so a crash leaves no unlisted part. */
+  constructor(context: GatewayContext, job: Spooled, save: () => Promise<void>) {
+    this.#context = context
+    this.#job = job
+    this.#save = save
+  }
+
+  async add(type: string, line: Line): Promise<void> {
+    this.#characters += line.text.length
+    if (this.#characters > EXPORT_CHARACTERS_MAX)
+      throw new Refusal(413, 'EXPORT_TOO_LARGE', 'an export may have 4 GiB; narrow it')
+    const part = this.#open.get(type) ?? { lines: [], characters: 0 }
+    this.#open.set(type, part)
+    part.lines.push(line)
+    part.characters += line.text.length
+    if (part.characters >= PART_CHARACTERS) await this.#write([type])
+  }
+
+  finish(): Promise<void> {
+    return this.#write([...this.#open.keys()])
+  }
+
+  async #write(types: readonly string[]): Promise<void> {
+    const closed = types.map((type) => {
+      const { lines } = this.#open.get(type)!
+      this.#open.delete(type)
+      return { lines, number: this.#job.parts.push(type) - 1 }
+    })
+    await this.#save()
+    const store = await partsOf(this.#context)
+    for (const { lines, number } of closed) await store.put(`${this.#job.id} ${number}`, lines)
+  }
+}
+
+/** Leaves out each resource that has since been closed to the caller, erased or replaced. */
+export async function* download(
+  context: GatewayContext,
+  caller: Caller,
+  job: Spooled,
+  type: string,
+): AsyncGenerator<string> {
+  const store = await partsOf(context)
+  const sent = new Set<string>()
+  for (const [number, each] of [...job.parts.entries()]) {
+    if (each !== type) continue
+    const lines = await store.get(`${job.id} ${number}`)
+    if (lines === undefined) throw new Refusal(404, 'GATEWAY_NOT_FOUND', 'the export has ended')
+    for (const [subject, own] of Map.groupBy(lines, (line) => line.subject)) {
+      const permitted =
+        subject === undefined ? undefined : await permittedVersions(context, caller, subject)
+      if (permitted?.size === 0) continue
+      let text = ''
+      for (const { text: json, version, shared } of own) {
+        if (version !== undefined && permitted?.has(version) !== true) continue
+        if (shared !== undefined && sent.has(shared)) continue
+        if (shared !== undefined) sent.add(shared)
+        text += `${json}\n`
+      }
+      if (text !== '') yield text
+    }
+  }
+}
+
+export async function deleteParts(context: GatewayContext, { id, parts }: Spooled): Promise<void> {
+  const store = await partsOf(context)
+  for (const number of parts.keys()) await store.delete(`${id} ${number}`)
+}

@@ -1,0 +1,50 @@
+/** Asks the ledger what a caller may read. This opens nothing and makes no audit entry. */
+import { toHex } from '../../primitives/bytes.ts'
+import type { RpcReadableCharts } from '../../primitives/rpc-types.ts'
+import type { Caller } from '../auth/caller.ts'
+import type { GatewayContext } from '../context.ts'
+
+export type ReadableChart = RpcReadableCharts['items'][number]
+
+interface Selection {
+  /** An account id in hex. Default: every patient of the network. */
+  readonly subject?: string
+  /** Lists each chart's permitted records that changed above this height; 0 lists all. */
+  readonly changedAfter?: number
+}
+
+/** The answer includes every consent, revocation and record that was committed before the call. */
+export async function readableCharts(
+  { institution, signal }: GatewayContext,
+  { client, purpose }: Caller,
+  selection: Selection,
+): Promise<ReadableChart[]> {
+  const reader = toHex(client.signer().id)
+  const params = { ...selection, reader, purpose, consistency: 'linearizable' } as const
+  const charts: ReadableChart[] = []
+  let from: RpcReadableCharts['next'] = null
+  do {
+    const page: RpcReadableCharts = await institution.client.callSigned(
+      'custody_readable',
+      { ...params, ...(from && { from }) },
+      { signal },
+    )
+    charts.push(...page.items)
+    from = page.next
+  } while (from !== null)
+  return charts
+}
+
+export const versionKey = (record: Uint8Array | string, version: number): string =>
+  `${typeof record === 'string' ? record : toHex(record)}/${version}`
+
+/** The `versionKey` of each permitted record's newest version. */
+export async function permittedVersions(
+  context: GatewayContext,
+  caller: Caller,
+  subject: string,
+  changedAfter = 0,
+): Promise<Set<string>> {
+  const [chart] = await readableCharts(context, caller, { subject, changedAfter })
+  return new Set(chart?.records.map(({ record, version }) => versionKey(record, version)))
+}

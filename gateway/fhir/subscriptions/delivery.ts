@@ -1,0 +1,127 @@
+/** Delivers the notifications of one subscription: in order, at least once, with back-off. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { callerOf, type Caller } from '../../auth/caller.ts'
+import { Tokens } from '../../auth/tokens.ts'
+import type { GatewayContext } from '../../context.ts'
+import { forbidden, refusalOf } from '../../refusal.ts'
+import { permittedVersions, versionKey } from '../readable.ts'
+import { ChartChanges } from './changes.ts'
+import { permittedChanges, readMatches, type Change } from './matches.ts'
+import { send } from './send.ts'
+import { authorize, type Authorized, type Subscription } from './subscription.ts'
+
+const PAUSE_MS = { first: 500, max: 60_000 } as const
+const FAILING_MS_MAX = 24 * 3_600_000
+/** Checking a large chart before each of many notifications would cost more than sending them. */
+const PERMISSION_AGE_MS_MAX = 250
+
+export class Delivery {
+  readonly #context: GatewayContext
+  readonly #save: (subscription: Subscription) => Promise<void>
+  readonly #signal: AbortSignal
+  #subscription: Subscription
+
+  constructor(
+    context: GatewayContext,
+    subscription: Subscription,
+    save: (subscription: Subscription) => Promise<void>,
+    signal: AbortSignal,
+  ) {
+    this.#context = context
+    this.#subscription = subscription
+    this.#save = save
+    this.#signal = signal
+  }
+
+  /** Ends when `signal` aborts, or the status has become `error`. */
+  async run(): Promise<void> {
+    const context = this.#context
+    try {
+      const authorized = await this.#persist(async () =>
+        authorize(context, await this.#caller(), this.#subscription),
+      )
+      for (let { cursor } = this.#subscription; ;) {
+        const { height, changes } = await this.#persist(async () => {
+          const changed = await context.service(ChartChanges).after(cursor, this.#signal)
+          const caller = await this.#caller()
+          const changes = await permittedChanges(context, caller, authorized, changed, cursor)
+          return { height: changed.height, changes }
+        })
+        for (const [at, change] of changes.entries()) {
+          await this.#deliver(authorized, change)
+          if (changes[at + 1]?.height !== change.height)
+            await this.#persist(() => this.#update({ cursor: change.height, failure: undefined }))
+        }
+        if (this.#subscription.failure) await this.#update({ failure: undefined })
+        cursor = height
+      }
+    } catch (error) {
+      if (!this.#signal.aborted && this.#subscription.status !== 'error') throw error
+    }
+  }
+
+  /** The resources wait in memory only. A retry checks the permission again, but does not read. */
+  async #deliver({ query, url }: Authorized, change: Change): Promise<void> {
+    let known = { versions: new Set<string>(), atMs: -Infinity }
+    const permitted = async (): Promise<ReadonlySet<string>> => {
+      const atMs = performance.now()
+      if (atMs - known.atMs > PERMISSION_AGE_MS_MAX) {
+        const [caller, { subject, height }] = [await this.#caller(), change]
+        const versions = await permittedVersions(this.#context, caller, subject, height - 1)
+        known = { versions, atMs }
+      }
+      return known.versions
+    }
+    const matches = await this.#persist(async () =>
+      (await permitted()).size === 0
+        ? []
+        : readMatches(this.#context, await this.#caller(), query, change),
+    )
+    // The reading may have opened a newer version than the check saw.
+    known.atMs = -Infinity
+    for (const served of matches) {
+      await this.#persist(async () => {
+        if (!(await permitted()).has(versionKey(served.record, served.version))) return
+        await send(url, this.#subscription, served, this.#signal)
+        if (this.#subscription.failure) await this.#update({ failure: undefined })
+      })
+    }
+  }
+
+  async #caller(): Promise<Caller> {
+    const grant = this.#context.service(Tokens).renewGrant(this.#subscription.grant)
+    if (grant === undefined) throw forbidden('the client is no longer registered')
+    const caller = await callerOf(this.#context, grant)
+    if (!caller.scopes.allows('Subscription', 'c') && !caller.scopes.allows('Subscription', 'u'))
+      throw forbidden('the client no longer has a scope to write subscriptions')
+    return caller
+  }
+
+  /** Repeats `task` until it succeeds. Gives up after a day, or at once if repeating cannot help. */
+  async #persist<T>(task: () => Promise<T>): Promise<T> {
+    for (let pauseMs: number = PAUSE_MS.first; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS.max)) {
+      this.#signal.throwIfAborted()
+      try {
+        return await task()
+      } catch (error) {
+        this.#signal.throwIfAborted()
+        const { status, code, message } = refusalOf(error, this.#context.logger)
+        const { id, failure: before } = this.#subscription
+        const failure = { message, sinceMs: before?.sinceMs ?? Date.now() }
+        if (status < 500 || Date.now() - failure.sinceMs >= FAILING_MS_MAX) {
+          this.#context.logger.warn({ subscription: id, code }, 'a subscription has stopped')
+          await this.#update({ status: 'error', failure })
+          throw error
+        }
+        if (before?.message !== message) await this.#update({ failure })
+      }
+      await sleep(pauseMs, undefined, { signal: this.#signal })
+    }
+  }
+
+  async #update(change: Partial<Subscription>): Promise<void> {
+    const changed = { ...this.#subscription, ...change }
+    await this.#save(changed)
+    this.#subscription = changed
+  }
+}

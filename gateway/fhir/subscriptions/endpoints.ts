@@ -1,0 +1,71 @@
+/** Checks a subscription's endpoint against its client's allow-list, and the headers for it. */
+import { invalidConfig } from '../../config.ts'
+import type { GatewayContext } from '../../context.ts'
+import { isLoopback } from '../../listener.ts'
+import { Refusal } from '../../refusal.ts'
+
+const ANY_LOOPBACK = 'loopback'
+const URL_LENGTH_MAX = 2048
+const HEADERS_MAX = 16
+const HEADER = /^([\w!#$%&'*+.^`|~-]{1,100}):[ \t]*([!-~][ -~]{0,4095})$/
+/** These would change where a request goes, or how it is read. */
+const RESERVED =
+  /^(?:host|connection|keep-alive|upgrade|expect|te|trailer|transfer-encoding|forwarded|(?:content|proxy|sec|x-forwarded|x-http|x-method|x-original|x-rewrite)-.*)$/i
+
+export const invalidSubscription = (message: string): Refusal =>
+  new Refusal(422, 'SUBSCRIPTION_INVALID', message)
+
+/** Undefined unless it is https or on loopback, and has no credentials or fragment. */
+function safeUrl(text: string): URL | undefined {
+  const url = text.length > URL_LENGTH_MAX || text.includes('#') ? null : URL.parse(text)
+  if (url === null || url.username !== '' || url.password !== '') return undefined
+  // A receiver that decodes these before it routes could be led out of the allowed prefix.
+  if (/%(?:2f|5c|2e|25)|\.\.;/i.test(url.pathname)) return undefined
+  const isSafe = url.protocol === 'https:' || (url.protocol === 'http:' && isLoopback(url.hostname))
+  return isSafe ? url : undefined
+}
+
+/** Throws `CONFIG_INVALID`. */
+export function checkAllowLists({ config, isDevelopment }: GatewayContext): void {
+  for (const [at, { endpoints }] of config.clients.entries()) {
+    for (const entry of endpoints) {
+      if (entry === ANY_LOOPBACK ? isDevelopment : safeUrl(entry)?.search === '') continue
+      throw invalidConfig(
+        `clients.${at}.endpoints`,
+        entry === ANY_LOOPBACK
+          ? 'may hold `loopback` only on a development network'
+          : 'must be https or loopback URLs, without credentials, query or fragment',
+      )
+    }
+  }
+}
+
+/** A prefix ends at a path segment. Throws `SUBSCRIPTION_ENDPOINT_REFUSED`. */
+export function allowedEndpoint(endpoint: string, allowList: readonly string[]): URL {
+  const refuse = (rule: string): Refusal =>
+    new Refusal(422, 'SUBSCRIPTION_ENDPOINT_REFUSED', `channel.endpoint ${rule}`)
+  const url = safeUrl(endpoint)
+  if (url === undefined)
+    throw refuse('must be an https or loopback URL without credentials, fragment or escaped / . %')
+  const allows = (entry: string): boolean => {
+    if (entry === ANY_LOOPBACK) return isLoopback(url.hostname)
+    const { origin, pathname } = new URL(entry)
+    return origin === url.origin && `${url.pathname}/`.startsWith(pathname.replace(/\/?$/, '/'))
+  }
+  if (!allowList.some(allows))
+    throw refuse("is not among this client's endpoints in the gateway's configuration")
+  return url
+}
+
+/** `lines` is `channel.header`. Throws `SUBSCRIPTION_INVALID`. */
+export function headersOf(lines: readonly string[]): [string, string][] {
+  if (lines.length > HEADERS_MAX)
+    throw invalidSubscription(`channel.header may have at most ${HEADERS_MAX} items`)
+  return lines.map((line, at) => {
+    const [, name, value] = HEADER.exec(line) ?? []
+    if (name === undefined || value === undefined)
+      throw invalidSubscription(`channel.header[${at}] must be "Name: value" in printable ASCII`)
+    if (RESERVED.test(name)) throw invalidSubscription(`channel.header may not set ${name}`)
+    return [name, value]
+  })
+}

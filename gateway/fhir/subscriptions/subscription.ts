@@ -1,0 +1,120 @@
+/** A subscription as the gateway keeps it, and its form as a FHIR R4 resource. */
+import { asObject } from '../../../interop/fhir/json.ts'
+import { requireScope, type Caller, type Grant } from '../../auth/caller.ts'
+import { profileOf } from '../../auth/tokens.ts'
+import type { GatewayContext } from '../../context.ts'
+import { badRequest, forbidden } from '../../refusal.ts'
+import { parseCriteria } from '../criteria.ts'
+import { isFhirId } from '../ids.ts'
+import type { FhirJson } from '../json.ts'
+import { DIRECTORY_TYPES } from '../read/reading.ts'
+import { SEARCH_LIMITS, type Query } from '../search/query.ts'
+import { allowedEndpoint, headersOf, invalidSubscription } from './endpoints.ts'
+
+/** Criteria may name a patient, so no subscription is kept for ever. */
+const LIFETIME_MS_MAX = 365 * 86_400_000
+const TEXT_LENGTH_MAX = 8000
+const PAYLOADS = ['application/fhir+json', 'application/json']
+
+/** What the client chooses. */
+export interface Terms {
+  readonly status: 'active' | 'error' | 'off'
+  readonly reason: string
+  readonly criteria: string
+  readonly endMs: number
+  readonly endpoint: string
+  readonly payload: string | undefined
+  readonly header: readonly string[]
+}
+
+export interface Subscription extends Terms {
+  readonly id: string
+  readonly version: number
+  readonly updatedMs: number
+  readonly grant: Grant
+  /** Every change up to this block has been delivered. */
+  readonly cursor: number
+  /** The latest failure, and when the failures began. A success clears it. */
+  readonly failure?: { readonly message: string; readonly sinceMs: number } | undefined
+}
+
+function textOf(name: string, value: unknown): string {
+  if (typeof value === 'string' && value.trim() !== '' && value.length <= TEXT_LENGTH_MAX)
+    return value
+  throw invalidSubscription(`${name} must be text of 1 to ${TEXT_LENGTH_MAX} characters`)
+}
+
+/** Throws a `Refusal`. */
+export function termsOf(json: FhirJson): Terms {
+  const { resourceType, status, reason, criteria, end, channel } = json
+  if (resourceType !== 'Subscription') throw badRequest('the body must be a Subscription')
+  const { type, endpoint, payload, header = [], modifierExtension } = asObject(channel) ?? {}
+  if (status !== 'requested' && status !== 'active' && status !== 'off')
+    throw invalidSubscription('status must be requested, active or off')
+  if (type !== 'rest-hook') throw invalidSubscription('channel.type must be rest-hook')
+  if ((modifierExtension ?? json['modifierExtension']) !== undefined)
+    throw invalidSubscription('modifierExtension is not supported')
+  const format = PAYLOADS.find((each) => each === payload)
+  if (payload !== undefined && format === undefined)
+    throw invalidSubscription(`channel.payload must be absent, or ${PAYLOADS.join(' or ')}`)
+  if (!Array.isArray(header)) throw invalidSubscription('channel.header must be a list')
+  const lines = header.map((line) => textOf('channel.header', line))
+  headersOf(lines)
+  const endMs = end === undefined ? Infinity : Date.parse(textOf('end', end))
+  if (!(endMs > Date.now())) throw invalidSubscription('end must be an instant in the future')
+  return {
+    status: status === 'off' ? 'off' : 'active',
+    reason: textOf('reason', reason),
+    criteria: textOf('criteria', criteria),
+    endMs: Math.min(endMs, Date.now() + LIFETIME_MS_MAX),
+    endpoint: textOf('channel.endpoint', endpoint),
+    payload: format,
+    header: lines,
+  }
+}
+
+export interface Authorized {
+  readonly query: Query
+  readonly url: URL
+  /** Each list must name the patient, by id or alias. */
+  readonly patients: readonly (readonly string[])[]
+}
+
+/** Checks terms against the scopes and the configuration. It looks at no patient. */
+export async function authorize(
+  { config }: GatewayContext,
+  caller: Caller,
+  { criteria, endpoint }: Terms,
+): Promise<Authorized> {
+  const client = config.clients.find((each) => profileOf(each).id === caller.grant.profile.id)
+  if (client === undefined) throw forbidden('only a registered system may subscribe')
+  const query = await parseCriteria('criteria', criteria)
+  if (DIRECTORY_TYPES.includes(query.type))
+    throw invalidSubscription("criteria must be about patients' records, not the directory")
+  requireScope(caller, query.type, 'r')
+  if (query.patientIdentifiers.length > 0) requireScope(caller, 'Patient', 's')
+  const own = query.filters.filter(
+    ({ parameter }) => query.type === 'Patient' && parameter.name === '_id',
+  )
+  const patients = [...query.patients, ...own.map(({ values }) => values)].map((values) =>
+    values.map((each) => each.replace(`${config.fhir!.url}/fhir/`, '').replace(/^Patient\//, '')),
+  )
+  if (patients.flat().length > SEARCH_LIMITS.placesMax || !patients.flat().every(isFhirId))
+    throw badRequest(`criteria may name ${SEARCH_LIMITS.placesMax} patients, as ID or Patient/ID`)
+  return { query, patients, url: allowedEndpoint(endpoint, client.endpoints) }
+}
+
+export function resourceOf(subscription: Subscription): object {
+  const { id, version, status, reason, criteria, failure, endpoint, payload, header } = subscription
+  return {
+    resourceType: 'Subscription',
+    id,
+    meta: { versionId: `${version}`, lastUpdated: new Date(subscription.updatedMs).toISOString() },
+    status,
+    end: new Date(subscription.endMs).toISOString(),
+    reason,
+    criteria,
+    error: failure?.message,
+    channel: { type: 'rest-hook', endpoint, payload, ...(header.length > 0 && { header }) },
+  }
+}

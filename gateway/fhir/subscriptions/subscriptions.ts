@@ -1,0 +1,130 @@
+/** The subscriptions of this gateway: their owners, their storage, and one delivery for each. */
+import { randomUUID } from 'node:crypto'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../context.ts'
+import { notFound, Refusal } from '../../refusal.ts'
+import type { Store } from '../../store.ts'
+import { ChartChanges } from './changes.ts'
+import { Delivery } from './delivery.ts'
+import { authorize, type Subscription, type Terms } from './subscription.ts'
+
+const PER_CLIENT_MAX = 100
+const SWEEP_MS = 1_000
+
+export class Subscriptions {
+  readonly #context: GatewayContext
+  readonly #all = new Map<string, Subscription>()
+  readonly #deliveries = new Map<string, { stop: AbortController; ended: Promise<unknown> }>()
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  async load(): Promise<void> {
+    for await (const [id, each] of (await this.#store()).entries()) this.#all.set(id, each)
+    this.#context.every('tending subscriptions', SWEEP_MS, async () => {
+      for (const { id, grant } of this.#all.values()) {
+        await this.#exclusive(grant, async () => {
+          const subscription = this.#all.get(id)
+          if (subscription === undefined) return
+          // This also starts a delivery again that a failing disk has ended.
+          if (subscription.endMs > Date.now()) this.#start(subscription)
+          else await this.#remove(id)
+        })
+      }
+    })
+  }
+
+  /** Oldest change first. */
+  of({ grant }: Caller): Subscription[] {
+    return [...this.#all.values()]
+      .filter((each) => each.grant.profile.id === grant.profile.id)
+      .sort((a, b) => a.updatedMs - b.updatedMs)
+  }
+
+  /** Another caller's subscription looks like none. */
+  get(caller: Caller, id: string): Subscription {
+    const found = this.#all.get(id)
+    if (found?.grant.profile.id !== caller.grant.profile.id) throw notFound()
+    return found
+  }
+
+  async create(caller: Caller, terms: Terms): Promise<Subscription> {
+    await authorize(this.#context, caller, terms)
+    const cursor = await this.#context.service(ChartChanges).height()
+    return this.#exclusive(caller.grant, () => {
+      if (this.of(caller).length >= PER_CLIENT_MAX) {
+        const message = `a client may have ${PER_CLIENT_MAX} subscriptions; delete one`
+        throw new Refusal(422, 'SUBSCRIPTION_LIMIT', message)
+      }
+      return this.#put(caller, terms, { id: randomUUID(), version: 1, cursor })
+    })
+  }
+
+  /** After `error` it delivers what was missed. After `off` it starts from now. */
+  update(caller: Caller, id: string, terms: Terms, ifMatch?: string): Promise<Subscription> {
+    return this.#exclusive(caller.grant, async () => {
+      const { status, version } = this.get(caller, id)
+      if (ifMatch !== undefined && ifMatch.replace(/^W\//, '') !== `"${version}"`)
+        throw new Refusal(412, 'GATEWAY_PRECONDITION_FAILED', `the version is ${version}`)
+      await authorize(this.#context, caller, terms)
+      const now = status === 'off' ? await this.#context.service(ChartChanges).height() : undefined
+      await this.#stop(id)
+      const cursor = now ?? this.get(caller, id).cursor
+      return this.#put(caller, terms, { id, version: version + 1, cursor })
+    })
+  }
+
+  /** Nothing is sent once this returns. */
+  delete(caller: Caller, id: string): Promise<void> {
+    return this.#exclusive(caller.grant, () => this.#remove(this.get(caller, id).id))
+  }
+
+  async #put(
+    { grant }: Caller,
+    terms: Terms,
+    place: Pick<Subscription, 'id' | 'version' | 'cursor'>,
+  ): Promise<Subscription> {
+    const subscription = { ...terms, ...place, grant, updatedMs: Date.now() }
+    await this.#save(subscription)
+    this.#start(subscription)
+    return subscription
+  }
+
+  async #remove(id: string): Promise<void> {
+    await this.#stop(id)
+    await (await this.#store()).delete(id)
+    this.#all.delete(id)
+  }
+
+  #start(subscription: Subscription): void {
+    const { id, status } = subscription
+    if (status !== 'active' || this.#deliveries.has(id)) return
+    const stop = new AbortController()
+    const signal = AbortSignal.any([this.#context.signal, stop.signal])
+    const running = new Delivery(this.#context, subscription, (each) => this.#save(each), signal)
+      .run()
+      .finally(() => this.#deliveries.delete(id))
+    this.#deliveries.set(id, { stop, ended: Promise.allSettled([running]) })
+    this.#context.spawn('delivering notifications', () => running)
+  }
+
+  async #stop(id: string): Promise<void> {
+    const delivery = this.#deliveries.get(id)
+    delivery?.stop.abort()
+    await delivery?.ended
+  }
+
+  async #save(subscription: Subscription): Promise<void> {
+    await (await this.#store()).put(subscription.id, subscription)
+    this.#all.set(subscription.id, subscription)
+  }
+
+  #exclusive<T>({ profile }: Subscription['grant'], task: () => Promise<T>): Promise<T> {
+    return this.#context.locks.run(`subscriptions of ${profile.id}`, task)
+  }
+
+  #store(): Promise<Store<Subscription>> {
+    return this.#context.store('subscriptions')
+  }
+}

@@ -1,0 +1,30 @@
+/** Chooses the acknowledgements of a message, in HL7's original and enhanced modes. */
+import { buildAck, type AckCode, type Header } from '../../interop/hl7v2/ack.ts'
+
+export interface Failure {
+  readonly code: string
+  readonly message: string
+  /** The same message may succeed later. */
+  readonly isPassing: boolean
+}
+
+/** Call it once the message is committed, or has failed. */
+export function acknowledgementsOf(header: Header | undefined, failure?: Failure): Uint8Array[] {
+  return codesOf(header, failure).map((code) =>
+    buildAck(header, { code, ...(failure && { error: failure }) }),
+  )
+}
+
+function codesOf(header: Header | undefined, failure: Failure | undefined): AckCode[] {
+  const [accept, application]: [AckCode, AckCode] =
+    failure === undefined ? ['CA', 'AA'] : failure.isPassing ? ['CE', 'AR'] : ['CR', 'AE']
+  if (!header?.acceptAck && !header?.applicationAck) return [application]
+  const isWanted = (condition: string): boolean =>
+    !['', 'NE', failure === undefined ? 'ER' : 'SU'].includes(condition)
+  const codes = [
+    ...(isWanted(header.acceptAck) ? [accept] : []),
+    ...(isWanted(header.applicationAck) ? [application] : []),
+  ]
+  // No application acknowledgement follows a refusal to accept.
+  return failure === undefined ? codes : codes.slice(0, 1)
+}

@@ -1,0 +1,105 @@
+/** The MLLP listener: TLS, the limits on connections, and one message at a time on each. */
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer, type Server, type Socket } from 'node:net'
+import { createServer as createTlsServer, type TlsOptions } from 'node:tls'
+import { readText } from '../../host/yaml.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import type { Grant } from '../auth/caller.ts'
+import { profileOf } from '../auth/tokens.ts'
+import { invalidConfig, type GatewayConfig } from '../config.ts'
+import type { GatewayContext } from '../context.ts'
+import { isLoopback, tlsFor } from '../listener.ts'
+import type { MllpConfig } from './config.ts'
+import { frameOf, FrameReader } from './frames.ts'
+import { FRAME_BYTES_MAX, receive } from './receive.ts'
+import { forgetOldMessages } from './resends.ts'
+
+const CONNECTIONS_MAX = 32
+/** Without a complete frame, so a trickle of bytes does not keep a connection either. */
+const IDLE_MS_MAX = 600_000
+const HANDSHAKE_MS_MAX = 10_000
+
+/** Resolves once it listens, with the function that closes it. */
+export async function serveMllp(
+  context: GatewayContext,
+  mllp: MllpConfig,
+): Promise<() => Promise<void>> {
+  const client = context.config.clients.find(({ id }) => id === mllp.client)
+  if (client === undefined) throw invalidConfig('mllp.client', 'must be an id in `clients`')
+  const grant = { profile: profileOf(client), scope: client.scopes }
+  const accept = (socket: Socket): void =>
+    context.spawn('an MLLP connection', () => converse(context, grant, socket))
+  const tls = mutualTlsFor(context.config, mllp)
+  // A sender may close its side and still wait for the acknowledgements.
+  const options = { allowHalfOpen: true, noDelay: true, keepAlive: true }
+  const server: Server = tls
+    ? createTlsServer({ ...options, ...tls }, accept)
+    : createServer(options, accept)
+  server.maxConnections = CONNECTIONS_MAX
+  const sockets = new Set<Socket>()
+  server.on('connection', (socket) => {
+    sockets.add(socket.once('close', () => sockets.delete(socket)))
+  })
+  server.on('tlsClientError', (error: unknown, socket: Socket) => {
+    context.logger.warn({ code: errorCode(error) }, 'an MLLP sender failed the TLS handshake')
+    socket.destroy()
+  })
+  const { host, port } = mllp
+  await once(server.listen({ host, port }), 'listening').catch((cause: unknown) => {
+    const details = { host, port, reason: errorCode(cause) }
+    const message = 'the gateway could not open its port'
+    throw new SteleError({ code: 'GATEWAY_LISTEN_FAILED', message, details, cause })
+  })
+  forgetOldMessages(context)
+  return async () => {
+    const closed = once(server.close(), 'close')
+    for (const socket of sockets) socket.destroy()
+    await closed
+  }
+}
+
+/** MLLP has no sign-in of its own, so beyond loopback the client certificate is the credential. */
+function mutualTlsFor(
+  config: GatewayConfig,
+  { host, clientCa }: MllpConfig,
+): TlsOptions | undefined {
+  if (clientCa === undefined && isLoopback(host)) return undefined
+  if (clientCa === undefined || config.tls === undefined) {
+    const message = 'MLLP needs both `tls` and `mllp.clientCa`, or loopback without `clientCa`'
+    throw new SteleError({ code: 'GATEWAY_TLS_REQUIRED', message, details: { host } })
+  }
+  const ca = readText(config.file(clientCa))
+  try {
+    void new X509Certificate(ca)
+  } catch {
+    throw invalidConfig('mllp.clientCa', 'must be a PEM certificate')
+  }
+  const checks = { requestCert: true, rejectUnauthorized: true, handshakeTimeout: HANDSHAKE_MS_MAX }
+  return { ...tlsFor(config, host), ca, ...checks }
+}
+
+/** Reads nothing while a message is being stored, which keeps the order and slows the sender. */
+async function converse(context: GatewayContext, grant: Grant, socket: Socket): Promise<void> {
+  const reader = new FrameReader(FRAME_BYTES_MAX)
+  const idle = setTimeout(() => socket.destroy(), IDLE_MS_MAX)
+  try {
+    for await (const chunk of socket as AsyncIterable<Buffer>) {
+      for (const frame of reader.read(chunk)) {
+        idle.refresh()
+        for await (const ack of receive(context, grant, frame)) {
+          await new Promise<void>((resolve, reject) => {
+            socket.write(frameOf(ack), (error) => (error ? reject(error) : resolve()))
+          })
+          idle.refresh()
+        }
+      }
+    }
+  } catch (error) {
+    // The gateway closed the connection itself: it was idle, or the gateway stops.
+    if (errorCode(error) !== 'ERR_STREAM_PREMATURE_CLOSE') throw error
+  } finally {
+    clearTimeout(idle)
+    socket.destroy()
+  }
+}

@@ -1,0 +1,298 @@
+// Bulk export, subscriptions and MLLP against a network. Member 1 stores, and member 2 reads by consent.
+import { randomBytes, randomUUID } from 'node:crypto'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { keysFromSeeds } from '../../client/account.ts'
+import { grantConsent, revokeConsent } from '../../client/actions/consent.ts'
+import { eraseRecords } from '../../client/actions/erase.ts'
+import { listAudit } from '../../client/actions/list-audit.ts'
+import { createClient } from '../../client/create-client.ts'
+import { loadGatewayConfig } from '../../gateway/config.ts'
+import { enrol } from '../../institution/enrolment.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+import { eventually } from '../helpers/dev.ts'
+import { exchange, framed } from '../helpers/mllp.ts'
+import { startReceiver } from '../helpers/receiver.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+const ASYNC = { prefer: 'respond-async' }
+const RESTRICTED = {
+  security: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }],
+}
+const [WEIGHT, HEIGHT] = ['29463-7', '8302-2']
+
+const { chain, transport, fhir, folderOf, gateway, institution, restartGateway } =
+  await startSampleNetwork(t)
+const [development] = loadGatewayConfig(gateway(2).config).clients
+const otherToken = randomUUID()
+const OTHER = { authorization: `Bearer ${otherToken}` }
+writeFileSync(join(folderOf(2), 'other-token'), otherToken)
+const other = {
+  ...development,
+  id: 'other',
+  scopes: 'system/Observation.rs system/Subscription.cruds',
+  endpoints: ['loopback'],
+  tokenFile: 'other-token',
+}
+await restartGateway(2, { clients: [development, other] })
+
+async function newPatient() {
+  const [keys, tagKey] = [keysFromSeeds(randomBytes(32), randomBytes(32)), randomBytes(32)]
+  const signKey = ed25519KeyId(keys.signer.publicKey)
+  const card = { signKey, sealKey: keys.sealKeys.publicKey, tagKey }
+  const { account } = await enrol(institution(1), 'patient', card)
+  const client = createClient({ chain, transport, account: { id: account, ...keys } })
+  const choices = { grantee: { member: 2 }, purposes: ['TREAT'], days: 2 }
+  return {
+    id: toHex(account),
+    client,
+    consent: async () => (await grantConsent(client, choices, createTagDictionary(tagKey))).consent,
+    trail: async () => (await listAudit(client)).entries.map(({ decision }) => decision.decision),
+  }
+}
+
+/** Stores an Observation at member 1. `mark` is its value. */
+async function observe(patient, mark, { code = WEIGHT, meta } = {}) {
+  const { status, json, text } = await fhir(1, 'POST', 'Observation', {
+    resourceType: 'Observation',
+    meta,
+    status: 'final',
+    code: { coding: [{ system: 'http://loinc.org', code }] },
+    subject: { reference: `Patient/${patient.id}` },
+    valueString: mark,
+  })
+  if (status !== 201) throw new Error(text)
+  return json.id
+}
+
+async function exported(member, path, headers = {}, body = undefined) {
+  const started = await fhir(member, body ? 'POST' : 'GET', path, body, { ...ASYNC, ...headers })
+  if (started.status !== 202) throw new Error(started.text)
+  const url = started.headers.get('content-location')
+  const ask = () => fhir(member, 'GET', url, undefined, headers)
+  const { json: manifest } = await eventually(ask, ({ status }) => status !== 202)
+  const download = async (list = 'output') => {
+    const files = manifest[list].map((file) => fhir(member, 'GET', file.url, undefined, headers))
+    const lines = (await Promise.all(files)).flatMap(({ text }) => text.split('\n').slice(0, -1))
+    return lines.map((line) => JSON.parse(line))
+  }
+  const marks = async () =>
+    (await download()).flatMap(({ valueString }) => valueString ?? []).sort()
+  return { url, manifest, download, marks }
+}
+
+function isOnDisk(member, text) {
+  const folder = join(folderOf(member), 'gateway')
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .some(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes(text))
+}
+
+t.test('an export holds what the caller may read when it downloads', LONG, async (t) => {
+  const [willing, unwilling] = [await newPatient(), await newPatient()]
+  const [erased] = await Promise.all([
+    observe(willing, 'mark erased', { code: HEIGHT }),
+    observe(willing, 'mark open'),
+    observe(willing, 'mark restricted', { meta: RESTRICTED }),
+    observe(unwilling, 'mark unwilling'),
+  ])
+  const consent = await willing.consent()
+  const job = await exported(2, '$export')
+  t.match(job.manifest, { requiresAccessToken: true, request: `${gateway(2).fhir}/$export` })
+  t.same(await job.marks(), ['mark erased', 'mark open'])
+  t.same(job.manifest.error, [])
+  t.notOk(isOnDisk(2, 'mark open'))
+
+  const parameter = [willing.id, unwilling.id, '0'.repeat(64)].map((id) => ({
+    name: 'patient',
+    valueReference: { reference: `Patient/${id}` },
+  }))
+  const named = { resourceType: 'Parameters', parameter }
+  const filter = `_type=Observation&_typeFilter=Observation%3Fcode%3D${HEIGHT}%252C1-8`
+  const filtered = await exported(2, `Patient/$export?${filter}`, {}, named)
+  t.same(await filtered.marks(), ['mark erased'])
+  t.same(filtered.manifest.error, [], 'a withheld patient gets no remark')
+  t.same(await unwilling.trail(), [], 'and no denial')
+
+  const own = await exported(1, 'Group/all/$export', {}, named)
+  t.same(await own.marks(), ['mark erased', 'mark open', 'mark restricted', 'mark unwilling'])
+
+  await observe(willing, 'mark later')
+  const lenient = { prefer: 'respond-async, handling=lenient' }
+  const later = await exported(2, `$export?_since=${job.manifest.transactionTime}&x=1`, lenient)
+  t.same(await later.marks(), ['mark later'])
+  t.match(await later.download('error'), [{ issue: [{ severity: 'warning', diagnostics: /"x"/ }] }])
+
+  const statusOf = async (method, path, headers) =>
+    (await fhir(2, method, path, undefined, headers)).status
+  for (const query of ['x=1', '_type=Nothing', '_since=soon', '_outputFormat=csv', '_typeFilter=x'])
+    t.equal(await statusOf('GET', `$export?${query}`, ASYNC), 400, query)
+  t.equal(await statusOf('GET', '$export'), 400, 'without Prefer')
+  t.equal(await statusOf('GET', '$export?_type=Condition', { ...ASYNC, ...OTHER }), 403)
+  const [{ url: file }] = job.manifest.output
+  t.equal(await statusOf('GET', job.url, OTHER), 404)
+  t.equal(await statusOf('GET', file, OTHER), 404)
+  t.equal(await statusOf('DELETE', job.url, OTHER), 404)
+  t.equal(await statusOf('GET', file, { authorization: '' }), 401)
+  t.equal(await statusOf('GET', file, { 'x-purpose-of-use': 'HRESCH' }), 403)
+
+  // Many named patients keep it running until the kill.
+  const crowd = Array.from({ length: 5000 }, (_, n) => ({ name: 'patient', valueString: `p${n}` }))
+  const cut = await fhir(2, 'POST', '$export', { ...named, parameter: crowd }, ASYNC)
+  const running = await fhir(2, 'GET', cut.headers.get('content-location'))
+  t.same([running.status, running.headers.get('retry-after')], [202, '1'])
+  await restartGateway(2)
+  const failed = await fhir(2, 'GET', cut.headers.get('content-location'))
+  t.match(failed, { status: 500, text: /EXPORT_INTERRUPTED/ })
+
+  await eraseRecords(willing.client, [fromHex(erased)])
+  t.same(await job.marks(), ['mark open'], 'after a restart and an erasure')
+  await revokeConsent(willing.client, consent)
+  t.match(await fhir(2, 'GET', file), { status: 200, text: /^$/ }, 'after the revocation')
+  t.equal(await statusOf('DELETE', job.url), 202)
+  t.same([await statusOf('GET', job.url), await statusOf('GET', file)], [404, 404])
+})
+
+t.test('a subscriber hears of each permitted match, in order, and of no other', LONG, async (t) => {
+  const receiver = await startReceiver(t)
+  const [willing, unwilling] = [await newPatient(), await newPatient()]
+  await observe(willing, 'before')
+  const consent = await willing.consent()
+  const subscribe = (criteria, path, channel = {}, headers = {}) => {
+    const hook = { type: 'rest-hook', endpoint: receiver.url + path, ...channel }
+    const terms = { status: 'requested', reason: 'Monitoring', criteria, channel: hook }
+    return fhir(2, 'POST', 'Subscription', { resourceType: 'Subscription', ...terms }, headers)
+  }
+  const payload = { payload: 'application/fhir+json', header: ['Authorization: Bearer hook'] }
+  const all = await subscribe(`Observation?code=${WEIGHT}`, '/all', payload)
+  const ping = await subscribe(`Observation?patient=${willing.id}&code=${WEIGHT}`, '/ping')
+  const blind = await subscribe(`Observation?patient=${unwilling.id}`, '/blind')
+  const nobody = await subscribe(`Observation?patient=${'0'.repeat(64)}`, '/blind')
+  for (const each of [all, ping, blind, nobody])
+    t.match(each, { status: 201, json: { status: 'active' } })
+  const pathOf = ({ json }) => `Subscription/${json.id}`
+  const marks = () => [
+    ...new Set(receiver.accepted('/all').map(({ body }) => JSON.parse(body).valueString)),
+  ]
+  const heard = (mark) => receiver.until(() => marks().includes(mark))
+
+  t.equal((await subscribe('Observation?colour=red', '/x')).status, 400)
+  t.equal((await subscribe('Condition', '/x', {}, OTHER)).status, 403)
+  const outside = await subscribe('Observation', '', { endpoint: 'https://ehr.example/' })
+  t.match(outside, { status: 422, text: /SUBSCRIPTION_ENDPOINT_REFUSED/ })
+  t.equal((await fhir(2, 'GET', pathOf(all), undefined, OTHER)).status, 404)
+  t.equal((await fhir(2, 'GET', 'Subscription', undefined, OTHER)).json.total, 0)
+  t.equal((await fhir(2, 'GET', `Subscription?url=${receiver.url}/blind`)).json.total, 2)
+
+  await observe(unwilling, 'unwilling')
+  await observe(willing, 'restricted', { meta: RESTRICTED })
+  await observe(willing, 'no match', { code: HEIGHT })
+  const id = await observe(willing, 'first')
+  await heard('first')
+  await receiver.until(() => receiver.accepted('/ping').length > 0)
+  t.equal((await fhir(2, 'DELETE', pathOf(ping))).status, 204)
+  const headers = { authorization: 'Bearer hook', 'content-type': 'application/fhir+json' }
+  t.match(receiver.accepted('/all'), [{ method: 'PUT', url: `/all/Observation/${id}`, headers }])
+
+  receiver.status = 503
+  await observe(willing, 'receiver down')
+  const read = async () => (await fhir(2, 'GET', pathOf(all))).json
+  t.match(await eventually(read, ({ error }) => error), { status: 'active', error: /503/ })
+  t.notOk(isOnDisk(2, 'receiver down'))
+  gateway(2).child.process.kill('SIGKILL')
+  await observe(willing, 'gateway down')
+  receiver.status = 200
+  await restartGateway(2)
+  await heard('gateway down')
+
+  await restartGateway(2, { clients: [{ ...development, endpoints: [] }] })
+  const stopped = await eventually(read, ({ status }) => status === 'error')
+  t.match(stopped.error, /not among this client's endpoints/)
+  await observe(willing, 'in error')
+  await restartGateway(2, { clients: [development] })
+  const set = async (status, each = all) =>
+    (await fhir(2, 'PUT', pathOf(each), { ...each.json, status })).json
+  t.hasStrict(await set('requested'), { status: 'active' })
+  for (const each of [blind, nobody]) await set('requested', each)
+  await heard('in error')
+
+  await set('off')
+  await observe(willing, 'off')
+  await set('requested')
+  receiver.status = 503
+  await observe(willing, 'revoked')
+  await receiver.until(() => receiver.requests.some(({ body }) => body.includes('revoked')))
+  await revokeConsent(willing.client, consent)
+  const third = await newPatient()
+  const last = await third.consent()
+  await observe(third, 'last')
+  await receiver.until(() => receiver.requests.some(({ body }) => body.includes('"last"')))
+  receiver.status = 200
+  await heard('last')
+
+  t.same(marks(), ['first', 'receiver down', 'gateway down', 'in error', 'last'])
+  const others = receiver.requests.filter(({ url }) => !url.startsWith('/all'))
+  t.same(
+    others.map(({ method, url, body }) => [method, url, body]),
+    [['POST', '/ping', '']],
+  )
+  t.same(await unwilling.trail(), [])
+  for (const each of [all, blind, nobody]) await fhir(2, 'DELETE', pathOf(each))
+  t.equal((await fhir(2, 'GET', pathOf(all))).status, 404)
+  await revokeConsent(third.client, last)
+})
+
+const MESSAGES = corpusPath('hl7v2/messages')
+const WITH_CORPUS = { ...LONG, skip: MESSAGES === undefined && CORPUS_ABSENT }
+/** It gives the social security number of the first message's patient to a man born in 1961. */
+const REFUSED = ['ADT01-28.hl7']
+/** It asks for no acknowledgement, and is about two patients. */
+const SILENT = 'ADT-A40-02.hl7'
+
+t.test('the corpus arrives over MLLP, and a resend stores nothing', WITH_CORPUS, async (t) => {
+  const [port] = await freePorts(1)
+  await restartGateway(1, { mllp: { port, client: 'development' } })
+  const names = readdirSync(MESSAGES).sort()
+  const bytesOf = (name) => readFileSync(join(MESSAGES, name))
+  const stream = Buffer.concat(names.map((name) => framed(bytesOf(name))))
+  const answered = names.filter((name) => name !== SILENT)
+  const send = async () => {
+    const acks = await exchange(port, stream)
+    t.same(
+      acks.map(({ controlId }) => controlId),
+      answered.map((name) => String(bytesOf(name)).split('|')[9]),
+    )
+    t.same(
+      answered.filter((_, at) => !['AA', 'CA'].includes(acks[at].code)),
+      REFUSED,
+    )
+    for (const { text } of acks.filter(({ code }) => code === 'AE')) {
+      t.match(text, /PATIENT_MISMATCH/)
+      t.notMatch(text, /EVERYMAN|1961|123456789/i)
+    }
+  }
+  await send()
+  const stored = await exported(1, '$export?_type=DocumentReference')
+  const originals = (await stored.download()).flatMap(({ content }) =>
+    content.map(({ attachment }) => String(Buffer.from(attachment.data ?? '', 'base64')).trim()),
+  )
+  t.same(
+    answered.filter((name) => !originals.includes(String(bytesOf(name)).trim())),
+    REFUSED,
+  )
+  const { json: found } = await fhir(1, 'GET', 'Patient?identifier=D26376273')
+  t.match(found.entry, [{ resource: { birthDate: '2007-07-06' } }])
+  const { json: given } = await fhir(1, 'GET', `Immunization?patient=${found.entry[0].resource.id}`)
+  t.match(given.entry, [{ resource: { vaccineCode: { coding: [{ code: '140' }] } } }])
+
+  await send()
+  const since = await exported(1, `$export?_since=${stored.manifest.transactionTime}`)
+  t.same(since.manifest.output, [])
+})

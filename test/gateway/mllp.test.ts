@@ -1,0 +1,134 @@
+// MLLP framing, acknowledgement modes, and what the listener decides without a ledger.
+import { execFileSync, spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { connect } from 'node:tls'
+import fc from 'fast-check'
+import t from 'tap'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { GatewayContext } from '../../gateway/context.ts'
+import { acknowledgementsOf } from '../../gateway/mllp/acknowledge.ts'
+import { frameOf, FrameReader } from '../../gateway/mllp/frames.ts'
+import { serveMllp } from '../../gateway/mllp/listener.ts'
+import { createLogger } from '../../host/logger.ts'
+import { readHeader } from '../../interop/hl7v2/ack.ts'
+import { testDirectory } from '../helpers/directory.ts'
+import { exchange, framed } from '../helpers/mllp.ts'
+
+// The first message loads the converter and the importer.
+const SLOW = { timeout: 300_000 }
+t.setTimeout(0)
+const dataDir = testDirectory(t)
+
+const header = (id, modes = '|') => `MSH|^~\\&|A|B|C|D|20260101||ADT^A01|${id}|P|2.5.1|||${modes}\r`
+
+t.test('frames come out the same however packets cut them', async (t) => {
+  const message = fc.uint8Array({ maxLength: 40 }).map((all) => all.filter((byte) => byte !== 0x1c))
+  const padding = fc.constantFrom('', '\n', ' \r\n\0')
+  const property = fc.property(
+    fc.array(fc.tuple(message, padding)),
+    fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 1 }),
+    fc.integer({ min: 1, max: 12 }),
+    (sent, sizes, bytesMax) => {
+      const stream = Buffer.concat(sent.flatMap(([each, gap]) => [frameOf(each), Buffer.from(gap)]))
+      const [reader, frames] = [new FrameReader(bytesMax), []]
+      for (let [at, n] = [0, 0]; at < stream.length; n++)
+        frames.push(...reader.read(stream.subarray(at, (at += sizes[n % sizes.length]))))
+      const expected = sent.map(([each]) => [[...each.slice(0, bytesMax)], each.length > bytesMax])
+      const got = frames.map(({ bytes, isTooLarge }) => [[...bytes], isTooLarge])
+      return JSON.stringify(got) === JSON.stringify(expected)
+    },
+  )
+  t.doesNotThrow(() => fc.assert(property, { seed: 26, numRuns: 300 }))
+})
+
+t.test('MSH-15 and MSH-16 choose the acknowledgements', async (t) => {
+  const failure = { code: 'HL7_MALFORMED', message: 'no' }
+  const outcomes = [undefined, { ...failure, isPassing: false }, { ...failure, isPassing: true }]
+  const table = {
+    '|': ['AA', 'AE', 'AR'],
+    'AL|NE': ['CA', 'CR', 'CE'],
+    'AL|AL': ['CA AA', 'CR', 'CE'],
+    'AL|ER': ['CA', 'CR', 'CE'],
+    'NE|AL': ['AA', 'AE', 'AR'],
+    'ER|SU': ['AA', 'CR', 'CE'],
+    'SU|ER': ['CA', 'AE', 'AR'],
+    'NE|NE': ['', '', ''],
+  }
+  for (const [modes, expected] of Object.entries(table)) {
+    const codesOf = (outcome) =>
+      acknowledgementsOf(readHeader(Buffer.from(header('1', modes))), outcome)
+        .map((ack) => /MSA\|(\w+)/.exec(String(ack))[1])
+        .join(' ')
+    t.same(outcomes.map(codesOf), expected, modes)
+  }
+})
+
+async function listen(t, mllp = {}, config = {}) {
+  const [port] = await freePorts(1)
+  const clients = [{ id: 'engine', name: 'Engine', scopes: 'system/*.c' }]
+  const logger = createLogger('error')
+  const settings = { clients, dataDir, file: (path) => path, ...config }
+  const context = new GatewayContext(settings, { logger, masterKey: new Uint8Array(32) })
+  const close = await serveMllp(context, { host: '127.0.0.1', port, client: 'engine', ...mllp })
+  t.teardown(() => close().then(() => context.stop()))
+  return port
+}
+
+t.test('bad messages are answered in order, and the connection goes on', SLOW, async (t) => {
+  const port = await listen(t)
+  const acks = await exchange(
+    port,
+    Buffer.concat(
+      [
+        'not HL7',
+        header('large') + 'x'.repeat(32 * 2 ** 20),
+        `${header('cut')}PID|||1${header('next')}PID|||2`,
+        header('ack').replace('ADT^A01', 'ACK'),
+        `BHS|^~\\&\r${header('one')}${header('two')}BTS|2`,
+      ].map(framed),
+    ),
+  )
+  t.same(
+    acks.map(({ code, controlId, text }) => `${code} ${controlId} ${/HL7_\w+/.exec(text)}`),
+    [
+      'AE  HL7_MALFORMED',
+      'AE large HL7_TOO_LARGE',
+      'AE cut HL7_MALFORMED',
+      'AE one HL7_NO_PATIENT',
+      'AE two HL7_NO_PATIENT',
+    ],
+  )
+  const request = Buffer.concat([Buffer.from('POST / HTTP/1.1\r\n\r\n'), framed(header('1'))])
+  t.same(await exchange(port, request), [], 'a frame inside an HTTP request is not read')
+})
+
+t.test('a listener that would be open to strangers does not start', async (t) => {
+  await t.rejects(listen(t, { client: 'other' }), { code: 'CONFIG_INVALID' })
+  await t.rejects(listen(t, { host: '0.0.0.0' }), { code: 'GATEWAY_TLS_REQUIRED' })
+  const tls = { certificate: 'a.pem', key: 'b.pem' }
+  await t.rejects(listen(t, { host: '0.0.0.0' }, { tls }), { code: 'GATEWAY_TLS_REQUIRED' })
+})
+
+const TLS = { ...SLOW, skip: spawnSync('openssl', ['version']).status !== 0 && 'needs openssl' }
+t.test("with TLS, only a sender with the authority's certificate is heard", TLS, async (t) => {
+  const folder = testDirectory(t)
+  const [own, stranger] = ['own', 'stranger'].map((name) => {
+    const [certificate, key] = [join(folder, `${name}.pem`), join(folder, `${name}.key`)]
+    const make = 'req -x509 -newkey ed25519 -nodes -addext subjectAltName=IP:127.0.0.1'.split(' ')
+    const files = ['-subj', `/CN=${name}`, '-out', certificate, '-keyout', key]
+    execFileSync('openssl', [...make, ...files], { stdio: 'pipe' })
+    return { certificate, key }
+  })
+  const port = await listen(t, { clientCa: own.certificate }, { tls: own })
+  const heard = (pair) => {
+    const shown = pair && { cert: readFileSync(pair.certificate), key: readFileSync(pair.key) }
+    const socket = connect({ host: '127.0.0.1', port, ca: readFileSync(own.certificate), ...shown })
+    // A refusal is an alert, a reset or a plain close.
+    return exchange(port, framed(header('1')), socket).then(
+      (acks) => acks.length,
+      () => 0,
+    )
+  }
+  t.same([await heard(own), await heard(stranger), await heard(undefined)], [1, 0, 0])
+})
