@@ -62,6 +62,11 @@ export const gatewayConfigSchema = Type.Object(
     mllp: Type.Optional(mllpSchema),
     clients: clientsSchema,
     openId: Type.Optional(openIdSchema),
+    labelLists: Type.Array(Type.String({ minLength: 1 }), {
+      maxItems: 16,
+      default: [],
+      description: "The institution's own sensitive codes and words, as for `--label-list`.",
+    }),
     log: Type.Object(
       {
         level: Type.Enum(['debug', 'info', 'warn', 'error'], {

@@ -51,6 +51,8 @@ export async function startGateway(
     const parts = { institution, rpc: custodian.rpc, masterKey, logger }
     const context = new GatewayContext(config, parts)
     undo.push(() => context.stop())
+    // A broken list must stop the start. Without lists, the labeller loads on first use.
+    if (config.labelLists.length > 0) (await import('./labeller.ts')).labellerOf(context)
 
     const services = [
       [config.portal, servePortal],

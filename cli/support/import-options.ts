@@ -2,12 +2,10 @@
 import { Option, type Command } from 'commander'
 import { readWhole } from '../../host/files.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
+import { labelListOf } from '../../institution/label-list.ts'
 import type { ImportPlan } from '../../interop/fhir/plan.ts'
-import { encodingOf } from '../../interop/fhir/text.ts'
 import { createLabeller, type Labeller } from '../../interop/labels/labeller.ts'
-import { parseLabelLists, type LabelLists } from '../../interop/labels/lists.ts'
 import { CONFIDENTIALITIES, type Confidentiality } from '../../primitives/calls/labels.ts'
-import { SteleError } from '../../primitives/error.ts'
 import { say } from './output.ts'
 
 export interface ImportOptions {
@@ -49,7 +47,9 @@ export function labelListOption(): Option {
 /** The labeller that these options describe. Throws `LABEL_LIST_INVALID`. */
 export async function labellerOf(options: ImportOptions): Promise<Labeller> {
   const { confidentiality: minimum, unreadable, labelList = [] } = options
-  const lists = await Promise.all(labelList.map(readLabelList))
+  const lists = await Promise.all(
+    labelList.map(async (file) => labelListOf(file, await readWhole(file))),
+  )
   return createLabeller({ minimum, unreadable, lists })
 }
 
@@ -68,23 +68,4 @@ export async function withPlan<T>(
     next = count + PROGRESS_STEP
   }
   return withImportPlan(paths, { labeller, isPreview, onProgress }, use)
-}
-
-async function readLabelList(file: string): Promise<LabelLists> {
-  const bytes = await readWhole(file)
-  const text = new TextDecoder(encodingOf(bytes)).decode(bytes)
-  try {
-    if (!text.includes('\uFFFD')) return parseLabelLists(text)
-  } catch (error) {
-    if (!(error instanceof SteleError)) throw error
-    const { code, message, details } = error
-    throw new SteleError({ code, message, details: { file, ...details } })
-  }
-  // A word with a wrongly decoded letter would never match.
-  const details = { file, rule: 'must be UTF-8 or UTF-16 text' }
-  throw new SteleError({
-    code: 'LABEL_LIST_INVALID',
-    message: 'the label list is invalid',
-    details,
-  })
 }

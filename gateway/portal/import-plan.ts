@@ -8,7 +8,8 @@ import { identityOf } from '../../institution/import-routing.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
 import { planImport, type ImportPlan, type PlannedPatient } from '../../interop/fhir/plan.ts'
-import { createLabeller } from '../../interop/labels/labeller.ts'
+import type { GatewayContext } from '../context.ts'
+import { labellerOf } from '../labeller.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { Refusal } from '../refusal.ts'
@@ -27,6 +28,7 @@ export function asRefusal({ code, message, details }: SteleError): Refusal {
 
 /** What does not fit in memory goes to a temporary file, under a key that is not stored. */
 export async function withUploadPlan<T>(
+  context: GatewayContext,
   { name, bytes }: Upload,
   use: (plan: ImportPlan) => Promise<T>,
 ): Promise<T> {
@@ -39,7 +41,7 @@ export async function withUploadPlan<T>(
   }
   const spool = new ScratchStore()
   try {
-    const options = { labeller: createLabeller(), spool }
+    const options = { labeller: labellerOf(context), spool }
     const plan = await planImport([{ name, inFolder: false, open }], options).catch(
       (error: unknown) => {
         const isOfFile = error instanceof SteleError && error.code !== 'OUTPUT_UNWRITABLE'

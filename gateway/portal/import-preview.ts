@@ -6,6 +6,7 @@ import { IMPORTER } from '../../institution/record-lookup.ts'
 import { isUnclaimed } from '../../institution/unclaimed.ts'
 import type { ImportPlan, ResourceSummary } from '../../interop/fhir/plan.ts'
 import { ImportTally, isClosed, reasonText, UNJUDGED } from '../../interop/fhir/tally.ts'
+import type { GatewayContext } from '../context.ts'
 import { matchPatients, withUploadPlan, type Matched } from './import-plan.ts'
 import { findOwnPatients } from './own-patients.ts'
 
@@ -15,8 +16,9 @@ const MOST_URGENT_FIRST = ['mismatch', 'several', 'unidentified', 'none', 'found
 
 type Cause = ImportPreview['causes'][number]
 
-export function previewFile(institution: Institution, file: Upload): Promise<ImportPreview> {
-  return withUploadPlan(file, async (plan) => {
+export function previewFile(context: GatewayContext, file: Upload): Promise<ImportPreview> {
+  const { institution } = context
+  return withUploadPlan(context, file, async (plan) => {
     const matched = await matchPatients(institution, plan)
     const countOf = (match: Matched['match']): number =>
       matched.filter((each) => each.match === match).length

@@ -26,7 +26,7 @@ export function importFile(
   choices: ImportChoices,
   report: Report,
 ): Promise<ImportResult> {
-  return withUploadPlan(file, (plan) =>
+  return withUploadPlan(context, file, (plan) =>
     store(context, plan, choices, report).catch((error: unknown) => {
       const isOfInput = error instanceof SteleError && OF_THE_INPUT.test(error.code)
       throw isOfInput && !error.retryable ? asRefusal(error) : error

@@ -64,7 +64,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     app.post('/api/previewImport', async (request) => {
       const { file } = await receive(request, 'previewImport')
       return import('./import-preview.ts')
-        .then(({ previewFile }) => previewFile(context.institution, file))
+        .then(({ previewFile }) => previewFile(context, file))
         .finally(() => uploads--)
     })
 

@@ -438,6 +438,19 @@ await t.test('bulk import, converted messages and conflicts', LONG, async (t) =>
   t.match(diagnosis(await ingest()), /^stored 0 /)
 })
 
+await t.test("the institution's own label list closes what it names", LONG, async (t) => {
+  const list = { words: [{ words: ['Rowan ward'], topic: 'mental-health', level: 'V' }] }
+  writeFileSync(join(net.folderOf(1), 'labels.json'), JSON.stringify(list))
+  await net.restartGateway(1, { labelLists: ['labels.json'] })
+  const { account, me } = await newPatient()
+  const levels = []
+  for (const valueString of ['Seen on Rowan ward', 'Seen on Birch ward']) {
+    const { id } = await create(observation(me, { valueString }))
+    levels.push(decodeFlags(flagsOf(await newest(account, id))).confidentiality)
+  }
+  t.strictSame(levels, ['V', 'N'])
+})
+
 await t.test('a killed gateway loses nothing, and scopes apply to each entry', LONG, async (t) => {
   const [one, two] = [await newPatient(), await newPatient()]
   const acknowledged = await create(observation(one.me))

@@ -5,6 +5,7 @@ import t from 'tap'
 import { Scopes } from '../../gateway/auth/scopes.ts'
 import { parseFhirJson } from '../../gateway/fhir/json.ts'
 import { findHomes } from '../../gateway/fhir/write/homes.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
 import { groupLines, readLines } from '../../gateway/fhir/write/import-lines.ts'
 import { withLocks } from '../../gateway/fhir/write/locks.ts'
 import { rewrite } from '../../gateway/fhir/write/rewrite.ts'
@@ -100,8 +101,11 @@ t.test('NDJSON is grouped by patient, however it is cut into chunks', async (t) 
     }
     const refused = []
     const scratch = { append: () => 0 }
-    const lines = await readLines(chunks(), scratch, { ...limits, ...changes }, (n) =>
-      refused.push(n),
+    const lines = await readLines(
+      chunks(),
+      scratch,
+      { ...limits, ...changes, labeller: createLabeller() },
+      (n) => refused.push(n),
     )
     const { directory, patients, rest } = groupLines(lines)
     return JSON.stringify([

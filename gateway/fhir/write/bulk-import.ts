@@ -13,6 +13,7 @@ import { badRequest, tooLarge, type Refusal } from '../../refusal.ts'
 import { authenticate, outcomeOf, outcomeOfRefusal, sendFhir, type OutcomeIssue } from '../http.ts'
 import { parseBody } from './body.ts'
 import { ENTRIES_MAX } from './bundle.ts'
+import { labellerOf } from '../../labeller.ts'
 import { groupLines, readLines, type Line } from './import-lines.ts'
 import { asRefusal } from './refusals.ts'
 import { warningOf } from './responses.ts'
@@ -35,7 +36,8 @@ export async function bulkImport(
   try {
     // A refusal must leave the connection open for its response.
     const body = (request.raw as Readable).iterator({ destroyOnReturn: false })
-    const lines = await readLines(body, scratch, LIMITS, run.refuse).catch((error: unknown) => {
+    const options = { ...LIMITS, labeller: labellerOf(context) }
+    const lines = await readLines(body, scratch, options, run.refuse).catch((error: unknown) => {
       reply.header('connection', 'close')
       throw asRefusal(error) ?? error
     })

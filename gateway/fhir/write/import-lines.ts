@@ -11,7 +11,7 @@ import { groupBy } from '../../../primitives/group-by.ts'
 import { Refusal, tooLarge } from '../../refusal.ts'
 import { parseFhirJson } from '../json.ts'
 import { subjectsOf } from './homes.ts'
-import { labeller } from './labels.ts'
+import type { Labeller } from '../../../interop/labels/labeller.ts'
 
 export interface ImportLimits {
   /** After unpacking. */
@@ -37,7 +37,7 @@ export interface Line {
 export async function readLines(
   body: AsyncIterable<Uint8Array>,
   scratch: Pick<ScratchStore, 'append'>,
-  limits: ImportLimits,
+  { labeller, ...limits }: ImportLimits & { readonly labeller: Labeller },
   onRefused: (line: number, refusal: Refusal) => void,
 ): Promise<Line[]> {
   const lines: Line[] = []
@@ -50,7 +50,7 @@ export async function readLines(
       lines.push({
         number,
         length: bytes.length,
-        ...describe(json),
+        ...describe(json, labeller),
         position: scratch.append(bytes),
       })
     } catch (error) {
@@ -86,7 +86,10 @@ async function* split(
   if (length > 0) yield Buffer.concat(parts)
 }
 
-function describe(json: JsonObject): Omit<Line, 'number' | 'position' | 'length'> {
+function describe(
+  json: JsonObject,
+  labeller: Labeller,
+): Omit<Line, 'number' | 'position' | 'length'> {
   const [type = '', id] = [asText(json['resourceType']), asText(json['id'])]
   const name = id && `${type}/${id}`
   const references = linksOf(json).flatMap(({ target }) => asText(target['reference']) ?? [])

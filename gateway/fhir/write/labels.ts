@@ -5,14 +5,12 @@ import { ImportPlan, type PlannedResource } from '../../../interop/fhir/plan.ts'
 import { Planner } from '../../../interop/fhir/planner.ts'
 import { memorySpool } from '../../../interop/fhir/resource-store.ts'
 import { WarningList } from '../../../interop/fhir/warnings.ts'
-import { createLabeller } from '../../../interop/labels/labeller.ts'
+import type { Labeller } from '../../../interop/labels/labeller.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { isLedgerId } from '../ids.ts'
 import { asRefusal } from './refusals.ts'
 import type { Rewritten } from './rewrite.ts'
 import { type Write } from './write.ts'
-
-export const labeller = createLabeller()
 
 export interface Draft extends Rewritten {
   readonly write: Write
@@ -30,6 +28,7 @@ export interface Draft extends Rewritten {
 export function labelDrafts(
   drafts: readonly Draft[],
   security: readonly unknown[],
+  labeller: Labeller,
 ): PlannedResource[] | undefined {
   const planner = new Planner({ labeller, spool: memorySpool(), warn: () => {} })
   const entries = drafts.map((draft, entry) => ({ draft, entry }))

@@ -11,6 +11,7 @@ import { badRequest, forbidden, Refusal } from '../../refusal.ts'
 import { OpenChart } from './chart.ts'
 import type { Change } from './commit.ts'
 import type { Homed } from './homes.ts'
+import { labellerOf } from '../../labeller.ts'
 import { labelDrafts, type Draft } from './labels.ts'
 import type { Lookups } from './lookups.ts'
 import type { PatientTarget } from './patients.ts'
@@ -94,7 +95,7 @@ export class Preparation {
   async check(accounts?: ReadonlySet<string>): Promise<boolean> {
     const targets = this.#allTargets().filter((target) => this.drafts.has(target))
     const drafts = targets.map((target) => this.drafts.get(target)!)
-    const planned = labelDrafts(drafts, this.#parts.security)
+    const planned = labelDrafts(drafts, this.#parts.security, labellerOf(this.#parts.context))
     if (planned === undefined) return false
     const all = targets.map((target, at) => ({ target, resource: planned[at]! }))
     const writeOf = ({ entry }: FhirResource): Write => targets[entry]!.homed.write

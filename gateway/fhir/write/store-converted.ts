@@ -14,7 +14,7 @@ import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../context.ts'
 import { badRequest } from '../../refusal.ts'
 import { authenticate, outcomeOf, sendFhir } from '../http.ts'
-import { labeller } from './labels.ts'
+import { labellerOf } from '../../labeller.ts'
 import { chartLock } from './locks.ts'
 import { asRefusal, noPatient } from './refusals.ts'
 import { warningOf } from './responses.ts'
@@ -45,16 +45,17 @@ export function storeConverted(
 }
 
 async function store(
-  { institution, locks }: GatewayContext,
+  context: GatewayContext,
   caller: Caller,
   bytes: Uint8Array,
 ): Promise<StoredConversion> {
+  const { institution, locks } = context
   const open = async function* (): AsyncGenerator<Uint8Array> {
     yield bytes
   }
   const warnings: string[] = []
   const plan = await planImport([{ name: 'the message', inFolder: false, open }], {
-    labeller,
+    labeller: labellerOf(context),
     spool: memorySpool(),
     onWarning: ({ message }) => warnings.push(message),
   })

@@ -10,7 +10,7 @@ import { baseUrlOf } from '../http.ts'
 import { Aliases, type Alias } from '../ids.ts'
 import { commit } from './commit.ts'
 import { findHomes } from './homes.ts'
-import { labeller } from './labels.ts'
+import { labellerOf } from '../../labeller.ts'
 import { chartLock, withLocks } from './locks.ts'
 import { Lookups } from './lookups.ts'
 import { enrol, findPatient, identityOf, type PatientTarget } from './patients.ts'
@@ -93,6 +93,7 @@ class Run {
     )
     if (!isClean()) return undefined
 
+    const labeller = labellerOf(context)
     const isBundleOpen = labeller.judgeLabels({ meta: { security } }).confidentiality === 'U'
     const directory = toHex(context.institution.client.signer().id)
     const homed = await findHomes(writes, {
