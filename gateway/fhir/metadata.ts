@@ -16,11 +16,15 @@ import { SUBSCRIPTION_CAPABILITY } from './subscriptions/routes.ts'
 
 const HL7 = 'http://hl7.org/fhir/OperationDefinition'
 const BULK = 'http://hl7.org/fhir/uv/bulkdata/OperationDefinition'
+const OWN = 'urn:stele:operation'
 
 /** Without `type`, an operation is on the whole server. */
 const OPERATIONS: readonly { type?: string; name: string; definition: string }[] = [
   { type: 'Patient', name: 'everything', definition: `${HL7}/Patient-everything` },
   { type: 'Patient', name: 'match', definition: `${HL7}/Patient-match` },
+  { type: 'Patient', name: 'conflicts', definition: `${OWN}:conflicts` },
+  { name: 'import', definition: `${OWN}:import` },
+  { name: 'ingest', definition: `${OWN}:ingest` },
   { name: 'export', definition: `${BULK}/export` },
   { type: 'Patient', name: 'export', definition: `${BULK}/patient-export` },
   { type: 'Group', name: 'export', definition: `${BULK}/group-export` },
@@ -64,7 +68,7 @@ function searchRuleOf(type: string, hasCode: boolean): string {
   if (DIRECTORY_TYPES.includes(type))
     return "A search without patient or _id is in this institution's directory."
   if (type === 'AuditEvent')
-    return 'A search must name the patient, and needs the role privacy-officer.'
+    return 'A search must name the patient, and needs read-back or the role privacy-officer.'
   return `A search must have patient, subject${hasCode ? ', code' : ''} or _id.`
 }
 
@@ -78,7 +82,7 @@ const operationsOn = (type?: string): object => {
 
 async function resourceOf(type: string): Promise<object> {
   const { filters, references } = await parametersOf(type)
-  const isWritable = !LEDGER_TYPES.includes(type)
+  const isWritable = !LEDGER_TYPES.includes(type) && type !== 'Bundle'
   const reads = INTERACTIONS.flatMap(({ code, except }) =>
     except?.includes(type) ? [] : (code ?? []),
   )

@@ -1,20 +1,31 @@
 // Reading through the FHIR gateway on a real network: read-back, consent, and withheld data.
 import { randomBytes, randomUUID } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { labellerOf } from '../../cli/support/import-options.ts'
 import { grantConsent, revokeConsent } from '../../client/actions/consent.ts'
+import { erasePatient } from '../../client/actions/erase.ts'
 import { listAudit } from '../../client/actions/list-audit.ts'
+import { readChart } from '../../client/actions/read-chart.ts'
 import { createClient } from '../../client/create-client.ts'
 import { createWallet } from '../../client/wallet.ts'
+import { loadGatewayConfig } from '../../gateway/config.ts'
+import { GatewayContext } from '../../gateway/context.ts'
+import { Aliases } from '../../gateway/fhir/ids.ts'
+import { gatewayKeyOf } from '../../gateway/gateway.ts'
+import { createLogger } from '../../host/logger.ts'
+import { readText } from '../../host/yaml.ts'
 import { enrol } from '../../institution/enrolment.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
 import { importFile } from '../../institution/file-import.ts'
+import { generatePatientBundle } from '../../interop/fhir/generator.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
+import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -370,7 +381,8 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     const events = await get(1, `AuditEvent?${mine}&_count=3`, tokens.officer)
     t.match(resources(events, 'match')[0], { agent: [{ name: 'ward' }] })
     t.same([...errorsOf(consents), ...errorsOf(events)], [])
-    t.match((await get(1, `AuditEvent?${mine}`)).json, {
+    t.ok((await get(1, `AuditEvent?${mine}`)).json.total >= events.json.total, 'with read-back')
+    t.match((await get(1, `AuditEvent?${mine}`, tokens.ward)).json, {
       total: 0,
       entry: [{ search: { mode: 'outcome' } }],
     })
@@ -387,4 +399,78 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     t.equal((await get(2, nextOf(chart))).status, 404)
     await patientChecks(t)
   })
+
+  const synthea = corpusPath('fhir/synthea')
+  for (const [name, skip, file] of [
+    ['a generated', false, () => fileOf(generatePatientBundle(26, 0))],
+    ['a Synthea', !synthea && CORPUS_ABSENT, () => join(synthea, readdirSync(synthea).sort()[0])],
+  ]) {
+    await t.test(`$everything returns ${name} bundle whole`, { ...SLOW, skip }, async (t) => {
+      const patient = await newPatient()
+      await patient.put(file())
+      await patient.grant(2, { confidentialityMax: 'V' })
+      const all = await get(2, `Patient/${patient.id}/$everything`)
+      const stored = await readChart(patient.client, {
+        subject: patient.subject,
+        purpose: 'PATRQT',
+        details: { who: 'Ida', device: 'test', reason: '' },
+      })
+      const names = new Set(resources(all).map((each) => `${each.resourceType}/${each.id}`))
+      const expected = stored.resources.map(
+        ({ descriptor: { resourceType: type }, record }) =>
+          `${type}/${type === 'Patient' ? patient.id : toHex(record)}`,
+      )
+      t.ok(expected.length > 20)
+      t.same(
+        expected.filter((each) => !names.has(each)),
+        [],
+      )
+      const references = [...all.text.matchAll(/"reference":"([^#"][^"]*)"/g)].map(
+        ([, each]) => each,
+      )
+      t.same(
+        references.filter((each) => !names.has(each)),
+        [],
+        'every reference resolves in the bundle',
+      )
+      t.same(resources(await get(1, `Patient/${patient.id}/$everything`)), resources(all))
+    })
+  }
+
+  await t.test(
+    'aliases are served at their gateway, until the patient is erased',
+    SLOW,
+    async (t) => {
+      const config = loadGatewayConfig(net.gateway(1).config)
+      const masterKey = await gatewayKeyOf(
+        config,
+        readText(join(net.folderOf(1), 'passphrase')).trim(),
+      )
+      const logger = createLogger('error')
+      const aliases = new GatewayContext(config, {
+        institution: net.institution(),
+        rpc: '',
+        masterKey,
+        logger,
+      }).service(Aliases)
+      await aliases.set('Patient', RUN, ida.id)
+      await aliases.set('Observation', RUN, b.id)
+      t.match((await get(1, `Observation/${c.id}`)).json, {
+        subject: { reference: `Patient/${RUN}` },
+        hasMember: [{ reference: `Observation/${RUN}` }],
+      })
+      for (const id of [RUN, b.id]) t.equal((await get(1, `Observation/${id}`)).json.id, RUN)
+      const found = await get(
+        1,
+        `Observation?patient=${RUN}&code=pulse&_include=Observation:has-member`,
+      )
+      t.match(resources(found), [{ id: c.id }, { id: RUN }])
+      await aliases.dropErased()
+      t.equal(await aliases.resolve('Patient', RUN), ida.id)
+      await erasePatient(ida.client)
+      const swept = () => aliases.dropErased().then(() => aliases.resolve('Patient', RUN))
+      await eventually(swept, (id) => id === undefined)
+      t.equal((await get(1, `Patient/${ida.id}/$everything`)).status, 404)
+    },
+  )
 })

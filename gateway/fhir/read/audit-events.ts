@@ -1,11 +1,12 @@
 /** Serves a patient's audit trail as FHIR AuditEvent. */
 import { keysFromSeeds } from '../../../client/account.ts'
+import { getAuditors, setAuditors } from '../../../client/actions/auditors.ts'
 import { exportAudit } from '../../../client/actions/export-audit.ts'
 import { auditEventOf } from '../../../client/audit/audit-event.ts'
 import { timeOf } from '../../../client/audit/trail-range.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { enrol } from '../../../institution/enrolment.ts'
-import { toHex } from '../../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import type { GatewayContext } from '../../context.ts'
 import { unlessUnknown } from './consents.ts'
@@ -13,8 +14,7 @@ import type { Reading } from './reading.ts'
 import { fromLedger, type Served } from './served.ts'
 
 export const AUDIT_EVENTS_MAX = 10_000
-/** The role that the institution must have given a caller. Read-back is not enough. */
-export const AUDIT_ROLE = 'privacy-officer'
+const AUDIT_ROLE = 'privacy-officer'
 
 /** Nodes show a trail only to auditor accounts. Enrolment is safe to repeat, and then sends nothing. */
 function auditorOf(context: GatewayContext): Promise<Client> {
@@ -23,6 +23,11 @@ function auditorOf(context: GatewayContext): Promise<Client> {
     const signKey = ed25519KeyId(keys.signer.publicKey)
     const card = { signKey, sealKey: keys.sealKeys.publicKey, tagKey: new Uint8Array(32) }
     const { account } = await enrol(context.institution, 'auditor', card)
+    // Enrolment lists a new auditor, and readers' own words must not be sealed to a server's key.
+    const { client, member } = context.institution
+    const listed = await getAuditors(client, member)
+    const others = listed.filter((each) => !equalBytes(each, account))
+    if (others.length < listed.length) await setAuditors(client, others)
     return context.clientOf({ id: account, ...keys })
   })
 }
@@ -30,8 +35,9 @@ function auditorOf(context: GatewayContext): Promise<Client> {
 /** Of this institution's patients, newest first. */
 export async function auditEventsOf(reading: Reading, subject: Uint8Array): Promise<Served[]> {
   const { context, caller } = reading
-  if (caller.grant.profile.role !== AUDIT_ROLE) {
-    reading.warn('suppressed', `audit trails are shown only to callers with the role ${AUDIT_ROLE}`)
+  const { role, readBack } = caller.grant.profile
+  if (role !== AUDIT_ROLE && !readBack) {
+    reading.warn('suppressed', `audit trails need \`readBack\` or the role ${AUDIT_ROLE}`)
     return []
   }
   const entries = exportAudit(await auditorOf(context), {

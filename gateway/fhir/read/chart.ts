@@ -20,9 +20,10 @@ import { servedOf, withOnePatient, type Served, type Stored } from './served.ts'
 export const CHART_BYTES_MAX = 256 * 1024 * 1024
 const AT_ONCE = 6
 
-/** A denial, and a consent that ended between the decision and the release of the keys. */
-const WITHHELD = new Set(['CLIENT_ACCESS_DENIED', 'RELEASE_REFUSED'])
-const OUTAGES = new Set(['CLIENT_SHARES_TOO_FEW', 'CLIENT_KEY_NOT_RELEASED'])
+const DENIED = 'CLIENT_ACCESS_DENIED'
+/** After a permit. Either the consent has just ended or the nodes lag; a new decision tells which. */
+const REFUSED = 'RELEASE_REFUSED'
+const OUTAGES = new Set(['CLIENT_SHARES_TOO_FEW', 'CLIENT_KEY_NOT_RELEASED', REFUSED])
 
 export const unavailable = (code: string): Refusal =>
   new Refusal(
@@ -39,11 +40,17 @@ export const tooCostly = (diagnostics: string): Refusal =>
 const tooLargeChart = (): Refusal =>
   tooCostly(`one request reads at most ${CHART_BYTES_MAX / 2 ** 20} MiB of a chart; ask by type`)
 
-function unlessWithheld(error: unknown): undefined {
-  const code = errorCode(error) ?? ''
-  if (WITHHELD.has(code) && !(error instanceof SteleError && error.retryable)) return undefined
-  if (code === 'CLIENT_CHART_TOO_LARGE') throw tooLargeChart()
-  throw OUTAGES.has(code) ? unavailable(code) : error
+/** Undefined for a denial. */
+async function unlessDenied<T>(read: () => Promise<T>, mayRepeat = true): Promise<T | undefined> {
+  try {
+    return await read()
+  } catch (error) {
+    const code = errorCode(error) ?? ''
+    if (code === DENIED) return undefined
+    if (code === REFUSED && mayRepeat) return unlessDenied(read, false)
+    if (code === 'CLIENT_CHART_TOO_LARGE') throw tooLargeChart()
+    throw OUTAGES.has(code) ? unavailable(code) : error
+  }
 }
 
 /** A FHIR request states a purpose, but no reason in words. */
@@ -151,7 +158,7 @@ export class Chart {
     const { client, purpose, details } = askerOf(this.#caller)
     const options = { bytesMax: CHART_BYTES_MAX, signal: this.#context.signal }
     const asked = { subject: this.subject, purpose, details, part }
-    const chart = await readChart(client, asked, options).catch(unlessWithheld)
+    const chart = await unlessDenied(() => readChart(client, asked, options))
     if (chart === undefined) return []
     this.#note(chart)
     // One record has one id, so only the first section of a format 1 record can be served.
@@ -170,12 +177,11 @@ export class Chart {
     const { client, purpose, details } = askerOf(this.#caller)
     const place = { subject: this.subject, source: { member: 0, name: '' } }
     const hits = records.map((record) => ({ ...place, record }))
-    const chart = await fetchHits(
-      client,
-      { hits, purpose, details },
-      { signal: this.#context.signal },
-    )
-    const failed = chart.missing.find(({ code }) => !WITHHELD.has(code))
+    const read = (): Promise<ChartContents> =>
+      fetchHits(client, { hits, purpose, details }, { signal: this.#context.signal })
+    let chart = await read()
+    if (chart.missing.some(({ code }) => code === REFUSED)) chart = await read()
+    const failed = chart.missing.find(({ code }) => code !== DENIED)
     const bytes = chart.resources.reduce((sum, each) => sum + each.bytes!.length, 0)
     if (failed?.code === 'CLIENT_CHART_TOO_LARGE' || bytes > CHART_BYTES_MAX) throw tooLargeChart()
     if (failed !== undefined && chart.resources.length === 0) throw unavailable(failed.code)
@@ -188,16 +194,21 @@ export class Chart {
     const { subject } = this
     const options = { plaintextBytesMax: CHART_BYTES_MAX, signal: this.#context.signal }
     const asked = { subject, record, version, sections: [0, 1], purpose, details }
-    const access = await requestAccess(client, { ...asked, action: 'read' }, options)
-    const sections = await readPermitted(client, access, options).catch(unlessWithheld)
-    if (sections === undefined) return undefined
-    const [descriptor, bytes] = [parseDescriptor(sections[0]!.plaintext), sections[1]!.plaintext]
-    return { subject, record, version: access.decision.version, descriptor, bytes }
+    const found = await unlessDenied(async () => {
+      const access = await requestAccess(client, { ...asked, action: 'read' }, options)
+      const [descriptor, body] = await readPermitted(client, access, options)
+      return {
+        version: access.decision.version,
+        descriptor: parseDescriptor(descriptor!.plaintext),
+        bytes: body!.plaintext,
+      }
+    })
+    return found && { subject, record, ...found }
   }
 
   #note({ missing }: ChartContents): void {
     for (const { record, code } of missing)
-      if (!WITHHELD.has(code)) this.missing.set(toHex(record), code)
+      if (code !== DENIED) this.missing.set(toHex(record), code)
   }
 
   /** Runs beside the decision. A denial never waits for it, so its time tells nothing. */
