@@ -13,6 +13,7 @@ import { EtcdFigures } from './etcd-figures.ts'
 import { ETCD_VALUE_BYTES } from './etcd-client.ts'
 import { MEASURE } from './figures.ts'
 import type { Bench } from './figures.ts'
+import { measureGateway } from './gateway.ts'
 import { describeMachine } from './machine.ts'
 import { syncMs } from './measure.ts'
 import { BenchNetwork, NODES } from './network.ts'
@@ -49,7 +50,11 @@ async function run({ figures, quick, sizes, etcd: wanted }: Options, cleanup: Cl
     rows.push(...await measureSearch(sizes, cleanup, say))
     await cleanup.run()
   }
-  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'chart' && name !== 'search')
+  if (figures.includes('gateway')) {
+    rows.push(...await measureGateway(sizes, cleanup, say))
+    await cleanup.run()
+  }
+  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'chart' && name !== 'search' && name !== 'gateway')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
   const version = wanted ? etcdVersion() : undefined
   let etcd: EtcdFigures | undefined

@@ -1,10 +1,10 @@
 import { parseArgs } from 'node:util'
 
-/** Names that `--only` takes, in the order in which they run. `chart`, `search`, `growth` and `join` run only when named. */
-export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'policy', 'reads', 'catch-up', 'failover', 'growth', 'join', 'chart', 'search'] as const
+/** Names that `--only` takes, in the order in which they run. `chart`, `search`, `gateway`, `growth` and `join` run only when named. */
+export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'policy', 'reads', 'catch-up', 'failover', 'growth', 'join', 'chart', 'search', 'gateway'] as const
 export type FigureName = typeof FIGURES[number]
-/** The figures that share three nodes. The ceiling, the chart and the search are taken while nothing else runs. */
-export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'chart' | 'search'>
+/** The figures that share three nodes. The ceiling, the chart, the search and the gateway are taken while nothing else runs. */
+export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'chart' | 'search' | 'gateway'>
 
 /** How much is done for each figure. Counts are per run; the value reported is the median of the runs. */
 export interface Sizes {
@@ -36,7 +36,7 @@ export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --ma
                  [--transactions N] [--runs N] [--growth N]
 
   --quick          a one-minute smoke test; its figures are not meaningful
-  --only NAME      one of ${FIGURES.join(', ')}; repeatable (growth, join, chart and search run only when named)
+  --only NAME      one of ${FIGURES.join(', ')}; repeatable (growth, join, chart, search and gateway run only when named)
   --no-etcd        skip etcd even if it is installed
   --json           one JSON document on standard output instead of the table
   --markdown       the table as in docs/performance.md
@@ -52,7 +52,7 @@ export function readOptions(args: readonly string[]): Options {
       only: { type: 'string', multiple: true }, transactions: { type: 'string' }, runs: { type: 'string' }, growth: { type: 'string' },
     },
   })
-  const figures = (values.only ?? FIGURES.filter((name) => name !== 'growth' && name !== 'join' && name !== 'chart' && name !== 'search')).map((name) => {
+  const figures = (values.only ?? FIGURES.filter((name) => name !== 'growth' && name !== 'join' && name !== 'chart' && name !== 'search' && name !== 'gateway')).map((name) => {
     const known = FIGURES.find((figure) => figure === name)
     if (known === undefined) throw new RangeError(`--only ${name}: must be one of ${FIGURES.join(', ')}`)
     return known
