@@ -1,5 +1,5 @@
 /** Connects to the network that `settings.json` names. */
-import { createClient, fallback, fetchChain, fromHex, webSocket } from 'stele'
+import { createClient, fallback, fetchChain, fromHex, SteleError, webSocket } from 'stele'
 import type { Client } from 'stele'
 import type { PortalInstitution, PortalSettings } from 'stele/portal'
 import { text } from '../text/common.ts'
@@ -13,8 +13,10 @@ export interface Network {
 
 /** A file beside the page. */
 export async function fetchJson<T>(path: string): Promise<T> {
-  const response = await fetch(path)
-  if (!response.ok) throw new Error(`${path}: ${response.status}`)
+  const unreachable = (cause: unknown): Error =>
+    new SteleError({ code: 'CLIENT_UNREACHABLE', message: path, retryable: true, cause })
+  const response = await fetch(path).catch((error: unknown) => Promise.reject(unreachable(error)))
+  if (!response.ok) throw unreachable(response.status)
   return (await response.json()) as T
 }
 

@@ -28,7 +28,7 @@ export const text = {
   when: 'When',
   problems: {
     offline: 'You are offline. Connect to the internet, and try again.',
-    unreachable: 'The service is not answering just now. Try again in a moment.',
+    unreachable: 'We cannot reach the service. Check your connection, and try again.',
     unknownOutcome: 'We could not confirm this. Check whether it went through, and try again.',
     denied: 'You do not have permission to do this.',
     unauthenticated: 'We could not confirm who you are. Check the date and time on this device.',

@@ -74,7 +74,11 @@ export async function checkScreen(t, page, name) {
     for (const colorScheme of ['dark', 'light']) {
       await page.emulateMedia({ colorScheme })
       const view = `${viewport.width}-${colorScheme}`
-      faults.push(...(await page.evaluate(findFaults)).map((fault) => `${view}: ${fault}`))
+      faults.push(
+        ...(await page.evaluate(findFaults, colorScheme === 'dark')).map(
+          (fault) => `${view}: ${fault}`,
+        ),
+      )
       if (SCREENSHOTS === undefined) continue
       mkdirSync(SCREENSHOTS, { recursive: true })
       await page.screenshot({ path: join(SCREENSHOTS, `${name}-${view}.png`), fullPage: true })
@@ -84,14 +88,15 @@ export async function checkScreen(t, page, name) {
   t.strictSame(faults, [], `${name} is accessible in both widths and themes`)
 }
 
-/** Runs in the page. */
-async function findFaults() {
+/** Runs in the page. A theme changes only colours, so one of the two needs only their rules. */
+async function findFaults(isColourOnly) {
   const options = {
     resultTypes: ['violations'],
     preload: false,
     rules: { 'target-size': { enabled: true } },
   }
-  const { violations } = await window.axe.run(document, options)
+  const colours = { ...options, rules: {}, runOnly: ['color-contrast', 'link-in-text-block'] }
+  const { violations } = await window.axe.run(document, isColourOnly ? colours : options)
   const faults = violations.map(
     ({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`,
   )

@@ -1,5 +1,5 @@
 // The network of `stele up` for a test: four nodes, custodians and gateways, and the sample people.
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startDevGateway } from '../../cli/demo/sample-gateways.ts'
 import { SampleNetwork } from '../../cli/demo/sample-network.ts'
@@ -17,6 +17,16 @@ const read = (path) => readFileSync(path, 'utf8').trim()
 /** A file with the output of `stele up --json`. It saves starting a network for each try of a test. */
 const RUNNING = process.env['STELE_TEST_UP']
 
+/** Another process may have the id by now. */
+function isRunning({ pid, config }) {
+  try {
+    return read(`/proc/${pid}/cmdline`).includes(config)
+  } catch (error) {
+    if (error.code === 'ENOENT' || error.code === 'ESRCH') return false
+    throw error
+  }
+}
+
 /** Keeps the nodes and custodians, and starts the gateways from the present sources. */
 function running(file) {
   const { keys, people, nodes, gateways: first } = JSON.parse(read(file))
@@ -28,7 +38,7 @@ function running(file) {
     people,
     gateways,
     async start() {
-      const alive = () => first.filter(({ pid }) => existsSync(`/proc/${pid}/cmdline`))
+      const alive = () => first.filter(isRunning)
       for (const { pid } of alive()) process.kill(pid)
       await buildPortalIfChanged()
       await eventually(async () => alive().length === 0, Boolean)

@@ -1,9 +1,11 @@
 // Goal: the package works for someone who installs it into an empty project outside the checkout.
 // Method: the real npm, with the machine's own Node on the PATH. Needs the npm registry or cache.
-import { execFile } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import t from 'tap'
@@ -87,6 +89,23 @@ t.test('installed from a tarball', async (t) => {
     const output = await stele(project, 'demo', '--fhir', 'node_modules/stele/examples')
     t.match(output, /^1 patient, 7 FHIR resources/)
     t.match(output, /the whole demo took/)
+  })
+
+  await t.test('stele up serves the portal that is shipped, and the FHIR API', async (t) => {
+    const up = spawn(join(project, 'node_modules/.bin/stele'), ['up', '--json'], { env })
+    const ended = once(up, 'close')
+    t.teardown(() => up.kill() && ended)
+    const { value: line } = await createInterface(up.stdout)[Symbol.asyncIterator]().next()
+    const { portal, gateways } = JSON.parse(line)
+    const [, script] = /src="\.(\/assets\/[^"]+\.js)"/.exec(await (await fetch(portal)).text())
+    t.equal((await fetch(portal + script)).status, 200)
+    const [{ fhir, token }] = gateways
+    const created = await fetch(`${fhir}/Patient`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/fhir+json' },
+      body: JSON.stringify({ resourceType: 'Patient', name: [{ family: 'Example' }] }),
+    })
+    t.equal(created.status, 201, await created.text())
   })
 
   await t.test('the signature worker and its WebAssembly are shipped', async (t) => {

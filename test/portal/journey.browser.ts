@@ -1,0 +1,135 @@
+// The whole story in the portal, with no terminal: an invitation, a passkey, an import, a consent,
+// a read that the patient sees as it happens, a revocation and a refusal.
+import t from 'tap'
+import { generatePatientBundle } from '../../interop/fhir/generator.ts'
+import { checkScreen, DESKTOP, goTo, signInAs, startBrowser } from '../helpers/browser.ts'
+import { addPasskeyDevice, joinWithPasskey, press } from '../helpers/portal-join.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+t.setTimeout(0)
+const [NAME, BORN, SYSTEM, NUMBER] = ['Eva Lind', '1990-04-12', 'urn:example:mrn', '4711']
+
+const see = (page, words) => page.getByText(words).first().waitFor()
+const follow = (page, name) => page.getByRole('link', { name }).first().click()
+const arrive = (page, name) => page.getByRole('heading', { name }).waitFor()
+
+function chartFile() {
+  const bundle = JSON.parse(Buffer.from(generatePatientBundle(7, 0)))
+  const entry = bundle.entry.find(({ resource }) => resource.resourceType === 'Patient')
+  const person = { name: [{ given: ['Eva'], family: 'Lind' }], birthDate: BORN }
+  const identifier = [{ system: SYSTEM, value: NUMBER }]
+  entry.resource = { resourceType: 'Patient', id: entry.resource.id, identifier, ...person }
+  const subject = { reference: entry.fullUrl }
+  bundle.entry.push({
+    resource: { resourceType: 'Condition', id: 'c', subject, code: { text: 'Tennis elbow' } },
+  })
+  return {
+    name: 'eva.json',
+    mimeType: 'application/json',
+    buffer: Buffer.from(JSON.stringify(bundle)),
+  }
+}
+
+t.test(
+  'a new patient shares her records, sees the read, and stops',
+  { timeout: 800_000 },
+  async (t) => {
+    const net = await startSampleNetwork(t)
+    const openDevice = await startBrowser(t)
+    const [office, phone, ward] = await Promise.all([
+      openDevice(net.gateway(1).portal, DESKTOP),
+      openDevice(net.gateway(1).portal),
+      openDevice(net.gateway(2).portal, DESKTOP),
+    ])
+    await see(phone, 'Ana Silva')
+    await checkScreen(t, phone, 'sign-in')
+
+    await signInAs(office, 'Kim Adler')
+    await follow(office, 'Invite')
+    await press(office, 'Invite a patient')
+    await office.getByLabel('Full name').fill(NAME)
+    await office.getByLabel('Date of birth').fill(BORN)
+    await office.getByLabel('Record number (optional)').fill(NUMBER)
+    await office.getByLabel('System of the record number').fill(SYSTEM)
+    await press(office, 'Make the invitation')
+    const link = await office.getByLabel('Invitation link', { exact: true }).inputValue()
+
+    await addPasskeyDevice(phone)
+    await joinWithPasskey(phone, link, BORN)
+    await see(phone, 'You are not sharing with anyone')
+
+    await follow(office, 'Import')
+    await office.getByLabel('File to import').setInputFiles(chartFile())
+    await office.getByRole('button', { name: /^Import \d+ records/ }).click()
+    await see(office, /\d+ records stored\. This is final\./)
+    await follow(phone, 'Records')
+    await see(phone, 'Tennis elbow')
+
+    await follow(phone, 'Home')
+    await follow(phone, 'Share my records')
+    await phone.getByRole('searchbox').fill('rao')
+    await phone.getByRole('button', { name: 'Dr Rao' }).click()
+    for (const step of ['What can they see?', 'Why are you sharing?', 'For how long?']) {
+      await arrive(phone, step)
+      await press(phone, 'Next')
+    }
+    await press(phone, 'Confirm and share')
+    await arrive(phone, 'Your records are shared')
+    await follow(phone, 'Home')
+    await see(phone, 'Nobody else has asked for your records')
+
+    await signInAs(ward, 'Dr Rao')
+    await ward.getByRole('button', { name: NAME }).click()
+    await press(ward, 'Open')
+    await see(ward, 'Tennis elbow')
+    await see(phone, /Dr Rao .*read \d+ records for treatment/)
+    t.pass('the patient sees the read without touching her phone')
+
+    await phone.getByRole('button', { name: 'Stop sharing with Dr Rao' }).click()
+    await press(phone, 'Yes, stop sharing')
+    await see(phone, 'This is final.')
+    await press(phone, 'Close')
+    await arrive(ward, 'Your access has ended')
+    await press(ward, 'Try to open it again')
+    await press(ward, 'Open')
+    await arrive(ward, 'You cannot open this chart')
+    t.notMatch(await ward.locator('main').innerText(), 'Tennis elbow')
+    await see(phone, 'and got nothing')
+    await goTo(phone, '/more')
+    await checkScreen(t, phone, 'more')
+
+    const own = net.network.gateways.flatMap(({ portal }) => portal)
+    const origins = [...own, ...net.network.nodes.map(({ rpc }) => rpc)]
+    const urls = [office, phone, ward].flatMap((page) =>
+      page.sent.flatMap((line) => /^http\S+/.exec(line) ?? []),
+    )
+    t.strictSame(
+      urls.filter((url) => !origins.includes(new URL(url).origin)),
+      [],
+      'no other host is called',
+    )
+    t.notMatch(phone.sent.join('\n'), /Tennis|Lind\b/, 'her name and records are not sent in clear')
+    t.strictSame(
+      [office, phone, ward].flatMap((page) => page.faults),
+      [],
+    )
+
+    const cached = await phone.evaluate(async () => {
+      await navigator.serviceWorker.ready
+      return (await (await caches.open('pages')).keys()).map(({ url }) => new URL(url).pathname)
+    })
+    t.ok(cached.includes('/'))
+    t.strictSame(
+      cached.filter((path) => !/^\/(?:assets\/.+|icon\.svg|manifest\.webmanifest)?$/.test(path)),
+      [],
+      "only the page's own files are cached",
+    )
+    await net.gateway(1).child.stop()
+    await phone.reload()
+    await see(phone, 'We cannot reach the service')
+    await net.restartGateway(1)
+    await press(phone, 'Try again')
+    await press(phone, 'Unlock with passkey')
+    await phone.getByRole('navigation').waitFor()
+  },
+)
