@@ -159,7 +159,7 @@ t.test('a patient joins, adds a hospital and a device, and recovers', LONG, asyn
     times: 1,
   })
   await press(phone, 'Use a passkey')
-  await see(phone, 'not answering')
+  await see(phone, 'cannot reach the service')
   await phone.goto(at(1).portal)
   await unlockWithPasskey(phone)
   await phone.locator('.recovery-code').waitFor()
