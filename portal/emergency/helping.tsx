@@ -26,6 +26,8 @@ async function loadWards(session: Session, signal: AbortSignal): Promise<WardAcc
   const wards = await listWalletWards(client, session.wallet, { signal })
   const accounts = wards
     .filter(({ isGuardian }) => isGuardian)
+    // Nodes list the newest event first, which would move a row while it is being used.
+    .sort((a, b) => (toHex(a.subject) < toHex(b.subject) ? -1 : 1))
     .map(async (ward): Promise<WardAccount> => {
       const account = session.wallet.account(ward.relation)
       const { petitions } = await getFamily(client, { account, subject: ward.subject, signal })

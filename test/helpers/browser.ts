@@ -27,7 +27,12 @@ function chromiumPath() {
 /** Returns a function that opens a page on a new device: a browser profile of its own. */
 export async function startBrowser(t) {
   const browser = await chromium.launch({ executablePath: chromiumPath(), args: FLAGS })
-  t.teardown(() => browser.close())
+  t.teardown(async () => {
+    const pages = t.passing() ? [] : browser.contexts().flatMap((context) => context.pages())
+    for (const page of pages)
+      console.error(`${page.url()} showed:\n${await page.locator('body').innerText()}`, page.faults)
+    await browser.close()
+  })
   return async function openDevice(url, viewport = PHONE) {
     const context = await browser.newContext({ viewport, reducedMotion: 'reduce' })
     context.setDefaultTimeout(WAIT_MS)
