@@ -1,12 +1,11 @@
 /** `stele device key`, `register`, `list`, `flush`, `revoke` and `alert`. */
 import { randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import { flushDevices, listDevices, registerDevice } from '../../client/devices/api.ts'
 import { removeAlertRule, revokeDevice, setAlertRule } from '../../client/devices/api.ts'
 import type { AlertRule, DeviceList } from '../../client/devices/api.ts'
 import type { Threshold } from '../../client/devices/entries.ts'
-import { writeKeystore } from '../../keystore/keystore.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { Measure } from '../../primitives/measures.ts'
 import { deviceOptions, instant, measureOption, readDeviceKey } from '../support/device-options.ts'
@@ -39,8 +38,9 @@ export function registerDeviceSettings(device: Command): void {
     .argument('<file>', 'file of the private key; it is not encrypted')
     .option('--json', 'print JSON')
     .addHelpText('after', examples('stele device key watch.key'))
-    .action(async (file: string, options: { readonly json?: boolean }) => {
-      if (!existsSync(file)) await writeKeystore(file, `${randomBytes(32).toString('hex')}\n`)
+    .action((file: string, options: { readonly json?: boolean }) => {
+      const flags = { flag: 'wx', mode: 0o600, flush: true }
+      if (!existsSync(file)) writeFileSync(file, `${randomBytes(32).toString('hex')}\n`, flags)
       const key = toHex(readDeviceKey(file).publicKey)
       report(options, { key }, key)
     })

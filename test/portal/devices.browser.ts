@@ -29,7 +29,7 @@ const details = { who: 'a test', device: '', reason: '' }
 const random = () => new Uint8Array(randomBytes(32))
 let net, at, to
 
-t.test('the network starts', LONG, async (inner) => {
+t.test('the network starts', { ...LONG }, async (inner) => {
   net = await startSampleNetwork(t)
   at = { member: 1, portal: net.gateway().portal }
   to = { chain: toHex(net.chain.id), member: 1 }
@@ -79,7 +79,7 @@ async function stele(name, ...args) {
   return JSON.parse(stdout)
 }
 
-t.test('a batch needs a registered key, sound points and a consent', LONG, async (t) => {
+t.test('a batch needs a registered key, sound points and a consent', { ...LONG }, async (t) => {
   const [patient, other, device] = [await newPatient(), await newPatient(), newDevice()]
   const { client } = patient
   const points = beats(1e12, 60, 61)
@@ -119,7 +119,7 @@ t.test('a batch needs a registered key, sound points and a consent', LONG, async
   await t.resolves(api.registerDevice(other.client, at, named), 'the gateway forgot the key')
 })
 
-t.test('acknowledged points survive a kill, and count once', LONG, async (t) => {
+t.test('acknowledged points survive a kill, and count once', { ...LONG }, async (t) => {
   const patient = await newPatient()
   const device = await registered(patient)
   const points = beats(1e12, 60, 61, 62, 63)
@@ -168,62 +168,66 @@ t.test('acknowledged points survive a kill, and count once', LONG, async (t) => 
   )
 })
 
-t.test('an alert reaches only the consented carer, and a theft is marked', LONG, async (t) => {
-  const [patient, rao, castellano] = await Promise.all([
-    newPatient(),
-    net.person('rao'),
-    net.person('castellano'),
-  ])
-  const { client } = patient
-  const device = await registered(patient)
-  const rule = ({ id }) => ({ measure: 'heart-rate', above: 150.5, carer: toHex(id) })
-  await share(patient, castellano, { classes: ['clinical'] })
-  await t.rejects(api.setAlertRule(client, at, rule(castellano)), {
-    code: 'DEVICE_CARER_NO_CONSENT',
-  })
-  const codes = [{ system: 'http://loinc.org', code: '8867-4' }]
-  const { consent } = await share(patient, rao, { classes: ['device'], codes })
-  await api.setAlertRule(client, at, rule(rao))
-  const isWatching = async (carer) =>
-    (await api.listWatchedPatients(carer.client, [at])).patients.some(
-      ({ subject }) => toHex(subject) === toHex(patient.id),
-    )
-  t.strictSame([await isWatching(rao), await isWatching(castellano)], [true, false])
+t.test(
+  'an alert reaches only the consented carer, and a theft is marked',
+  { ...LONG },
+  async (t) => {
+    const [patient, rao, castellano] = await Promise.all([
+      newPatient(),
+      net.person('rao'),
+      net.person('castellano'),
+    ])
+    const { client } = patient
+    const device = await registered(patient)
+    const rule = ({ id }) => ({ measure: 'heart-rate', above: 150.5, carer: toHex(id) })
+    await share(patient, castellano, { classes: ['clinical'] })
+    await t.rejects(api.setAlertRule(client, at, rule(castellano)), {
+      code: 'DEVICE_CARER_NO_CONSENT',
+    })
+    const codes = [{ system: 'http://loinc.org', code: '8867-4' }]
+    const { consent } = await share(patient, rao, { classes: ['device'], codes })
+    await api.setAlertRule(client, at, rule(rao))
+    const isWatching = async (carer) =>
+      (await api.listWatchedPatients(carer.client, [at])).patients.some(
+        ({ subject }) => toHex(subject) === toHex(patient.id),
+      )
+    t.strictSame([await isWatching(rao), await isWatching(castellano)], [true, false])
 
-  await device.send(beats(Date.now() - 30 * MINUTE, 70, 71))
-  await api.flushDevices(client, at)
-  const transport = sdk.webSocket(`${net.network.nodes[1].rpc.replace('http', 'ws')}/ws`)
-  t.teardown(() => transport.close())
-  const watcher = sdk.createClient({ chain: net.chain, transport, account: rao.client.signer() })
-  let alerts
-  const ended = new api.DeviceAlerts(watcher, about(patient))
-    .follow((list) => (alerts = list), new AbortController().signal)
-    .catch(api.errorCode)
-  const heard = (holds) => eventually(async () => alerts, holds)
-  t.strictSame(await heard(Boolean), [])
+    await device.send(beats(Date.now() - 30 * MINUTE, 70, 71))
+    await api.flushDevices(client, at)
+    const transport = sdk.webSocket(`${net.network.nodes[1].rpc.replace('http', 'ws')}/ws`)
+    t.teardown(() => transport.close())
+    const watcher = sdk.createClient({ chain: net.chain, transport, account: rao.client.signer() })
+    let alerts
+    const ended = new api.DeviceAlerts(watcher, about(patient))
+      .follow((list) => (alerts = list), new AbortController().signal)
+      .catch(api.errorCode)
+    const heard = (holds) => eventually(async () => alerts, holds)
+    t.strictSame(await heard(Boolean), [])
 
-  const sinceMs = Date.now()
-  await device.send(beats(sinceMs - 20 * MINUTE, 90, 180, 160))
-  await device.send(beats(sinceMs - MINUTE, 190))
-  t.match(await heard((list) => list.length > 0), [{ point: { 2: 180 }, isSuspect: false }])
-  t.strictSame(await new api.DeviceAlerts(castellano.client, about(patient)).read(), [])
+    const sinceMs = Date.now()
+    await device.send(beats(sinceMs - 20 * MINUTE, 90, 180, 160))
+    await device.send(beats(sinceMs - MINUTE, 190))
+    t.match(await heard((list) => list.length > 0), [{ point: { 2: 180 }, isSuspect: false }])
+    t.strictSame(await new api.DeviceAlerts(castellano.client, about(patient)).read(), [])
 
-  await api.revokeDevice(client, at, device, sinceMs)
-  await t.rejects(device.send(beats(1e12, 70)), { code: 'DEVICE_STOLEN' })
-  await t.rejects(api.registerDevice(client, at, { ...device, label: 'x' }), {
-    code: 'DEVICE_STOLEN',
-  })
-  const consents = await sdk.listConsents(client)
-  t.equal(consents.find(({ grantee }) => grantee.account === device.account).status, 'revoked')
-  t.equal((await heard(([first]) => first.isSuspect)).length, 1, 'one alert in ten minutes')
-  await api.flushDevices(client, at)
-  const [{ points, suspect }] = await seriesOf(patient, rao)
-  t.strictSame([points.map(([, , value]) => value), suspect], [[70, 71], 4])
+    await api.revokeDevice(client, at, device, sinceMs)
+    await t.rejects(device.send(beats(1e12, 70)), { code: 'DEVICE_STOLEN' })
+    await t.rejects(api.registerDevice(client, at, { ...device, label: 'x' }), {
+      code: 'DEVICE_STOLEN',
+    })
+    const consents = await sdk.listConsents(client)
+    t.equal(consents.find(({ grantee }) => grantee.account === device.account).status, 'revoked')
+    t.equal((await heard(([first]) => first.isSuspect)).length, 1, 'one alert in ten minutes')
+    await api.flushDevices(client, at)
+    const [{ points, suspect }] = await seriesOf(patient, rao)
+    t.strictSame([points.map(([, , value]) => value), suspect], [[70, 71], 4])
 
-  await sdk.revokeConsent(client, consent)
-  t.equal(await ended, 'CHART_NOT_PERMITTED')
-  t.notOk(await isWatching(rao))
-})
+    await sdk.revokeConsent(client, consent)
+    t.equal(await ended, 'CHART_NOT_PERMITTED')
+    t.notOk(await isWatching(rao))
+  },
+)
 
 t.test(
   'imported files keep their totals',
@@ -247,7 +251,7 @@ t.test(
   },
 )
 
-t.test('a patient and a carer use the portal and the commands', LONG, async (t) => {
+t.test('a patient and a carer use the portal and the commands', { ...LONG }, async (t) => {
   const [ben, rao] = [await net.person('ben'), await net.person('rao')]
   const { consent } = await share({ ...ben, tags: ben.wallet.tags(0) }, rao, {
     classes: ['device'],
