@@ -151,18 +151,18 @@ export class CustodianDoorClient implements SectionKeyStore {
 
   async #ask(asked: DoorRequest, timeoutMs = TIMEOUT_MS): Promise<DoorAnswer> {
     const body = encode(doorRequest, asked)
-    // Every request may be repeated; a kept connection that the custodian has just closed looks like a dead custodian once.
-    const answer = decode(doorAnswer, await this.#post(body, timeoutMs).catch(() => this.#post(body, timeoutMs)), { maxBytes: BODY_BYTES_MAX })
+    // Every request may be repeated; a kept connection that the custodian has just closed looks like a dead custodian. The others may be closed too, so the second try opens a new one.
+    const answer = decode(doorAnswer, await this.#post(body, timeoutMs, this.#agent).catch(() => this.#post(body, timeoutMs, false)), { maxBytes: BODY_BYTES_MAX })
     // To callers, a custodian that is still starting is the same as one that is not running yet.
     if (answer.kind === 'refused' && answer.value.code === 'CUSTODIAN_CATCHING_UP') throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: answer.value.message, details: { socket: this.#socket, reason: answer.value.code }, retryable: true })
     if (answer.kind === 'refused') throw new SteleError({ code: 'CUSTODIAN_REFUSED', message: 'the custodian refused', details: { code: answer.value.code, text: answer.value.message } })
     return answer
   }
 
-  #post(body: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  #post(body: Uint8Array, timeoutMs: number, agent: Agent | false): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const fail = (cause: unknown): void => reject(new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'the custodian is not responding', details: { socket: this.#socket, reason: errorCode(cause) }, cause, retryable: true }))
-      const call = request({ socketPath: this.#socket, agent: this.#agent, method: 'POST', path: '/', timeout: timeoutMs, headers: { 'content-length': body.length } }, (response) => {
+      const call = request({ socketPath: this.#socket, agent, method: 'POST', path: '/', timeout: timeoutMs, headers: { 'content-length': body.length } }, (response) => {
         const pieces: Buffer[] = []
         response.on('data', (piece: Buffer) => pieces.push(piece)).on('error', fail).on('end', () => resolve(new Uint8Array(Buffer.concat(pieces))))
       })
