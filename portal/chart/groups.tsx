@@ -59,7 +59,11 @@ export function KindCard(props: {
           <Row
             key={item.key}
             icon={ICONS[kind]}
-            title={<bdi id={rowId(item)} class="record-name">{item.title}</bdi>}
+            title={
+              <bdi id={rowId(item)} class="record-name">
+                {item.title}
+              </bdi>
+            }
             detail={
               <>
                 {item.value && <bdi class="record-value">{item.value}</bdi>}

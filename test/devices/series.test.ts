@@ -127,7 +127,11 @@ t.test('every entry is valid R4, and the labeller agrees with its level', async 
       judgeSensitivity('Observation', inflated(jsonOf(each))).confidentiality,
       each.confidentiality,
     ])
-    t.strictSame(verdicts, resources.map(() => [[], 'N', 'N']), measure)
+    t.strictSame(
+      verdicts,
+      resources.map(() => [[], 'N', 'N']),
+      measure,
+    )
   }
   const telling = [batch([[1, 1, 1]], { source: 'HIV clinic pedometer' })]
   t.equal((await seriesObservation(about, telling, NONE)).confidentiality, 'V')

@@ -283,6 +283,14 @@ t.test('a patient and a carer use the portal and the commands', { ...LONG }, asy
   await click('Add this device')
   await shows(`${label} can now add readings.`)
 
+  const sharer = { client: ben.client, wallet: ben.wallet, relations: [0] }
+  const { groups } = await api.listSharing(sharer, new AbortController().signal)
+  t.strictSame(
+    groups.map(({ grantee }) => grantee),
+    [{ account: rao.id }],
+    'a device is no reader',
+  )
+
   await click('Add an alert')
   await page.getByLabel('This number').fill('150')
   await checkScreen(t, page, 'add-alert')

@@ -166,10 +166,15 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       })
 
       // The importer closes a document that it cannot scan.
-    const documents = { ...choices, days: 5, types: ['DocumentReference'], confidentialityMax: 'V' }
-    await grantConsentEverywhere(ana.client, ana.wallet, documents)
+      const documents = {
+        ...choices,
+        days: 5,
+        types: ['DocumentReference'],
+        confidentialityMax: 'V',
+      }
+      await grantConsentEverywhere(ana.client, ana.wallet, documents)
 
-    await goTo(doctor, '/find')
+      await goTo(doctor, '/find')
       await doctor.getByLabel('Patient’s number').fill('mrn 1001')
       await button(doctor, 'Look up').click()
       await button(doctor, 'Records at City Hospital').waitFor()

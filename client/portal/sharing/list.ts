@@ -12,6 +12,15 @@ import { accountsOf, hasChart, type Sharer, type SharerAccount } from './account
 import { granteeKey, type Grantee, type SharingChoices } from './choices.ts'
 import { choicesOf, plainRules, type PlainRule } from './plain-rules.ts'
 
+/** A device's consent to collect shares nothing, and is managed with the device. */
+const isOfDevice = ({ terms: { rules } }: StoredConsent): boolean =>
+  rules.every(
+    ({ effect, actions, filters }) =>
+      effect === 'permit' &&
+      String(actions) === 'append' &&
+      filters.some(({ classes }) => String(classes) === 'device'),
+  )
+
 /** Consents that mean the same, at one account or several. */
 export interface SharedTerms {
   readonly rules: readonly PlainRule[]
@@ -56,7 +65,9 @@ export async function listSharing(sharer: Sharer, signal: AbortSignal): Promise<
   if (lists.length === 0) throw results[0]
   const nowMs = client.nowMs()
   const all = lists.flatMap(({ at, stored }) => {
-    const current = stored.filter((each) => isCurrent(each, nowMs) && each.terms.active)
+    const current = stored.filter(
+      (each) => isCurrent(each, nowMs) && each.terms.active && !isOfDevice(each),
+    )
     const tags = current.length > 0 ? at.tags && withCommonMeanings(at.tags) : undefined
     return current.map((consent) => {
       const rules = plainRules(consent.terms, tags, nowMs)
