@@ -187,6 +187,21 @@ await t.test('create and update', LONG, async (t) => {
   t.equal((await send('PUT', `Observation/${many[0].id}`, many[0])).status, 410)
 })
 
+await t.test('a bundle that is sent again does not undo a later update', LONG, async (t) => {
+  const url = urn()
+  const sent = bundle([post(patient(), url), post(observation(url, { valueInteger: 60 }))])
+  const [account, id] = idsOf(await send('POST', '', sent))
+  for (const [path, change] of [
+    [`Observation/${id}`, { status: 'amended', valueInteger: 70 }],
+    [`Patient/${account}`, { gender: 'female' }],
+  ]) {
+    const { json } = await send('GET', path)
+    await send('PUT', path, { ...json, ...change })
+    t.same(statuses(await send('POST', '', sent)), [200, 200])
+    t.has((await send('GET', path)).json, { ...change, meta: { versionId: '2' } })
+  }
+})
+
 await t.test('ids that the client chooses, and conditions', LONG, async (t) => {
   const [id, visit] = [`p-${randomBytes(6).toString('hex')}`, mrn()]
   const person = patient({ id })
@@ -344,7 +359,7 @@ await t.test('bad input', LONG, async (t) => {
     [415, /XML/, 'POST', 'Patient', '<Patient/>'],
     [400, /JSON/, 'POST', 'Patient', '{"resourceType":'],
     [400, /colour/, 'POST', 'Patient', patient({ colour: 'red' })],
-    [400, /must be a Patient/, 'POST', 'Patient', observation(ben)],
+    [400, /must be of the type Patient/, 'POST', 'Patient', observation(ben)],
     [400, /id in the URL/, 'PUT', 'Patient/1', patient({ id: '2' })],
     [400, /transaction or batch/, 'POST', '', bundle(undefined, 'collection')],
     [404, /resource type/, 'POST', 'Potato', patient()],

@@ -157,7 +157,7 @@ t.test('the gateway', LONG, async (t) => {
     const env = { ...process.env, STELE_CONTEXTS: join(folder, 'contexts.json') }
     await promisify(execFile)(LAUNCHER, refusal, { env })
     const details = { who: 'Dr Rao', device: 'ward 3', reason: 'unconscious' }
-    await breakGlass(rao.client, { accounts: [ana.id], details })
+    await breakGlass(rao.client, { subjects: [ana.id], details })
 
     const match = {
       resourceType: 'Patient',

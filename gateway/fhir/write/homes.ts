@@ -62,7 +62,7 @@ async function findOwnHome(homed: Homed, parts: HomeParts): Promise<void> {
     const sibling = reference === undefined ? undefined : parts.siblings.find(reference)
     // A practitioner's details do not decide the label of a resource that names them.
     if (sibling?.refusal !== undefined && sibling !== write && !DIRECTORY_TYPES.has(sibling.type)) {
-      const message = `it refers to a ${sibling.type} of this request that was refused`
+      const message = `it refers to this request's ${sibling.type}, which was refused`
       throw new Refusal(422, 'GATEWAY_REFERENCE_FAILED', message)
     }
     if (isUrl || (sibling !== undefined && sibling.type !== 'Patient')) continue

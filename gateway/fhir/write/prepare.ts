@@ -3,6 +3,7 @@ import { isForDirectory } from '../../../institution/directory.ts'
 import { previewChart } from '../../../institution/import-preview.ts'
 import { latestVersion } from '../../../institution/stored-chart.ts'
 import type { FhirResource } from '../../../interop/fhir/bundle.ts'
+import { recognise } from '../../../interop/fhir/record.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
@@ -97,7 +98,9 @@ export class Preparation {
     const drafts = targets.map((target) => this.drafts.get(target)!)
     const planned = labelDrafts(drafts, this.#parts.security, labellerOf(this.#parts.context))
     if (planned === undefined) return false
-    const all = targets.map((target, at) => ({ target, resource: planned[at]! }))
+    const all = await this.#withoutResent(
+      targets.map((target, at) => ({ target, resource: planned[at]! })),
+    )
     const writeOf = ({ entry }: FhirResource): Write => targets[entry]!.homed.write
     const refuse = (resource: FhirResource, refusal: Refusal): void =>
       void (writeOf(resource).refusal ??= refusal)
@@ -130,6 +133,24 @@ export class Preparation {
 
   readonly warn = (write: Write, message: string): void => {
     this.warnings.set(write, (this.warnings.get(write) ?? new Set<string>()).add(message))
+  }
+
+  /** A create that is sent again must not undo an update that came after it. */
+  async #withoutResent<T extends { target: Target; resource: FhirResource }>(
+    all: T[],
+  ): Promise<T[]> {
+    const creates = all.filter(({ target }) => !target.homed.write.isUpdate)
+    for (const { target, resource } of creates) {
+      const { chart, place, homed } = target
+      if (latestVersion(place) < 2) continue
+      const { live } = await chart.stored.compare(chart.scope, place, recognise([resource])[0]!)
+      if (live.at(-1)?.isSame !== false || !live.some(({ isSame }) => isSame)) continue
+      const kept = (each: Target): Target => (each === target ? { ...each, keeps: true } : each)
+      this.targets.set(homed.write, this.targets.get(homed.write)!.map(kept))
+      this.drafts.delete(target)
+      this.warn(homed.write, 'it was stored before and has been updated since; the update stays')
+    }
+    return all.filter(({ target }) => this.drafts.has(target))
   }
 
   /** Exports often repeat a practitioner, so the first copy counts. Other repeats are refused. */

@@ -82,7 +82,8 @@ function readTarget(
   if (Object.hasOwn(NOT_CREATED, type))
     throw new Refusal(405, 'GATEWAY_NOT_WRITABLE', NOT_CREATED[type]!)
   requireScope(caller, type, method === 'PUT' ? 'u' : 'c')
-  if (resource?.['resourceType'] !== type) throw badRequest(`the resource must be a ${type}`)
+  if (resource?.['resourceType'] !== type)
+    throw badRequest(`the resource must be of the type ${type}`)
   if (method === 'POST') {
     if (inUrl !== undefined) throw badRequest(`create with POST ${type}, or choose the id with PUT`)
     // Some clients put the condition of a create into the URL.
