@@ -1,6 +1,6 @@
 /** The people who share their records with this clinician. */
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { listPatients, toHex } from 'stele'
 import type { ListedPatient } from 'stele'
 import { useNetwork, useSession } from '../app/session.ts'
@@ -19,10 +19,16 @@ import { choosePatient } from './open-chart.ts'
 import { bornWords, placesOf } from './target.ts'
 
 const PAGE = 50
+const RELOAD_MS = 10_000
 
 export default function Patients(): JSX.Element {
   const { client } = useSession().staff!
   const list = useLoad((signal) => listPatients(client, { signal }), [client])
+  useEffect(() => {
+    // Listing makes no audit entry. The timer starts once the last list has come.
+    const timer = list.value && setTimeout(list.reload, RELOAD_MS)
+    return () => clearTimeout(timer)
+  }, [list.value])
   return (
     <Page title={text.patients} lead={text.patientsLead}>
       <Loaded load={list}>

@@ -58,7 +58,7 @@ export const text = {
   noChart: 'You have no records left to share.',
 
   done: 'Your records are shared',
-  final: 'This is final, and it works from now.',
+  final: 'Every hospital that it covers has confirmed this. You can stop at any time.',
   requestOpen: 'We could not clear their request. You can ignore it.',
   saveReceipt: 'Save a receipt',
   toSharing: 'Done',

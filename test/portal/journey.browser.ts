@@ -65,6 +65,8 @@ t.test(
     await follow(phone, 'Records')
     await see(phone, 'Tennis elbow')
 
+    await signInAs(ward, 'Dr Rao')
+    await see(ward, 'Nobody shares records with you yet')
     await follow(phone, 'Home')
     await follow(phone, 'Share my records')
     await phone.getByRole('searchbox').fill('rao')
@@ -78,7 +80,6 @@ t.test(
     await follow(phone, 'Home')
     await see(phone, 'Nobody else has asked for your records')
 
-    await signInAs(ward, 'Dr Rao')
     await ward.getByRole('button', { name: NAME }).click()
     await press(ward, 'Open')
     await see(ward, 'Tennis elbow')
