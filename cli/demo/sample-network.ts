@@ -7,6 +7,7 @@ import { replaceFile } from '../../host/durable-file.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { buildPortalIfChanged } from '../../host/portal-build.ts'
 import { takeLock } from '../../host/lock.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -28,6 +29,8 @@ const NAMES = INSTITUTIONS.map(({ slug }) => slug)
 
 export interface SampleOptions {
   readonly portBase?: number | undefined
+  /** The nodes' heartbeat and election settings, if not the defaults. */
+  readonly consensus?: { readonly tickMs: number; readonly electionTicks: number }
   readonly signal: AbortSignal
   readonly onProgress: (text: string) => void
   readonly onWarning: (text: string) => void
@@ -55,7 +58,13 @@ export class SampleNetwork {
   }
 
   /** Call `stop` afterwards, also if this rejects. */
-  async start({ portBase, signal, onProgress, onWarning }: SampleOptions): Promise<void> {
+  async start({
+    portBase,
+    consensus,
+    signal,
+    onProgress,
+    onWarning,
+  }: SampleOptions): Promise<void> {
     const { directory } = this
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     this.#unlock = await lockFolder(directory)
@@ -72,7 +81,11 @@ export class SampleNetwork {
       signal,
       onProgress,
       tied: true,
-      beforeStart: () => configureGateways(folders, isNew ? portBase : undefined),
+      async beforeStart() {
+        await configureGateways(folders, isNew ? portBase : undefined)
+        for (const folder of consensus === undefined ? [] : folders)
+          await setYamlValue(join(folder, 'config.yaml'), ['consensus'], consensus)
+      },
       ...(isNew && portBase !== undefined && { portBase }),
     })
     this.nodes = network.nodes

@@ -59,7 +59,9 @@ export async function startSampleNetwork(t) {
     network.removeFolder()
   })
   const { signal } = new AbortController()
-  await network.start({ signal, onProgress: () => {}, onWarning: console.error })
+  // Heartbeats at the usual rate take a third of a core from the test.
+  const consensus = { tickMs: 300, electionTicks: 7 }
+  await network.start({ consensus, signal, onProgress: () => {}, onWarning: console.error })
   const folderOf = (member) => network.nodes[member - 1].folder
   const urls = network.nodes.map(({ rpc }) => rpc)
   institutions = await Promise.all(
