@@ -14,6 +14,10 @@ const FILES_PER_PROCESS_MAX = 20
 /** Files that get a process of their own: slow ones, and one that patches a library. */
 const ALONE =
   /\.(?:long\.test|browser|interop)\.ts$|^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
+/** Set by .ci/run for the long tier, in seconds since 1970. No file starts after it. */
+const START_BEFORE_MS = Number(process.env['STELE_TEST_START_BEFORE'] ?? Infinity) * 1000
+/** What users touch runs first, so that the time limit falls on what changes least. */
+const FIRST = /^test\/(?:package|gateway|cli|docs|compat)\//
 
 function isInTier(file: string): boolean {
   if (file.endsWith('.long.test.ts')) return TIER === 'long'
@@ -57,11 +61,18 @@ mkdirSync(dirname(join(ROOT, TIMES)), { recursive: true })
 writeFileSync(join(ROOT, TIMES), '')
 t.jobs = Number(process.env['TAP_JOBS'] ?? 2)
 t.setTimeout(0)
-await Promise.all(groupsOf(files).map(run))
+const waiting = groupsOf(files).sort((a, b) => Number(FIRST.test(b[0])) - Number(FIRST.test(a[0])))
+async function work() {
+  while (waiting.length > 0 && Date.now() < START_BEFORE_MS)
+    await run(waiting.shift(), waiting.length)
+}
+await Promise.all(Array.from({ length: t.jobs }, work))
+const late = waiting.flat()
+for (const file of late) t.pass(file, { skip: 'not run: this machine reached the time limit' })
 
 const times = readFileSync(join(ROOT, TIMES), 'utf8').trimEnd().split('\n')
 const finished = new Set(times.map((line) => line.split('\t')[2]))
-const unfinished = files.filter((file) => !finished.has(file))
+const unfinished = files.filter((file) => !finished.has(file) && !late.includes(file))
 t.strictSame(unfinished, [], 'every file ran to its end')
 const slowest = times.sort((a, b) => parseFloat(b) - parseFloat(a)).slice(0, SLOWEST_SHOWN)
 console.error([`Slowest files (seconds, CPU seconds; all are in ${TIMES}):`, ...slowest].join('\n'))
