@@ -35,12 +35,17 @@ export async function measureGateway(
   say('import and whole charts, in turns')
   const { rows, subject, patient } = await compare(net, chartPatients)
   say('notifications')
+  const chartBytes = async (): Promise<number> =>
+    (await stele.getChartLog(net.hospital.client, subject)).head.bytes
+  const before = await chartBytes()
   const notified = await notificationMs(net, subject, 4 * runs, cleanup)
+  const writeBytes = ((await chartBytes()) - before) / notified.length
   say('device points')
   const points = 200_000 * runs
   const transactions = await deviceTransactions(net, patient, points)
   return [
     ...rows,
+    { figure: 'room that a single write takes in a chart', unit: 'bytes', values: [writeBytes] },
     {
       figure: 'from sending a write to its notification',
       unit: 'ms',
