@@ -9,6 +9,15 @@ export function register(program: Command): void {
   const device = program
     .command('device')
     .description('register wearables and home devices, and send and read their data')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  stele device import export.xml --as ana
+  stele device series --as ana
+
+See docs/devices.md.`,
+    )
   registerDeviceCheck(device)
   registerDeviceSettings(device)
   registerDeviceSend(device)

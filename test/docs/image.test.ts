@@ -1,5 +1,6 @@
 /** Goal: the image has what the node needs and nothing secret. Method: read Dockerfile and compose file, since no container engine runs where tests do. */
 import { readFile, readdir } from 'node:fs/promises'
+import { posix } from 'node:path'
 import t from 'tap'
 import { ROOT, readSources } from '../../docs/generate/sources.ts'
 import { configSchema } from '../../node/config/config.ts'
@@ -12,7 +13,13 @@ t.test('every folder that the node reaches by imports is copied, and the builder
   const reached = new Set(['node'])
   for (let size = 0; size !== reached.size;) {
     size = reached.size
-    for (const { room, code } of sources) if (reached.has(room)) for (const [, other] of code.matchAll(/(?:from|import\()\s*['"](?:\.\.\/)+([a-z0-9]+)\//g)) if (sources.some((source) => source.room === other)) reached.add(other!)
+    for (const { room, path, code } of sources) {
+      if (!reached.has(room)) continue
+      for (const [, target] of code.matchAll(/(?:from|import\()\s*['"](\.\.\/[^'"]+)/g)) {
+        const [other] = posix.join(path, '..', target!).split('/')
+        if (sources.some((source) => source.room === other)) reached.add(other!)
+      }
+    }
   }
   const ignored = await text('.dockerignore')
   for (const room of reached) {
