@@ -304,7 +304,14 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     await checkScreen(t, doctor, 'break-glass')
     await button(doctor, 'Patient at St Brigid Hospital').click()
     await heading(doctor, 'Ana Silva').waitFor()
-    await doctor.clock.setFixedTime(Date.now() + 4 * 3_600_000 + 60_000)
+    // Four hours pass. A key is pressed every five minutes, or the portal would lock instead.
+    await doctor.evaluate(() => {
+      const realNow = Date.now
+      for (let minutes = 5; minutes <= 245; minutes += 5) {
+        Date.now = () => realNow() + minutes * 60_000
+        dispatchEvent(new Event('keydown'))
+      }
+    })
     await heading(doctor, 'Emergency access has ended').waitFor()
     t.notMatch(await shown(doctor), /Silva|Okafor|penicillin/)
     t.strictSame(doctor.faults, [])
