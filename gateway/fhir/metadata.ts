@@ -35,13 +35,8 @@ const OTHER_RESOURCES: readonly ({ type: string } & Record<string, unknown>)[] =
   SUBSCRIPTION_CAPABILITY,
 ]
 
+/** The extension `oauth-uris` would need an authorization endpoint. Clients use `.well-known`. */
 const securityOf = (context: GatewayContext): object => ({
-  extension: [
-    {
-      url: 'http://fhir-registry.smarthealthit.org/StructureDefinition/oauth-uris',
-      extension: [{ url: 'token', valueUri: tokenUrlOf(context) }],
-    },
-  ],
   cors: false,
   service: [
     {
@@ -53,7 +48,7 @@ const securityOf = (context: GatewayContext): object => ({
       ],
     },
   ],
-  description: 'Send a bearer token with SMART scopes. Consent and policy decide every read.',
+  description: `Get a token at ${tokenUrlOf(context)}. Consent and policy decide every read.`,
 })
 
 const WRITING = {
