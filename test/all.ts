@@ -16,8 +16,8 @@ const ALONE =
   /\.(?:long\.test|browser|interop)\.ts$|^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
 /** Set by .ci/run for the long tier, in seconds since 1970. No file starts after it. */
 const START_BEFORE_MS = Number(process.env['STELE_TEST_START_BEFORE'] ?? Infinity) * 1000
-/** What users touch runs first, so that the time limit falls on what changes least. */
-const FIRST = /^test\/(?:package|gateway|cli|docs|compat)\//
+/** The longest file and what users touch run first, so the time limit falls on what changes least. */
+const FIRST = ['package', 'gateway', 'cli', 'docs', 'compat', 'e2e']
 
 function isInTier(file: string): boolean {
   if (file.endsWith('.long.test.ts')) return TIER === 'long'
@@ -61,7 +61,9 @@ mkdirSync(dirname(join(ROOT, TIMES)), { recursive: true })
 writeFileSync(join(ROOT, TIMES), '')
 t.jobs = Number(process.env['TAP_JOBS'] ?? 2)
 t.setTimeout(0)
-const waiting = groupsOf(files).sort((a, b) => Number(FIRST.test(b[0])) - Number(FIRST.test(a[0])))
+const rankOf = ([file]: string[]) => FIRST.toReversed().indexOf(file!.split('/')[1]!)
+const waiting = groupsOf(files)
+if (TIER === 'long') waiting.sort((a, b) => rankOf(b) - rankOf(a))
 async function work() {
   while (waiting.length > 0 && Date.now() < START_BEFORE_MS)
     await run(waiting.shift(), waiting.length)
