@@ -61,13 +61,28 @@ export async function measureGateway(
   ]
 }
 
-function asTransaction(collection: string): string {
-  const { entry } = JSON.parse(collection) as { entry: { resource: { resourceType: string } }[] }
-  const requests = entry.map((each) => ({
-    ...each,
-    request: { method: 'POST', url: each.resource.resourceType },
+const NAMED = { display: 'Example' }
+const BILLED = { provider: NAMED, insurance: [{ focal: true, coverage: NAMED }] }
+/** The elements that the gateway's validation requires, and an import does not. */
+const REQUIRED: Readonly<Record<string, object>> = {
+  Claim: {
+    provider: NAMED,
+    priority: { text: 'normal' },
+    insurance: [{ sequence: 1, ...BILLED.insurance[0] }],
+  },
+  ExplanationOfBenefit: { ...BILLED, insurer: NAMED },
+}
+
+function transactionBundle(): string {
+  const bundle = JSON.parse(patientBundle().text) as {
+    entry: { resource: { resourceType: string } }[]
+  }
+  const entry = bundle.entry.map(({ resource, ...rest }) => ({
+    ...rest,
+    resource: { ...resource, ...REQUIRED[resource.resourceType] },
+    request: { method: 'POST', url: resource.resourceType },
   }))
-  return JSON.stringify({ resourceType: 'Bundle', type: 'transaction', entry: requests }, null, 2)
+  return JSON.stringify({ resourceType: 'Bundle', type: 'transaction', entry }, null, 2)
 }
 
 /** Both ways enrol a new patient and import one bundle. The first half only warms the code up. */
@@ -82,7 +97,7 @@ async function compare(net: GatewayNetwork, patients: number) {
       const spent = await timeMs(work)
       if (2 * round >= patients) ms[name]!.push(spent)
     }
-    writeFileSync(file, patientBundle().text)
+    writeFileSync(file, transactionBundle())
     await measure('sdkImport', () =>
       withImportPlan([file], { labeller }, async (plan) => {
         const { identifiers, names, birthDates } = plan.patients[0]!
@@ -90,7 +105,7 @@ async function compare(net: GatewayNetwork, patients: number) {
         await importFhir(net.hospital, plan, { source: SOURCE })
       }),
     )
-    const text = asTransaction(patientBundle().text)
+    const text = transactionBundle()
     let id = ''
     await measure('import', async () => {
       id = /Patient\/([0-9a-f]{64})/.exec(await net.fhir(1, '', text))![1]!
