@@ -4,7 +4,7 @@ import { EXIT, explain, printJson, say } from './support/output.ts'
 import { STELE_VERSION } from '../host/version.ts'
 
 /**
- * Every command, under its heading in `stele --help`. Each name is a module in `commands/` that
+ * Every command, under its heading in `stele --help`. Each name is a path in `commands/` to a module that
  * registers itself and loads heavy modules only when it runs, so that `--help` stays quick.
  */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
@@ -13,7 +13,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Clinicians:': ['patients', 'chart', 'emergency', 'record', 'access'],
   'Hospital staff:': ['invite', 'identity', 'staff', 'custodian', 'custody', 'gateway'],
   'Researchers and data stewards:': ['search', 'dataset', 'deidentify', 'anonymize'],
-  'Node operators:': ['keygen', 'init', 'start', 'status', 'member', 'policy', 'snapshot', 'archive', 'hold', 'recovery'],
+  'Node operators:': ['keygen', 'backup/key', 'init', 'start', 'status', 'member', 'policy', 'snapshot', 'archive', 'hold', 'recovery'],
   'Auditors and developers:': ['alerts', 'verify', 'proof', 'tx'],
 }
 const COMMANDS = Object.entries(GROUPS).flatMap(([group, names]) => names.map((name) => ({ name, group })))
@@ -60,7 +60,7 @@ Exit codes: 0 ok, 1 failure, 2 usage, 3 not ready or no quorum, 4 verification f
 /** One command needs one module and the version none; help and suggestions need them all. */
 function modulesFor(first: string | undefined): typeof COMMANDS {
   if (first === '--version' || first === '-V') return []
-  const named = COMMANDS.filter(({ name }) => name === first)
+  const named = COMMANDS.filter(({ name }) => name.split('/').at(-1) === first)
   return named.length > 0 ? named : COMMANDS
 }
 

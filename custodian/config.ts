@@ -3,6 +3,7 @@ import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { Compile } from 'typebox/compile'
 import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
+import { configuredCommand } from '../keystore/key-passphrase.ts'
 
 /**
  * The configuration file of an institution's custodian; the commands that act for the institution read it too. Paths are relative to the file.
@@ -14,8 +15,10 @@ export const custodianConfigSchema = Type.Object({
   genesis: Type.String({ minLength: 1, description: 'Path of the genesis file, the custodian\'s only trust anchor.' }),
   rpc: Type.String({ pattern: '^https?://', description: 'URL of the institution\'s own node. That node evaluates permits, so never use another institution\'s.' }),
   operator: Type.String({ minLength: 1, description: 'Encrypted operator keys, mode 0600.' }),
-  passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the keystores\' passphrase. Without it: `STELE_PASSPHRASE`, then a prompt.' })),
+  passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the operator key\'s passphrase. [Keys](keys.md#where-a-passphrase-comes-from) lists the other sources.' })),
+  passphraseCommand: Type.Optional(Type.Array(Type.String(), { minItems: 1, maxItems: 64, description: 'A program and its arguments, in place of `passphraseFile`. It must print the passphrase within 30 seconds. No shell is used.' })),
   masterPassphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with a separate passphrase for the master key. Without it the operator passphrase is used, so importers can open every data key.' })),
+  masterPassphraseCommand: Type.Optional(Type.Array(Type.String(), { minItems: 1, maxItems: 64, description: 'A program and its arguments, in place of `masterPassphraseFile`. It must print the passphrase within 30 seconds. No shell is used.' })),
   dataDir: Type.String({ minLength: 1, description: 'Folder for data keys, tag keys, patient details and the permit cursor. Only one process may use it. A backup of it keeps erased keys until a custodian is started on it.' }),
   keystore: Type.Optional(Type.String({ minLength: 1, description: 'Encrypted master key, created on the first start. Default: `dataDir` with `.key.json` appended.' })),
   socket: Type.Optional(Type.String({ minLength: 1, description: 'Unix socket for the institution\'s importers. Default: `custodian.sock` in `dataDir`.' })),
@@ -40,6 +43,10 @@ export function loadCustodianConfig(path: string): CustodianConfig {
 
 export function parseCustodianConfig(text: string, path: string): CustodianConfig {
   const parsed = parseYaml<Parsed>(custodianConfigSchema, compiled, text, path)
+  for (const name of ['passphrase', 'masterPassphrase'] as const) {
+    const command = parsed[`${name}Command`]
+    if (command !== undefined) parsed[`${name}Command`] = configuredCommand(path, name, command, parsed[`${name}File`])
+  }
   const at = (relative: string): string => resolve(dirname(resolve(path)), relative)
   const dataDir = at(parsed.dataDir)
   return deepFreeze({

@@ -14,7 +14,7 @@ import type { CustodianConfig } from './config.ts'
 import { newSeed } from '../keystore/keys.ts'
 import { openKeystoreFile, sealJson, writeKeystore } from '../keystore/keystore.ts'
 import type { KdfParameters } from '../keystore/format.ts'
-import { readPassphrase } from '../keystore/passphrase.ts'
+import { ownMasterPassphrase, type MasterPassphraseSettings } from '../keystore/key-passphrase.ts'
 
 const KIND = 'stele-custodian'
 
@@ -33,12 +33,12 @@ export async function openMasterKey(path: string, passphrase: string, cost?: Kdf
  * store. The key file has its name only once the store stands; a first start that broke off before is gone on with under the same key. The operator's passphrase, which importers know, opens it only where the
  * configuration names no other. A recovery passes `mayBeEmpty`, which creates a missing store. Throws `CUSTODIAN_KEYS_GONE`, KEYSTORE_*, KEY_STORE_*, PASSPHRASE_*.
  */
-export async function masterKeyOf({ keystore, dataDir, masterPassphraseFile: file, mayBeEmpty = false }: Pick<CustodianConfig, 'keystore' | 'dataDir' | 'masterPassphraseFile'> & { readonly mayBeEmpty?: boolean }, operatorPassphrase: string, cost?: KdfParameters): Promise<Uint8Array> {
+export async function masterKeyOf({ keystore, dataDir, mayBeEmpty = false, ...settings }: Pick<CustodianConfig, 'keystore' | 'dataDir'> & MasterPassphraseSettings & { readonly mayBeEmpty?: boolean }, operatorPassphrase: string, cost?: KdfParameters): Promise<Uint8Array> {
   const isNew = !existsSync(keystore)
   const path = isNew ? `${keystore}.new` : keystore
   const isGone = !isNew && !existsSync(join(dataDir, 'keys', 'check'))
   if (isGone && !mayBeEmpty) throw new SteleError({ code: 'CUSTODIAN_KEYS_GONE', message: 'the master key is there, its key store is not', details: { dataDir, keystore } })
-  const master = await openMasterKey(path, file === undefined ? operatorPassphrase : await readPassphrase({ file }), cost)
+  const master = await openMasterKey(path, await ownMasterPassphrase(settings) ?? operatorPassphrase, cost)
   if (isNew || isGone) await new CustodianKeys({ directory: dataDir }, master).start()
   if (isNew) {
     await rename(path, keystore)

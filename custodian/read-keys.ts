@@ -1,7 +1,7 @@
 /** Reads a custodian's key store from a second process, which needs the master key to do so. */
 import { accessSync, constants } from 'node:fs'
 import { join } from 'node:path'
-import { readPassphrase } from '../keystore/passphrase.ts'
+import { ownMasterPassphrase, type MasterPassphraseSettings } from '../keystore/key-passphrase.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { CustodianConfig } from './config.ts'
 import type { KeyStore } from './key-store.ts'
@@ -21,11 +21,15 @@ export async function openKeyReader(
   {
     keystore,
     dataDir,
-    masterPassphraseFile: file,
-  }: Pick<CustodianConfig, 'keystore' | 'dataDir' | 'masterPassphraseFile'>,
+    ...settings
+  }: Pick<CustodianConfig, 'keystore' | 'dataDir'> & MasterPassphraseSettings,
   operatorPassphrase: string,
 ): Promise<KeyReader> {
-  for (const path of [keystore, join(dataDir, 'keys', 'check'), file ?? keystore]) {
+  for (const path of [
+    keystore,
+    join(dataDir, 'keys', 'check'),
+    settings.masterPassphraseFile ?? keystore,
+  ]) {
     try {
       accessSync(path, constants.R_OK)
     } catch (cause) {
@@ -38,6 +42,6 @@ export async function openKeyReader(
       })
     }
   }
-  const passphrase = file === undefined ? operatorPassphrase : await readPassphrase({ file })
+  const passphrase = (await ownMasterPassphrase(settings)) ?? operatorPassphrase
   return new CustodianKeys({ directory: dataDir }, await openMasterKey(keystore, passphrase))
 }

@@ -5,6 +5,7 @@ import { createSigner } from '../primitives/signature.ts'
 import { sealPublicKey } from '../privacy/seal.ts'
 import type { KdfParameters } from './format.ts'
 import { newSeed, readKeys, signPublicKey, writeKeys } from './keys.ts'
+import { eachPassphrase, type KeyPassphrases } from './member-keys.ts'
 
 /** The key files that each kind of renewal makes. */
 export const RENEWED_FILES = { node: ['node.json'], member: ['governance.json', 'operator.json'] } as const
@@ -20,20 +21,21 @@ export interface CardPlan {
   readonly node: number
   readonly name: string
   readonly addresses: readonly string[]
-  readonly passphrase: string
+  readonly passphrase: string | KeyPassphrases
   readonly cost?: KdfParameters
 }
 
 /** Makes the new keys of an institution that takes part already, and its card: what it hands to the members to propose the change. Throws KEYSTORE_*. */
 export async function createCard({ from, out, renew, member, node, name, addresses, passphrase, cost }: CardPlan): Promise<GenesisMember> {
+  const of = eachPassphrase(passphrase)
   const [governance, operator] = renew === 'member'
     ? [{ governance: newSeed() }, { sign: newSeed(), seal: newSeed() }]
-    : [await readKeys(join(from, 'governance.json'), 'governance', passphrase), await readKeys(join(from, 'operator.json'), 'operator', passphrase)]
-  const keys = renew === 'node' ? { transport: newSeed(), attestation: newSeed() } : await readKeys(join(from, 'node.json'), 'node', passphrase)
+    : [await readKeys(join(from, 'governance.json'), 'governance', of.governance), await readKeys(join(from, 'operator.json'), 'operator', of.operator)]
+  const keys = renew === 'node' ? { transport: newSeed(), attestation: newSeed() } : await readKeys(join(from, 'node.json'), 'node', of.node)
   if (renew === 'member') {
-    await writeKeys(join(out, 'governance.json'), 'governance', governance, passphrase, cost)
-    await writeKeys(join(out, 'operator.json'), 'operator', operator, passphrase, cost)
-  } else await writeKeys(join(out, 'node.json'), 'node', keys, passphrase, cost)
+    await writeKeys(join(out, 'governance.json'), 'governance', governance, of.governance, cost)
+    await writeKeys(join(out, 'operator.json'), 'operator', operator, of.operator, cost)
+  } else await writeKeys(join(out, 'node.json'), 'node', keys, of.node, cost)
   const publicKeys = { transportKey: signPublicKey(keys.transport), attestationKey: signPublicKey(keys.attestation) }
   const certification = createSigner(governance.governance).sign(nodeCertificationBytes({ member, node, ...publicKeys }))
   return {

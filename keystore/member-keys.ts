@@ -8,6 +8,11 @@ import { sealPublicKey } from '../privacy/seal.ts'
 import type { KdfParameters } from './format.ts'
 import { newSeed, signPublicKey, writeKeys } from './keys.ts'
 
+export type KeyPassphrases = Readonly<Record<'governance' | 'operator' | 'node', string>>
+
+/** One passphrase stands for all three. */
+export const eachPassphrase = (given: string | KeyPassphrases): KeyPassphrases => (typeof given === 'string' ? { governance: given, operator: given, node: given } : given)
+
 export interface MemberKeysPlan {
   /** Holds the key files afterwards; must exist. */
   readonly folder: string
@@ -17,20 +22,21 @@ export interface MemberKeysPlan {
   readonly name: string
   /** Multiaddresses at which the other nodes dial this one. */
   readonly addresses: readonly string[]
-  readonly passphrase: string
+  readonly passphrase: string | KeyPassphrases
   readonly cost?: KdfParameters
 }
 
 /**
  * Makes the keys of one institution and its node: `governance.json` (offline: it certifies the node), `operator.json` (signs the institution's transactions) and `node.json`
- * (transport and attestation), each encrypted under the passphrase. Returns what genesis holds of it: public keys and the certified node. Throws `KEYSTORE_EXISTS`.
+ * (transport and attestation), each encrypted under its passphrase. Returns what genesis holds of it: public keys and the certified node. Throws `KEYSTORE_EXISTS`.
  */
 export async function createMemberKeys({ folder, member, node, name, addresses, passphrase, cost }: MemberKeysPlan): Promise<GenesisMember> {
+  const of = eachPassphrase(passphrase)
   const governance = { governance: newSeed() }
   const operator = { sign: newSeed(), seal: newSeed() }
   const keys = { transport: newSeed(), attestation: newSeed() }
-  await writeKeys(join(folder, 'governance.json'), 'governance', governance, passphrase, cost)
-  await Promise.all([writeKeys(join(folder, 'operator.json'), 'operator', operator, passphrase, cost), writeKeys(join(folder, 'node.json'), 'node', keys, passphrase, cost)])
+  await writeKeys(join(folder, 'governance.json'), 'governance', governance, of.governance, cost)
+  await Promise.all([writeKeys(join(folder, 'operator.json'), 'operator', operator, of.operator, cost), writeKeys(join(folder, 'node.json'), 'node', keys, of.node, cost)])
   const publicKeys = { transportKey: signPublicKey(keys.transport), attestationKey: signPublicKey(keys.attestation) }
   const certification = createSigner(governance.governance).sign(nodeCertificationBytes({ member, node, ...publicKeys }))
   return {
@@ -46,6 +52,8 @@ export interface MemberConfigPlan {
   readonly node: number
   readonly genesis: string
   readonly passphraseFile?: string
+  /** Takes the place of `passphraseFile` in the node's or the custodian's configuration. */
+  readonly passphraseFiles?: { readonly node?: string | undefined; readonly operator?: string | undefined }
   readonly listen: readonly string[]
   readonly rpc: { readonly host: string; readonly port: number }
   readonly admin: { readonly host: string; readonly port: number }
@@ -64,15 +72,15 @@ export function listenAddresses(addresses: readonly string[]): string[] {
 }
 
 /** Writes `config.yaml` and `custodian.yaml`; returns their paths. Never overwrites: `EEXIST`. */
-export function writeMemberConfigs({ folder, member, node, genesis, passphraseFile, listen, rpc, admin, specificationExamples, peers }: MemberConfigPlan): { readonly config: string; readonly custodian: string } {
-  const passphrase = passphraseFile === undefined ? {} : { passphraseFile }
+export function writeMemberConfigs({ folder, member, node, genesis, passphraseFile, passphraseFiles, listen, rpc, admin, specificationExamples, peers }: MemberConfigPlan): { readonly config: string; readonly custodian: string } {
+  const passphrase = (file = passphraseFile): object => (file === undefined ? {} : { passphraseFile: file })
   const config = join(folder, 'config.yaml')
   const custodian = join(folder, 'custodian.yaml')
   writeFileSync(config, stringify({
-    version: 1, node, genesis, dataDir: 'data', keystore: 'node.json', ...passphrase,
+    version: 1, node, genesis, dataDir: 'data', keystore: 'node.json', ...passphrase(passphraseFiles?.node),
     p2p: { listen: [...listen], ...(peers === undefined ? {} : { peers }) }, rpc: { ...rpc, ...(specificationExamples === true && { specificationExamples }) }, admin,
   }), { flag: 'wx' })
-  writeFileSync(custodian, stringify({ version: 1, member, genesis, rpc: `http://${rpc.host}:${rpc.port}`, operator: 'operator.json', ...passphrase, dataDir: 'custodian' }), { flag: 'wx' })
+  writeFileSync(custodian, stringify({ version: 1, member, genesis, rpc: `http://${rpc.host}:${rpc.port}`, operator: 'operator.json', ...passphrase(passphraseFiles?.operator), dataDir: 'custodian' }), { flag: 'wx' })
   return { config, custodian }
 }
 

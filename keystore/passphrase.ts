@@ -3,6 +3,7 @@ import { createInterface } from 'node:readline'
 import type { ReadStream, WriteStream } from 'node:tty'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { KeystoreErrorCode } from './errors.ts'
+import { runPassphraseCommand } from './passphrase-command.ts'
 
 /** The environment variable that may hold the passphrase. A file is better: the environment shows in process listings of the same user. */
 export const PASSPHRASE_VARIABLE = 'STELE_PASSPHRASE'
@@ -12,6 +13,8 @@ const PASSPHRASE_BYTES_MAX = 1_024
 export interface PassphraseSources {
   /** One line; a line break at its end does not count. */
   readonly file?: string
+  /** A program and its arguments. It prints one line. */
+  readonly command?: readonly string[]
   readonly environment?: Readonly<Record<string, string | undefined>>
   /** Asked without echo when both are terminals. */
   readonly terminal?: { readonly input: ReadStream | NodeJS.ReadableStream & { readonly isTTY?: boolean }; readonly output: WriteStream | NodeJS.WritableStream & { readonly isTTY?: boolean } }
@@ -26,6 +29,11 @@ export async function readPassphrase(sources: PassphraseSources, question = 'Pas
     const text = await readFile(file, 'utf8').catch((cause: unknown) => { throw fail('PASSPHRASE_MISSING', 'the passphrase file cannot be read', cause, { path: file, reason: errorCode(cause) }) })
     const line = text.replace(/\r?\n$/, '')
     if (/[\r\n]/.test(line)) throw fail('PASSPHRASE_INVALID', 'a passphrase file holds one line and nothing else', undefined, { path: file })
+    return checked(line)
+  }
+  if (sources.command !== undefined) {
+    const line = (await runPassphraseCommand(sources.command)).replace(/\r?\n$/, '')
+    if (/[\r\n]/.test(line)) throw fail('PASSPHRASE_INVALID', 'a passphrase command prints one line and nothing else', undefined, { program: sources.command[0] })
     return checked(line)
   }
   const variable = sources.environment?.[PASSPHRASE_VARIABLE]

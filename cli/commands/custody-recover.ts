@@ -9,10 +9,10 @@ import { endRecovery, openRecovery } from '../../custodian/recovery.ts'
 import { takeLock } from '../../host/lock.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { openInstitution } from '../../institution/institution.ts'
-import { readKeys } from '../../keystore/keys.ts'
+import { readGovernanceKey } from '../../keystore/governance-key.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { createSigner } from '../../primitives/signature.ts'
-import { institutionOptions, passphraseOf } from '../support/command-options.ts'
+import { institutionOptions, operatorPassphrase } from '../support/command-options.ts'
 import { formatRestored } from '../support/custody-text.ts'
 import { mustBeGovernanceKey } from '../support/membership-checks.ts'
 import { EXIT, print, printJson, say } from '../support/output.ts'
@@ -49,9 +49,11 @@ export async function readGovernance(
   { client, member }: Institution,
 ): Promise<Uint8Array> {
   const { loadCustodianConfig } = await import('../../custodian/config.ts')
-  const file =
-    options.governancePassphraseFile ?? loadCustodianConfig(options.config).passphraseFile
-  const { governance } = await readKeys(options.governance, 'governance', await passphraseOf(file))
+  const governance = await readGovernanceKey(
+    options.governance,
+    options.governancePassphraseFile,
+    loadCustodianConfig(options.config),
+  )
   const membership = await client.call('cluster_membership', {})
   mustBeGovernanceKey(createSigner(governance).publicKey, member, membership)
   return governance
@@ -82,7 +84,7 @@ Every patient whose keys are restored sees that in the audit trail.`,
 async function recover(options: GovernanceOptions): Promise<void> {
   const { loadCustodianConfig } = await import('../../custodian/config.ts')
   const config = loadCustodianConfig(options.config)
-  const passphrase = await passphraseOf(config.passphraseFile)
+  const passphrase = await operatorPassphrase(config)
   const desk = await openInstitution(config, passphrase, options.rpc)
   const { client, member } = desk
   try {

@@ -11,7 +11,7 @@ import { PPM } from '../../primitives/calls/anonymization.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { refuseTaken } from '../../datasets/anonymize/new-file.ts'
-import { openDesk, openPerson, passphraseOf } from '../support/command-options.ts'
+import { openDesk, openPerson, operatorPassphrase } from '../support/command-options.ts'
 import type { PersonOptions } from '../support/command-options.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { masterKeyOf } from '../../custodian/master-key.ts'
@@ -96,7 +96,7 @@ export async function answerCommand(id: Uint8Array, options: AnswerOptions): Pro
   // The table may have been contributed with a version of Stele that does not check levels.
   demandWithinLevel(definitionOfForm(form), cellsOfRows(file.columns, file.people), createLabeller())
   const config = loadCustodianConfig(options.config)
-  const passphrase = await passphraseOf(config.passphraseFile)
+  const passphrase = await operatorPassphrase(config)
   const { store, close } = await openShareStore(config.dataDir, await masterKeyOf(config, passphrase))
   const desk = await openInstitution(config, passphrase, options.rpc)
   try {

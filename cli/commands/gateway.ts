@@ -23,21 +23,18 @@ the operator key, so protect it as you do the custodian. See docs/gateway.md.`,
 async function run({ config: path, json }: { config: string; json?: boolean }): Promise<void> {
   const { loadGatewayConfig } = await import('../../gateway/config.ts')
   const config = loadGatewayConfig(path)
-  const [{ startGateway }, { loadCustodianConfig }, { readPassphrase }, { createLogger }, life] =
+  const [{ startGateway }, { loadCustodianConfig }, { keyPassphrase }, { createLogger }, life] =
     await Promise.all([
       import('../../gateway/gateway.ts'),
       import('../../custodian/config.ts'),
-      import('../../keystore/passphrase.ts'),
+      import('../../keystore/key-passphrase.ts'),
       import('../../host/logger.ts'),
       import('../support/lifecycle.ts'),
     ])
-  const { member, passphraseFile } = loadCustodianConfig(config.file(config.custodian))
+  const custodian = loadCustodianConfig(config.file(config.custodian))
+  const { member } = custodian
   const logger = createLogger(config.log.level, { gateway: member })
-  const passphrase = await readPassphrase({
-    ...(passphraseFile !== undefined && { file: passphraseFile }),
-    environment: process.env,
-    terminal: { input: process.stdin, output: process.stderr },
-  })
+  const passphrase = await keyPassphrase('operator', custodian)
   const fatal = life.createFatal(logger)
   process.on('unhandledRejection', fatal).on('uncaughtException', fatal)
   life.stopOnSignal(await startGateway(config, { passphrase, logger }), logger)

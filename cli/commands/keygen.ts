@@ -3,9 +3,10 @@ import { join, resolve } from 'node:path'
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
 import { SteleError } from '../../primitives/error.ts'
+import { keyPassphraseOptions, keyPassphrases, type KeyPassphraseFiles } from '../support/key-options.ts'
 import { print, printJson } from '../support/output.ts'
 
-interface Options { readonly member: string; readonly number: number; readonly node?: number; readonly out: string; readonly address: readonly string[]; readonly passphraseFile?: string; readonly rpcPort: number; readonly join?: boolean; readonly json?: boolean }
+interface Options extends KeyPassphraseFiles { readonly member: string; readonly number: number; readonly node?: number; readonly out: string; readonly address: readonly string[]; readonly passphraseFile?: string; readonly rpcPort: number; readonly join?: boolean; readonly json?: boolean }
 
 const ADDRESS = /^\/(?:ip4\/[0-9.]+|ip6\/[0-9a-f:]+|dns[46]?\/[a-z0-9.-]+)\/tcp\/[0-9]{1,5}$/i
 
@@ -25,7 +26,7 @@ function name(value: string): string {
 }
 
 export function register(program: Command): void {
-  program.command('keygen')
+  keyPassphraseOptions(program.command('keygen'))
     .description('generate the keys and configuration of an institution and its node')
     .requiredOption('--member <name>', 'name of the institution: lower-case letters, digits and hyphens', name)
     .requiredOption('--number <n>', 'member number (1, 2, …), agreed with the other members in advance', whole)
@@ -49,7 +50,7 @@ Each member runs this on its own machine, so nobody sees another member's privat
     .action(run)
 }
 
-async function run({ member: memberName, number, node = number, out, address: addresses, passphraseFile, rpcPort, join: joins, json }: Options): Promise<void> {
+async function run({ member: memberName, number, node = number, out, address: addresses, passphraseFile, rpcPort, join: joins, json, ...files }: Options): Promise<void> {
   if (addresses.length === 0 || !addresses.every((address) => ADDRESS.test(address))) {
     throw new SteleError({ code: 'USAGE_ADDRESS', message: 'give at least one --address at which the other nodes reach this one, such as /ip4/203.0.113.5/tcp/9000', details: { addresses } })
   }
@@ -58,12 +59,13 @@ async function run({ member: memberName, number, node = number, out, address: ad
   const taken = written.find((path) => existsSync(path))
   if (taken !== undefined) throw new SteleError({ code: 'OUTPUT_EXISTS', message: 'keys are never overwritten; choose another --out, or move the old files away', details: { path: taken } })
   const [{ createMemberKeys, listenAddresses, makePrivateFolder, writeMemberConfigs }, { writeMemberFile }, { cardHash }, { readNewPassphrase }] = await Promise.all([import('../../keystore/member-keys.ts'), import('../support/member-file.ts'), import('../support/membership-change.ts'), import('../../keystore/new-passphrase.ts')])
-  const passphrase = await readNewPassphrase(passphraseFile)
+  const passphrase = await keyPassphrases(files, () => readNewPassphrase(passphraseFile))
   makePrivateFolder(folder)
   const member = await createMemberKeys({ folder, member: number, node, name: memberName, addresses, passphrase })
   writeMemberFile(join(folder, 'member.json'), member)
   writeMemberConfigs({
     folder, member: number, node, genesis: 'genesis.json', ...(passphraseFile === undefined ? {} : { passphraseFile: resolve(passphraseFile) }),
+    passphraseFiles: { node: files.nodePassphraseFile && resolve(files.nodePassphraseFile), operator: files.operatorPassphraseFile && resolve(files.operatorPassphraseFile) },
     listen: listenAddresses(addresses),
     rpc: { host: '127.0.0.1', port: rpcPort }, admin: { host: '127.0.0.1', port: rpcPort + 1 }, ...(joins === true && { peers: 'peers.json' }),
   })

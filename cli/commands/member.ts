@@ -14,6 +14,7 @@ import { believedHeight } from '../../primitives/member-set.ts'
 import type { RpcClusterStatus, RpcMembership, RpcProposal } from '../../primitives/rpc-types.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { hexBytes, institutionOptions, integer, openDesk, passphraseOf } from '../support/command-options.ts'
+import { keyPassphraseOptions, keyPassphrases, type KeyPassphraseFiles } from '../support/key-options.ts'
 import { shareWarnings } from '../support/custody-text.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { changeOfCard, mustHold, preflight } from '../support/membership-change.ts'
@@ -97,7 +98,7 @@ Examples:
   stele member remove --member 3 --config city-hospital/custodian.yaml --governance governance.json`)
     .action(remove)
   registerUpgrade(governanceOption(institutionOptions(member.command('upgrade'))), governanceSigner)
-  member.command('card')
+  keyPassphraseOptions(member.command('card'))
     .description('generate new keys for an existing member, and the member.json needed to propose them')
     .requiredOption('--from <dir>', 'folder with the current key files')
     .requiredOption('--out <dir>', 'folder for the new key files and member.json; created if it does not exist')
@@ -154,13 +155,13 @@ async function peers({ rpc, out }: { readonly rpc?: string; readonly out: string
   say(`${nodes.length} nodes written to ${out}`)
 }
 
-async function card({ from, out, renew, member, name, node, address, passphraseFile, json }: { readonly from: string; readonly out: string; readonly renew: 'node' | 'member'; readonly member: number; readonly name: string; readonly node: number; readonly address: readonly string[]; readonly passphraseFile?: string; readonly json?: boolean }): Promise<void> {
+async function card({ from, out, renew, member, name, node, address, passphraseFile, json, ...files }: KeyPassphraseFiles & { readonly from: string; readonly out: string; readonly renew: 'node' | 'member'; readonly member: number; readonly name: string; readonly node: number; readonly address: readonly string[]; readonly passphraseFile?: string; readonly json?: boolean }): Promise<void> {
   const [{ createCard, RENEWED_FILES }, { writeMemberFile }, { makePrivateFolder }, { mustBeWritable }] = await Promise.all([import('../../keystore/member-card.ts'), import('../support/member-file.ts'), import('../../keystore/member-keys.ts'), import('../../host/files.ts')])
   makePrivateFolder(out)
   const path = join(out, 'member.json')
   // Before any key is made: new keys beside an old card would be taken for those that the members voted on.
   for (const output of [path, ...RENEWED_FILES[renew].map((file) => join(out, file))]) mustBeWritable(output)
-  const made = await createCard({ from, out, renew, member, name, node, addresses: address, passphrase: await passphraseOf(passphraseFile) })
+  const made = await createCard({ from, out, renew, member, name, node, addresses: address, passphrase: await keyPassphrases(files, () => passphraseOf(passphraseFile)) })
   writeMemberFile(path, made)
   if (json === true) printJson({ card: path, member, node })
   else print(path)
@@ -295,8 +296,8 @@ async function stateOf(desk: Institution, id: Uint8Array): Promise<string> {
 
 export async function governanceSigner({ config, governance, governancePassphraseFile }: DeskOptions): Promise<ReturnType<typeof createSigner>> {
   if (governance === undefined) throw new SteleError({ code: 'USAGE_MEMBERSHIP', message: 'a vote needs --governance, the governance key file', details: {} })
-  const [{ readKeys }, { loadCustodianConfig }] = await Promise.all([import('../../keystore/keys.ts'), import('../../custodian/config.ts')])
-  return createSigner((await readKeys(governance, 'governance', await passphraseOf(governancePassphraseFile ?? loadCustodianConfig(config).passphraseFile))).governance)
+  const [{ readGovernanceKey }, { loadCustodianConfig }] = await Promise.all([import('../../keystore/governance-key.ts'), import('../../custodian/config.ts')])
+  return createSigner(await readGovernanceKey(governance, governancePassphraseFile, loadCustodianConfig(config)))
 }
 
 async function castVote({ client }: Institution, signer: ReturnType<typeof createSigner>, ballot: BallotContent): Promise<void> {

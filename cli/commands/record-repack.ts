@@ -9,7 +9,7 @@ import { canPack } from '../../institution/stored-chart.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { retry } from '../../institution/retry.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { institutionOptions, passphraseOf } from '../support/command-options.ts'
+import { institutionOptions, operatorPassphrase } from '../support/command-options.ts'
 import { countOf } from '../support/erasure-report.ts'
 import { importOptions, labellerOf, type ImportOptions } from '../support/import-options.ts'
 import { flushOrWarn } from '../support/flush-index.ts'
@@ -72,7 +72,7 @@ async function repack(options: RepackOptions): Promise<void> {
   // Only here: checking a configuration loads many modules.
   const { loadCustodianConfig } = await import('../../custodian/config.ts')
   const config = loadCustodianConfig(options.config)
-  const passphrase = await passphraseOf(config.passphraseFile)
+  const passphrase = await operatorPassphrase(config)
   const institution = await openInstitution(config, passphrase, options.rpc)
   const summary: Summary = { repacked: 0, raised: 0, left: [], passedOver: [] }
   try {

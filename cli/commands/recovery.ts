@@ -8,7 +8,7 @@ import { recoveryBytes } from '../../primitives/recovery.ts'
 import type { SignedRecovery } from '../../primitives/recovery.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { createSigner } from '../../primitives/signature.ts'
-import { collect, integer, passphraseOf } from '../support/command-options.ts'
+import { collect, integer } from '../support/command-options.ts'
 import { print, printJson, say } from '../support/output.ts'
 import type { Holding } from '../../node/recovery/recovery.ts'
 
@@ -95,11 +95,11 @@ function remember(governance: string, { statement }: SignedRecovery, message: Ui
 }
 
 async function sign({ statement: path, member, governance, passphraseFile, json }: { readonly statement: string; readonly member: number; readonly governance: string; readonly passphraseFile?: string; readonly json?: boolean }): Promise<void> {
-  const [{ mustBeSigner, readUnsigned, recoveryText }, { readKeys }] = await Promise.all([import('../../node/membership/recovery-file.ts'), import('../../keystore/keys.ts')])
+  const [{ mustBeSigner, readUnsigned, recoveryText }, { readGovernanceKey }] = await Promise.all([import('../../node/membership/recovery-file.ts'), import('../../keystore/governance-key.ts')])
   const { recovery, signers } = readUnsigned(path)
   const { statement: { height, lostTo, set } } = recovery
   say(`signing: epoch ${set.epoch} continues from block ${height} with members ${set.voters.map((voter) => voter.member).join(', ')}${lostTo > height ? `; blocks ${height + 1n} to ${lostTo} will be discarded` : ''}`)
-  const signer = createSigner((await readKeys(governance, 'governance', await passphraseOf(passphraseFile))).governance)
+  const signer = createSigner(await readGovernanceKey(governance, passphraseFile, {}))
   mustBeSigner(signers, member, signer.publicKey)
   const message = recoveryBytes(recovery.statement.chain, recovery.statement)
   remember(governance, recovery, message)

@@ -7,7 +7,7 @@ import { openInstitution } from '../../institution/institution.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { canPack } from '../../institution/stored-chart.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { institutionOptions, passphraseOf } from '../support/command-options.ts'
+import { institutionOptions, operatorPassphrase } from '../support/command-options.ts'
 import { countOf } from '../support/erasure-report.ts'
 import { print, printJson, say } from '../support/output.ts'
 
@@ -46,7 +46,7 @@ async function index(options: IndexOptions): Promise<void> {
   // Only here: checking a configuration loads many modules.
   const { loadCustodianConfig } = await import('../../custodian/config.ts')
   const config = loadCustodianConfig(options.config)
-  const passphrase = await passphraseOf(config.passphraseFile)
+  const passphrase = await operatorPassphrase(config)
   const institution = await openInstitution(config, passphrase, options.rpc)
   try {
     const status = await (options.status === true

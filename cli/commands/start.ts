@@ -11,15 +11,16 @@ Examples:
   stele start --config hospital-a/config.yaml
   STELE_PASSPHRASE=… stele start --config node.yaml
 
-The passphrase comes from passphraseFile in the configuration, from STELE_PASSPHRASE, or a prompt.`)
+The passphrase comes from passphraseFile or passphraseCommand in the configuration, the systemd
+credential node-passphrase, STELE_PASSPHRASE, or a prompt.`)
     .action(async ({ config: path, json }: { config: string; json?: boolean }) => {
-      const [{ loadConfig }, { createLogger }, { readGenesis }, { readKeys }, { readPassphrase }, { NodeProcess }, { createFatal, stopOnSignal }, { settleAfterStart }] = await Promise.all([
-        import('../../node/config/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/passphrase.ts'), import('../../node/node-process.ts'), import('../support/lifecycle.ts'), import('../../node/tune-v8.ts'),
+      const [{ loadConfig }, { createLogger }, { readGenesis }, { readKeys }, { keyPassphrase }, { NodeProcess }, { createFatal, stopOnSignal }, { settleAfterStart }] = await Promise.all([
+        import('../../node/config/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/key-passphrase.ts'), import('../../node/node-process.ts'), import('../support/lifecycle.ts'), import('../../node/tune-v8.ts'),
       ])
       const config = loadConfig(path)
       const logger = createLogger(config.log.level, { self: config.node })
       const genesis = readGenesis(config.genesis)
-      const passphrase = await readPassphrase({ ...(config.passphraseFile === undefined ? {} : { file: config.passphraseFile }), environment: process.env, terminal: { input: process.stdin, output: process.stderr } })
+      const passphrase = await keyPassphrase('node', config)
       const keys = await readKeys(config.keystore, 'node', passphrase)
       const fatal = createFatal(logger)
       process.on('unhandledRejection', fatal)

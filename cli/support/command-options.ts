@@ -18,6 +18,7 @@ import { contextOptions } from './context-options.ts'
 import type { ContextNeeds } from './context-options.ts'
 import { say } from './output.ts'
 import { relationNumber } from './references.ts'
+import { keyPassphrase, type PassphraseSettings } from '../../keystore/key-passphrase.ts'
 import { readPassphrase } from '../../keystore/passphrase.ts'
 import { changeWallet, openWallet } from '../../keystore/wallet-store.ts'
 
@@ -95,6 +96,8 @@ export async function passphraseOf(file: string | undefined): Promise<string> {
   return readPassphrase({ ...(file === undefined ? {} : { file }), environment: process.env, terminal: { input: process.stdin, output: process.stderr } })
 }
 
+export const operatorPassphrase = (config: PassphraseSettings): Promise<string> => keyPassphrase('operator', config)
+
 /** By a command's options object: resolving names and running the command share one prompt. */
 const unlocked = new WeakMap<object, { readonly wallet: Wallet; readonly passphrase: string }>()
 const institutionPassphrases = new WeakMap<object, string>()
@@ -165,7 +168,7 @@ export async function openDesk(options: { readonly config: string; readonly rpc:
   // Only here: checking a configuration loads some seven hundred modules.
   const { loadCustodianConfig } = await import('../../custodian/config.ts')
   const config = loadCustodianConfig(options.config)
-  const passphrase = institutionPassphrases.get(options) ?? await passphraseOf(config.passphraseFile)
+  const passphrase = institutionPassphrases.get(options) ?? await operatorPassphrase(config)
   institutionPassphrases.set(options, passphrase)
   return openInstitution(config, passphrase, options.rpc)
 }

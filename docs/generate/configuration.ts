@@ -104,12 +104,8 @@ ${table(custodianConfigSchema as Schema)}
 ${table(gatewayConfigSchema as Schema)}
 ## Passphrases
 
-No command takes a passphrase as an argument, because every user of the machine can see arguments.
-Stele uses the first of these that is available:
-
-1. \`passphraseFile\` in the configuration.
-2. The variable \`STELE_PASSPHRASE\`. Prefer a file, because child processes inherit variables.
-3. A prompt in the terminal.
+A passphrase comes from a file, a command, a systemd credential, \`STELE_PASSPHRASE\` or a prompt:
+see [Keys and passphrases](keys.md#where-a-passphrase-comes-from).
 
 A keystore file must have mode 0600.
 

@@ -3,6 +3,7 @@ import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { Compile } from 'typebox/compile'
 import { deepFreeze, parseYaml, readText } from '../../host/yaml.ts'
+import { configuredCommand } from '../../keystore/key-passphrase.ts'
 
 const closed = { additionalProperties: false } as const
 const port = (description: string, value: number) => Type.Integer({ minimum: 0, maximum: 65535, default: value, description })
@@ -17,7 +18,8 @@ export const configSchema = Type.Object({
   genesis: Type.String({ minLength: 1, description: 'Path of the genesis file.' }),
   dataDir: Type.String({ minLength: 1, description: 'Folder for the ledger, state and vault. Only one process may use it.' }),
   keystore: Type.String({ minLength: 1, description: 'Encrypted transport and attestation keys, mode 0600.' }),
-  passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the keystore\'s passphrase. Without it: `STELE_PASSPHRASE`, then a prompt.' })),
+  passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the keystore\'s passphrase. [Keys](keys.md#where-a-passphrase-comes-from) lists the other sources.' })),
+  passphraseCommand: Type.Optional(Type.Array(Type.String(), { minItems: 1, maxItems: 64, description: 'A program and its arguments, in place of `passphraseFile`. It must print the passphrase within 30 seconds. No shell is used.' })),
   p2p: Type.Object({
     listen: Type.Array(Type.String({ pattern: '^/' }), { minItems: 1, maxItems: 8, default: ['/ip4/127.0.0.1/tcp/9000'], description: 'Multiaddresses to listen on. Peers dial the address on the ledger.' }),
     routes: Type.Array(Type.String({ pattern: '^[1-9][0-9]{0,9}=/' }), { maxItems: 256, default: [], description: '`NODE=MULTIADDRESS` entries that override a peer\'s address, for example to use a tunnel. The peer\'s key is still checked. With a wrong address, only the peer can connect.' }),
@@ -78,6 +80,7 @@ export function loadConfig(path: string): Config {
 
 export function parseConfig(text: string, path: string): Config {
   const config = parseYaml(configSchema, compiled, text, path)
+  if (config.passphraseCommand !== undefined) config.passphraseCommand = configuredCommand(path, 'passphrase', config.passphraseCommand, config.passphraseFile)
   return deepFreeze(withAbsolutePaths(config, dirname(resolve(path))))
 }
 

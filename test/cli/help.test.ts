@@ -9,7 +9,9 @@ import { CommandLine } from '../helpers/command-lines.ts'
 
 t.test('every command is listed once, under a heading that says who uses it', async (t) => {
   const program = new Command('stele')
-  for (const file of readdirSync(new URL('../../cli/commands/', import.meta.url))) {
+  const folder = new URL('../../cli/commands/', import.meta.url)
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+  for (const file of files.filter((name) => name.endsWith('.ts'))) {
     const { register } = await import(`../../cli/commands/${file}`)
     register?.(program)
   }
