@@ -13,7 +13,7 @@ const SLOWEST_SHOWN = 10
 const FILES_PER_PROCESS_MAX = 20
 /** Files that get a process of their own: slow ones, and one that patches a library. */
 const ALONE =
-  /\.(?:long\.test|browser|interop)\.ts$|^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
+  /\.(?:long\.test|browser|interop|s3)\.ts$|^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
 /** Set by .ci/run for the long tier, in seconds since 1970. No file starts after it. */
 const START_BEFORE_MS = Number(process.env['STELE_TEST_START_BEFORE'] ?? Infinity) * 1000
 /** The longest file and what users touch run first, so the time limit falls on what changes least. */
@@ -26,8 +26,7 @@ function isInTier(file: string): boolean {
 
 /** The tiers that need outside tools have a file ending of their own. */
 function filesOfTier(): string[] {
-  if (TIER === 'browser' || TIER === 'interop')
-    return globSync(`test/**/*.${TIER}.ts`, { cwd: ROOT })
+  if (TIER !== 'short' && TIER !== 'long') return globSync(`test/**/*.${TIER}.ts`, { cwd: ROOT })
   return globSync('test/**/*.test.ts', { cwd: ROOT }).filter(isInTier)
 }
 

@@ -2,11 +2,11 @@
 // every test file that imports this module a second time, at full size.
 
 export const TIER = process.env['STELE_TEST_TIER'] ?? 'short'
-if (!['short', 'long', 'browser', 'interop'].includes(TIER)) {
-  throw new Error(`STELE_TEST_TIER must be short, long, browser or interop, not "${TIER}"`)
+if (!['short', 'long', 'browser', 'interop', 's3'].includes(TIER)) {
+  throw new Error(`STELE_TEST_TIER must be short, long, browser, interop or s3, not "${TIER}"`)
 }
 
-/** The value for the current tier. The browser and interop tiers use the short one. */
+/** The value for the current tier. The other tiers use the short one. */
 export function byTier<T>(values: { readonly short: T; readonly long: T }): T {
   return TIER === 'long' ? values.long : values.short
 }

@@ -1,0 +1,169 @@
+// Sends signed S3 requests with timeouts and bounded retries, and turns failures into typed errors.
+import { createHash } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { AwsV4Signer } from 'aws4fetch'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import { bucketUrl, invalid, readCredentials } from './config.ts'
+import type { S3Config, S3Credentials } from './config.ts'
+import type { S3_ERRORS } from './errors.ts'
+import { parseXml, textOf } from './xml.ts'
+
+export interface S3Options {
+  /** Limit for one attempt. Each megabyte of the body adds ten seconds. Default: 15 s. */
+  readonly timeoutMs?: number
+  /** Default: 4, with waits of about 0.2, 0.4 and 0.8 s between them. */
+  readonly attempts?: number
+  /** Ends the requests in flight, and refuses new ones. */
+  readonly signal?: AbortSignal
+}
+
+export interface S3Request {
+  readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE'
+  /** The whole key. Without it, the request is about the bucket. */
+  readonly key?: string
+  readonly query?: Readonly<Record<string, string>>
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: Uint8Array
+  /** The length of the range that is asked for. */
+  readonly responseBytes?: number
+  /** Error statuses that the caller handles. */
+  readonly accept?: readonly number[]
+}
+
+export interface S3Response {
+  readonly status: number
+  readonly headers: Headers
+  readonly body: Uint8Array
+}
+
+/** Bounds listings and error pages. */
+const XML_BYTES_MAX = 4 * 1024 * 1024
+const TRANSIENT = new Set(['BadDigest', 'RequestTimeout', 'InternalError', 'SlowDown'])
+const MESSAGES = {
+  S3_UNAVAILABLE: 'the object store is unavailable',
+  S3_DENIED: 'the object store denied the request',
+  S3_NO_BUCKET: 'the bucket does not exist',
+  S3_NOT_FOUND: 'the bucket has no such object',
+  S3_CONFLICT: 'another writer created or replaced the object',
+  S3_REFUSED: 'the object store refused the request, or does not speak S3',
+} satisfies Partial<Record<keyof typeof S3_ERRORS, string>>
+
+export class S3Transport {
+  readonly #config: S3Config
+  readonly #options: S3Options
+  readonly #url: string
+  readonly #signingKeys = new Map<string, ArrayBuffer>()
+  #credentials: S3Credentials
+
+  constructor(config: S3Config, options: S3Options) {
+    this.#config = config
+    this.#options = options
+    this.#url = bucketUrl(config)
+    this.#credentials = readCredentials(config.credentialsFile)
+  }
+
+  async send(request: S3Request): Promise<S3Response> {
+    const { attempts = 4, signal } = this.#options
+    for (let attempt = 1; ; attempt++) {
+      const used = this.#credentials
+      try {
+        return await this.#attempt(request)
+      } catch (error) {
+        const rotated = errorCode(error) === 'S3_DENIED' && this.#reload(used)
+        const retry = rotated || errorCode(error) === 'S3_UNAVAILABLE'
+        if (!retry || attempt >= attempts || signal?.aborted) throw error
+        await sleep(2 ** attempt * (50 + Math.random() * 100))
+      }
+    }
+  }
+
+  error(code: keyof typeof MESSAGES, reason: string, status?: number): SteleError {
+    const { endpoint, bucket } = this.#config
+    return new SteleError({
+      code,
+      message: MESSAGES[code],
+      details: { endpoint, bucket, reason: reason.slice(0, 80), ...(status && { status }) },
+      retryable: code === 'S3_UNAVAILABLE',
+    })
+  }
+
+  /** Reads the credentials again, so that a rotation needs no restart. True if they changed. */
+  #reload(used: S3Credentials): boolean {
+    this.#credentials = readCredentials(this.#config.credentialsFile)
+    return JSON.stringify(used) !== JSON.stringify(this.#credentials)
+  }
+
+  async #attempt(request: S3Request): Promise<S3Response> {
+    const { method, key = '', query = {}, body, responseBytes = 0 } = request
+    const segments = key.split('/')
+    // A URL would resolve these, and leave the prefix.
+    if (segments.includes('.') || segments.includes('..'))
+      throw invalid('an object name must not have . or .. as a folder')
+    const search = Object.entries(query).map(([k, v]) => `${k}=${encodeURIComponent(v)}`)
+    const { url, headers } = await new AwsV4Signer({
+      ...this.#credentials,
+      method,
+      url: [this.#url + segments.map(encodeURIComponent).join('/'), search.join('&')]
+        .filter(Boolean)
+        .join('?'),
+      // The signature covers Content-MD5, which stores check more reliably than the SHA-256 header.
+      headers: {
+        ...request.headers,
+        ...(body && { 'content-md5': createHash('md5').update(body).digest('base64') }),
+      },
+      service: 's3',
+      region: this.#config.region ?? 'us-east-1',
+      cache: this.#signingKeys,
+    }).sign()
+    headers.set('accept-encoding', 'identity')
+
+    const { timeoutMs = 15_000, signal: stop } = this.#options
+    const abort = new AbortController()
+    const limitMs = timeoutMs + (responseBytes + (body?.length ?? 0)) / 100
+    const timer = setTimeout(() => abort.abort(), limitMs)
+    const signal = stop === undefined ? abort.signal : AbortSignal.any([stop, abort.signal])
+    let response: S3Response
+    try {
+      const init = { method, headers, body: body ?? null, signal, redirect: 'manual' } as const
+      response = await this.#read(await fetch(url, init as RequestInit), responseBytes)
+    } catch (error) {
+      if (error instanceof SteleError) throw error
+      const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
+      const reason = abort.signal.aborted ? 'timeout' : (errorCode(cause) ?? String(cause))
+      throw this.error('S3_UNAVAILABLE', reason)
+    } finally {
+      clearTimeout(timer)
+    }
+    return this.#checked(request, response)
+  }
+
+  async #read(response: Response, expected: number): Promise<S3Response> {
+    const pieces: Uint8Array[] = []
+    let bytes = 0
+    for await (const piece of response.body ?? []) {
+      pieces.push(piece)
+      if ((bytes += piece.length) > expected + XML_BYTES_MAX)
+        throw this.error('S3_REFUSED', 'the response is too long', response.status)
+    }
+    const { buffer, byteOffset } = Buffer.concat(pieces)
+    const body = new Uint8Array(buffer, byteOffset, bytes)
+    return { status: response.status, headers: response.headers, body }
+  }
+
+  #checked({ method, accept }: S3Request, response: S3Response): S3Response {
+    const { status } = response
+    // The end of a multipart upload can fail with status 200.
+    if (accept?.includes(status) || (status < 300 && method !== 'POST')) return response
+    const xml = parseXml(response.body)
+    if (status < 300 && xml?.name !== 'Error') return response
+    const reason = (xml && textOf(xml, 'Code')) ?? `HTTP ${status}`
+    const failed = (code: keyof typeof MESSAGES): SteleError => this.error(code, reason, status)
+    if ((status >= 500 && status !== 501) || status === 429 || TRANSIENT.has(reason))
+      throw failed('S3_UNAVAILABLE')
+    // A bare 404 may come from a proxy, and says nothing about the object.
+    if (reason === 'NoSuchKey') throw failed('S3_NOT_FOUND')
+    if (reason === 'NoSuchBucket') throw failed('S3_NO_BUCKET')
+    if (status === 401 || status === 403 || reason === 'ExpiredToken') throw failed('S3_DENIED')
+    throw failed(status === 412 ? 'S3_CONFLICT' : 'S3_REFUSED')
+  }
+}
