@@ -93,7 +93,7 @@ export function readCredentials(file: string | undefined, env = process.env): S3
     }
   }
   const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = values
-  const sessionToken = values['AWS_SESSION_TOKEN']
+  const { AWS_SESSION_TOKEN: sessionToken } = values
   if (!accessKeyId || !secretAccessKey)
     throw refuse(
       file === undefined
