@@ -10,6 +10,8 @@ if (major < 24) {
 }
 // Without a listener, SIGUSR1 opens a debugger through which any local user could read the keys. This covers starts that bypass node/stele.
 process.on('SIGUSR1', () => {})
+// SIGHUP asks a service to reload. It must not end one that is still loading its modules.
+if (['start', 'custodian', 'gateway'].includes(process.argv[2])) process.on('SIGHUP', () => {})
 // Compiled code is kept in a folder of the user's own: later starts take less time and memory. Where there is none nothing is kept.
 const compiled = compileCacheFolder()
 if (compiled !== undefined) modules.enableCompileCache(compiled)

@@ -2,6 +2,7 @@ import { dirname, resolve } from 'node:path'
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { Compile } from 'typebox/compile'
+import { clientTlsSchema, resolveFiles } from '../host/tls-config.ts'
 import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
 import { configuredCommand } from '../keystore/key-passphrase.ts'
 
@@ -14,6 +15,8 @@ export const custodianConfigSchema = Type.Object({
   member: Type.Integer({ minimum: 1, maximum: 0xffffffff, description: 'The institution\'s member number.' }),
   genesis: Type.String({ minLength: 1, description: 'Path of the genesis file, the custodian\'s only trust anchor.' }),
   rpc: Type.String({ pattern: '^https?://', description: 'URL of the institution\'s own node. That node evaluates permits, so never use another institution\'s.' }),
+  rpcTls: Type.Optional(clientTlsSchema),
+  statusTokenFile: Type.Optional(Type.String({ minLength: 1, description: 'The node\'s status token, if it has one. The gateway and commands send it to `rpc`.' })),
   operator: Type.String({ minLength: 1, description: 'Encrypted operator keys, mode 0600.' }),
   passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the operator key\'s passphrase. [Keys](keys.md#where-a-passphrase-comes-from) lists the other sources.' })),
   passphraseCommand: Type.Optional(Type.Array(Type.String(), { minItems: 1, maxItems: 64, description: 'A program and its arguments, in place of `passphraseFile`. It must print the passphrase within 30 seconds. No shell is used.' })),
@@ -51,6 +54,8 @@ export function parseCustodianConfig(text: string, path: string): CustodianConfi
   const dataDir = at(parsed.dataDir)
   return deepFreeze({
     ...parsed, dataDir, genesis: at(parsed.genesis), operator: at(parsed.operator),
+    ...(parsed.rpcTls && { rpcTls: resolveFiles(parsed.rpcTls, at) }),
+    ...(parsed.statusTokenFile !== undefined && { statusTokenFile: at(parsed.statusTokenFile) }),
     keystore: parsed.keystore === undefined ? `${dataDir}.key.json` : at(parsed.keystore),
     socket: parsed.socket === undefined ? resolve(dataDir, 'custodian.sock') : at(parsed.socket),
     ...(parsed.passphraseFile === undefined ? {} : { passphraseFile: at(parsed.passphraseFile) }),

@@ -11,7 +11,6 @@ import { institutionAccount } from '../client/account.ts'
 import { followMembers } from '../client/actions/follow-members.ts'
 import { getStateProof } from '../client/actions/get-state-proof.ts'
 import { provenSections } from '../client/actions/read-record.ts'
-import { http } from '../client/transports/http.ts'
 import type { Transport } from '../client/transports/transport.ts'
 import type { Genesis } from '../primitives/genesis.ts'
 import { sectionStateKey } from '../primitives/state-key.ts'
@@ -22,6 +21,7 @@ import { CustodianCursor } from './cursor.ts'
 import { ErasureFollower } from './erasure-follower.ts'
 import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
+import { nodeTransports } from './node-transports.ts'
 import { PackRepair } from './pack-repair.ts'
 import { Indexer } from './search/indexer.ts'
 import { TagKeyGiver } from './tag-key-giver.ts'
@@ -62,7 +62,7 @@ export class Custodian {
   readonly #transport: Transport
   #unlock: (() => Promise<void>) | undefined
 
-  constructor(settings: CustodianSettings, { logger, transport = http(settings.config.rpc) }: { readonly logger: Logger; readonly transport?: Transport }) {
+  constructor(settings: CustodianSettings, { logger, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly transport?: Transport }) {
     const { config, genesis, operator, masterKey } = settings
     const chain = chainFromGenesis(genesis)
     const account = institutionAccount(chain.id, config.member, operator.sign)

@@ -2,6 +2,7 @@
 import { dirname, resolve } from 'node:path'
 import { Type, type Static } from 'typebox'
 import { Compile } from 'typebox/compile'
+import { serverTlsSchema, trustedProxiesSchema } from '../host/tls-config.ts'
 import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
 import { SteleError } from '../primitives/error.ts'
 import { clientsSchema, openIdSchema } from './auth/config.ts'
@@ -15,10 +16,12 @@ const origin = (description: string) =>
 const listener = (what: string) => ({
   host: Type.String({
     default: '127.0.0.1',
-    description: 'Address to listen on. Any but loopback needs `tls`.',
+    description: 'Address to listen on. Any but loopback needs `tls`, here or at the top level.',
   }),
   port: Type.Integer({ minimum: 1, maximum: 65_535, description: `Port of ${what}.` }),
   url: origin(`Public origin of ${what}, without a path. Other host names are refused.`),
+  tls: Type.Optional(serverTlsSchema),
+  trustedProxies: Type.Optional(trustedProxiesSchema),
 })
 
 export const gatewayConfigSchema = Type.Object(
@@ -30,12 +33,7 @@ export const gatewayConfigSchema = Type.Object(
       default: 'gateway',
       description: 'Folder for encrypted working data. Only one process may use it.',
     }),
-    tls: Type.Optional(
-      Type.Object(
-        { certificate: path('PEM certificate chain.'), key: path('PEM private key.') },
-        CLOSED,
-      ),
-    ),
+    tls: Type.Optional(serverTlsSchema),
     institutions: Type.Array(
       Type.Object(
         {

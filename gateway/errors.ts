@@ -4,7 +4,6 @@ export const GATEWAY_ERRORS = {
     'The gateway could not open a port; the details give it and the reason. Stop what uses the port, or choose another.',
   GATEWAY_TLS_REQUIRED:
     'A listener beyond loopback would send health data in clear. Set `tls`, or listen on 127.0.0.1 behind a proxy that ends TLS.',
-  GATEWAY_TLS_INVALID: 'The TLS certificate or key cannot be read, or they do not belong together.',
   GATEWAY_HOST_REFUSED:
     "The request names a host other than the one in the listener's `url`. Use that address, or correct `url`.",
   GATEWAY_BAD_REQUEST: 'The request is malformed. The message names the field and the rule.',

@@ -1,7 +1,7 @@
 /** An HTTP listener of the gateway: TLS, the host check and the headers of every response. */
-import { readFileSync } from 'node:fs'
-import { createSecureContext } from 'node:tls'
 import Fastify, { type FastifyInstance } from 'fastify'
+import { resolveFiles } from '../host/tls-config.ts'
+import { ServerTls } from '../host/tls.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { GatewayConfig, ListenerConfig } from './config.ts'
 import { Refusal } from './refusal.ts'
@@ -9,50 +9,39 @@ import { Refusal } from './refusal.ts'
 /** Routes that take files set their own limit. */
 const BODY_BYTES_MAX = 1024 * 1024
 const REQUEST_MS_MAX = 600_000
+export const HANDSHAKE_MS_MAX = 10_000
 
 export const isLoopback = (host: string): boolean =>
   ['localhost', '::1', '[::1]'].includes(host) || /^127(?:\.\d{1,3}){3}$/.test(host)
 
-/** Undefined for plain text, which only loopback allows. Throws `GATEWAY_TLS_*`. */
-export function tlsFor(
-  { tls, file }: GatewayConfig,
-  host: string,
-): { readonly cert: Buffer; readonly key: Buffer } | undefined {
-  if (tls === undefined) {
-    if (isLoopback(host)) return undefined
-    const message = 'a listener beyond loopback needs `tls`'
-    throw new SteleError({ code: 'GATEWAY_TLS_REQUIRED', message, details: { host } })
-  }
-  try {
-    const pair = { cert: readFileSync(file(tls.certificate)), key: readFileSync(file(tls.key)) }
-    createSecureContext(pair)
-    return pair
-  } catch (cause) {
-    const message = 'the TLS certificate or key cannot be used'
-    const details = { reason: errorCode(cause) }
-    throw new SteleError({ code: 'GATEWAY_TLS_INVALID', message, details, cause })
-  }
+/** Undefined for plain text, which only loopback allows. */
+function tlsFor(config: GatewayConfig, listener: ListenerConfig): ServerTls | undefined {
+  const { host, url, tls = config.tls } = listener
+  if (tls !== undefined) return new ServerTls(url, resolveFiles(tls, config.file))
+  if (isLoopback(host)) return undefined
+  const message = 'a listener beyond loopback needs `tls`'
+  throw new SteleError({ code: 'GATEWAY_TLS_REQUIRED', message, details: { host } })
 }
 
-export function createListener(
-  config: GatewayConfig,
-  { host, url }: ListenerConfig,
-): FastifyInstance {
+export function createListener(config: GatewayConfig, listener: ListenerConfig): FastifyInstance {
+  const { host, url, trustedProxies } = listener
   const { hostname, protocol } = new URL(url)
   if (protocol === 'http:' && !isLoopback(hostname)) {
     const message = 'a public `url` beyond loopback must start with https'
     throw new SteleError({ code: 'GATEWAY_TLS_REQUIRED', message, details: { url } })
   }
-  const https = tlsFor(config, host)
+  const tls = tlsFor(config, listener)
+  const https = tls && { ...tls.options, handshakeTimeout: HANDSHAKE_MS_MAX }
   const settings = {
     bodyLimit: BODY_BYTES_MAX,
     requestTimeout: REQUEST_MS_MAX,
     forceCloseConnections: true,
-    // A proxy on this machine ends TLS and names the client.
-    trustProxy: isLoopback(host) && !isLoopback(hostname) ? 'loopback' : false,
+    // A loopback listener with a public name can only be reached through a proxy on this machine.
+    trustProxy: trustedProxies ?? (isLoopback(host) && !isLoopback(hostname) && 'loopback'),
     routerOptions: { maxParamLength: 256, ignoreTrailingSlash: true },
   } as const
   const app = (https ? Fastify({ ...settings, https }) : Fastify(settings)) as FastifyInstance
+  tls?.attach(app.server)
   app.addHook('onRequest', async (request, reply) => {
     reply.headers({
       'cache-control': 'no-store',

@@ -3,9 +3,9 @@ import { chainFromGenesis } from '../client/chain.ts'
 import { createClient } from '../client/create-client.ts'
 import type { Client } from '../client/create-client.ts'
 import { fallback } from '../client/transports/fallback.ts'
-import { http } from '../client/transports/http.ts'
 import { CustodianDoorClient } from '../custodian/socket-client.ts'
 import type { CustodianConfig } from '../custodian/config.ts'
+import { nodeTransports } from '../custodian/node-transports.ts'
 import { readGenesis } from '../host/genesis-file.ts'
 import { readKeys } from '../keystore/keys.ts'
 
@@ -24,7 +24,7 @@ export interface Institution {
 export async function openInstitution(config: CustodianConfig, passphrase: string, others: readonly string[] = []): Promise<Institution> {
   const chain = chainFromGenesis(readGenesis(config.genesis))
   const operator = await readKeys(config.operator, 'operator', passphrase)
-  const transport = fallback([config.rpc, ...others.filter((url) => url !== config.rpc)].map((url) => http(url)))
+  const transport = fallback(nodeTransports([config.rpc, ...others.filter((url) => url !== config.rpc)], config))
   const client = createClient({ transport, chain, account: institutionAccount(chain.id, config.member, operator.sign, operator.seal) })
   const door = new CustodianDoorClient({ socket: config.socket })
   return {

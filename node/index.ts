@@ -3,6 +3,7 @@
 export * from '../custodian/config.ts'
 export * from '../custodian/master-key.ts'
 export * from '../host/genesis-file.ts'
+export { connectionOptions, type ConnectionOptions, type NodeAccess } from '../host/node-access.ts'
 export * from '../institution/fhir-import.ts'
 export * from '../institution/fhir-import-plan.ts'
 export { flushIndex } from '../institution/flush-index.ts'

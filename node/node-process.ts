@@ -1,15 +1,17 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RpcPorts } from '../rpc/methods/index.ts'
-import { ratesOf } from '../rpc/options.ts'
+import { BEYOND_LOOPBACK, ratesOf } from '../rpc/options.ts'
 import type { RpcOptions } from '../rpc/options.ts'
-import { RpcServer } from '../rpc/server.ts'
+import { RpcServer, TLS_SETTINGS } from '../rpc/server.ts'
 import { HealthServer } from '../rpc/health.ts'
 import { PrometheusRegister } from '../rpc/metrics-register.ts'
 import { SteleError, errorCode } from '../primitives/error.ts'
 import { createSigner } from '../primitives/signature.ts'
 import type { Logger } from '../primitives/ports.ts'
 import { takeLock } from '../host/lock.ts'
+import { ServerTls } from '../host/tls.ts'
+import { tokenCheck, type TokenCheck } from '../host/token.ts'
 import type { Config } from './config/config.ts'
 import { ended, endedInTime } from '../host/shutdown.ts'
 import type { Executor } from './chain/executor.ts'
@@ -40,6 +42,9 @@ export class NodeProcess {
   readonly #logger: Logger
   readonly #register: PrometheusRegister
   readonly #health: HealthServer
+  /** Outlives the listener, so that a restart within the process keeps the last good certificate. */
+  readonly #tls: ServerTls | undefined
+  readonly #hasToken: TokenCheck
   readonly #createNode: (reason?: JoinReason) => SteleNode
   #node: SteleNode
   #vault: VaultService | undefined
@@ -62,6 +67,9 @@ export class NodeProcess {
     const { config } = settings
     this.#settings = settings
     this.#logger = logger
+    this.#tls = config.rpc.tls && new ServerTls('rpc', config.rpc.tls)
+    this.#hasToken = tokenCheck(config.statusTokenFile)
+    const adminTls = config.admin.tls && new ServerTls('admin', config.admin.tls)
     this.#register = new PrometheusRegister({ processMetrics: true })
     this.#createNode = (reason) => new SteleNode(settings, {
       logger, metrics: this.#register, fatal, join: reason, rejoin: (wanted) => this.#begin(fatal, wanted),
@@ -69,7 +77,8 @@ export class NodeProcess {
     }, executorClass)
     this.#node = this.#createNode()
     const readings = { read: () => this.#cluster?.read() ?? bareReadings(this.#node, settings) }
-    this.#health = new HealthServer({ host: config.admin.host, port: config.admin.port, allowInsecure: config.rpc.allowInsecure }, { readings, register: this.#register, logger, build: { version: STELE_VERSION, node: String(config.node) } })
+    this.#health = new HealthServer({ host: config.admin.host, port: config.admin.port, allowInsecure: config.rpc.allowInsecure }, { readings, register: this.#register, logger, https: adminTls?.options, hasToken: this.#hasToken, build: { version: STELE_VERSION, node: String(config.node) } })
+    adminTls?.attach(this.#health.app.server)
   }
 
   /** The node of now; another one after damage was met. */
@@ -112,7 +121,10 @@ export class NodeProcess {
 
   /** Opens the listener; it answers from `served` once there is something. */
   async #listen(served: () => RpcPorts | undefined): Promise<string> {
-    const rpc = new RpcServer(listenerOptions(this.#settings.config.rpc), { ports: lateBoundPorts(served, () => this.#node, this.#settings), logger: this.#logger, metrics: this.#register, clock: systemClock, version: STELE_VERSION })
+    const pem = this.#tls?.options
+    const tls = pem && { key: pem.key, certificate: pem.cert, ...(pem.ca !== undefined && { clientAuthority: pem.ca }) }
+    const rpc = new RpcServer({ ...listenerOptions(this.#settings.config.rpc), ...(tls && { tls }) }, { hasToken: this.#hasToken, ports: lateBoundPorts(served, () => this.#node, this.#settings), logger: this.#logger, metrics: this.#register, clock: systemClock, version: STELE_VERSION })
+    this.#tls?.attach(rpc.app.server, TLS_SETTINGS)
     this.#rpc = rpc
     return rpc.start()
   }
@@ -213,8 +225,8 @@ export class NodeProcess {
 }
 
 /** What the configuration says of the RPC listener, in its own words. */
-export function listenerOptions({ requestsPerMinute, connectionsPerAddress, ...same }: Config['rpc']): Partial<RpcOptions> {
-  const perSecond = requestsPerMinute === undefined ? undefined : Math.ceil(requestsPerMinute / 60)
+export function listenerOptions({ requestsPerMinute, connectionsPerAddress, tls: _files, ...same }: Config['rpc']): Partial<RpcOptions> {
+  const perSecond = requestsPerMinute === undefined ? same.trustedProxies && BEYOND_LOOPBACK.requestsPerSecond : Math.ceil(requestsPerMinute / 60)
   return {
     ...same, ...(perSecond === undefined ? {} : { requestsPerSecond: perSecond, rates: ratesOf(perSecond) }),
     ...(connectionsPerAddress === undefined ? {} : { connectionsPerAddressMax: connectionsPerAddress }),

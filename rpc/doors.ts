@@ -19,6 +19,11 @@ function hostName(header: string): string {
   return header.startsWith('[') ? header.slice(0, header.indexOf(']') + 1) : (header.split(':', 1)[0] ?? '')
 }
 
+/** Node calls a resumed TLS 1.3 session authorized even if its first handshake showed no certificate. */
+function isCertified(socket: TLSSocket): boolean {
+  return socket.authorized && (!socket.isSessionReused() || socket.getPeerCertificate().raw !== undefined)
+}
+
 /**
  * Checks who may knock: the host name that was asked for (DNS rebinding), the web origin, the client's certificate.
  * Returns the origin to be named in CORS headers, if any. Throws RPC_HEADERS_INVALID, RPC_HOST_REFUSED, RPC_ORIGIN_REFUSED or RPC_CLIENT_CERTIFICATE_REQUIRED.
@@ -31,7 +36,7 @@ export function checkDoor(options: RpcOptions, request: FastifyRequest): string 
   const known = options.allowedHosts.length > 0 || isLoopback(options.host)
   const name = hostName(host)
   if (known && name !== options.host && name !== '' && !isLoopback(name) && !options.allowedHosts.includes(name)) throw rpcError('RPC_HOST_REFUSED', 'this host name is not served')
-  if (options.tls?.clientAuthority !== undefined && !(request.raw.socket as TLSSocket).authorized) {
+  if (options.tls?.clientAuthority !== undefined && !isCertified(request.raw.socket as TLSSocket)) {
     throw rpcError('RPC_CLIENT_CERTIFICATE_REQUIRED', 'a client certificate is required')
   }
   const { origin } = headers

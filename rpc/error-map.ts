@@ -28,7 +28,7 @@ const CODES: Readonly<Record<string, Group>> = {
   RPC_RESPONSE_TOO_LARGE: 'rejected', RPC_RATE_LIMITED: 'limit', RPC_CONNECTION_LIMIT: 'limit', RPC_SUBSCRIPTION_LIMIT: 'limit', RPC_SUBSCRIPTION_LAGGED: 'limit',
   RPC_TIMED_OUT: 'unavailable', RPC_REQUEST_SLOW: 'unavailable', RPC_UNAVAILABLE: 'unavailable', RPC_OVERLOADED: 'unavailable', RPC_STOPPING: 'unavailable',
   RPC_NOT_FOUND: 'notFound', RPC_SUBSCRIPTION_UNKNOWN: 'notFound', RPC_METHOD_NOT_ENABLED: 'notEnabled',
-  RPC_UNAUTHENTICATED: 'unauthenticated', RPC_CLIENT_CERTIFICATE_REQUIRED: 'unauthenticated',
+  RPC_UNAUTHENTICATED: 'unauthenticated', RPC_CLIENT_CERTIFICATE_REQUIRED: 'unauthenticated', RPC_TOKEN_REQUIRED: 'unauthenticated',
   RPC_FORBIDDEN: 'forbidden', RPC_HOST_REFUSED: 'forbidden', RPC_ORIGIN_REFUSED: 'forbidden',
 }
 

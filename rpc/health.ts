@@ -1,3 +1,4 @@
+import type { TlsOptions } from 'node:tls'
 import Fastify from 'fastify'
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import { errorCode } from '../primitives/error.ts'
@@ -16,6 +17,9 @@ export interface HealthCollaborators {
   readonly readings: ReadingsPort
   readonly register: PrometheusRegister
   readonly logger: Logger
+  readonly https?: TlsOptions | undefined
+  /** Whether an `Authorization` header holds the token for `/metrics`. Without it, none is needed. */
+  readonly hasToken?: (authorization: string | undefined) => boolean
   readonly build: { readonly version: string; readonly node: string }
 }
 
@@ -31,17 +35,20 @@ export class HealthServer {
   #stopped: Promise<void> | undefined
 
   /** Throws `RPC_BIND_REFUSED` for a host that is not loopback without `allowInsecure`. */
-  constructor(options: Partial<HealthOptions>, { readings, register, logger, build }: HealthCollaborators) {
+  constructor(options: Partial<HealthOptions>, { readings, register, logger, build, https, hasToken }: HealthCollaborators) {
     this.#options = { ...DEFAULT_HEALTH_OPTIONS, ...options }
     this.#logger = logger
-    if (!isLoopback(this.#options.host) && !this.#options.allowInsecure) throw rpcError('RPC_BIND_REFUSED', 'the host of the health listener is not loopback', { details: { host: this.#options.host } })
+    if (!isLoopback(this.#options.host) && !this.#options.allowInsecure && https === undefined) throw rpcError('RPC_BIND_REFUSED', 'the host of the health listener is not loopback', { details: { host: this.#options.host } })
     const show = createLedgerMetrics(register, build)
-    this.#app = Fastify({ logger: false, schemaController: NO_SCHEMAS, forceCloseConnections: true, requestTimeout: 10_000, bodyLimit: 1024, http: { connectionsCheckingInterval: 1_000, headersTimeout: 10_000 } })
+    const settings = { logger: false, schemaController: NO_SCHEMAS, forceCloseConnections: true, requestTimeout: 10_000, bodyLimit: 1024 }
+    const http = { connectionsCheckingInterval: 1_000, headersTimeout: 10_000 }
+    this.#app = https === undefined ? Fastify({ ...settings, http }) : Fastify({ ...settings, https: { ...http, ...https, handshakeTimeout: 10_000 } }) as unknown as FastifyInstance
     this.#app.get('/livez', (_request, reply) => reply.type('text/plain; charset=utf-8').send('ok\n'))
     const ready = (request: { readonly query: unknown }, reply: FastifyReply): FastifyReply => answer(reply, readinessChecks(readings.read(), this.#options), request.query)
     this.#app.get('/readyz', ready)
     this.#app.get('/healthz', ready)
-    this.#app.get('/metrics', async (_request, reply) => {
+    this.#app.get('/metrics', async (request, reply) => {
+      if (hasToken?.(request.headers.authorization) === false) return reply.code(401).header('www-authenticate', 'Bearer').send('the status token is required\n')
       show(readings.read())
       return reply.header('content-type', register.contentType).send(await register.text())
     })

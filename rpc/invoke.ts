@@ -34,16 +34,18 @@ export class Invoker {
   readonly #metrics: RpcMetrics
   readonly #logger: Logger
   readonly #clock: Clock
+  readonly #hasToken: (authorization: string | undefined) => boolean
   readonly #deadlines = new Deadlines()
   readonly #open: Shares
 
-  constructor(options: InvokerOptions, collaborators: { readonly verifier: RequestVerifier; readonly limiter: RateLimiter; readonly metrics: RpcMetrics; readonly logger: Logger; readonly clock: Clock }) {
+  constructor(options: InvokerOptions, collaborators: { readonly verifier: RequestVerifier; readonly limiter: RateLimiter; readonly metrics: RpcMetrics; readonly logger: Logger; readonly clock: Clock; readonly hasToken?: (authorization: string | undefined) => boolean }) {
     this.#options = options
     this.#verifier = collaborators.verifier
     this.#limiter = collaborators.limiter
     this.#metrics = collaborators.metrics
     this.#logger = collaborators.logger
     this.#clock = collaborators.clock
+    this.#hasToken = collaborators.hasToken ?? (() => true)
     this.#open = new Shares(options.openCallsMax)
   }
 
@@ -70,6 +72,7 @@ export class Invoker {
 
   async #run(method: BoundMethod, params: object | undefined, scope: RequestScope): Promise<unknown> {
     this.#limiter.take(method.rateClass, scope.remote)
+    if (method.name === 'cluster_status' && !this.#hasToken(scope.authorization)) throw rpcError('RPC_TOKEN_REQUIRED', 'this node shows the cluster status only with its status token')
     const named = byName(method, params)
     const auth = 'auth' in named && typeof named.auth === 'string' ? named.auth : undefined
     if (method.access === 'signed' && auth === undefined) throw rpcError('RPC_UNAUTHENTICATED', 'this call needs a signed request', { details: { method: method.name } })

@@ -20,6 +20,7 @@ export const rpcOptions = Type.Object({
     certificate: Type.String({ description: 'certificate chain, PEM' }),
     clientAuthority: Type.Optional(Type.String({ description: 'PEM of the authority whose client certificates are admitted; without it any client may connect' })),
   }, { additionalProperties: false })),
+  trustedProxies: Type.Optional(Type.Array(Type.String(), { description: 'addresses and ranges of proxies whose X-Forwarded-For names the caller' })),
   allowedHosts: Type.Array(Type.String(), { default: [], description: 'names in the Host header that are served besides loopback ones; a listener beyond loopback serves all when this is empty' }),
   allowedOrigins: Type.Array(Type.String(), { default: [], description: 'web origins that may call from a browser, exact; none by default' }),
   bodyBytesMax: positive('request body; too small refuses batches, too large lets a caller fill memory', 1024 * 1024),
@@ -64,9 +65,9 @@ export const DEFAULT_RPC_OPTIONS: RpcOptions = {
 }
 /**
  * Limits per caller beyond loopback, where callers are strangers: a node serves about 20,000 calls a second, and one address shall not take them all.
- * Behind a proxy all callers share its address, so an operator raises them there.
+ * Behind a proxy all callers share its address, unless `trustedProxies` names it.
  */
-const BEYOND_LOOPBACK = { requestsPerSecond: 1_000, connectionsPerAddressMax: 256 } as const
+export const BEYOND_LOOPBACK = { requestsPerSecond: 1_000, connectionsPerAddressMax: 256 } as const
 
 /** Rates of all classes where one caller may send `perSecond` requests: heavy calls cost about ten times as much. */
 export const ratesOf = (perSecond: number): RpcOptions['rates'] => ({ read: perSecond, write: perSecond, heavy: Math.ceil(perSecond / 10), bulk: perSecond })

@@ -10,6 +10,8 @@ export class RequestScope {
   readonly subscriptions: SubscriptionHost | undefined
   /** Bytes of this message's answers that the dispatcher counts until it is told `released`. */
   heldBytes = 0
+  /** The `Authorization` header of the request, or of the WebSocket's handshake. */
+  authorization: string | undefined
   #traceId: string | undefined
   #closed = false
   readonly #calls = new Set<CallScope>()

@@ -41,7 +41,11 @@ export interface RpcCollaborators {
   readonly clock: Clock
   /** Version of the software, for `rpc.discover`. */
   readonly version: string
+  /** Whether an `Authorization` header holds the status token. Without it, no token is needed. */
+  readonly hasToken?: (authorization: string | undefined) => boolean
 }
+
+export const TLS_SETTINGS = { minVersion: 'TLSv1.3' } as const
 
 /**
  * The public listener: JSON-RPC at `POST /rpc`, chunks at `/vault/<blob>/<index>`, subscriptions on `/ws`, a page for people at `/`.
@@ -60,7 +64,7 @@ export class RpcServer {
   #stopped: Promise<void> | undefined
 
   /** Throws `RPC_BIND_REFUSED` when the options would open the node beyond this machine unprotected, and `RPC_TLS_INVALID`. */
-  constructor(options: Partial<RpcOptions>, { ports, logger, metrics, clock, version }: RpcCollaborators) {
+  constructor(options: Partial<RpcOptions>, { ports, logger, metrics, clock, version, hasToken = () => true }: RpcCollaborators) {
     this.#options = { ...defaultsFor(options.host ?? DEFAULT_RPC_OPTIONS.host), ...options }
     this.#logger = logger
     const { host, tls, allowInsecure } = this.#options
@@ -72,7 +76,7 @@ export class RpcServer {
     const rpcMetrics = this.#metrics = createRpcMetrics(metrics)
     rpcMetrics.serves(methods.keys())
     const limiter = new RateLimiter(this.#options.rates, { clock })
-    const invoker = new Invoker(this.#options, { verifier: ports.requests, limiter, metrics: rpcMetrics, logger, clock })
+    const invoker = new Invoker(this.#options, { verifier: ports.requests, limiter, metrics: rpcMetrics, logger, clock, hasToken })
     this.#dispatcher = new JsonRpcDispatcher({ ...this.#options, responseBytesMax: RESPONSE_BYTES_MAX }, { methods, invoker })
     this.#hub = new SocketHub(this.#options, { dispatcher: this.#dispatcher, events: ports.events, metrics: rpcMetrics, logger })
     const guard = new ConnectionGuard(this.#options, { metrics: rpcMetrics })
@@ -179,6 +183,7 @@ export class RpcServer {
 
   async #answer(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {
     const scope = new RequestScope(remoteOf(request.ip), traceIdOf(request))
+    scope.authorization = request.headers.authorization
     this.#scopes.add(scope)
     const onClose = (): void => scope.close()
     reply.raw.on('close', onClose)
@@ -212,7 +217,7 @@ const SLOW_CHECK_MS = 1_000
 function createApp(options: RpcOptions, guard: ConnectionGuard): FastifyInstance {
   const http = { connectionsCheckingInterval: Math.min(SLOW_CHECK_MS, options.headersTimeoutMs), headersTimeout: Math.min(options.headersTimeoutMs, options.requestTimeoutMs), requestTimeout: options.requestTimeoutMs, requireHostHeader: false } as const
   const settings = {
-    logger: false, schemaController: NO_SCHEMAS, bodyLimit: options.bodyBytesMax, requestTimeout: options.requestTimeoutMs, keepAliveTimeout: options.keepAliveMs, trustProxy: false,
+    logger: false, schemaController: NO_SCHEMAS, bodyLimit: options.bodyBytesMax, requestTimeout: options.requestTimeoutMs, keepAliveTimeout: options.keepAliveMs, trustProxy: options.trustedProxies ?? false,
     forceCloseConnections: 'idle', return503OnClosing: false, routerOptions: { maxParamLength: 128, caseSensitive: true },
     frameworkErrors: (error: unknown, _request: FastifyRequest, reply: FastifyReply) => { sendTransportError(reply, fromFastify(error), '0'.repeat(32)) },
     clientErrorHandler: (error: Error, socket: Socket) => guard.refuse(error, socket),
@@ -222,7 +227,7 @@ function createApp(options: RpcOptions, guard: ConnectionGuard): FastifyInstance
       ...settings,
       https: {
         ...http, handshakeTimeout: options.headersTimeoutMs,
-        key: options.tls.key, cert: options.tls.certificate, minVersion: 'TLSv1.3',
+        key: options.tls.key, cert: options.tls.certificate, ...TLS_SETTINGS,
         // Without a certificate the request is refused with a JSON-RPC error rather than a TLS alert that says nothing.
         ...(options.tls.clientAuthority === undefined ? {} : { ca: options.tls.clientAuthority, requestCert: true, rejectUnauthorized: false }),
       },

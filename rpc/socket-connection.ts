@@ -26,6 +26,7 @@ interface Subscription { readonly controller: AbortController; cursor: string | 
 export interface ConnectionCollaborators {
   readonly socket: WebSocket
   readonly remote: string
+  readonly authorization?: string | undefined
   readonly dispatcher: JsonRpcDispatcher
   readonly events: EventFeed
   readonly metrics: RpcMetrics
@@ -133,6 +134,7 @@ export class SocketConnection implements SubscriptionHost {
   async #message(text: string): Promise<void> {
     const { socket, dispatcher, remote } = this.#to
     const scope = new RequestScope(remote, undefined, this)
+    scope.authorization = this.#to.authorization
     this.#scopes.add(scope)
     if (this.#scopes.size >= MESSAGES_OPEN_MAX) socket.pause()
     const released = (): void => dispatcher.released(scope)

@@ -46,7 +46,7 @@ export class SocketHub {
       const remote = remoteOf(request.ip)
       if (!this.#open.has(remote)) return socket.close(TRY_LATER, 'too many WebSockets')
       this.#open.take(remote)
-      const connection = new SocketConnection(this.#options, { ...this.#collaborators, socket, remote, watched: this.#watched, changed: () => this.#measure() })
+      const connection = new SocketConnection(this.#options, { ...this.#collaborators, socket, remote, authorization: request.headers.authorization, watched: this.#watched, changed: () => this.#measure() })
       this.#connections.add(connection)
       socket.on('close', () => {
         connection.dispose()

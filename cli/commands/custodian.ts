@@ -17,11 +17,12 @@ The file sets member, genesis, rpc (the institution's own node), operator (key f
 optionally passphraseFile. In production, give the master key its own passphrase
 (masterPassphraseFile), because staff who import records know the operator's passphrase.`)
     .action(async ({ config: path, json }: { config: string; json?: boolean }) => {
-      const [{ loadCustodianConfig }, { createLogger }, { readGenesis }, { readKeys }, { keyPassphrase }, { Custodian }, { masterKeyOf }, { createFatal, stopOnSignal }] = await Promise.all([
+      const [{ loadCustodianConfig }, { createLogger }, { readGenesis }, { readKeys }, { keyPassphrase }, { Custodian }, { masterKeyOf }, { createFatal, reloadOnHangup, stopOnSignal }] = await Promise.all([
         import('../../custodian/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/key-passphrase.ts'), import('../../custodian/custodian.ts'), import('../../custodian/master-key.ts'), import('../support/lifecycle.ts'),
       ])
       const config = loadCustodianConfig(path)
       const logger = createLogger(config.log.level, { custodian: config.member })
+      reloadOnHangup(logger)
       const genesis = readGenesis(config.genesis)
       const passphrase = await keyPassphrase('operator', config)
       const operator = await readKeys(config.operator, 'operator', passphrase)

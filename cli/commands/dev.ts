@@ -56,6 +56,7 @@ async function run({ nodes, data, portBase, json }: { nodes: number; data?: stri
   }
   process.on('SIGTERM', stop)
   process.on('SIGINT', stop)
+  process.on('SIGHUP', stop) // The nodes survive a closed terminal, so they need stopping.
   const network = await startDevNetwork({ nodes, directory, signal: starting.signal, ...(portBase === undefined ? {} : { portBase }), onProgress: (text) => { if (json !== true) say(text) } }).catch((error: unknown) => {
     clean()
     if (stopping) process.exit(0)

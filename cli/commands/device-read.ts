@@ -10,6 +10,8 @@ import type { DeviceAlert, DeviceRead } from '../../client/devices/read.ts'
 import { summaryValue, type DeviceSeries } from '../../client/devices/series.ts'
 import { fallback } from '../../client/transports/fallback.ts'
 import { webSocket } from '../../client/transports/web-socket.ts'
+import { tlsFromEnvironment } from '../../custodian/node-transports.ts'
+import { connectionOptions } from '../../host/node-access.ts'
 import { readTextFile } from '../../host/text.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { PURPOSES, type Purpose } from '../../primitives/calls/purposes.ts'
@@ -128,8 +130,9 @@ async function alerts(options: ReadOptions): Promise<void> {
   const { purpose, json, follow } = options
   const details = detailsOf(options)
   const { chain, account, transport: http } = (await openPerson(options)).client
+  const tls = connectionOptions(tlsFromEnvironment())
   const sockets = options.rpc.map((url) =>
-    webSocket(url.replace(/^http/, 'ws').replace(/\/?$/, '/ws')),
+    webSocket(url.replace(/^http/, 'ws').replace(/\/?$/, '/ws'), tls),
   )
   const client = createClient({ chain, account: account!, transport: fallback(sockets) })
   const warn = (what: string, error: unknown): void => {

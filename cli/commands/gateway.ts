@@ -34,6 +34,7 @@ async function run({ config: path, json }: { config: string; json?: boolean }): 
   const custodian = loadCustodianConfig(config.file(config.custodian))
   const { member } = custodian
   const logger = createLogger(config.log.level, { gateway: member })
+  life.reloadOnHangup(logger)
   const passphrase = await keyPassphrase('operator', custodian)
   const fatal = life.createFatal(logger)
   process.on('unhandledRejection', fatal).on('uncaughtException', fatal)

@@ -14,11 +14,12 @@ Examples:
 The passphrase comes from passphraseFile or passphraseCommand in the configuration, the systemd
 credential node-passphrase, STELE_PASSPHRASE, or a prompt.`)
     .action(async ({ config: path, json }: { config: string; json?: boolean }) => {
-      const [{ loadConfig }, { createLogger }, { readGenesis }, { readKeys }, { keyPassphrase }, { NodeProcess }, { createFatal, stopOnSignal }, { settleAfterStart }] = await Promise.all([
+      const [{ loadConfig }, { createLogger }, { readGenesis }, { readKeys }, { keyPassphrase }, { NodeProcess }, { createFatal, reloadOnHangup, stopOnSignal }, { settleAfterStart }] = await Promise.all([
         import('../../node/config/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/key-passphrase.ts'), import('../../node/node-process.ts'), import('../support/lifecycle.ts'), import('../../node/tune-v8.ts'),
       ])
       const config = loadConfig(path)
       const logger = createLogger(config.log.level, { self: config.node })
+      reloadOnHangup(logger)
       const genesis = readGenesis(config.genesis)
       const passphrase = await keyPassphrase('node', config)
       const keys = await readKeys(config.keystore, 'node', passphrase)

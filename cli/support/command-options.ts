@@ -8,7 +8,7 @@ import type { Chain } from '../../client/chain.ts'
 import { createClient } from '../../client/create-client.ts'
 import type { Client } from '../../client/create-client.ts'
 import { fallback } from '../../client/transports/fallback.ts'
-import { http } from '../../client/transports/http.ts'
+import { nodeTransports } from '../../custodian/node-transports.ts'
 import type { Wallet } from '../../client/wallet.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
@@ -86,7 +86,7 @@ export const collect = <T>(parse: (value: string) => T) => (value: string, befor
 
 /** A client that signs nothing. Says it when the chain is taken from the node instead of from a file. */
 export async function openNodes({ rpc, genesis }: NodeOptions): Promise<Client> {
-  const transport = fallback(rpc.map((url) => http(url)))
+  const transport = fallback(nodeTransports(rpc))
   const chain: Chain = genesis === undefined ? await fetchChain(transport) : chainFromGenesis(readGenesis(genesis))
   if (genesis === undefined) say('note: trusting the node\'s copy of the genesis file; give --genesis FILE to verify against your own')
   return createClient({ transport, chain })

@@ -8,7 +8,7 @@ import { Option } from 'commander'
 import type { Command } from 'commander'
 import { fetchChain } from '../../client/chain.ts'
 import { fallback } from '../../client/transports/fallback.ts'
-import { http } from '../../client/transports/http.ts'
+import { nodeTransports } from '../../custodian/node-transports.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { parseKeystore } from '../../keystore/format.ts'
 import { readKeystore } from '../../keystore/keystore.ts'
@@ -160,7 +160,7 @@ async function foreignOption(context: Context, given: Target): Promise<string | 
     chains.set('--config', chainOfGenesis(loadCustodianConfig(config).genesis))
   }
   if (chains.size === 0 && rpc !== undefined) {
-    const { id } = await fetchChain(fallback([rpc].flat().map((url) => http(url))))
+    const { id } = await fetchChain(fallback(nodeTransports([rpc].flat())))
     chains.set(`the node at ${[rpc].flat()[0]}`, toHex(id))
   }
   return [...chains].find(([, chain]) => chain !== toHex(context.chain))?.[0]

@@ -2,6 +2,8 @@ import type { Logger } from '../../primitives/ports.ts'
 import { STOP_MS_MAX } from '../../host/shutdown.ts'
 import { EXIT, explain, say } from './output.ts'
 
+export { reloadOnHangup } from '../../host/reload.ts'
+
 export interface Running { stop(): Promise<void> }
 
 /** Stops `running` on SIGTERM or SIGINT, then exits with 0. A second signal exits at once. */

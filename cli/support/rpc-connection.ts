@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
-import { http } from '../../client/transports/http.ts'
 import type { RequestOptions } from '../../client/transports/transport.ts'
+import { nodeTransports } from '../../custodian/node-transports.ts'
 import type { RpcMethod, RpcParams, RpcResult } from '../../primitives/rpc-types.ts'
 import { contextOptions, RPC_VARIABLE } from './context-options.ts'
 
@@ -25,6 +25,6 @@ export interface NodeConnection {
 /** A node over HTTP. A command answers soon, so a node that is down is told after about a second, not after an election's time. */
 export function connect(rpc: string | undefined): NodeConnection {
   const url = rpc ?? process.env[RPC_VARIABLE] ?? DEFAULT_RPC
-  const transport = http(url, { retry: { retries: 3, firstDelayMs: 100, delayMsMax: 500 } })
+  const transport = nodeTransports([url], {}, { retry: { retries: 3, firstDelayMs: 100, delayMsMax: 500 } })[0]!
   return { url, call: (method, params, options) => transport.request(method, params, options) as Promise<RpcResult<typeof method>> }
 }

@@ -13,8 +13,10 @@ export interface WebSocketOptions {
   readonly retry?: RetryPolicy
   /** Longest pause between attempts to connect again, in ms. */
   readonly reconnectDelayMsMax?: number
-  /** Another WebSocket class, for tests. */
+  /** Another WebSocket class, for tests and for client certificates. */
   readonly WebSocket?: typeof WebSocket
+  /** Another `fetch`, for vault chunks. */
+  readonly fetch?: typeof fetch
   readonly random?: Pick<Random, 'jitter'>
 }
 
@@ -31,7 +33,7 @@ export function webSocket(url: string, options: WebSocketOptions = {}): Transpor
 
 class WebSocketTransport implements Transport {
   readonly name: string
-  readonly #options: Required<WebSocketOptions>
+  readonly #options: Required<Omit<WebSocketOptions, 'fetch'>>
   readonly #http: Transport
   #connection: SocketConnection | undefined
   #closed = new AbortController()
@@ -39,7 +41,7 @@ class WebSocketTransport implements Transport {
   constructor(url: string, options: WebSocketOptions) {
     this.name = url
     this.#options = { ...DEFAULTS, retry: DEFAULT_RETRY, WebSocket: globalThis.WebSocket, random: webRandom, ...options }
-    this.#http = http(url.replace(/^ws/, 'http').replace(/\/ws\/?$/, ''), { random: this.#options.random })
+    this.#http = http(url.replace(/^ws/, 'http').replace(/\/ws\/?$/, ''), { random: this.#options.random, ...(options.fetch && { fetch: options.fetch }) })
   }
 
   nodes(): readonly Transport[] { return [this] }

@@ -1,15 +1,15 @@
 /** The MLLP listener: TLS, the limits on connections, and one message at a time on each. */
-import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'
-import { createServer as createTlsServer, type TlsOptions } from 'node:tls'
-import { readText } from '../../host/yaml.ts'
+import { createServer as createTlsServer } from 'node:tls'
+import { resolveFiles } from '../../host/tls-config.ts'
+import { ServerTls } from '../../host/tls.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Grant } from '../auth/caller.ts'
 import { profileOf } from '../auth/tokens.ts'
 import { invalidConfig, type GatewayConfig } from '../config.ts'
 import type { GatewayContext } from '../context.ts'
-import { isLoopback, tlsFor } from '../listener.ts'
+import { HANDSHAKE_MS_MAX, isLoopback } from '../listener.ts'
 import type { MllpConfig } from './config.ts'
 import { frameOf, FrameReader } from './frames.ts'
 import { FRAME_BYTES_MAX, receive } from './receive.ts'
@@ -18,7 +18,6 @@ import { forgetOldMessages } from './resends.ts'
 const CONNECTIONS_MAX = 32
 /** Without a complete frame, so a trickle of bytes does not keep a connection either. */
 const IDLE_MS_MAX = 600_000
-const HANDSHAKE_MS_MAX = 10_000
 
 /** Resolves once it listens, with the function that closes it. */
 export async function serveMllp(
@@ -34,8 +33,9 @@ export async function serveMllp(
   // A sender may close its side and still wait for the acknowledgements.
   const options = { allowHalfOpen: true, noDelay: true, keepAlive: true }
   const server: Server = tls
-    ? createTlsServer({ ...options, ...tls }, accept)
+    ? createTlsServer({ ...options, ...tls.options, handshakeTimeout: HANDSHAKE_MS_MAX }, accept)
     : createServer(options, accept)
+  tls?.attach(server)
   server.maxConnections = CONNECTIONS_MAX
   const sockets = new Set<Socket>()
   server.on('connection', (socket) => {
@@ -63,20 +63,13 @@ export async function serveMllp(
 function mutualTlsFor(
   config: GatewayConfig,
   { host, clientCa }: MllpConfig,
-): TlsOptions | undefined {
+): ServerTls | undefined {
   if (clientCa === undefined && isLoopback(host)) return undefined
   if (clientCa === undefined || config.tls === undefined) {
     const message = 'MLLP needs both `tls` and `mllp.clientCa`, or loopback without `clientCa`'
     throw new SteleError({ code: 'GATEWAY_TLS_REQUIRED', message, details: { host } })
   }
-  const ca = readText(config.file(clientCa))
-  try {
-    void new X509Certificate(ca)
-  } catch {
-    throw invalidConfig('mllp.clientCa', 'must be a PEM certificate')
-  }
-  const checks = { requestCert: true, rejectUnauthorized: true, handshakeTimeout: HANDSHAKE_MS_MAX }
-  return { ...tlsFor(config, host), ca, ...checks }
+  return new ServerTls('mllp', resolveFiles({ ...config.tls, clientCa }, config.file))
 }
 
 /** Reads nothing while a message is being stored, which keeps the order and slows the sender. */

@@ -2,6 +2,7 @@ import { dirname, isAbsolute, resolve } from 'node:path'
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { Compile } from 'typebox/compile'
+import { resolveFiles, serverTlsSchema, trustedProxiesSchema } from '../../host/tls-config.ts'
 import { deepFreeze, parseYaml, readText } from '../../host/yaml.ts'
 import { configuredCommand } from '../../keystore/key-passphrase.ts'
 
@@ -20,23 +21,27 @@ export const configSchema = Type.Object({
   keystore: Type.String({ minLength: 1, description: 'Encrypted transport and attestation keys, mode 0600.' }),
   passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the keystore\'s passphrase. [Keys](keys.md#where-a-passphrase-comes-from) lists the other sources.' })),
   passphraseCommand: Type.Optional(Type.Array(Type.String(), { minItems: 1, maxItems: 64, description: 'A program and its arguments, in place of `passphraseFile`. It must print the passphrase within 30 seconds. No shell is used.' })),
+  statusTokenFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with a bearer token that `cluster_status` and /metrics then require.' })),
   p2p: Type.Object({
     listen: Type.Array(Type.String({ pattern: '^/' }), { minItems: 1, maxItems: 8, default: ['/ip4/127.0.0.1/tcp/9000'], description: 'Multiaddresses to listen on. Peers dial the address on the ledger.' }),
     routes: Type.Array(Type.String({ pattern: '^[1-9][0-9]{0,9}=/' }), { maxItems: 256, default: [], description: '`NODE=MULTIADDRESS` entries that override a peer\'s address, for example to use a tunnel. The peer\'s key is still checked. With a wrong address, only the peer can connect.' }),
     peers: Type.Optional(Type.String({ minLength: 1, description: 'File from `stele member peers`, used while the local ledger does not list this node or is older than the file. It can be deleted once the node has joined.' })),
   }, { ...closed, default: {} }),
   rpc: Type.Object({
-    host: Type.String({ default: '127.0.0.1', description: 'Address of the RPC listener. Any address but loopback needs `allowInsecure` and a TLS proxy.' }),
+    host: Type.String({ default: '127.0.0.1', description: 'Address of the RPC listener. Any address but loopback needs `tls` or `allowInsecure`.' }),
     port: port('RPC port; 0 picks a free one.', 8545),
+    tls: Type.Optional(serverTlsSchema),
+    trustedProxies: Type.Optional(trustedProxiesSchema),
     allowInsecure: Type.Boolean({ default: false, description: 'Allow plain HTTP beyond loopback. Use it only behind a TLS proxy.' }),
     allowedHosts: Type.Array(Type.String({ pattern: '^([^/:]+|\\[[^/]+\\])$' }), { maxItems: 64, default: [], description: 'Host names, without port, accepted in the `Host` header besides loopback names. If the list is empty, a listener beyond loopback accepts any name.' }),
     allowedOrigins: Type.Array(Type.String({ pattern: '^https?://[^/]+$' }), { maxItems: 64, default: [], description: 'Web origins, such as `https://app.example.org`, that may call this node from a browser.' }),
     specificationExamples: Type.Boolean({ default: false, description: 'Serve the example methods of the JSON-RPC specification, for conformance tests.' }),
-    requestsPerMinute: Type.Optional(Type.Integer({ minimum: 1, maximum: 100_000_000, description: 'Requests per minute for each address and signing account. Default: 1,200,000 on loopback, 60,000 otherwise. A low value refuses bursts; a high one lets one caller crowd out others. Raise it behind a proxy.' })),
+    requestsPerMinute: Type.Optional(Type.Integer({ minimum: 1, maximum: 100_000_000, description: 'Requests per minute for each address and signing account. Default: 1,200,000 on loopback without `trustedProxies`, 60,000 otherwise. A low value refuses bursts; a high one lets one caller crowd out others. Behind a proxy, set `trustedProxies`.' })),
     connectionsPerAddress: Type.Optional(Type.Integer({ minimum: 1, maximum: 2_048, description: 'Open connections per address, out of 2,048 in total. Default: 2,048 on loopback, 256 otherwise. A low value limits a proxy; a high one lets one caller take them all.' })),
   }, { ...closed, default: {} }),
   admin: Type.Object({
-    host: Type.String({ default: '127.0.0.1', description: 'Address of the health and metrics listener.' }),
+    host: Type.String({ default: '127.0.0.1', description: 'Address of the health and metrics listener. Any address but loopback needs `admin.tls` or `rpc.allowInsecure`.' }),
+    tls: Type.Optional(serverTlsSchema),
     port: port('Port for /livez, /readyz and /metrics; 0 picks a free one.', 8546),
   }, { ...closed, default: {} }),
   consensus: Type.Object({
@@ -86,8 +91,11 @@ export function parseConfig(text: string, path: string): Config {
 
 function withAbsolutePaths(config: Config, base: string): Config {
   const absolute = (path: string): string => (isAbsolute(path) ? path : resolve(base, path))
+  const withTls = <T extends { tls?: object }>(listener: T): T => (listener.tls === undefined ? listener : { ...listener, tls: resolveFiles(listener.tls, absolute) })
   return {
     ...config, genesis: absolute(config.genesis), dataDir: absolute(config.dataDir), keystore: absolute(config.keystore),
+    rpc: withTls(config.rpc), admin: withTls(config.admin),
+    ...(config.statusTokenFile !== undefined && { statusTokenFile: absolute(config.statusTokenFile) }),
     p2p: config.p2p.peers === undefined ? config.p2p : { ...config.p2p, peers: absolute(config.p2p.peers) },
     ...(config.passphraseFile === undefined ? {} : { passphraseFile: absolute(config.passphraseFile) }),
   }

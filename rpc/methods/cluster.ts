@@ -22,7 +22,7 @@ const clusterStatusMethod = defineMethod({
   summary: 'Returns the role, term, height and lag of every node as this node sees them, and how many more nodes may fail.',
   params: {},
   result: clusterStatus,
-  errors: [],
+  errors: ['RPC_TOKEN_REQUIRED'],
   examples: [{
     name: 'a healthy cluster', params: {},
     result: {

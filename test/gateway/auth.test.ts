@@ -185,10 +185,7 @@ t.test('unsafe settings stop the start, and other host names are refused', async
     { code: 'GATEWAY_TLS_REQUIRED' },
   )
   await refuses({ fhir: { port: 8600, url: 'http://a.example' } }, { code: 'GATEWAY_TLS_REQUIRED' })
-  await refuses(
-    { tls: { certificate: 'lab.json', key: 'lab.json' } },
-    { code: 'GATEWAY_TLS_INVALID' },
-  )
+  await refuses({ tls: { certificate: 'lab.json', key: 'lab.json' } }, { code: 'TLS_INVALID' })
   const { app } = await gatewayIn(t, folder)
   const url = '/fhir/.well-known/smart-configuration'
   t.equal((await app.inject({ url })).json().token_endpoint, `${ORIGIN}/auth/token`)

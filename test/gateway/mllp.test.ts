@@ -1,7 +1,5 @@
 // MLLP framing, acknowledgement modes, and what the listener decides without a ledger.
-import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { connect } from 'node:tls'
 import fc from 'fast-check'
 import t from 'tap'
@@ -12,6 +10,7 @@ import { frameOf, FrameReader } from '../../gateway/mllp/frames.ts'
 import { serveMllp } from '../../gateway/mllp/listener.ts'
 import { createLogger } from '../../host/logger.ts'
 import { readHeader } from '../../interop/hl7v2/ack.ts'
+import { createAuthority } from '../helpers/certificates.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { exchange, framed } from '../helpers/mllp.ts'
 
@@ -110,20 +109,14 @@ t.test('a listener that would be open to strangers does not start', async (t) =>
   await t.rejects(listen(t, { host: '0.0.0.0' }, { tls }), { code: 'GATEWAY_TLS_REQUIRED' })
 })
 
-const TLS = { ...SLOW, skip: spawnSync('openssl', ['version']).status !== 0 && 'needs openssl' }
-t.test("with TLS, only a sender with the authority's certificate is heard", TLS, async (t) => {
+t.test("with TLS, only a sender with the authority's certificate is heard", SLOW, async (t) => {
   const folder = testDirectory(t)
-  const [own, stranger] = ['own', 'stranger'].map((name) => {
-    const [certificate, key] = [join(folder, `${name}.pem`), join(folder, `${name}.key`)]
-    const make = 'req -x509 -newkey ed25519 -nodes -addext subjectAltName=IP:127.0.0.1'.split(' ')
-    const files = ['-subj', `/CN=${name}`, '-out', certificate, '-keyout', key]
-    execFileSync('openssl', [...make, ...files], { stdio: 'pipe' })
-    return { certificate, key }
-  })
-  const port = await listen(t, { clientCa: own.certificate }, { tls: own })
+  const { ca, issue } = createAuthority(folder)
+  const [own, stranger] = [issue('own'), createAuthority(folder, 'other').issue('stranger')]
+  const port = await listen(t, { clientCa: ca }, { tls: issue('gateway') })
   const heard = (pair) => {
     const shown = pair && { cert: readFileSync(pair.certificate), key: readFileSync(pair.key) }
-    const socket = connect({ host: '127.0.0.1', port, ca: readFileSync(own.certificate), ...shown })
+    const socket = connect({ host: '127.0.0.1', port, ca: readFileSync(ca), ...shown })
     // A refusal is an alert, a reset or a plain close.
     return exchange(port, framed(header('1')), socket).then(
       (acks) => acks.length,

@@ -1,0 +1,31 @@
+/** Transports to nodes, with the certificates and token of the configuration or environment. */
+import { http, type HttpOptions } from '../client/transports/http.ts'
+import type { Transport } from '../client/transports/transport.ts'
+import { connector, type NodeAccess } from '../host/node-access.ts'
+import type { CustodianConfig } from './config.ts'
+
+type Settings = Pick<CustodianConfig, 'rpcTls' | 'statusTokenFile'>
+
+const variable = (name: string): string | undefined => process.env[`STELE_${name}`] || undefined
+
+export const tlsFromEnvironment = (): NodeAccess => ({
+  ca: variable('TLS_CA'),
+  certificate: variable('TLS_CERTIFICATE'),
+  key: variable('TLS_KEY'),
+})
+
+/**
+ * The configuration wins over the environment. Only the first node gets the token, since the
+ * others belong to other institutions.
+ */
+export function nodeTransports(
+  urls: readonly string[],
+  { rpcTls, statusTokenFile = variable('STATUS_TOKEN_FILE') }: Settings = {},
+  options: HttpOptions = {},
+): Transport[] {
+  const connect = connector(rpcTls ?? tlsFromEnvironment())
+  return urls.map((url, place) => {
+    const { fetch } = connect(place === 0 ? statusTokenFile : undefined)
+    return http(url, { ...options, fetch })
+  })
+}

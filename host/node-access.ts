@@ -1,0 +1,80 @@
+/** How a program under Node reaches a node: a private authority, a client certificate, a token. */
+import { createSecureContext, getCACertificates } from 'node:tls'
+import { onReload } from './reload.ts'
+import { describe, invalidTls, readCertificates, readKeyPair } from './tls.ts'
+import { readToken } from './token.ts'
+
+/** Paths of files. */
+export interface NodeAccess {
+  readonly ca?: string | undefined
+  readonly certificate?: string | undefined
+  readonly key?: string | undefined
+  readonly statusTokenFile?: string | undefined
+}
+
+/** Options for the SDK's `http` and `webSocket`. */
+export interface ConnectionOptions {
+  readonly fetch: typeof fetch
+  readonly WebSocket: typeof WebSocket
+}
+
+/** An undici agent. The DOM's types do not know the options that Node adds. */
+type Dispatcher = object
+
+/** Reads the files at once. Throws `TLS_INVALID` or `TOKEN_INVALID`. */
+export function connectionOptions(access: NodeAccess): ConnectionOptions {
+  return connector(access)(access.statusTokenFile)
+}
+
+/** For several nodes that share the certificates, but not the token. */
+export function connector(tls: NodeAccess): (statusTokenFile?: string) => ConnectionOptions {
+  const dispatch = dispatchFor(tls)
+  return (file) => {
+    const token: [string, string][] =
+      file === undefined ? [] : [['authorization', `Bearer ${readToken(file)}`]]
+    return {
+      fetch: (input, init) => {
+        const headers =
+          token.length === 0 ? {} : { headers: [...new Headers(init?.headers), ...token] }
+        return fetch(input, { ...init, ...headers, ...dispatch() } as RequestInit)
+      },
+      WebSocket: class extends WebSocket {
+        constructor(url: string | URL) {
+          super(url, { headers: token, ...dispatch() } as never)
+        }
+      },
+    }
+  }
+}
+
+function dispatchFor({ ca, certificate, key }: NodeAccess): () => { dispatcher?: Dispatcher } {
+  if ((certificate === undefined) !== (key === undefined))
+    throw invalidTls('a client certificate and its key must both be given', { certificate, key })
+  if (ca === undefined && certificate === undefined) return () => ({})
+  const load = (): { readonly dispatcher: Dispatcher; readonly fields: object } => {
+    const pair = certificate === undefined ? undefined : readKeyPair(certificate, key!)
+    const trust = ca !== undefined && { ca: [...getCACertificates(), readCertificates(ca)] }
+    const secureContext = createSecureContext({ ...pair, ...trust })
+    return { dispatcher: newAgent({ secureContext }), fields: pair ? describe(pair) : {} }
+  }
+  let { dispatcher } = load()
+  // The old agent finishes its requests, and its connections close once they are idle.
+  onReload('rpcTls', () => {
+    const loaded = load()
+    dispatcher = loaded.dispatcher
+    return loaded.fields
+  })
+  return () => ({ dispatcher })
+}
+
+/**
+ * Node's `fetch` and `WebSocket` take TLS settings only through an undici agent, whose class Node
+ * does not export. Its default agent is under a symbol that all versions of undici share.
+ */
+function newAgent(connect: object): Dispatcher {
+  void new Headers() // Loads undici.
+  const shared: unknown = Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.1'))
+  if (!(shared instanceof Object) || !/^(EnvHttpProxy)?Agent$/.test(shared.constructor.name))
+    throw invalidTls('the default agent of `fetch` was replaced; pass a `fetch` of your own', {})
+  return new (shared.constructor as new (options: object) => Dispatcher)({ connect })
+}
