@@ -148,7 +148,8 @@ t.test(
 )
 
 t.test('npm start prints what to try, and SIGTERM leaves nothing behind', SLOW, async (t) => {
-  const up = startUp(t, [], env, true)
+  // Without the flags of tests, every process loads the sources, as it does for a user.
+  const up = startUp(t, [], { ...env, STELE_NODE_FLAGS: '' }, true)
   t.match(await up.printed(/^ready/m), /context +dev-2\n[^]*stele consent grant --as ana/)
   t.equal(readContexts(contexts).current, 'dev-2')
   up.child.kill('SIGTERM')

@@ -2,7 +2,7 @@ import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import './home.ts'
+import { NODE_FLAGS } from './home.ts'
 
 export interface Outcome { readonly code: number; readonly stdout: string; readonly stderr: string }
 
@@ -15,7 +15,7 @@ export class CommandLine {
 
   constructor(directory: string, env: Readonly<Record<string, string>> = {}) {
     const { NODE_OPTIONS: _, ...inherited } = process.env
-    this.#child = fork(join(import.meta.dirname, 'command-line-process.ts'), [], { cwd: directory, execArgv: ['--disable-warning=ExperimentalWarning'], env: { ...inherited, ...env } })
+    this.#child = fork(join(import.meta.dirname, 'command-line-process.ts'), [], { cwd: directory, execArgv: ['--disable-warning=ExperimentalWarning', ...NODE_FLAGS], env: { ...inherited, ...env } })
     this.#ended = once(this.#child, 'exit').then(([code, signal]) => { throw new Error(`a command line ended by itself: ${code ?? signal}`) })
     // An end that nobody waits for is no unhandled rejection; whoever runs a command gets it from the race below.
     this.#ended.catch(() => undefined)

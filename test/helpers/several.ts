@@ -4,6 +4,7 @@
 import { once } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import './bundles/use-libraries.ts'
 import './home.ts'
 
 /** Only there to end a hang. */

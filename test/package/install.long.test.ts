@@ -12,7 +12,7 @@ import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
 import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { SOURCES, versionOfSources } from '../../host/build-version.ts'
-import '../helpers/home.ts'
+import { V8_FLAGS } from '../helpers/home.ts'
 
 t.setTimeout(900_000)
 
@@ -26,6 +26,7 @@ const env = Object.fromEntries(
     ([name]) => !/^(?:NODE_OPTIONS|npm_config_(?:local_)?prefix)$/.test(name),
   ),
 )
+env.STELE_NODE_FLAGS = V8_FLAGS.join(' ')
 env.PATH = env.PATH.split(':')
   .filter((path) => !path.includes('node_modules'))
   .join(':')
