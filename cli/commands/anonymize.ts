@@ -30,6 +30,12 @@ function fraction(value: string): string {
   return value
 }
 
+const setting = (value: RegExp, example: string) => (text: string): readonly [string, string] => {
+  const at = text.lastIndexOf('=')
+  if (at < 1 || !value.test(text.slice(at + 1))) throw new InvalidArgumentError(`Expected a column and a number, such as ${example}.`)
+  return [text.slice(0, at), text.slice(at + 1)]
+}
+
 export function register(program: Command): void {
   tableOptions(program.command('anonymize')
     .description('make a table k-anonymous, or check such a release; needs no node')
@@ -44,7 +50,10 @@ export function register(program: Command): void {
     .option('--t <share>', 'required t-closeness (equal distance) of each sensitive column', fraction)
     .option('--beta <n>', 'required β-likeness of each sensitive column', fraction)
     .option('--suppression <share>', 'maximum fraction of rows to suppress, such as 0.02 (default: none)', fraction)
-    .addOption(new Option('--algorithm <name>', 'hierarchy: Mondrian along the hierarchies; strict, relaxed: classic Mondrian; datafly: greedy full-domain generalisation; full-domain: one level per column, with minimal loss').choices(['hierarchy', 'strict', 'relaxed', 'datafly', 'full-domain']))
+    .addOption(new Option('--algorithm <name>', 'local (recommended): local recoding, which loses the least; hierarchy (default): Mondrian along the hierarchies; strict, relaxed: classic Mondrian; datafly: greedy full-domain generalisation; full-domain: one level per column, with minimal loss').choices(['local', 'hierarchy', 'strict', 'relaxed', 'datafly', 'full-domain']))
+    .option('--weight <column=n>', 'with local: how much the loss of a quasi-identifier counts, from 1 (default) to 100', collect(setting(/^\d{1,3}$/, 'age=5')))
+    .option('--max-level <column=n>', 'with local: highest level of its hierarchy to publish; 0 keeps the values', collect(setting(/^\d{1,2}$/, 'zip=2')))
+    .option('--max-width <column=n>', 'with local: greatest difference between the ends of a range; for dates, in days', collect(setting(/^\d{1,15}(?:\.\d{1,15})?$/, 'age=9')))
     .option('--definition <file>', 'YAML or JSON file with these settings; command-line options override it', once)
     .option('--hierarchies <dir>', 'folder of generalisation hierarchies, named <column>.csv or …_hierarchy_<column>.csv, with lines value;level 1;…;* (default: automatic hierarchies)', once)
     .addOption(new Option('--missing <policy>', 'what to do with rows that have missing cells; keep releases them with empty cells (default: refuse)').choices(['refuse', 'drop-row', 'keep']))
@@ -57,11 +66,12 @@ export function register(program: Command): void {
     .option('--json', 'print the summary as one line of JSON'))
     .addHelpText('after', `
 Examples:
-  stele anonymize visits.csv --k 10 --qi age,sex,zip --sensitive diagnosis --out release.csv --report report.html
+  stele anonymize visits.csv --algorithm local --k 10 --qi age,sex,zip --sensitive diagnosis --out release.csv --report report.html
+  stele anonymize visits.csv --algorithm local --k 10 --qi age,sex,zip --weight age=5 --max-width age=9 --max-level sex=0 --suppression 0.02 --out release.csv
   stele anonymize visits.csv --k 5 --l 3 --t 0.3 --qi age,zip --sensitive diagnosis --hierarchies hierarchies/ --suppression 0.02 --out release.csv
   stele anonymize table.csv --definition table.yaml --k 10 --out release.parquet --json
   stele anonymize ward.xlsx --sheet Visits --date-order dmy --type ward=text --missing keep --k 5 --qi age,admitted,ward --out release.csv
-  stele anonymize visits.csv --check release.csv --k 10 --qi age,sex,zip --sensitive diagnosis
+  stele anonymize visits.csv --check release.csv --algorithm local --k 10 --qi age,sex,zip --sensitive diagnosis
 
 Options that take a list can be repeated, and their lists add up. Read the warnings before you
 publish: they name risks that the policy does not cover, and do not change the exit code.
@@ -100,7 +110,7 @@ async function run(input: string, options: Options): Promise<void> {
 async function check({ check: path, json }: Options, manifest: string, source: ReleaseSource): Promise<void> {
   const [{ checkAgainstOriginal }, { findingText }, { rulesOf }] = await Promise.all([import('../../datasets/anonymize/check-original.ts'), import('../../datasets/anonymize/check-file.ts'), import('../../datasets/anonymize/rules.ts')])
   const { found, plan, reading } = await checkAgainstOriginal(path!, manifest, source)
-  const rules = rulesOf(plan.definition.policy, found.release, found.check)
+  const rules = rulesOf(plan.definition.policy, found.release, found.check, plan.definition.attributes)
   if (json === true) printJson({ ok: found.ok, file: path, rows: found.release.rowCount, classes: found.release.classSizes.length, releaseHash: found.manifest.releaseHash, rules, findings: found.findings, warnings: found.warnings, reading })
   else {
     print(reading === undefined ? 'the release fits the table with every cell as written, which is how version 0.1.0 read it' : `${formatReading(reading)}\n`)

@@ -13,12 +13,14 @@ export function printWarnings(warnings: readonly Warning[]): void {
 }
 
 /** A release in a screenful: what was done, whether every rule is met, what it costs in detail, and what to look at next. */
-export function formatSummary({ input, output, algorithm, columns, counts, metrics, risk, rules, warnings, utility }: ReleaseSummary, report: string | undefined): string {
+export function formatSummary({ input, output, algorithm, columns, counts, metrics, risk, rules, warnings, utility, riskBefore }: ReleaseSummary, report: string | undefined): string {
   return [
     `${input.file} → ${output.file}`,
     formatReading(input.reading), '',
     `${counts.released} rows released, ${counts.suppressed} suppressed, ${counts.dropped} dropped as incomplete; ${counts.classes} classes of ${counts.smallest} to ${counts.largest} rows; ${algorithm}`,
-    `information loss ${percent(metrics.loss)} · highest risk of one person ${percent(risk.prosecutorMax)} · of all ${percent(risk.marketer)} · average class size ÷ k ${metrics.averageClassSize} · discernibility ${metrics.discernibility}`, '',
+    `information loss ${percent(metrics.loss)} · highest risk of one person ${percent(risk.prosecutorMax)} · of all ${percent(risk.marketer)} · average class size ÷ k ${metrics.averageClassSize} · discernibility ${metrics.discernibility}`,
+    ...(riskBefore === undefined ? [] : [`before: ${percent(riskBefore.unique)} of the rows unique · ${percent(riskBefore.belowK)} in classes smaller than k · risk driven most by ${riskBefore.drivers[0]!.column}`]),
+    ...(algorithm.startsWith('mondrian') ? ['`--algorithm local` is recommended: it usually loses less at the same k'] : []), '',
     table([['COLUMN', 'ROLE', 'LOSS', 'HIERARCHY'], ...columns.map(({ name, role, loss, hierarchy }) => [name, role, role === 'quasi-identifier' ? percent(loss) : '-', hierarchy])]),
     ...(input.leftOut.length === 0 ? [] : [`left out: ${input.leftOut.join(', ')}`]), '',
     ...rules.map(({ rule, required, measured, ok }) => `${ok ? good('✓') : bad('✗')} ${rule}: ${measured}${required === '' ? '' : ` (asked ${required})`}`),

@@ -15,7 +15,7 @@ function pathsOf({ leaves, levels, nodeOf }: Hierarchy): string[][] {
 export function definitionForm({ attributes, policy, algorithm, statistics, missing, confidentiality }: LabelledDefinition): DefinitionForm {
   return {
     ...(confidentiality !== undefined && { confidentiality }),
-    attributes: attributes.map(({ name, role, type, person, coded, order, hierarchy, ranges }) => ({ name, role: ranges === 'bands' ? BANDED_ROLE : role, type, person: person === true ? 1 : 0, coded: coded ?? 0, order: order === undefined ? null : [...order], hierarchy: hierarchy === undefined ? null : pathsOf(hierarchy) })),
+    attributes: attributes.map(({ name, role, type, person, coded, order, hierarchy, ranges, weight, maxLevel, maxWidth }) => ({ name, role: ranges === 'bands' ? BANDED_ROLE : role, type, person: person === true ? 1 : 0, coded: coded ?? 0, order: order === undefined ? null : [...order], hierarchy: hierarchy === undefined ? null : pathsOf(hierarchy), ...((weight ?? maxLevel ?? maxWidth) !== undefined && { local: { weight: weight ?? 1, maxLevel: maxLevel ?? null, maxWidth: maybeBound(maxWidth) } }) })),
     policy: {
       k: policy.k, suppressionLimit: maybeBound(policy.suppressionLimit), prosecutor: maybeBound(policy.risk?.prosecutor), marketer: maybeBound(policy.risk?.marketer),
       diversity: (policy.diversity ?? []).map((each) => (each.kind === 'recursive' ? { attribute: each.attribute, kind: each.kind, l: `${each.l}`, c: boundText(each.c) } : { attribute: each.attribute, kind: each.kind, l: boundText(each.l), c: null })),
@@ -32,7 +32,7 @@ export function definitionForm({ attributes, policy, algorithm, statistics, miss
 export function definitionOfForm({ attributes, policy, algorithm, statistics, missing, confidentiality }: DefinitionForm): LabelledDefinition {
   return {
     ...(confidentiality !== undefined && { confidentiality }),
-    attributes: attributes.map(({ name, role, type, person, coded, order, hierarchy }): AttributeDefinition => ({ name, ...(role === BANDED_ROLE ? { role: 'quasi-identifier', ranges: 'bands' } : { role }), type, ...(person === 1 && { person: true }), ...(coded > 0 && { coded }), ...(order !== null && { order }), ...(hierarchy !== null && { hierarchy: hierarchyFromPaths(name, hierarchy) }) })),
+    attributes: attributes.map(({ name, role, type, person, coded, order, hierarchy, local }): AttributeDefinition => ({ name, ...(role === BANDED_ROLE ? { role: 'quasi-identifier', ranges: 'bands' } : { role }), type, ...(person === 1 && { person: true }), ...(coded > 0 && { coded }), ...(order !== null && { order }), ...(hierarchy !== null && { hierarchy: hierarchyFromPaths(name, hierarchy) }), ...(local && { weight: local.weight, ...(local.maxLevel !== null && { maxLevel: local.maxLevel }), ...(local.maxWidth !== null && { maxWidth: local.maxWidth }) }) })),
     policy: {
       k: policy.k, ...(policy.suppressionLimit !== null && { suppressionLimit: policy.suppressionLimit }),
       ...((policy.prosecutor ?? policy.marketer) !== null && { risk: { ...(policy.prosecutor !== null && { prosecutor: policy.prosecutor }), ...(policy.marketer !== null && { marketer: policy.marketer }) } }),
@@ -48,6 +48,6 @@ function algorithmOf({ name, siteFloor, mode, rowOrder, metric }: DefinitionForm
     case 'mondrian': return { name, mode: mode ?? 'hierarchy', ...(rowOrder !== null && { rowOrder }) }
     case 'full-domain': return { name, ...(metric !== null && { metric }) }
     case 'joint': return { name, siteFloor: siteFloor ?? 1 }
-    case 'datafly': return { name }
+    case 'datafly': case 'local': return { name }
   }
 }

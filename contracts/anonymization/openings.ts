@@ -6,7 +6,7 @@ import { hash } from '../../primitives/hash.ts'
 import { memberId } from '../../primitives/ids.ts'
 import { inclusionPath, leafHash, verifyInclusion } from '../../primitives/merkle.ts'
 import { openedSecret } from './draw-secrets.ts'
-import { cellCover, MISSING_DEFAULT } from './kernel/index.ts'
+import { cellCover, classesOfRows, MISSING_DEFAULT } from './kernel/index.ts'
 import type { DatasetDefinition, Release } from './kernel/index.ts'
 import { leafOfRow } from './originals.ts'
 import type { OriginalRow, RowsFile } from './originals.ts'
@@ -73,11 +73,14 @@ export function openingsFault({ columns, rows }: Openings, { seed, release, coun
   return undefined
 }
 
-function standsAt({ row }: OriginalRow, columns: readonly string[], place: number, { classSizes, quasi, payload }: Release, definition: DatasetDefinition): boolean {
+function standsAt({ row }: OriginalRow, columns: readonly string[], place: number, made: Release, definition: DatasetDefinition): boolean {
+  const { classSizes, quasi, payload, precedence } = made
   let [classIndex, end] = [0, classSizes[0]!]
   while (place >= end) end += classSizes[++classIndex]!
   const cell = (name: string): string => row[columns.indexOf(name)] ?? ''
   const isCovered = quasi.every((column) => cellCover(definition.attributes.find(({ name }) => name === column.name)!, definition, column)(cell(column.name))[column.codes[classIndex]!] === 1)
+  // Later comparisons find a row's class by the precedence, so it has to be true as well.
+  if (precedence !== undefined && classesOfRows(made, definition, columns, [row])[0] !== classIndex) return false
   return isCovered && payload.every(({ name, values, codes }) => values[codes[place]!] === cell(name))
 }
 

@@ -1,8 +1,8 @@
 import { array, fixedBytes, oneOf, optional, struct, text, u32, u64, variant } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { memberId } from '../../primitives/ids.ts'
+import { withMember } from './added-member.ts'
 import { ROLES, TYPES } from './kernel/index.ts'
-import { withLevel } from './level.ts'
 
 /** Bounds of what members exchange about a release; they hold the largest table that one process takes. */
 export const DOCUMENT_LIMITS = { rowsMax: 10_000_000, valuesMax: 10_000_000, columnsMax: 1_000, cellCharsMax: 8_192, bytesMax: 512 * 1024 * 1024 } as const
@@ -31,13 +31,13 @@ const claims = {
 const quasiHead = { name, type: oneOf(...TYPES), scale: u32, range: u64, values: array(releasedValue, { max: valuesMax }) }
 const payloadHead = { name, role: oneOf('sensitive', 'insensitive'), type: oneOf(...TYPES), values: array(cell, { max: valuesMax }) }
 
-export const headSchema = struct({ ...claims, quasi: array(struct(quasiHead), { max: columnsMax }), payload: array(struct(payloadHead), { max: columnsMax }) })
+export const headSchema = withMember({ ...claims, quasi: array(struct(quasiHead), { max: columnsMax }), payload: array(struct(payloadHead), { max: columnsMax }) }, 'precedence', codes)
 export type ReleaseHead = Infer<typeof headSchema>
 
-export const releaseSchema = struct({
+export const releaseSchema = withMember({
   ...claims, classSizes: codes, populationSizes: optional(codes),
   quasi: array(struct({ ...quasiHead, codes }), { max: columnsMax }), payload: array(struct({ ...payloadHead, codes }), { max: columnsMax }),
-})
+}, 'precedence', codes)
 export type ReleaseForm = Infer<typeof releaseSchema>
 
 /** A quasi-identifier with `ranges: 'bands'`. A new role, unlike a new field, leaves the bytes and hashes of other definitions unchanged. */
@@ -45,20 +45,20 @@ export const BANDED_ROLE = 'banded-quasi-identifier'
 
 /** A definition with its hierarchies written out: one line per leaf, leaf first, root last. `coded`: level to which rows are generalised before they leave their institution; 0: not at all. */
 const definitionFields = {
-  attributes: array(struct({
+  attributes: array(withMember({
     name, role: oneOf(...ROLES, BANDED_ROLE), type: oneOf(...TYPES), person: u32, coded: u32, order: optional(array(cell, { max: valuesMax })), hierarchy: optional(array(array(cell, { min: 2, max: 64 }), { max: valuesMax })),
-  }), { max: columnsMax }),
+  }, 'local', struct({ weight: u32, maxLevel: optional(u32), maxWidth: optional(bound) })), { max: columnsMax }),
   policy: struct({
     k: u32, suppressionLimit: optional(bound), prosecutor: optional(bound), marketer: optional(bound),
     diversity: array(struct({ attribute: name, kind: oneOf('distinct', 'entropy', 'recursive'), l: bound, c: optional(bound) }), { max: columnsMax }),
     closeness: array(struct({ attribute: name, distance: oneOf('equal', 'ordered', 'hierarchical'), t: bound }), { max: columnsMax }),
     likeness: array(struct({ attribute: name, kind: oneOf('basic', 'enhanced'), beta: bound }), { max: columnsMax }),
   }),
-  algorithm: struct({ name: oneOf('mondrian', 'datafly', 'full-domain', 'joint'), siteFloor: optional(u32), mode: optional(oneOf('strict', 'relaxed', 'hierarchy')), rowOrder: optional(oneOf('canonical', 'given')), metric: optional(oneOf('loss', 'entropy', 'discernibility', 'average-class-size')) }),
+  algorithm: struct({ name: oneOf('mondrian', 'datafly', 'full-domain', 'joint', 'local'), siteFloor: optional(u32), mode: optional(oneOf('strict', 'relaxed', 'hierarchy')), rowOrder: optional(oneOf('canonical', 'given')), metric: optional(oneOf('loss', 'entropy', 'discernibility', 'average-class-size')) }),
   statistics: optional(struct({ columns: array(name, { max: columnsMax }), crossProducts: u32 })),
   missing: optional(struct({ markers: array(cell, { max: 64 }), treatment: oneOf('refuse', 'drop-row') })),
 }
-export const definitionSchema = withLevel(struct(definitionFields), struct({ ...definitionFields, confidentiality: oneOf('R', 'V') }))
+export const definitionSchema = withMember(definitionFields, 'confidentiality', oneOf('R', 'V'))
 export type DefinitionForm = Infer<typeof definitionSchema>
 
 /** A person of a selection, opened: what stands behind one leaf of the root on the ledger. */

@@ -36,6 +36,7 @@ export function releaseHead(release: Release): ReleaseHead {
   const { version, algorithm, rowCount, suppressedCount, droppedCount, levels, metrics, risk, statistics } = release
   return {
     version, algorithm, rowCount, suppressedCount, droppedCount, levels: levels === undefined ? null : [...levels],
+    ...(release.precedence !== undefined && { precedence: [...release.precedence] }),
     metrics: { ...metrics, ncp: fractionText(metrics.ncp), ncpByColumn: metrics.ncpByColumn.map(fractionText), discernibility: `${metrics.discernibility}`, averageClassSize: fractionText(metrics.averageClassSize) },
     risk: { prosecutorMax: fractionText(risk.prosecutorMax), prosecutorAverage: fractionText(risk.prosecutorAverage), marketer: fractionText(risk.marketer), journalistMax: risk.journalistMax === undefined ? null : fractionText(risk.journalistMax) },
     statistics: statistics.map(({ columns, scales, sum, products }) => ({ columns: [...columns], scales: [...scales], sum: sum.map(String), products: products.map(String) })),
@@ -52,6 +53,7 @@ export function releaseFrom(claims: ReleaseHead, rows: ReleaseCodes): Release {
   const { version, algorithm, rowCount, suppressedCount, droppedCount, levels, metrics, risk, statistics } = claims
   return {
     version: version as 1, algorithm, rowCount, suppressedCount, droppedCount, levels: levels ?? undefined, classSizes: rows.classSizes, populationSizes: rows.populationSizes,
+    ...(claims.precedence !== undefined && { precedence: claims.precedence }),
     quasi: claims.quasi.map(({ name, type, scale, range, values }, q) => ({ name, type, scale, range: Number(range), values: values.map(valueOf), codes: rows.quasi[q] ?? new Int32Array(0) })),
     payload: claims.payload.map(({ name, role, type, values }, p) => ({ name, role, type, values, codes: rows.payload[p] ?? new Int32Array(0) })),
     metrics: { ...metrics, ncp: fractionOf(metrics.ncp), ncpByColumn: metrics.ncpByColumn.map(fractionOf), discernibility: BigInt(metrics.discernibility), averageClassSize: fractionOf(metrics.averageClassSize) },

@@ -15,7 +15,11 @@ export interface SpecOptions extends ReadOptions {
   readonly keep?: readonly string[]
   readonly identifier?: readonly string[]
   readonly person?: string | readonly string[]
-  readonly algorithm?: 'hierarchy' | 'strict' | 'relaxed' | 'datafly' | 'full-domain'
+  readonly algorithm?: 'local' | 'hierarchy' | 'strict' | 'relaxed' | 'datafly' | 'full-domain'
+  /** Pairs of column and value. */
+  readonly weight?: readonly (readonly [string, string])[]
+  readonly maxLevel?: readonly (readonly [string, string])[]
+  readonly maxWidth?: readonly (readonly [string, string])[]
   readonly suppression?: string
   readonly missing?: 'refuse' | 'drop-row' | 'keep'
   readonly statistics?: readonly string[]
@@ -29,7 +33,7 @@ const EMPTY: PartialSpec = { attributes: [], policy: {} }
  */
 export function specFrom(file: PartialSpec | undefined, options: SpecOptions): ReleaseSpec {
   const base = file ?? EMPTY
-  const attributes = mergeAttributes(base.attributes, options)
+  const attributes = withSettings(mergeAttributes(base.attributes, options), options)
   const sensitive = attributes.filter(({ role }) => role === 'sensitive').map(({ name }) => name)
   if (!attributes.some(({ role }) => role === 'quasi-identifier')) throw missing('--qi', 'name the columns that others may know about a person, such as --qi age,sex,zip')
   if ((options.l ?? options.t ?? options.beta) !== undefined && sensitive.length === 0) throw missing('--sensitive', '--l, --t and --beta protect sensitive columns; name them')
@@ -55,7 +59,7 @@ export function specFrom(file: PartialSpec | undefined, options: SpecOptions): R
 }
 
 const ALGORITHMS: Readonly<Record<NonNullable<SpecOptions['algorithm']>, Algorithm>> = {
-  hierarchy: { name: 'mondrian', mode: 'hierarchy' }, strict: { name: 'mondrian', mode: 'strict' }, relaxed: { name: 'mondrian', mode: 'relaxed' }, datafly: { name: 'datafly' }, 'full-domain': { name: 'full-domain', metric: 'loss' },
+  local: { name: 'local' }, hierarchy: { name: 'mondrian', mode: 'hierarchy' }, strict: { name: 'mondrian', mode: 'strict' }, relaxed: { name: 'mondrian', mode: 'relaxed' }, datafly: { name: 'datafly' }, 'full-domain': { name: 'full-domain', metric: 'loss' },
 }
 
 const missing = (option: string, rule: string): SteleError => new SteleError({ code: 'DEFINITION_INVALID', message: 'the release is not fully defined', details: { option, rule } })
@@ -64,6 +68,17 @@ function missingFrom(base: MissingCells | undefined, { missing: treatment, missi
   if (treatment === 'keep') return MISSING_KEPT
   if (treatment === undefined && (markers === undefined || base?.markers.length === 0)) return base
   return { markers: markers ?? (base === undefined || base.markers.length === 0 ? ['', '?'] : base.markers), treatment: treatment ?? base?.treatment ?? 'refuse' }
+}
+
+function withSettings(attributes: readonly AttributeSpec[], { weight = [], maxLevel = [], maxWidth = [] }: SpecOptions): AttributeSpec[] {
+  for (const [option, pairs] of [['--weight', weight], ['--max-level', maxLevel], ['--max-width', maxWidth]] as const) {
+    const stray = pairs.find(([column]) => !attributes.some(({ name, role }) => name === column && role === 'quasi-identifier'))
+    if (stray !== undefined) throw new SteleError({ code: 'DEFINITION_INVALID', message: 'weights and limits are for quasi-identifiers', details: { option, column: stray[0], rule: 'name a column of --qi' } })
+  }
+  return attributes.map((attribute) => {
+    const [heavy, level, width] = [weight, maxLevel, maxWidth].map((pairs) => new Map(pairs).get(attribute.name))
+    return { ...attribute, ...(heavy !== undefined && { weight: Number(heavy) }), ...(level !== undefined && { maxLevel: Number(level) }), ...(width !== undefined && { maxWidth: width }) }
+  })
 }
 
 function mergeAttributes(base: readonly AttributeSpec[], { qi = [], sensitive = [], keep = [], identifier = [], person }: SpecOptions): AttributeSpec[] {

@@ -21,13 +21,13 @@ export function planRelease(spec: ReleaseSpec, table: Table, given: ReadonlyMap<
   const attributes: AttributeDefinition[] = []
   const markers = new Set((spec.missing ?? MISSING_DEFAULT).markers)
   for (const attribute of spec.attributes) {
-    const { name, role, order, person } = attribute
+    const { name, role, order, person, weight, maxLevel, maxWidth } = attribute
     if (role === 'identifier' && person !== true) continue
     const values = distinctValues(table, name).filter((value) => !markers.has(value))
     const type = attribute.type ?? typeOfValues(name, values)
     const named = needsHierarchy(attribute, spec) ? given.get(name) ?? hierarchyOf(attribute, type, values) : undefined
     if (named !== undefined) origins.set(name, named.origin)
-    attributes.push({ name, role, type, ...(order !== undefined && { order }), ...(person !== undefined && { person }), ...(named !== undefined && { hierarchy: named.hierarchy }) })
+    attributes.push({ name, role, type, ...(order !== undefined && { order }), ...(person !== undefined && { person }), ...(named !== undefined && { hierarchy: named.hierarchy }), ...(weight !== undefined && { weight }), ...(maxLevel !== undefined && { maxLevel }), ...(maxWidth !== undefined && { maxWidth }) })
   }
   const { policy, algorithm, missing, statistics } = spec
   return { definition: { attributes, policy, algorithm, ...(missing && { missing }), ...(statistics && { statistics }) }, origins }

@@ -44,6 +44,11 @@ export function applyProtections(table: Table, plan: Plan): ProtectedTable {
       }
       if (columns[at] !== column) warnings.push(spellingsMerged(name))
       return withUnknown(attribute, columns[at]!.values, listed)
+    } else if (role === 'quasi-identifier' && algorithm.name === 'local') {
+      if (keepsLabels(attribute, origins.get(name))) return attribute
+      const isSet = type === 'categorical'
+      origins.set(name, `automatic: ${isSet ? 'sets of values' : 'rounded ranges'}`)
+      return { ...attribute, hierarchy: undefined, ...(!isSet && { ranges: 'rounded' }) }
     } else if (role === 'quasi-identifier' && type !== 'categorical') {
       if (usesHierarchies) return { ...attribute, ranges: isOwn ? 'bands' : 'rounded' }
       if (algorithm.name === 'mondrian' && isOwn) {
@@ -54,7 +59,8 @@ export function applyProtections(table: Table, plan: Plan): ProtectedTable {
     return attribute
   })
   for (const { name, ranges } of attributes) {
-    if (ranges === 'rounded') origins.set(name, 'automatic: ranges cut at the median')
+    if (usesHierarchies && ranges === 'rounded')
+      origins.set(name, 'automatic: ranges cut at the median')
   }
   return {
     table: { ...table, columns },
@@ -101,6 +107,18 @@ function withUnknown(
     (value) => value === '' || (meansUnknown(value) && !listed.includes(value)),
   )
   return unknown.length === 0 ? attribute : { ...attribute, unknown }
+}
+
+/**
+ * Local recoding loses less with ranges and sets than with a generated hierarchy. It keeps one only
+ * for a limit on its level, and for text that has an order, such as postcodes or numbers with gaps.
+ */
+function keepsLabels(
+  { type, hierarchy, maxLevel }: AttributeDefinition,
+  origin: string | undefined,
+): boolean {
+  if (maxLevel !== undefined || origin?.startsWith('automatic') !== true) return true
+  return type === 'categorical' && hierarchy !== undefined && hierarchy.levels.length > 2
 }
 
 /** A flat hierarchy has no bands to use. */

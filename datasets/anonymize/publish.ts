@@ -47,7 +47,7 @@ export async function publish({ input, out, manifest, report, prepared, spec, ut
     const measured = utility ? measureUtility(loaded.table, plan.definition, release, hash, onProgress) : undefined
     const summary = summarise({
       input: { file: nameOf(input), sha256: loaded.sha256, rows: loaded.table.rowCount, leftOut: loaded.leftOut, separator: loaded.reading.separator ?? spec.delimiter ?? ',', reading: loaded.reading },
-      output: { file: nameOf(out), sha256: fileHash, releaseHash: hash }, plan, release, rules: rulesOf(plan.definition.policy, found.release, found.check), warnings: [...found.warnings, ...prepared.warnings], ...(measured && { utility: measured }),
+      output: { file: nameOf(out), sha256: fileHash, releaseHash: hash }, plan, release, original: loaded.table, rules: rulesOf(plan.definition.policy, found.release, found.check, plan.definition.attributes), warnings: [...found.warnings, ...prepared.warnings], ...(measured && { utility: measured }),
     })
     if (report !== undefined) await writeText(report, renderReport(summary, { at }))
     return summary

@@ -22,6 +22,10 @@ export interface AttributeSpec {
   readonly hierarchy: HierarchySpec
   readonly order?: readonly string[]
   readonly person?: boolean
+  /** For the algorithm `local`, as in the kernel's definition. */
+  readonly weight?: number
+  readonly maxLevel?: number
+  readonly maxWidth?: string
 }
 
 /** What shall be done with a table: a definition file, options, or both. Columns without an attribute are left out of the release. */
@@ -71,12 +75,14 @@ function readAttributes(source: unknown): AttributeSpec[] {
 
 function readAttribute(source: unknown, at: string): AttributeSpec {
   const object = objectOf(source, at)
-  onlyMembers(object, ['name', 'role', 'type', 'hierarchy', 'order', 'person'], at)
-  const { type, order, person } = object
+  onlyMembers(object, ['name', 'role', 'type', 'hierarchy', 'order', 'person', 'weight', 'maxLevel', 'maxWidth'], at)
+  const { type, order, person, weight, maxLevel, maxWidth } = object
+  if (object['role'] !== 'quasi-identifier') refuseUnused(object, ['weight', 'maxLevel', 'maxWidth'], at, 'a quasi-identifier')
   if (person === true && object['role'] !== 'identifier') throw refuse(`${at}.person`, 'only a column with role identifier can identify the person')
   return {
     name: textOf(object['name'], `${at}.name`), role: choiceOf(object['role'], ROLES, `${at}.role`), hierarchy: readHierarchy(object['hierarchy'], `${at}.hierarchy`),
     ...(type !== undefined && { type: choiceOf(type, TYPES, `${at}.type`) }), ...(order !== undefined && { order: distinctTextsOf(order, `${at}.order`) }), ...(person !== undefined && { person: booleanOf(person, `${at}.person`) }),
+    ...(weight !== undefined && { weight: numberOf(weight, `${at}.weight`) }), ...(maxLevel !== undefined && { maxLevel: numberOf(maxLevel, `${at}.maxLevel`) }), ...(maxWidth !== undefined && { maxWidth: fractionOf(maxWidth, `${at}.maxWidth`) }),
   }
 }
 
@@ -139,12 +145,12 @@ function readRisk(object: JsonObject): NonNullable<Policy['risk']> {
 
 function readAlgorithm(object: JsonObject): Algorithm {
   onlyMembers(object, ['name', 'mode', 'metric', 'rowOrder', 'siteFloor'], 'algorithm')
-  const name = choiceOf(object['name'], ['mondrian', 'datafly', 'full-domain', 'joint'], 'algorithm.name')
+  const name = choiceOf(object['name'], ['mondrian', 'datafly', 'full-domain', 'joint', 'local'], 'algorithm.name')
   if (name !== 'mondrian') refuseUnused(object, ['mode', 'rowOrder'], 'algorithm', 'mondrian')
   if (name !== 'full-domain') refuseUnused(object, ['metric'], 'algorithm', 'full-domain')
   if (name !== 'joint') refuseUnused(object, ['siteFloor'], 'algorithm', 'joint')
   if (name === 'mondrian') return { name, mode: choiceOf(object['mode'] ?? 'hierarchy', ['strict', 'relaxed', 'hierarchy'], 'algorithm.mode'), ...(object['rowOrder'] !== undefined && { rowOrder: choiceOf(object['rowOrder'], ['canonical', 'given'], 'algorithm.rowOrder') }) }
-  if (name === 'datafly') return { name }
+  if (name === 'datafly' || name === 'local') return { name }
   if (name === 'joint') return { name, siteFloor: numberOf(object['siteFloor'] ?? 3, 'algorithm.siteFloor') }
   return { name, metric: choiceOf(object['metric'] ?? 'loss', ['loss', 'entropy', 'discernibility', 'average-class-size'], 'algorithm.metric') }
 }

@@ -1,7 +1,9 @@
 import { rationalToText } from '../../contracts/anonymization/kernel/index.ts'
-import type { Policy, Release } from '../../contracts/anonymization/kernel/index.ts'
+import type { Policy, Release, Table } from '../../contracts/anonymization/kernel/index.ts'
 import type { TableReading } from '../../interop/table/options.ts'
 import type { Plan } from './plan.ts'
+import { compareWithOriginal } from './report/comparison.ts'
+import type { Comparison } from './report/comparison.ts'
 import type { Warning } from './warnings.ts'
 
 /** One bound of the policy and what the release reaches. */
@@ -16,7 +18,7 @@ export interface Utility {
 }
 
 /** Everything that is reported of a release: counts and shares, no row of it. */
-export interface ReleaseSummary {
+export interface ReleaseSummary extends Comparison {
   readonly input: { readonly file: string; readonly sha256: string; readonly rows: number; readonly leftOut: readonly string[]; readonly separator: string; readonly reading: TableReading }
   readonly output: { readonly file: string; readonly sha256: string; readonly releaseHash: string }
   readonly algorithm: string
@@ -32,6 +34,9 @@ export interface ReleaseSummary {
   readonly utility?: Utility
 }
 
+/** The summary of a release that was not made from a file. */
+export type ReleaseFigures = Omit<ReleaseSummary, 'input' | 'output'>
+
 /** Digits after the point of shares in reports: 0.01 %. */
 export const SHARE_DIGITS = 4
 
@@ -43,19 +48,26 @@ export interface SummaryParts {
   readonly rules: readonly RuleCheck[]
   readonly warnings: readonly Warning[]
   readonly utility?: Utility
+  /** The table that the release was made from, for the figures before anonymization. */
+  readonly original?: Table | undefined
 }
 
-export function summarise({ input, output, plan, release, rules, warnings, utility }: SummaryParts): ReleaseSummary {
+export function summarise({ input, output, ...parts }: SummaryParts): ReleaseSummary {
+  return { input, output, ...releaseFigures(parts) }
+}
+
+export function releaseFigures({ plan, release, rules, warnings, utility, original }: Omit<SummaryParts, 'input' | 'output'>): ReleaseFigures {
   const { metrics, risk } = release
   const share = (value: Parameters<typeof rationalToText>[0]): string => rationalToText(value, SHARE_DIGITS)
   const quasi = release.quasi.map(({ name, type, values }, at) => ({ name, role: 'quasi-identifier', type, hierarchy: plan.origins.get(name) ?? '', loss: share(metrics.ncpByColumn[at]!), values: values.length }))
   const payload = release.payload.map(({ name, role, type, values }) => ({ name, role, type, hierarchy: plan.origins.get(name) ?? '', loss: '0', values: values.length }))
   return {
-    input, output, algorithm: release.algorithm, policy: plan.definition.policy, columns: [...quasi, ...payload],
+    algorithm: release.algorithm, policy: plan.definition.policy, columns: [...quasi, ...payload],
     counts: { released: release.rowCount, suppressed: release.suppressedCount, dropped: release.droppedCount, classes: metrics.classCount, smallest: metrics.smallestClass, largest: metrics.largestClass },
     metrics: { loss: share(metrics.ncp), averageClassSize: rationalToText(metrics.averageClassSize, 2), discernibility: String(metrics.discernibility) },
     risk: { prosecutorMax: share(risk.prosecutorMax), prosecutorAverage: share(risk.prosecutorAverage), marketer: share(risk.marketer) },
     rules, warnings, classSizes: binClassSizes(release.classSizes, plan.definition.policy.k), statistics: release.statistics.map(({ columns }) => columns.join(' × ')), ...(utility && { utility }),
+    ...compareWithOriginal(release, plan.definition, original),
   }
 }
 

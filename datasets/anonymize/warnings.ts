@@ -77,7 +77,7 @@ export const exactRangeEnds = (column: string): Warning => ({
   column,
   message:
     `Ranges of ${column} end at people's own values, including the lowest and the highest. ` +
-    'To hide them, give the column bands and use the hierarchy algorithm.',
+    'To hide them, give the column bands and use the algorithm local or hierarchy.',
 })
 
 function identifierWarning(column: ReleasedPayload): Warning[] {

@@ -21,8 +21,9 @@ export function identifierWarnings(
 
 export function definitionWarnings(definition: DatasetDefinition): Warning[] {
   const cutAtMedian = definition.attributes.filter(
-    ({ role, type, ranges, coded = 0 }) =>
-      definition.algorithm.name === 'mondrian' &&
+    ({ role, type, ranges, hierarchy, coded = 0 }) =>
+      (definition.algorithm.name === 'mondrian' ||
+        (definition.algorithm.name === 'local' && hierarchy === undefined)) &&
       role === 'quasi-identifier' &&
       type !== 'categorical' &&
       ranges !== 'bands' &&

@@ -5,6 +5,7 @@ import { datafly } from './datafly.ts'
 import { fullDomain } from './full-domain.ts'
 import { hierarchyMondrian } from './mondrian-hierarchy.ts'
 import { jointMondrian } from './joint.ts'
+import { localRecoding } from './local/recode.ts'
 import { relaxedMondrian, strictMondrian } from './mondrian.ts'
 import { prepare } from './prepare.ts'
 import type { Prepared } from './prepare.ts'
@@ -69,6 +70,7 @@ function keptSubset(table: Table, { kept, rowCount, definition: { policy } }: Pr
 function recode(prepared: Prepared, subset: Uint8Array | undefined, report: Report | undefined): Recoding {
   const { definition: { algorithm, policy }, quasi, payload, rowCount } = prepared
   const judge = new ClassJudge(policy, payload, subset)
+  if (algorithm.name === 'local') return localRecoding(prepared, judge, subset, report)
   if (algorithm.name === 'datafly') return datafly(prepared, judge, subset)
   if (algorithm.name === 'full-domain') return fullDomain(prepared, judge, subset, algorithm.metric ?? 'loss', report)
   if (algorithm.name === 'joint') return jointMondrian(prepared, algorithm.siteFloor)

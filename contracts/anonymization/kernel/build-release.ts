@@ -1,4 +1,5 @@
 import type { CodedColumn, PayloadColumn } from './coding.ts'
+import { rankSets, setValue } from './local/sets.ts'
 import { releaseMetrics, releaseRisk } from './metrics.ts'
 import type { Prepared } from './prepare.ts'
 import type { Recoding } from './recoding.ts'
@@ -12,8 +13,8 @@ import { rulerOf } from './width.ts'
 /** Levels fit below this, so that (low, high, level) is one exact number for columns of up to ten million values. */
 const LEVELS_MAX = 64
 
-/** One quasi-identifier by class of the recoding: the distinct generalised values in rank order, and which one each class has. */
-interface GeneralisedColumn { readonly column: CodedColumn; readonly keys: readonly number[]; readonly codes: Int32Array }
+/** One quasi-identifier by class of the recoding: the distinct generalised values in rank order, and which one each class has. A column with `sets` has no `keys`. */
+interface GeneralisedColumn { readonly column: CodedColumn; readonly keys: readonly number[]; readonly codes: Int32Array; readonly sets?: readonly (readonly number[])[] }
 
 /** The run that tells nothing, of a column without hierarchy: it stands first, whatever values there are. */
 const ANY_KEY = -1
@@ -79,7 +80,9 @@ export interface BuiltRelease { readonly release: Release; readonly order: Int32
 /** Puts a recoding into canonical order and adds what is published with it. With a subset only its rows are published; the class sizes of the whole table stand beside them. */
 export function buildRelease(prepared: Prepared, recoding: Recoding, algorithm: string, subset: Uint8Array | undefined): BuiltRelease {
   const count = recoding.starts.length - 1
-  const generalised = prepared.quasi.map((column, q) => {
+  const generalised = prepared.quasi.map((column, q): GeneralisedColumn => {
+    const sets = recoding.sets?.[q]
+    if (sets !== undefined) return { column, keys: [], ...rankSets(sets, column.texts.length) }
     const [low, high] = [recoding.low[q]!, recoding.high[q]!]
     if (column.coding === 'numeric' && prepared.definition.attributes.some(({ name, ranges }) => name === column.name && ranges === 'rounded')) {
       const rounded = roundRanges({ column, low, high }, prepared.definition.policy.k)
@@ -111,6 +114,7 @@ export function buildRelease(prepared: Prepared, recoding: Recoding, algorithm: 
   const release: Release = {
     version: 1, algorithm, rowCount: order.length, suppressedCount, droppedCount: prepared.droppedCount,
     quasi, classSizes, populationSizes, payload: prepared.payload.map((column) => releasePayload(column, order)), levels: recoding.levels,
+    ...(recoding.isOrdered === true && { precedence: precedenceOf(rankOf, published) }),
     metrics: releaseMetrics({ penalties, ranges: quasi.map(({ range }) => range), classSizes, suppressedCount, k: policy.k }),
     risk: releaseRisk(classSizes, populationSizes),
     statistics: classStatistics(prepared.numeric, order, classSizes, statistics?.crossProducts ?? false),
@@ -118,21 +122,27 @@ export function buildRelease(prepared: Prepared, recoding: Recoding, algorithm: 
   return { release, order }
 }
 
+/** The published classes in the order of the recoding. */
+function precedenceOf(rankOf: Int32Array, published: Int32Array): number[] {
+  const indexOf = new Map(Array.from(published, (rank, index) => [rank, index]))
+  return [...new Set(rankOf)].flatMap((rank) => indexOf.get(rank) ?? [])
+}
+
 /** Only values that are used are published. */
-function releaseQuasi({ column, keys }: GeneralisedColumn, codes: Int32Array): ReleasedQuasi {
+function releaseQuasi({ column, keys, sets }: GeneralisedColumn, codes: Int32Array): ReleasedQuasi {
   const used = [...new Set(codes)].sort((a, b) => a - b)
   const renumber = new Map(used.map((code, i) => [code, i]))
-  return { name: column.name, type: column.type, scale: column.coding === 'numeric' ? column.scale : 0, range: rulerOf(column).range, values: used.map((code) => releasedValue(column, keys[code]!)), codes: codes.map((code) => renumber.get(code)!) }
+  return { name: column.name, type: column.type, scale: column.coding === 'numeric' ? column.scale : 0, range: rulerOf(column).range, values: used.map((code) => (sets === undefined ? releasedValue(column, keys[code]!) : setValue(sets[code]!, column.texts))), codes: codes.map((code) => renumber.get(code)!) }
 }
 
 /** Σ rows × width over the classes. */
-function penalty({ column, keys }: GeneralisedColumn, codes: Int32Array, sizes: Int32Array): bigint {
+function penalty({ column, keys, sets }: GeneralisedColumn, codes: Int32Array, sizes: Int32Array): bigint {
   const ruler = rulerOf(column)
-  const widths = keys.map((key) => {
+  const widths = sets?.map(({ length }) => length - 1) ?? keys.map((key) => {
     const { low, high } = unpack(key, column.texts.length)
     return ruler.width(low, high)
   })
-  const rows = new Array<number>(keys.length).fill(0)
+  const rows = new Array<number>(widths.length).fill(0)
   for (let index = 0; index < codes.length; index++) rows[codes[index]!]! += sizes[index]!
   return rows.reduce((sum, count, code) => sum + BigInt(count) * BigInt(widths[code]!), 0n)
 }

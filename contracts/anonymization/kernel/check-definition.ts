@@ -1,5 +1,6 @@
 import { METRICS, ROLES, TYPES } from './definition.ts'
 import type { AttributeDefinition, DatasetDefinition, Policy } from './definition.ts'
+import { checkSettings } from './local/check-settings.ts'
 import { ONE, ZERO, compare, toRational } from './rational.ts'
 import type { Fraction, Rational } from './rational.ts'
 import { refuse } from './refuse.ts'
@@ -21,6 +22,7 @@ export function checkDefinition(table: Table, definition: DatasetDefinition): vo
   for (const name of byName.keys()) if (!columns.has(name)) refuse('ANONYMIZATION_COLUMN_MISSING', { column: name, rule: 'the table has every column defined' })
   if (!definition.attributes.some(({ role }) => role === 'quasi-identifier')) refuse('ANONYMIZATION_COLUMN_MISSING', { rule: 'at least one quasi-identifier' })
   checkAlgorithm(definition)
+  checkSettings(definition)
   checkPolicy(definition.policy, byName)
   checkStatistics(definition, byName)
 }
@@ -32,7 +34,7 @@ function checkAlgorithm({ algorithm }: DatasetDefinition): void {
     if (algorithm.metric !== undefined && !METRICS.includes(algorithm.metric)) refuse('ANONYMIZATION_ALGORITHM_UNKNOWN', { rule: `metric: ${METRICS.join(', ')}` })
   } else if (algorithm.name === 'joint') {
     if (!Number.isSafeInteger(algorithm.siteFloor) || algorithm.siteFloor < 1) refuse('ANONYMIZATION_ALGORITHM_UNKNOWN', { rule: 'siteFloor is a whole number, at least 1' })
-  } else if (algorithm.name !== 'datafly') refuse('ANONYMIZATION_ALGORITHM_UNKNOWN', { rule: 'mondrian, datafly, full-domain, joint' })
+  } else if (algorithm.name !== 'datafly' && algorithm.name !== 'local') refuse('ANONYMIZATION_ALGORITHM_UNKNOWN', { rule: 'local, mondrian, datafly, full-domain, joint' })
 }
 
 function bound(value: Fraction, rule: string, least: Rational, most?: Rational): void {

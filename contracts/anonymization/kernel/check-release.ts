@@ -5,6 +5,7 @@ import type { PayloadColumn } from './coding.ts'
 import { MISSING_DEFAULT } from './definition.ts'
 import type { DatasetDefinition } from './definition.ts'
 import { suppressionRows } from './lattice-node.ts'
+import { checkSettings, limitFindings } from './local/check-settings.ts'
 import { releaseMetrics, releaseRisk } from './metrics.ts'
 import type { ReleaseMetrics, ReleaseRisk } from './metrics.ts'
 import { readUnits } from './numbers.ts'
@@ -47,6 +48,7 @@ export function checkRelease(release: Release, definition: DatasetDefinition, ex
     if (findings.length < FINDINGS_MAX) findings.push(finding)
   }
   checkPolicy(definition.policy, new Map(definition.attributes.map((attribute) => [attribute.name, attribute])))
+  checkSettings(definition)
   for (const finding of shapeFindings(release, definition)) add(finding)
   if (findings.length > 0) return { ok: false, findings, measured: { k: 0, models: [] } }
   const measured = release.quasi.map((column) => {
@@ -57,6 +59,7 @@ export function checkRelease(release: Release, definition: DatasetDefinition, ex
   if (findings.length > 0) return { ok: false, findings, measured: { k: 0, models: [] } }
   const widths = measured as Measured[][]
   orderFindings(release, widths).forEach(add)
+  limitFindings(release, definition, widths).forEach(add)
   const models = checkClasses(release, definition, add)
   checkCounts(release, definition, expected, add)
   checkMetrics(release, definition, widths, add)

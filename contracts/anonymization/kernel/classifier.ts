@@ -28,7 +28,7 @@ export function classifierAccuracy(table: Table, definition: DatasetDefinition, 
   const target = definition.attributes.find(({ name }) => name === options.target)
   if (target === undefined || (target.role !== 'sensitive' && target.role !== 'insensitive')) refuse('ANONYMIZATION_COLUMN_MISSING', { column: options.target, rule: 'the target is published as it is' })
   // Columns for strict Mondrian hold the values present, without a hierarchy.
-  const original = prepare(table, { ...definition, policy: { k: 1 }, algorithm: { name: 'mondrian', mode: 'strict' }, statistics: undefined })
+  const original = prepare(table, { ...definition, attributes: definition.attributes.map((each) => ({ ...each, weight: undefined, maxLevel: undefined, maxWidth: undefined })), policy: { k: 1 }, algorithm: { name: 'mondrian', mode: 'strict' }, statistics: undefined })
   const [before, after] = [originalExamples(original, options.target), examples(released, options.target)]
   const counts = new Int32Array(before.targets)
   for (const each of before.target) counts[each]!++

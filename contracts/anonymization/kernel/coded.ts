@@ -25,7 +25,7 @@ export function codedDefinition(definition: DatasetDefinition): DatasetDefinitio
   const attributes = definition.attributes.map((attribute): AttributeDefinition => {
     const level = levelOf(attribute)
     const { coded: _, ...rest } = attribute
-    return level === undefined ? rest : { ...rest, type: 'categorical', order: undefined, hierarchy: cutHierarchy(level.hierarchy, level.coded) }
+    return level === undefined ? rest : { ...rest, type: 'categorical', order: undefined, hierarchy: cutHierarchy(level.hierarchy, level.coded), ...(rest.maxLevel !== undefined && { maxLevel: rest.maxLevel - level.coded }) }
   })
   return { ...definition, attributes }
 }

@@ -13,6 +13,6 @@ export function cellCover(attribute: AttributeDefinition, definition: DatasetDef
   return (cell) => {
     const inner = measure({ kind: 'exact', text: cell })
     const isKnown = leaves === undefined || leaves.has(cell)
-    return Uint8Array.from(outer, (value) => Number(value === 'any' ? isKnown : value !== undefined && inner !== undefined && value.low <= inner.low && inner.high <= value.high))
+    return Uint8Array.from(outer, (value) => Number(value === 'any' ? isKnown : value !== undefined && inner !== undefined && value.low <= inner.low && inner.high <= value.high && (value.members?.includes(inner.low) ?? true)))
   }
 }

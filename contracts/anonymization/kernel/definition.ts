@@ -28,10 +28,17 @@ export interface AttributeDefinition {
   readonly ranges?: 'bands' | 'rounded' | undefined
   /** On a sensitive column: values that l-diversity does not count. A data set on the ledger cannot store them. */
   readonly unknown?: readonly string[] | undefined
+  /** For local recoding: how much the column's loss counts, from 1 (the default) to 100. */
+  readonly weight?: number | undefined
+  /** For local recoding: the highest level of the hierarchy that may be published. 0 keeps the values. */
+  readonly maxLevel?: number | undefined
+  /** For local recoding: the greatest difference between the ends of a range; for dates, in days. */
+  readonly maxWidth?: Fraction | undefined
 }
 
 /** Whether the algorithm publishes this quasi-identifier as labels of its hierarchy. */
-export function followsHierarchy({ type, ranges }: AttributeDefinition, algorithm: Algorithm): boolean {
+export function followsHierarchy({ type, ranges, hierarchy }: AttributeDefinition, algorithm: Algorithm): boolean {
+  if (algorithm.name === 'local') return hierarchy !== undefined
   return algorithm.name !== 'mondrian' || (algorithm.mode === 'hierarchy' && (type === 'categorical' || ranges === 'bands'))
 }
 
@@ -76,6 +83,8 @@ export type MetricName = (typeof METRICS)[number]
 export type Algorithm =
   | { readonly name: 'mondrian'; readonly mode: 'strict' | 'relaxed' | 'hierarchy'; readonly rowOrder?: 'canonical' | 'given' | undefined }
   | { readonly name: 'datafly' }
+  /** Publishes labels of a column that has a hierarchy, and otherwise ranges or sets. */
+  | { readonly name: 'local' }
   /** Along hierarchies alone, so that institutions can grow the tree from sums; each keeps `siteFloor` rows, or none, in every part. */
   | { readonly name: 'joint'; readonly siteFloor: number }
   | { readonly name: 'full-domain'; readonly metric?: MetricName | undefined }

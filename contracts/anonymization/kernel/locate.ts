@@ -11,9 +11,9 @@ export function isComparable({ algorithm }: DatasetDefinition): boolean {
 
 /**
  * The class of a release that each original row is in, by its generalised values; −1 where the row fits none, so that it was left out. Classes that lie over one another (relaxed Mondrian) do
- * not say which row is whose: then it refuses, naming the row. O(distinct rows × classes).
+ * not say which row is whose: then it refuses, naming the row. Those of local recoding do, by their precedence. O(distinct rows × classes).
  */
-export function classesOfRows({ quasi, classSizes }: Release, definition: DatasetDefinition, columns: readonly string[], rows: readonly (readonly string[])[]): Int32Array {
+export function classesOfRows({ quasi, classSizes, precedence }: Release, definition: DatasetDefinition, columns: readonly string[], rows: readonly (readonly string[])[]): Int32Array {
   const { markers, treatment } = definition.missing ?? MISSING_DEFAULT
   const used = definition.attributes.map(({ name }) => columns.indexOf(name))
   const fits = quasi.map((column) => {
@@ -30,6 +30,7 @@ export function classesOfRows({ quasi, classSizes }: Release, definition: Datase
   const ofRow = (row: readonly string[], at: number): number => {
     if (treatment === 'drop-row' && used.some((place) => markers.includes(row[place] ?? ''))) return -1
     const covered = fits.map((fit) => fit(row))
+    if (precedence !== undefined) return precedence.find((index) => covered.every((values, q) => values[quasi[q]!.codes[index]!] === 1)) ?? -1
     let found = -1
     for (let index = 0; index < classSizes.length; index++) {
       if (!covered.every((values, q) => values[quasi[q]!.codes[index]!] === 1)) continue

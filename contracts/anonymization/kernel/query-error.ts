@@ -106,10 +106,10 @@ function countRows({ quasi, rowCount }: Prepared, ranges: readonly Range[]): num
   return count
 }
 
-/** First and last rank of each class, per quasi-identifier. */
-type Spans = readonly { readonly low: Int32Array; readonly high: Int32Array }[]
+/** First and last rank of each class, per quasi-identifier; for a set, all its ranks. */
+type Spans = readonly { readonly low: Int32Array; readonly high: Int32Array; readonly sets: readonly (readonly number[] | undefined)[] }[]
 
-function classSpans(prepared: Prepared, definition: DatasetDefinition, release: Release): Spans {
+export function classSpans(prepared: Prepared, definition: DatasetDefinition, release: Release): Spans {
   return release.quasi.map((column, q) => {
     const coded = prepared.quasi[q]!
     const measure = yardstick(definition.attributes.find(({ name }) => name === column.name)!, definition, column)
@@ -122,12 +122,13 @@ function classSpans(prepared: Prepared, definition: DatasetDefinition, release: 
       const texts = value.kind === 'set' ? value.values : value.kind === 'exact' ? [value.text] : []
       return [textRank.get(texts[0] ?? '') ?? 0, textRank.get(texts.at(-1) ?? '') ?? 0]
     })
-    return { low: column.codes.map((code) => ends[code]![0]), high: column.codes.map((code) => ends[code]![1]) }
+    const sets = column.values.map((value) => (value.kind === 'set' ? value.values.map((text) => textRank?.get(text) ?? 0) : undefined))
+    return { low: column.codes.map((code) => ends[code]![0]), high: column.codes.map((code) => ends[code]![1]), sets: Array.from(column.codes, (code) => sets[code]) }
   })
 }
 
 /** How many of the ascending `units` are below `bound`. The end of a rounded range need not be one of them. */
-function countBelow(units: readonly number[], bound: number): number {
+export function countBelow(units: ArrayLike<number>, bound: number): number {
   let [low, high] = [0, units.length]
   while (low < high) {
     const middle = (low + high) >> 1
@@ -144,13 +145,14 @@ function estimateRows(release: Release, spans: Spans, ranges: readonly Range[]):
     let [num, den] = [BigInt(release.classSizes[index]!), 1n]
     for (const { q, low, high } of ranges) {
       const [from, to] = [spans[q]!.low[index]!, spans[q]!.high[index]!]
-      const common = Math.min(to, high) - Math.max(from, low) + 1
+      const set = spans[q]!.sets[index]
+      const common = set?.filter((rank) => low <= rank && rank <= high).length ?? Math.min(to, high) - Math.max(from, low) + 1
       if (common <= 0) {
         num = 0n
         break
       }
       num *= BigInt(common)
-      den *= BigInt(to - from + 1)
+      den *= BigInt(set?.length ?? to - from + 1)
     }
     if (num > 0n) sum += divideBig(num * PLACES, den)
   }

@@ -12,6 +12,10 @@ export interface Recoding {
   readonly suppressed: Int32Array
   /** Level per quasi-identifier, where one code book holds for the whole table. */
   readonly levels?: readonly number[] | undefined
+  /** Where `sets[q]` exists, class `c` has just the ranks `sets[q][c]`, not the whole run. */
+  readonly sets?: readonly (readonly (readonly number[])[] | undefined)[] | undefined
+  /** Classes may overlap, and each row is in the first that covers it. */
+  readonly isOrdered?: boolean | undefined
 }
 
 /** The recoding without the classes that are marked: their rows are suppressed. */

@@ -97,5 +97,6 @@ export function releaseHash(release: Release): string {
     writer.list(sum, (value) => writer.big(value))
     writer.list(products, (value) => writer.big(value))
   })
+  if (release.precedence !== undefined) writer.integers(Int32Array.from(release.precedence))
   return writer.digest()
 }

@@ -1,6 +1,7 @@
 import type { Finding } from './check-release.ts'
 import type { DatasetDefinition } from './definition.ts'
 import { byCodeUnits } from './hierarchy-builders.ts'
+import { compareSets } from './local/sets.ts'
 import { readUnits } from './numbers.ts'
 import type { Release } from './release.ts'
 import type { Measured } from './yardstick.ts'
@@ -19,6 +20,8 @@ export function* shapeFindings(release: Release, definition: DatasetDefinition):
   const { algorithm } = definition
   if (release.algorithm !== (algorithm.name === 'mondrian' ? `mondrian-${algorithm.mode}` : algorithm.name)) yield shape('the algorithm of the definition')
   if (!(release.classSizes instanceof Int32Array) || release.classSizes.some((size) => size <= 0) || release.classSizes.reduce((sum, size) => sum + size, 0) !== release.rowCount) yield shape('class sizes are positive and add up to the rows')
+  const { precedence } = release
+  if (algorithm.name !== 'local' ? precedence !== undefined : precedence?.length !== release.classSizes.length || precedence.toSorted((a, b) => a - b).some((index, i) => index !== i)) yield shape('local recoding, and no other, lists every class once by precedence')
   const population = release.populationSizes
   if (population !== undefined && (population.length !== release.classSizes.length || population.some((size, index) => size < release.classSizes[index]!))) yield shape('the whole table has at least the rows of each class')
   if (population === undefined && (definition.policy.presence !== undefined || definition.policy.kMap !== undefined)) yield shape('δ-presence and k-map need the class sizes of the whole table')
@@ -52,7 +55,7 @@ export function orderFindings(release: Release, widths: readonly (readonly Measu
   return findings
 }
 
-const compareMeasured = (a: Measured, b: Measured): number => a.low - b.low || a.high - b.high || a.level - b.level
+const compareMeasured = (a: Measured, b: Measured): number => a.low - b.low || a.high - b.high || a.level - b.level || (a.members && b.members ? compareSets(a.members, b.members) : 0)
 
 function compareCodes(columns: readonly { readonly codes: Int32Array }[], a: number, b: number): number {
   for (let i = 0; i < columns.length; i++) {

@@ -29,7 +29,7 @@ export interface ReleasedPayload {
  */
 export interface Release {
   readonly version: 1
-  /** `mondrian-strict`, `mondrian-relaxed`, `mondrian-hierarchy`, `datafly`, `full-domain` or `joint`. */
+  /** `mondrian-strict`, `mondrian-relaxed`, `mondrian-hierarchy`, `local`, `datafly`, `full-domain` or `joint`. */
   readonly algorithm: string
   /** Rows published; left out to satisfy the policy; left out as incomplete. */
   readonly rowCount: number
@@ -43,6 +43,8 @@ export interface Release {
   readonly payload: readonly ReleasedPayload[]
   /** Level per quasi-identifier, where one code book holds for the whole release. */
   readonly levels: readonly number[] | undefined
+  /** Only for `local`, whose classes may overlap: every class index once. A row is in the first of these classes that covers it. */
+  readonly precedence?: readonly number[] | undefined
   readonly metrics: ReleaseMetrics
   readonly risk: ReleaseRisk
   readonly statistics: readonly ClassStatistics[]

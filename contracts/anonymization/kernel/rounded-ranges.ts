@@ -33,15 +33,11 @@ interface Axis {
  * highest rows all become one bound above the maximum, and likewise at the minimum.
  */
 export function roundRanges({ column, low, high }: Ranges, k: number): Ranges {
-  const { units, codes } = column
-  const counts = new Int32Array(units.length)
-  for (const rank of codes) counts[rank]!++
+  const { units } = column
   const [min, max] = [units[0]!, units.at(-1)!]
   const axis = column.type === 'date' ? dateAxis(min, max) : numberAxis(min, max, column.scale)
   const outer = axis.grids[0]!
-  let [bottom, top] = [0, units.length - 1]
-  for (let rows = counts[bottom]!; rows < k; rows += counts[bottom]!) bottom++
-  for (let rows = counts[top]!; rows < k; rows += counts[top]!) top--
+  const { counts, bottom, top } = outerRanks(column, k)
   // The coarsest grid with a bound between the values of this rank and the next.
   const gridAbove = (rank: number): Grid =>
     axis.grids.find((grid) => grid.last(units[rank]!) < units[rank + 1]!)!
@@ -63,6 +59,28 @@ export function roundRanges({ column, low, high }: Ranges, k: number): Ranges {
     low: ranks(lows),
     high: ranks(highs),
   }
+}
+
+/** The rows of each rank, and the ranks of the k-th lowest and k-th highest row. */
+function outerRanks(
+  { units, codes }: NumericColumn,
+  k: number,
+): { readonly counts: Int32Array; readonly bottom: number; readonly top: number } {
+  const counts = new Int32Array(units.length)
+  for (const rank of codes) counts[rank]!++
+  let [bottom, top] = [0, units.length - 1]
+  for (let rows = counts[bottom]!; rows < k; rows += counts[bottom]!) bottom++
+  for (let rows = counts[top]!; rows < k; rows += counts[top]!) top--
+  return { counts, bottom, top }
+}
+
+/** Gives one rank to the extreme values that `roundRanges` will not tell apart. */
+export function withPooledExtremes(column: NumericColumn, k: number): NumericColumn {
+  const { bottom, top } = outerRanks(column, k)
+  const last = column.units.length - 1
+  if (bottom > top) return column
+  const codes = column.codes.map((rank) => (rank < bottom ? 0 : rank > top ? last : rank))
+  return { ...column, codes }
 }
 
 /** Cells have at most 15 digits. */

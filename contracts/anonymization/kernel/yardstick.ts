@@ -5,13 +5,13 @@ import type { Hierarchy } from './hierarchy.ts'
 import { maybePlaces, maybeUnits } from './numbers.ts'
 import type { ReleasedQuasi, ReleasedValue } from './release.ts'
 
-/** Where a released value lies in its column, from the definition alone: ends to order values by, its width in whole units, and for numbers the least and greatest value it may stand for. */
-export interface Measured { readonly low: number; readonly high: number; readonly level: number; readonly width: number }
+/** Where a released value lies in its column, from the definition alone: ends to order values by, its width in whole units, and for numbers the least and greatest value it may stand for. `members`: the places in a set that may have gaps. */
+export interface Measured { readonly low: number; readonly high: number; readonly level: number; readonly width: number; readonly members?: readonly number[] }
 
 /** Values of a column as a checker without the data measures them; undefined for a value that the column cannot have. */
 export function yardstick(attribute: AttributeDefinition, { algorithm }: DatasetDefinition, column: ReleasedQuasi): (value: ReleasedValue) => Measured | undefined {
   if (followsHierarchy(attribute, algorithm)) return treeYardstick(attribute.hierarchy)
-  return attribute.type === 'categorical' ? orderYardstick(attribute, column) : numberYardstick(attribute, column)
+  return attribute.type === 'categorical' ? orderYardstick(attribute, column, algorithm.name === 'local') : numberYardstick(attribute, column)
 }
 
 function treeYardstick(hierarchy: Hierarchy | undefined): (value: ReleasedValue) => Measured | undefined {
@@ -42,7 +42,7 @@ function numberYardstick({ type }: AttributeDefinition, { scale }: ReleasedQuasi
   }
 }
 
-function orderYardstick({ order, hierarchy }: AttributeDefinition, column: ReleasedQuasi): (value: ReleasedValue) => Measured | undefined {
+function orderYardstick({ order, hierarchy }: AttributeDefinition, column: ReleasedQuasi, hasGaps: boolean): (value: ReleasedValue) => Measured | undefined {
   const mentioned = new Set(column.values.flatMap((value) => (value.kind === 'exact' ? [value.text] : value.kind === 'set' ? value.values : [])))
   const known = order ?? hierarchy?.leaves
   const place = new Map((known ?? [...mentioned].sort(byCodeUnits)).map((text, i) => [text, i]))
@@ -51,6 +51,6 @@ function orderYardstick({ order, hierarchy }: AttributeDefinition, column: Relea
     const texts = value.kind === 'exact' ? [value.text] : value.kind === 'set' ? value.values : []
     const places = texts.map((text) => place.get(text))
     if (places.length === 0 || places.includes(undefined) || places.some((at, i) => i > 0 && at! <= places[i - 1]!) || (value.kind === 'set' && texts.length < 2)) return undefined
-    return { low: places[0]!, high: places.at(-1)!, level: 0, width: texts.length - 1 }
+    return { low: places[0]!, high: places.at(-1)!, level: 0, width: texts.length - 1, ...(hasGaps && { members: places as number[] }) }
   }
 }

@@ -16,6 +16,9 @@ svg text { font: 13px system-ui, sans-serif; fill: var(--text); } .value { font-
 details { margin-top: .35rem; } summary { cursor: pointer; color: var(--quiet); font-size: .9rem; }
 .scroll { overflow-x: auto; } table { border-collapse: collapse; margin: .5rem 0; font-size: .92rem; } caption { text-align: left; color: var(--quiet); padding-bottom: .25rem; }
 th, td { text-align: left; padding: .3rem .9rem .3rem 0; border-bottom: 1px solid var(--line); vertical-align: top; } th[scope=row] { font-weight: 500; } .number { text-align: right; font-variant-numeric: tabular-nums; }
+.shares { width: 100%; table-layout: fixed; margin: 1.25rem 0; break-inside: avoid; } .shares caption { color: var(--text); font-weight: 600; } .shares th { overflow-wrap: anywhere; }
+.share { white-space: nowrap; } .share span { display: inline-block; width: 3.6rem; margin-right: .5rem; text-align: right; font-variant-numeric: tabular-nums; }
+.share i { display: inline-block; height: .75rem; max-width: calc(100% - 4.1rem); border-radius: 2px; print-color-adjust: exact; } .fill0 { background: var(--bar0); } .fill1 { background: var(--bar1); }
 code { font: .85em ui-monospace, monospace; overflow-wrap: anywhere; }
 @media print { details { display: none; } h2 { break-after: avoid; } figure { break-inside: avoid; } }
 `
