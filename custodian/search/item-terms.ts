@@ -52,7 +52,7 @@ export function patientTerms(identity: PatientIdentity): ItemTerms {
 export const weightOf = ({ terms }: ItemTerms): number =>
   terms.reduce((sum, { value }) => sum + 1 + (value.length >> 7), 1)
 
-function resourceIn(content: Uint8Array | undefined, type: string): JsonObject | undefined {
+export function resourceIn(content: Uint8Array | undefined, type: string): JsonObject | undefined {
   if (content === undefined) return undefined
   try {
     const json = asObject(JSON.parse(new TextDecoder().decode(content)))
