@@ -23,6 +23,7 @@ import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
 import { nodeTransports } from './node-transports.ts'
 import { PackRepair } from './pack-repair.ts'
+import type { RowsAnswer, RowsRequest } from './research/messages.ts'
 import { Indexer } from './search/indexer.ts'
 import { TagKeyGiver } from './tag-key-giver.ts'
 import { provenVerdict } from './permit-proof.ts'
@@ -75,7 +76,8 @@ export class Custodian {
     this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => backups.changed(subject) })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
     const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
-    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, indexer, logger })
+    const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./research/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member }, asked)
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, indexer, studyRows, logger })
     this.#repair = new PackRepair({ client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, keys: this.#keys, erasuresApplied, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {

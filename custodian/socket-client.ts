@@ -11,6 +11,7 @@ import { EMPTY_PATIENT_FILE, encodePatientFile } from './patient-file.ts'
 import type { RememberedLabels } from './patient-file.ts'
 import type { PatientIdentity } from './patient-identity.ts'
 import type { ClaimMode, ClaimResult, PatientMatches } from './patient-store.ts'
+import type { RowsAnswer, RowsRequest } from './research/messages.ts'
 import type { AnswerOf, RequestOf, ReviewRequest } from './review-requests.ts'
 import type { IndexCommand, IndexStatus } from './search/status.ts'
 import { BODY_BYTES_MAX, doorAnswer, doorRequest } from './socket-server.ts'
@@ -136,6 +137,13 @@ export class CustodianDoorClient implements SectionKeyStore {
     if (answer.kind !== 'backupPending') return
     const { code, retryable } = answer.value
     throw new SteleError({ code: 'CUSTODIAN_BACKUP_PENDING', message: 'the custodian has not backed up the patient file yet', details: { reason: code }, retryable })
+  }
+
+  /** The rows of those accounts that consent to a study and are in its cohort. */
+  async studyRows(asked: RowsRequest): Promise<RowsAnswer> {
+    const answer = await this.#ask({ kind: 'studyRows', value: asked }, REVIEWS_TIMEOUT_MS)
+    invariant(answer.kind === 'studyRows', 'the response fits the request')
+    return answer.value
   }
 
   /** Asks the indexer. Importers use `flushIndex`. */

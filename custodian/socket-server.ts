@@ -1,6 +1,7 @@
 import { chmod, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import { invariant } from '../primitives/assert.ts'
 import { toHex } from '../primitives/bytes.ts'
 import { array, boolean, bytes, decode, encode, fixedBytes, optional, struct, text, u32, u64, variant } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'
@@ -14,6 +15,8 @@ import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
 import { labelsSchema, PATIENT_FILE_BYTES_MAX } from './patient-file.ts'
 import { identitySchema } from './patient-identity.ts'
 import { accountList, claimMode, claimResult, isContradiction, patientMatches, searchText } from './patient-store.ts'
+import { rowsAnswer, rowsRequest } from './research/messages.ts'
+import type { RowsAnswer, RowsRequest } from './research/messages.ts'
 import { answerReviewRequest, reviewAnswer, reviewRequest } from './review-requests.ts'
 import type { Indexer } from './search/indexer.ts'
 import { indexCommand, indexStatus, NO_INDEX } from './search/status.ts'
@@ -43,6 +46,7 @@ export const doorRequest = variant({
   forgetLabels: struct({ subject: fixedBytes(32) }),
   forgetRecords: struct({ subject: fixedBytes(32), records: array(fixedBytes(32), { max: 1_000_000 }) }),
   backUp: struct({ subject: fixedBytes(32) }),
+  studyRows: rowsRequest,
   index: struct({ command: indexCommand }),
 })
 export type DoorRequest = Infer<typeof doorRequest>
@@ -52,6 +56,7 @@ export const doorAnswer = variant({
   patients: patientMatches, reviews: reviewAnswer,
   accounts: accountList, identity: identitySchema, claim: claimResult, labels: labelsSchema,
   backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
+  studyRows: rowsAnswer,
   index: indexStatus,
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
@@ -65,12 +70,13 @@ interface DoorParts {
   /** Absent where there is no ledger to back up to. */
   readonly backups?: Pick<Backups, 'backUp' | 'busy' | 'changed'>
   readonly indexer?: Pick<Indexer, 'carryOut' | 'identityChanged' | 'packKept'>
+  readonly studyRows?: (asked: RowsRequest) => Promise<RowsAnswer>
   readonly logger: Logger
 }
 
 /**
  * The door between an institution's importer and its custodian: HTTP on a Unix socket that only the operating system's same user can open (mode 0600 in a
- * folder of 0700) or, where configured, the socket's group too. Keys come in; none ever goes out. The tag key of a relation goes out again, as do patient files and how old an imported version was, because importing further records needs them.
+ * folder of 0700) or, where configured, the socket's group too. Keys come in; none ever goes out. The tag key of a relation goes out again, as do patient files and how old an imported version was, because importing further records needs them. So do a study's rows, for patients whose consent allows the export.
  */
 export class CustodianDoor {
   readonly #path: string
@@ -80,10 +86,11 @@ export class CustodianDoor {
   readonly #backups: DoorParts['backups']
   readonly #indexer: DoorParts['indexer']
   readonly #erasuresApplied: DoorParts['erasuresApplied']
+  readonly #studyRows: DoorParts['studyRows']
   readonly #logger: Logger
   #server: Server | undefined
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, indexer, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, indexer, studyRows, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -94,6 +101,7 @@ export class CustodianDoor {
     this.#erasuresApplied = erasuresApplied
     this.#backups = backups
     this.#indexer = indexer
+    this.#studyRows = studyRows
     this.#logger = logger
   }
 
@@ -162,6 +170,9 @@ export class CustodianDoor {
     switch (asked.kind) {
       case 'backUp':
         return this.#backUp(asked.value.subject)
+      case 'studyRows':
+        invariant(this.#studyRows !== undefined, 'a custodian with a ledger builds rows')
+        return { kind: 'studyRows', value: await this.#studyRows(asked.value) }
       case 'keepKeys':
         await this.#keys.sections.put(asked.value, asked.value.keys.map((entry, section) => ({ section, ...entry, changedMs: asked.value.changedMs })), () => this.#isRegistered(asked.value.record, asked.value.version))
         return { kind: 'kept', value: {} }

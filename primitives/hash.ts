@@ -10,6 +10,7 @@ export const DOMAINS = [
   'storage-receipt', 'blob', 'section', 'details', 'signed-head', 'rpc-request', 'record-key', 'deny-basis', 'replay-minute', 'snapshot',
   'ballot', 'recovery', 'proof-bundle',
   'selection', 'original-row', 'row-opening', 'joint-session', 'joint-message', 'aggregate', 'release-document', 'dataset-definition', 'anonymized-release', 'overlap-part', 'contribution', 'aggregate-query', 'aggregate-mask', 'linkage',
+  'study',
   'account-card', 'staff-directory',
   'dealing', 'share-receipt', 'erasure-receipt', 'key-recovery', 'succession', 'slot-filler', 'entry', 'entry-key', 'share', 'share-root', 'share-key', 'share-release', 'holder-key', 'recovery-key', 'directory-key',
   'patient-note', 'key-fingerprint', 'tag-key',

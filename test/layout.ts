@@ -24,9 +24,10 @@ const ALLOWED: Record<string, string> = {
   contracts: 'privacy cedar',
   client: 'privacy',
   keystore: 'host privacy client',
-  custodian: 'host keystore contracts privacy client interop vault vault/disk',
+  custodian: 'host keystore contracts datasets privacy client interop vault vault/disk',
   institution: 'custodian keystore host client interop privacy',
-  gateway: 'institution custodian keystore host client interop privacy cedar vault/disk',
+  gateway:
+    'institution custodian datasets contracts keystore host client interop privacy cedar vault/disk',
   // It imports the SDK by the package's name, like any other application.
   portal: '',
   datasets: 'host contracts client interop privacy vault/disk',

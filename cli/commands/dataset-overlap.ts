@@ -18,20 +18,21 @@ export const comparing = (command: Command): Command => command
 export function registerOverlap(dataset: Command): void {
   institutionOptions(dataset.command('overlap').description('as a contributor: record a commitment to how your people are grouped in a submitted release and in earlier ones')
     .argument('<release>', 'id of the submitted release', hexBytes(32)).requiredOption('--document <file>', 'document of this release and of each earlier one, repeatable', path)
-    .requiredOption('--kept <file>', 'your file from `stele dataset select --kept-out` for each of these releases, repeatable', path)
+    .requiredOption('--kept <file>', 'your file from `stele dataset select --kept-out` or `stele study export` for each of these releases, repeatable', path)
     .requiredOption('--out <file>', 'file to write and send to all members')).action(giveParts)
   comparing(institutionOptions(dataset.command('compare').description('as the author: record how a release overlaps earlier ones; if together they single someone out, the recipient\'s budget is charged')
     .argument('<release>', 'id of the submitted release', hexBytes(32)).requiredOption('--document <file>', 'the release document'))).action(compare)
 }
 
 async function giveParts(release: Uint8Array, options: OverlapOptions): Promise<void> {
-  const [{ readForm, writeForm }, { giveOverlapParts, overlapPartsFile, readDocuments }, { keptFile }, { refuseTaken }] = await Promise.all([import('../../datasets/federated/files.ts'), import('../../datasets/federated/overlaps.ts'), import('../../datasets/federated/selection.ts'), import('../../datasets/anonymize/new-file.ts')])
+  const [{ readForm, writeForm }, { giveOverlapParts, overlapPartsFile, placesFile, PLACES_ENDING, readDocuments }, { keptFile }, { refuseTaken }] = await Promise.all([import('../../datasets/federated/files.ts'), import('../../datasets/federated/overlaps.ts'), import('../../datasets/federated/selection.ts'), import('../../datasets/anonymize/new-file.ts')])
   await refuseTaken(options.out)
-  const kept = await Promise.all(options.kept.map((each) => readForm(each, keptFile, 'a file from `stele dataset select --kept-out`')))
+  const places = await Promise.all(options.kept.filter((each) => each.endsWith(PLACES_ENDING)).map((each) => readForm(each, placesFile, 'a file from `stele study export`')))
+  const kept = await Promise.all(options.kept.filter((each) => !each.endsWith(PLACES_ENDING)).map((each) => readForm(each, keptFile, 'a file from `stele dataset select --kept-out`')))
   const documents = await readDocuments(options.document)
   const desk = await openDesk(options)
   try {
-    const parts = await giveOverlapParts(desk.client, desk.member, release, { documents, kept }, (made) => writeForm(options.out, overlapPartsFile, [...made]))
+    const parts = await giveOverlapParts(desk.client, desk.member, release, { documents, kept, places }, (made) => writeForm(options.out, overlapPartsFile, [...made]))
     if (options.json === true) printJson({ overlaps: parts.map(({ earlier, cells }) => ({ earlier: toHex(earlier), cells: cells.length })) })
     else print(parts.length === 0 ? 'nothing to record: you contributed to no earlier release, or an earlier run of this command already recorded your overlaps' : `${parts.length} overlaps recorded; send ${options.out} to all members, with the files of any earlier runs for this release`)
   } finally {

@@ -44,3 +44,5 @@ export {
   type CopyOwner,
   type WalletCopy,
 } from './wallet-copies.ts'
+export * from './studies.ts'
+export type * from './study-types.ts'

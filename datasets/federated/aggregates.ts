@@ -81,8 +81,12 @@ export async function contribute(client: Client, about: Pick<ContributionFile, '
   const { terms } = await termsAt(remoteState(client), about.dataset, about.version, form)
   const file = { ...about, salt: new Uint8Array(randomBytes(32)), people: kept.map(({ account, row }) => ({ account, row: [...row] })) }
   await beforeSend(file, terms)
-  await sendAndWait(client, { contract: 'anonymization', call: 'contribute', args: { dataset: about.dataset, version: about.version, persons: kept.length, original: contributionHash(file.salt, encode(people, file.people)) } })
+  await commitContribution(client, file)
   return file
+}
+
+export async function commitContribution(client: Client, file: ContributionFile): Promise<void> {
+  await sendAndWait(client, { contract: 'anonymization', call: 'contribute', args: { dataset: file.dataset, version: file.version, persons: file.people.length, original: contributionHash(file.salt, encode(people, file.people)) } })
 }
 
 interface Asked { readonly spent: SpentEvent; readonly query: AggregateQuery; readonly terms: DatasetTerms; readonly definition: LabelledDefinition }

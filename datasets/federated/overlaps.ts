@@ -15,7 +15,7 @@ import { comparisons, overlapParts, releaseRequests, releases, selections } from
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { COMPARISONS_MAX } from '../../primitives/calls/anonymization.ts'
 import type { anonymizationEvents, OverlapFigures } from '../../primitives/calls/anonymization.ts'
-import { array } from '../../primitives/codec.ts'
+import { array, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { readForm } from './files.ts'
@@ -26,6 +26,10 @@ import { readWhole } from '../../host/files.ts'
 
 /** What `dataset overlap` writes: one part for each earlier release. */
 export const overlapPartsFile = array(overlapPartSchema, { max: 10_000 })
+
+/** What `stele study export` writes instead of rows. `place` is the class counted from 1, or 0 if the row was left out. */
+export const placesFile = struct({ release: fixedBytes(32), persons: array(struct({ account: fixedBytes(32), place: u32 }), { max: 10_000_000 }) })
+export const PLACES_ENDING = '.places.json'
 
 export const readDocuments = (paths: readonly string[]) => Promise.all(paths.map(readWhole))
 
@@ -51,10 +55,12 @@ async function contributorsOf(state: RemoteState, id: Uint8Array): Promise<reado
 }
 
 /** What a contributor has at hand to say how its persons lie in releases: documents, and what it kept when it selected for them. */
-export interface OwnFiles { readonly documents: readonly Uint8Array[]; readonly kept: readonly KeptFile[] }
+export interface OwnFiles { readonly documents: readonly Uint8Array[]; readonly kept: readonly KeptFile[]; readonly places?: readonly Infer<typeof placesFile>[] }
 
 /** Where this contributor's persons stand in a release, by the rows that it was made from. Throws `DATASET_FILE_MISSING`, `DATASET_DIFFERS`. */
-export async function placed(state: RemoteState, release: Uint8Array, member: number, { documents, kept }: OwnFiles): Promise<PlacedPerson[]> {
+export async function placed(state: RemoteState, release: Uint8Array, member: number, { documents, kept, places }: OwnFiles): Promise<PlacedPerson[]> {
+  const exported = places?.find((each) => equalBytes(each.release, release))
+  if (exported !== undefined) return exported.persons.map(({ account, place }) => ({ account, classIndex: place - 1 }))
   const lacks = (file: string): SteleError => new SteleError({ code: 'DATASET_FILE_MISSING', message: 'a file needed to compare with an earlier release is missing', details: { release: toHex(release), file, members: [member] } })
   const claimed = (await state.read((reader) => reader.get(releases, release)))!
   const document = documents.find((bytes) => equalBytes(documentHash(bytes), claimed.document))

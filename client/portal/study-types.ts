@@ -1,0 +1,145 @@
+/** What the gateway says about studies. */
+
+/** Met by a record with one of the codes (`system|code`), dated within both days if they are given. */
+export interface StudyCriterion {
+  readonly codes: readonly string[]
+  readonly since?: string
+  readonly until?: string
+}
+
+export interface StudyCohort {
+  readonly ageMin?: number
+  readonly ageMax?: number
+  readonly sex?: 'female' | 'male'
+  /** Every criterion must be met. */
+  readonly has: readonly StudyCriterion[]
+  /** No criterion may be met. */
+  readonly lacks: readonly StudyCriterion[]
+}
+
+export type StudyColumn = { readonly name: string } & (
+  | { readonly kind: 'age' | 'sex' }
+  /** Cities, districts, states, countries, or beginnings of postal codes. */
+  | { readonly kind: 'region'; readonly values: readonly string[] }
+  | ({ readonly kind: 'presence' } & StudyCriterion)
+  | {
+      readonly kind: 'category'
+      readonly categories: readonly { readonly name: string; readonly codes: readonly string[] }[]
+    }
+  /** The newest measurement in `unit`, rounded to `step` and clamped to `min` and `max`. */
+  | ({
+      readonly kind: 'measurement'
+      readonly unit: string
+      readonly min: number
+      readonly max: number
+      readonly step: number
+    } & StudyCriterion)
+)
+
+/** A study file with its defaults filled in. */
+export interface Study {
+  readonly name: string
+  readonly title: string
+  /** Patients read it. */
+  readonly description: string
+  readonly purpose: 'HRESCH' | 'PUBHLTH'
+  /** Member numbers, ascending. */
+  readonly sites: readonly number[]
+  readonly cohort: StudyCohort
+  readonly columns: readonly StudyColumn[]
+  readonly privacy: {
+    readonly k: number
+    readonly l?: number
+    readonly confidentiality: 'N' | 'R' | 'V'
+    readonly siteFloor: number
+    /** How often its tables may single out a small group when compared with an earlier table. */
+    readonly overlaps: number
+  }
+  /** Makes it a weekly count. `epsilon` is for each week, `budget` for all. */
+  readonly series?: { readonly start: string; readonly epsilon: number; readonly budget: number }
+  /** How long a site may stay silent or undecided. */
+  readonly waitDays: number
+}
+
+export interface StudyWait {
+  readonly member: number
+  readonly name: string
+  readonly reason: 'approval' | 'work' | 'unreachable'
+}
+
+export interface StudyTable {
+  /** Counts from 1. */
+  readonly number: number
+  readonly release: string
+  readonly timeMs: number
+  readonly rows: number
+  readonly classes: number
+  readonly smallestClass: number
+}
+
+export interface StudySeries {
+  /** For each line, one value of each column. */
+  readonly lines: readonly (readonly string[])[]
+  /** A count for each line. It is null where the noisy count is below k. */
+  readonly weeks: readonly { readonly start: string; readonly counts: readonly (number | null)[] }[]
+  /** The noise is within plus or minus this, at least 95 % of the time. */
+  readonly margin: number
+  readonly epsilonSpent: number
+}
+
+export interface StudyStatus {
+  /** The id of its data set on the ledger. */
+  readonly id: string
+  readonly study: Study
+  readonly requestedMs: number
+  /** `stopped`: cancelled, or a series whose budget is spent. */
+  readonly state: 'running' | 'done' | 'failed' | 'stopped'
+  /** One sentence on what is happening, or on why it ended. */
+  readonly message: string
+  /** The error code of a study that failed or stopped. */
+  readonly code?: string
+  readonly waitingFor: readonly StudyWait[]
+  readonly tables: readonly StudyTable[]
+  readonly series?: StudySeries
+}
+
+export interface OfferedStudy {
+  readonly id: string
+  readonly study: Study
+  readonly receivedMs: number
+  /** The researcher's name from the staff directory, and the name of their institution. */
+  readonly researcher: string
+  readonly institution: string
+  readonly decision: 'waiting' | 'approved' | 'declined'
+}
+
+/** About one institution's patients, before anything is released. Risks are from 0 to 1. */
+export interface StudyRisk {
+  /** Patients who consent to this use by the institution, and have not opted out. */
+  readonly consenting: number
+  /** Those of them in the cohort. For a series, in the last seven days. */
+  readonly cohort: number
+  /** Patients who are alone with their age band, sex and region. */
+  readonly unique: number
+  readonly before: { readonly highest: number; readonly average: number }
+  /** The bound that the table must meet. A series has noise instead. */
+  readonly after?: { readonly highest: number }
+  /** The average risk if that column were left out, the most telling column first. */
+  readonly drivers: readonly { readonly column: string; readonly averageWithout: number }[]
+  readonly warnings: readonly string[]
+}
+
+export interface PatientStudy {
+  readonly id: string
+  readonly study: Study
+  readonly researcher: string
+  readonly institution: string
+  /** When the patient's data went into a released table or a weekly count, oldest first. */
+  readonly usedMs: readonly number[]
+  readonly optedOut: boolean
+}
+
+export interface StudyFile {
+  readonly name: string
+  readonly bytes: Uint8Array
+}

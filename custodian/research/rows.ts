@@ -1,0 +1,90 @@
+/** Builds the rows of a study from the stored records. It opens no chart without a proven consent. */
+import { getHead } from '../../client/actions/get-head.ts'
+import { getChartLog } from '../../client/actions/store-entries.ts'
+import type { Study } from '../../client/portal/study-types.ts'
+import type { ReleaseUse } from '../../contracts/anonymization/person-consent.ts'
+import { releaseRequests } from '../../contracts/anonymization/tables.ts'
+import { remoteState, type RemoteState } from '../../datasets/federated/remote-state.ts'
+import { findWilling } from '../../datasets/federated/selection.ts'
+import { studyError } from '../../datasets/studies/errors.ts'
+import { FACT_TYPES, factsOf, type StoredResource } from '../../datasets/studies/facts.ts'
+import { rowOf } from '../../datasets/studies/row.ts'
+import { parseStudy } from '../../datasets/studies/study-file.ts'
+import { flagsOf } from '../../primitives/calls/chart-log.ts'
+import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
+import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { readEntries, type ReadParts } from '../read-entries.ts'
+import { resourceIn } from '../search/item-terms.ts'
+import { currentEntries } from '../search/read-items.ts'
+import type { RowsAnswer, RowsRequest } from './messages.ts'
+
+interface Parts extends Omit<ReadParts, 'signal'> {
+  readonly member: number
+}
+
+const CHART_TIMEOUT_MS = 120_000
+
+export async function studyRows(parts: Parts, asked: RowsRequest): Promise<RowsAnswer> {
+  const study = parseStudy(asked.study)
+  const state = remoteState(parts.client)
+  const use = await useOf(parts, state, study, asked.request)
+  const people = asked.accounts.map((account) => ({ account, row: [] }))
+  const willing = await findWilling(state, people, use)
+  const period = { since: asked.since ?? undefined, until: asked.until }
+  const answer = { consenting: willing.length, unreadable: 0, cohort: [] as RowsAnswer['cohort'] }
+  for (const { person } of willing) {
+    const resources = await readChart(parts, person.account, study)
+    if (resources === undefined) answer.unreadable++
+    // An account without records, such as an erased one, is no patient to report on.
+    const row = resources?.length ? rowOf(study, factsOf(resources), period) : undefined
+    if (row !== undefined) answer.cohort.push({ person, row })
+  }
+  return answer
+}
+
+async function useOf(
+  { client, member }: Parts,
+  state: RemoteState,
+  { purpose, privacy }: Study,
+  request: Uint8Array | null,
+): Promise<ReleaseUse> {
+  const asked = request && (await state.soon((reader) => reader.get(releaseRequests, request)))
+  if (asked === undefined || (asked !== null && asked.purpose !== purpose))
+    throw studyError('STUDY_TERMS_DIFFER', 'the ledger has no such request for this purpose')
+  const { committed } = await getHead(client)
+  return {
+    contributor: member,
+    purpose,
+    level: privacy.confidentiality,
+    readAtHeight: BigInt(committed.height),
+    timeMs: BigInt(committed.timeMs),
+    ...(asked === null
+      ? { requester: new Uint8Array(32), requesterMember: member, isForAnyone: true }
+      : { requester: asked.requester, requesterMember: asked.member, isPlanned: true }),
+  }
+}
+
+/** The current records up to the study's level. Undefined if one of them cannot be read. */
+async function readChart(
+  { client, packs }: Parts,
+  account: Uint8Array,
+  { privacy }: Study,
+): Promise<StoredResource[] | undefined> {
+  const signal = AbortSignal.timeout(CHART_TIMEOUT_MS)
+  const { chart } = await getChartLog(client, account, { signal })
+  const entries = currentEntries(chart).filter((entry) => {
+    const flags = decodeFlags(flagsOf(entry))
+    const isPermitted = isWithinConfidentiality(flags.confidentiality, privacy.confidentiality)
+    return isPermitted && flags.class !== 'device' && flags.class !== 'genomic'
+  })
+  const resources: StoredResource[] = []
+  let read = 0
+  for await (const { descriptor, bytes } of readEntries({ client, packs, signal }, entries)) {
+    read++
+    const { resourceType = '', codes, date } = descriptor
+    const isUsed = resourceType === 'Patient' || FACT_TYPES.has(resourceType)
+    const json = isUsed ? resourceIn(bytes, resourceType) : undefined
+    if (json !== undefined) resources.push({ json, codes, date })
+  }
+  return read === entries.length ? resources : undefined
+}

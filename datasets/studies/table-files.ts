@@ -1,0 +1,59 @@
+/** Writes a study's table with its report and manifest. */
+import type { Study, StudyFile, StudyTable } from '../../client/portal/study-types.ts'
+import {
+  releaseHash,
+  releaseHeader,
+  releaseRows,
+} from '../../contracts/anonymization/kernel/index.ts'
+import type { Release } from '../../contracts/anonymization/kernel/index.ts'
+import { headSchema } from '../../contracts/anonymization/release-format.ts'
+import { releaseHead } from '../../contracts/anonymization/release-forms.ts'
+import { utf8Bytes } from '../../primitives/bytes.ts'
+import { toJson } from '../../primitives/codec.ts'
+import { formatCsvRecord } from '../../primitives/csv-writer.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
+import { writeParquet } from '../anonymize/parquet.ts'
+
+export type TableFormat = 'csv' | 'parquet'
+
+/** Where a table comes from. Ids are in hex. */
+export interface Provenance {
+  readonly study: Study
+  readonly table: StudyTable
+  readonly chain: string
+  readonly dataset: string
+  readonly request: string
+  readonly sites: readonly { readonly member: number; readonly patients: number }[]
+}
+
+export function tableFiles(
+  format: TableFormat,
+  release: Release,
+  provenance: Provenance,
+): StudyFile[] {
+  const { study, table, sites, ...ids } = provenance
+  const base = `${study.name}-${table.number}`
+  const name = `${base}.${format}`
+  const numbers = study.columns.filter(({ kind }) => kind === 'measurement')
+  const bytes =
+    format === 'parquet'
+      ? writeParquet(release, new Map(numbers.map((column) => [column.name, 'decimal'])))
+      : utf8Bytes(
+          [releaseHeader(release), ...releaseRows(release)]
+            .map((row) => formatCsvRecord(row))
+            .join(''),
+        )
+  const file = { name, sha256: sha256Hex(bytes) }
+  const at = new Date(table.timeMs).toISOString()
+  const manifest = {
+    file,
+    ledger: { ...ids, release: table.release, releaseHash: releaseHash(release), time: at },
+    sites,
+    study,
+    claims: toJson(headSchema, releaseHead(release)),
+  }
+  return [
+    { name, bytes },
+    { name: `${name}.manifest.json`, bytes: utf8Bytes(`${JSON.stringify(manifest, null, 1)}\n`) },
+  ]
+}
