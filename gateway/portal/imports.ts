@@ -1,14 +1,15 @@
 /** Takes a file from an administrator or clerk, and previews or imports it. It stays in memory. */
-import { createHash, randomBytes } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FastifyRequest } from 'fastify'
-import { Type, type Static } from 'typebox'
+import { Type } from 'typebox'
 import { UPLOAD_BYTES_MAX, type ImportStatus, type Upload } from '../../client/portal/imports.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../context.ts'
-import { badRequest, notFound, Refusal, refusalOf, tooLarge } from '../refusal.ts'
-import { checked, type PortalApi } from './api.ts'
+import { notFound, Refusal, refusalOf, tooLarge } from '../refusal.ts'
+import type { PortalApi } from './api.ts'
 import { requireRole } from './signatures.ts'
+import { readSignedBody, signedParamsOf } from './signed-body.ts'
 import { admit, CLOSED, hex, methodsFor, RECORDS_OFFICE } from './staff-methods.ts'
 
 /** Each holds a file and its plan in memory. */
@@ -27,7 +28,6 @@ const uploadParams = Type.Object(
   },
   CLOSED,
 )
-type UploadParams = Static<typeof uploadParams>
 
 interface Job {
   readonly owner: string
@@ -41,7 +41,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
 
   /** Checks the signed header before it reads the body. The caller must lower `uploads` again. */
   async function receive(request: FastifyRequest, method: string) {
-    const params = paramsOf(request)
+    const params = signedParamsOf(request, uploadParams)
     const signer = await api.signerOf(request, method, params)
     admit(context, signer, method, RECORDS_OFFICE)
     if (params.size > UPLOAD_BYTES_MAX)
@@ -50,7 +50,8 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'other imports are running; try again later')
     uploads++
     try {
-      return { params, owner: toHex(signer.account), file: await readFile(request, params) }
+      const file: Upload = { name: params.name, bytes: await readSignedBody(request, params) }
+      return { params, owner: toHex(signer.account), file }
     } catch (error) {
       uploads--
       throw error
@@ -109,25 +110,4 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     const { findOwnPatients } = await import('./own-patients.ts')
     return { patients: await findOwnPatients(context.institution, text) }
   })
-}
-
-function paramsOf({ headers }: FastifyRequest): UploadParams {
-  let params: unknown
-  try {
-    params = JSON.parse(decodeURIComponent(String(headers['stele-params'])))
-  } catch {
-    throw badRequest('the header stele-params must hold percent-encoded JSON')
-  }
-  return checked(uploadParams, params)
-}
-
-async function readFile(
-  request: FastifyRequest,
-  { name, size, sha256 }: UploadParams,
-): Promise<Upload> {
-  const differs = (): Refusal => badRequest('the file differs from the one that was signed')
-  if (Number(request.headers['content-length']) !== size) throw differs()
-  const bytes = Buffer.concat(await request.raw.toArray())
-  if (createHash('sha256').update(bytes).digest('hex') !== sha256) throw differs()
-  return { name, bytes }
 }

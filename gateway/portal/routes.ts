@@ -4,6 +4,7 @@ import type { FastifyInstance } from 'fastify'
 import type { GatewayContext } from '../context.ts'
 import { serveDevices } from '../devices/routes.ts'
 import { notFound, refusalOf } from '../refusal.ts'
+import { serveStudies } from '../studies/routes.ts'
 import { serveAccessRequests } from './access-requests.ts'
 import { PortalApi } from './api.ts'
 import { serveInvitations } from './invitations.ts'
@@ -25,6 +26,7 @@ const PARTS: readonly Part[] = [
   serveWalletCopies,
   //
   serveImports,
+  serveStudies,
   serveStaff,
   serveVotes,
 ]

@@ -1,0 +1,72 @@
+/** Shows a patient the approved studies and the use of their data, and takes their opt-outs. */
+import type { PatientStudy } from '../../client/portal/study-types.ts'
+import { releases } from '../../contracts/anonymization/tables.ts'
+import { studyError } from '../../datasets/studies/errors.ts'
+import { weekOf } from '../../datasets/studies/series.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import type { GatewayContext } from '../context.ts'
+import { listOffers } from './approvals.ts'
+import { readLedger } from './ledger.ts'
+import { offeredStudies, studyFiles, studyOf, type Offered } from './stores.ts'
+
+async function usesOf(
+  context: GatewayContext,
+  offered: Offered,
+  account: string,
+): Promise<number[]> {
+  const { series } = studyOf(offered)
+  if (series !== undefined) {
+    const weeks = (await (await studyFiles(context, 'cases')).get(offered.id))?.[account] ?? []
+    return weeks.map((week) => weekOf(series, week).dueMs)
+  }
+  const times: number[] = []
+  for (const release of offered.releases) {
+    const places = await (await studyFiles(context, 'placed')).get(release)
+    if (places?.[account] === undefined) continue
+    const found = await readLedger(context, (reader) => reader.get(releases, fromHex(release)))
+    if (found?.state === 'accepted') times.push(Number(found.timeMs))
+  }
+  return times
+}
+
+async function viewFor(
+  context: GatewayContext,
+  offered: Offered,
+  account: string,
+): Promise<PatientStudy> {
+  const { id, researcher, institution } = offered
+  const optOuts = (await (await studyFiles(context, 'optOuts')).get(id)) ?? []
+  const usedMs = await usesOf(context, offered, account)
+  const optedOut = optOuts.includes(account)
+  return { id, study: studyOf(offered), researcher, institution, usedMs, optedOut }
+}
+
+/** No researcher's text reaches patients before a steward has approved it. */
+export async function studiesOfPatient(
+  context: GatewayContext,
+  account: string,
+): Promise<PatientStudy[]> {
+  const studies: PatientStudy[] = []
+  for (const offered of await listOffers(context)) {
+    if (offered.decision === 'waiting') continue
+    const view = await viewFor(context, offered, account)
+    if (offered.decision === 'approved' || view.usedMs.length > 0) studies.push(view)
+  }
+  return studies
+}
+
+export async function setOptOut(
+  context: GatewayContext,
+  account: string,
+  { study, optOut }: { readonly study: string; readonly optOut: boolean },
+): Promise<PatientStudy> {
+  const offered = await (await offeredStudies(context)).get(study)
+  if (offered === undefined || offered.decision === 'waiting')
+    throw studyError('STUDY_UNKNOWN', 'no approved study has this id')
+  const store = await studyFiles(context, 'optOuts')
+  await store.exclusive(study, async () => {
+    const others = ((await store.get(study)) ?? []).filter((each) => each !== account)
+    await store.put(study, optOut ? [...others, account] : others)
+  })
+  return viewFor(context, offered, account)
+}

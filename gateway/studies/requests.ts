@@ -1,0 +1,142 @@
+/** What a researcher does with a study: request it, follow it and cancel it. */
+import { randomBytes } from 'node:crypto'
+import type { StudyRequest } from '../../client/portal/studies.ts'
+import type { Study, StudyStatus } from '../../client/portal/study-types.ts'
+import { releaseRequests } from '../../contracts/anonymization/tables.ts'
+import { studyId } from '../../datasets/studies/definition.ts'
+import { studyError } from '../../datasets/studies/errors.ts'
+import { demandLevelFits } from '../../datasets/studies/level.ts'
+import { parseStudy } from '../../datasets/studies/study-file.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import type { GatewayContext } from '../context.ts'
+import { labellerOf } from '../labeller.ts'
+import type { Signer } from '../portal/signatures.ts'
+import { Coordinator } from './coordinator.ts'
+import { awaitLedger, defineVersion } from './ledger.ts'
+import { requestedStudies, studyOf, valuesIn, type Requested } from './stores.ts'
+
+const LOCK = 'study requests'
+
+/** A table is not started until the researcher's request is on the ledger. */
+const isStarted = ({ run }: Requested): boolean => run !== undefined
+export const isRunning = (each: Requested): boolean => isStarted(each) && each.end === undefined
+
+const allStudies = async (context: GatewayContext): Promise<Requested[]> =>
+  (await valuesIn(requestedStudies(context))).toSorted((a, b) => b.requestedMs - a.requestedMs)
+
+export const ownStudies = async (context: GatewayContext, signer: Signer): Promise<Requested[]> =>
+  (await allStudies(context)).filter(
+    (each) => each.offer.requester === toHex(signer.account) && isStarted(each),
+  )
+
+/** A name means its newest study. */
+export async function ownStudy(
+  context: GatewayContext,
+  signer: Signer,
+  wanted: string,
+): Promise<Requested> {
+  const found = (await ownStudies(context, signer)).find(
+    (each) => studyOf(each).name === wanted || (wanted.length >= 8 && each.id.startsWith(wanted)),
+  )
+  if (found !== undefined) return found
+  throw studyError('STUDY_UNKNOWN', 'you have no study of this name or id')
+}
+
+export function prepare(
+  context: GatewayContext,
+  signer: Signer,
+  { text, again = false }: StudyRequest,
+): Promise<{ readonly status: StudyStatus; readonly needsRequest: boolean }> {
+  const study = parseStudy(text)
+  demandLevelFits(study, labellerOf(context))
+  demandReachable(context, study)
+  return context.locks.run(LOCK, async () => {
+    let requested = await findOrCreate(context, signer, study)
+    const isOver = requested.end?.state === 'done' && !again
+    const needsRun = !isRunning(requested) && !isOver
+    if (needsRun) await defineVersion(context, requested, 1)
+    if (needsRun && study.series !== undefined) requested = await begin(context, requested)
+    const status = context.service(Coordinator).statusOf(requested)
+    return { status, needsRequest: needsRun && study.series === undefined }
+  })
+}
+
+function demandReachable({ config }: GatewayContext, { sites }: Study): void {
+  const known = config.institutions.filter(({ portal }) => portal).map(({ member }) => member)
+  const other = sites.find((site) => !known.includes(site))
+  if (other === undefined) return
+  const message = `sites names ${other}, but only these members take part in studies: ${known.join(', ')}`
+  throw studyError('STUDY_INVALID', message)
+}
+
+/** A changed file is a new study, which needs new approvals. */
+async function findOrCreate(
+  context: GatewayContext,
+  signer: Signer,
+  study: Study,
+): Promise<Requested> {
+  const requester = toHex(signer.account)
+  const text = JSON.stringify(study)
+  const namesakes = (await allStudies(context)).filter((each) => studyOf(each).name === study.name)
+  if (namesakes.some(({ offer }) => offer.requester !== requester))
+    throw studyError('STUDY_NAME_TAKEN', 'a colleague has a study of this name')
+  if (namesakes[0]?.offer.text === text) return namesakes[0]
+  if (namesakes.some(isRunning))
+    throw studyError(
+      'STUDY_NAME_TAKEN',
+      'an earlier version of this study is under way; cancel it first',
+    )
+  const { member: owner } = context.institution
+  const offer = { salt: randomBytes(32).toString('hex'), owner, requester, text }
+  const id = studyId(offer)
+  const created = { id, offer, role: signer.role!, requestedMs: Date.now(), tables: [], weeks: [] }
+  await (await requestedStudies(context)).put(id, created)
+  return created
+}
+
+async function begin(
+  context: GatewayContext,
+  before: Requested,
+  request?: string,
+): Promise<Requested> {
+  const coordinator = context.service(Coordinator)
+  await coordinator.stop(before.id)
+  const { end: _end, ...rest } = before
+  const requested = { ...rest, run: { startedMs: Date.now(), ...(request && { request }) } }
+  await (await requestedStudies(context)).put(requested.id, requested)
+  coordinator.start(requested)
+  return requested
+}
+
+export async function start(
+  context: GatewayContext,
+  signer: Signer,
+  { study, request }: { readonly study: string; readonly request: string },
+): Promise<StudyStatus> {
+  const asked = await awaitLedger(context, (reader) =>
+    reader.get(releaseRequests, fromHex(request)),
+  )
+  return context.locks.run(LOCK, async () => {
+    const found = await (await requestedStudies(context)).get(study)
+    const signers = [found?.offer.requester, toHex(asked.requester)]
+    const isOwn = signers.every((each) => each === toHex(signer.account))
+    if (found === undefined || !isOwn || toHex(asked.dataset) !== study)
+      throw studyError('STUDY_UNKNOWN', 'you have no study with this request')
+    const isNew = !isRunning(found) && found.run?.request !== request
+    return context
+      .service(Coordinator)
+      .statusOf(isNew ? await begin(context, found, request) : found)
+  })
+}
+
+export function cancel(context: GatewayContext, { id }: Requested): Promise<StudyStatus> {
+  return context.locks.run(LOCK, async () => {
+    const coordinator = context.service(Coordinator)
+    await coordinator.stop(id)
+    const store = await requestedStudies(context)
+    const end = { state: 'stopped', code: 'STUDY_CANCELLED', message: 'You cancelled it.' } as const
+    const requested = { end, ...(await store.get(id))! }
+    await store.put(id, requested)
+    return coordinator.statusOf(requested)
+  })
+}

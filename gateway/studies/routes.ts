@@ -1,0 +1,169 @@
+/** The API of studies, for researchers, stewards, patients and the other members' gateways. */
+import { Type, type Static, type TSchema } from 'typebox'
+import { STUDY_FILE_CHARACTERS_MAX } from '../../client/portal/studies.ts'
+import type { StudyFile } from '../../client/portal/study-types.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import type { GatewayContext } from '../context.ts'
+import type { PortalApi } from '../portal/api.ts'
+import { requireRole, type Signer } from '../portal/signatures.ts'
+import { readSignedBody, signedParamsOf } from '../portal/signed-body.ts'
+import { CLOSED, hex } from '../portal/staff-methods.ts'
+import { forbidden } from '../refusal.ts'
+import { Jobs } from './jobs.ts'
+import { STEP_BYTES_MAX, STEP_METHOD, STEPS, type Step } from './steps.ts'
+import { requestedStudies, studyRows, toBase64, valuesIn } from './stores.ts'
+
+type Methods = typeof import('./methods.ts')
+const load = (): Promise<Methods> => import('./methods.ts')
+
+const SWEEP_PAUSE_MS = 3_600_000
+const study = Type.String({ minLength: 1, maxLength: 64 })
+const nothing = Type.Object({}, CLOSED)
+const named = Type.Object({ study }, CLOSED)
+
+function requireResearcher(signer: Signer): void {
+  if (signer.kind === 'institution') throw forbidden('a person must request a study')
+  requireRole(signer, ['researcher', 'public-health-officer'])
+}
+
+/** A privacy officer has an auditor's account or the certified role. */
+function requireSteward(signer: Signer): void {
+  if (!signer.isOwn || signer.kind !== 'auditor')
+    requireRole(signer, ['privacy-officer', 'administrator'])
+}
+
+function requirePatient({ kind, isOwn }: Signer): void {
+  if (kind !== 'patient' || !isOwn) throw forbidden("only this institution's patients may do that")
+}
+
+const encoded = (files: readonly StudyFile[]): object => ({
+  files: files.map(({ name, bytes }) => ({ name, base64: toBase64(bytes) })),
+})
+
+const methodsOf =
+  (api: PortalApi, admit: (signer: Signer) => void) =>
+  <S extends TSchema>(
+    method: string,
+    schema: S,
+    answer: (methods: Methods, params: Static<S>, signer: Signer) => Promise<object>,
+  ): void =>
+    api.signed(method, schema, async (params, signer) => {
+      admit(signer)
+      const methods = await load()
+      try {
+        return await answer(methods, params, signer)
+      } catch (error) {
+        throw methods.asRefusal(error)
+      }
+    })
+
+export async function serveStudies(api: PortalApi, context: GatewayContext): Promise<void> {
+  serveResearchers(api, context)
+  serveStewards(api, context)
+  servePatients(api, context)
+  await serveMembers(api, context)
+  context.spawn('resuming studies', async () => {
+    for (const each of await valuesIn(requestedStudies(context))) {
+      if (each.run !== undefined && each.end === undefined)
+        context.service((await load()).Coordinator).start(each)
+    }
+  })
+  context.every('deleting expired rows of studies', SWEEP_PAUSE_MS, async () => {
+    const rows = await studyRows(context)
+    for await (const [key, { untilMs }] of rows.entries())
+      if (untilMs < Date.now()) await rows.delete(key)
+  })
+}
+
+function serveResearchers(api: PortalApi, context: GatewayContext): void {
+  const method = methodsOf(api, requireResearcher)
+  const text = Type.String({ maxLength: STUDY_FILE_CHARACTERS_MAX })
+  const asked = Type.Object({ text, again: Type.Optional(Type.Boolean()) }, CLOSED)
+  method('study_prepare', asked, (m, params, signer) => m.prepare(context, signer, params))
+  const started = Type.Object({ study: hex(32), request: hex(32) }, CLOSED)
+  method('study_start', started, (m, params, signer) => m.start(context, signer, params))
+  method('study_list', nothing, async (m, _params, signer) => {
+    const own = await m.ownStudies(context, signer)
+    return { items: own.map((each) => context.service(m.Coordinator).statusOf(each)) }
+  })
+  method('study_status', named, async (m, params, signer) =>
+    context.service(m.Coordinator).statusOf(await m.ownStudy(context, signer, params.study)),
+  )
+  method('study_cancel', named, async (m, params, signer) =>
+    m.cancel(context, await m.ownStudy(context, signer, params.study)),
+  )
+  const format = Type.Enum(['csv', 'parquet'])
+  const table = Type.Optional(Type.Integer({ minimum: 1 }))
+  method(
+    'study_fetch',
+    Type.Object({ study, format, table }, CLOSED),
+    async (m, params, signer) => {
+      const own = await m.ownStudy(context, signer, params.study)
+      return encoded(
+        await m.resultFiles(context, context.service(m.Coordinator).statusOf(own), params),
+      )
+    },
+  )
+}
+
+function serveStewards(api: PortalApi, context: GatewayContext): void {
+  const method = methodsOf(api, requireSteward)
+  // The ledger shows only the institution, so the log must say who acted.
+  const log = (signer: Signer, fields: object, message: string): void =>
+    context.logger.info({ account: toHex(signer.account), ...fields }, message)
+  method('study_offers', nothing, async (m) => ({
+    items: (await m.listOffers(context)).map(m.viewOf),
+  }))
+  method('study_offer', named, async (m, params) =>
+    m.viewOf(m.pickOffer(await m.listOffers(context), params.study)),
+  )
+  method('study_risk', named, async (m, params, signer) => {
+    const offered = m.pickOffer(await m.listOffers(context), params.study)
+    return context.service(Jobs).join(`risk ${offered.id}`, () => {
+      log(signer, { study: offered.id }, "a steward asked for a study's risk")
+      return m.assessRisk(context, offered)
+    })
+  })
+  const decision = Type.Object({ study, approve: Type.Boolean() }, CLOSED)
+  method('study_decide', decision, async (m, { study: wanted, approve }, signer) => {
+    const { id } = m.pickOffer(await m.listOffers(context), wanted)
+    log(signer, { study: id, approve }, 'a steward decided on a study')
+    return m.decide(context, id, approve)
+  })
+  method('study_export', nothing, async (m, _params, signer) => {
+    log(signer, {}, "a steward exported the files of the studies' tables")
+    return encoded(await m.exportTables(context))
+  })
+}
+
+function servePatients(api: PortalApi, context: GatewayContext): void {
+  const method = methodsOf(api, requirePatient)
+  method('study_mine', nothing, async (m, _params, { account }) => ({
+    items: await m.studiesOfPatient(context, toHex(account)),
+  }))
+  const choice = Type.Object({ study: hex(32), optOut: Type.Boolean() }, CLOSED)
+  method('study_optOut', choice, (m, params, { account }) =>
+    m.setOptOut(context, toHex(account), params),
+  )
+}
+
+async function serveMembers(api: PortalApi, context: GatewayContext): Promise<void> {
+  const size = Type.Integer({ minimum: 0, maximum: STEP_BYTES_MAX })
+  const step = Type.Enum(Object.keys(STEPS) as Step[])
+  const schema = Type.Object({ step, size, sha256: hex(32) }, CLOSED)
+  await api.app.register(async (app) => {
+    app.removeAllContentTypeParsers()
+    app.addContentTypeParser('application/octet-stream', (_request, _body, done) => done(null))
+    app.post(`/api/${STEP_METHOD}`, async (request) => {
+      const params = signedParamsOf(request, schema)
+      const { kind, member } = await api.signerOf(request, STEP_METHOD, params)
+      if (kind !== 'institution') throw forbidden("only a member's gateway may do that")
+      const body = await readSignedBody(request, params)
+      return context
+        .service(Jobs)
+        .join(`${member} ${params.step} ${params.sha256}`, async () =>
+          (await load()).carryOut(context, member, params.step, body.toString()),
+        )
+    })
+  })
+}

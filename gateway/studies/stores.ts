@@ -1,0 +1,83 @@
+/** What the gateway keeps about studies. Everything is encrypted on disk. */
+import type { Role } from '../../primitives/calls/attributes.ts'
+import type {
+  OfferedStudy,
+  Study,
+  StudySeries,
+  StudyStatus,
+  StudyTable,
+} from '../../client/portal/study-types.ts'
+import type { Offer } from '../../datasets/studies/definition.ts'
+import type { GatewayContext } from '../context.ts'
+import type { Store } from '../store.ts'
+
+export const FILE_BYTES_MAX = 256 * 1024 * 1024
+
+/** A study that one of this institution's researchers requested. */
+export interface Requested {
+  readonly id: string
+  readonly offer: Offer
+  readonly role: Role
+  readonly requestedMs: number
+  /** The present or last attempt. A table's has a request on the ledger. */
+  readonly run?: { readonly startedMs: number; readonly request?: string }
+  readonly end?: Pick<StudyStatus, 'state' | 'message' | 'code'>
+  readonly tables: readonly StudyTable[]
+  readonly weeks: StudySeries['weeks']
+}
+
+/** A study that asks for this institution's patients. */
+export interface Offered extends Omit<OfferedStudy, 'study'> {
+  readonly offer: Offer
+  /** The claimed tables that have this institution's patients. */
+  readonly releases: readonly string[]
+}
+
+/** Bytes are in base64. */
+interface Files {
+  /** By request: what stays of a selection, which has no clinical values. */
+  readonly selection: { readonly file: string; readonly original: string; readonly joint?: string }
+  /** By release. */
+  readonly document: string
+  /** By release: the class of each of this institution's patients, for later comparisons. */
+  readonly placed: Readonly<Record<string, number>>
+  /** By release: this institution's parts of its comparisons. */
+  readonly parts: readonly { readonly position: number; readonly part: string }[]
+  /** By study: the accounts that opted out. */
+  readonly optOuts: readonly string[]
+  /** By study: the weeks in which each account was a case. */
+  readonly cases: Readonly<Record<string, readonly number[]>>
+}
+
+/** Rows with their accounts. They are deleted once they are used, or at `untilMs`. */
+interface Rows {
+  readonly file: string
+  readonly untilMs: number
+}
+
+export const requestedStudies = (context: GatewayContext): Promise<Store<Requested>> =>
+  context.store('studies-requested', FILE_BYTES_MAX)
+
+export const offeredStudies = (context: GatewayContext): Promise<Store<Offered>> =>
+  context.store('studies-offered', FILE_BYTES_MAX)
+
+export const studyFiles = <Kind extends keyof Files>(
+  context: GatewayContext,
+  kind: Kind,
+): Promise<Store<Files[Kind]>> => context.store(`studies-${kind.toLowerCase()}`, FILE_BYTES_MAX)
+
+export const studyRows = (context: GatewayContext): Promise<Store<Rows>> =>
+  context.store('studies-rows', FILE_BYTES_MAX)
+
+export async function valuesIn<T>(store: Promise<Store<T>>): Promise<T[]> {
+  const values: T[] = []
+  for await (const [, value] of (await store).entries()) values.push(value)
+  return values
+}
+
+/** The text was checked before it was stored. */
+export const studyOf = ({ offer }: { readonly offer: Offer }): Study =>
+  JSON.parse(offer.text) as Study
+
+export const toBase64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
+export const fromBase64 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'base64'))
