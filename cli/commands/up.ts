@@ -18,6 +18,11 @@ export function register(program: Command): void {
       'first port of a new network; each institution uses five, and the next starts 10 higher (default: free ports)',
       integer(1024, 65_000),
     )
+    .option(
+      '--volunteers <n>',
+      'add this many made-up patients who consent to studies, at each of three hospitals',
+      integer(0, 1_000),
+    )
     .option('--json', 'print one line of JSON when everything is ready')
     .addHelpText(
       'after',

@@ -65,6 +65,8 @@ export const SAMPLE_PEOPLE: readonly SamplePerson[] = [
   { name: 'weber', fullName: 'Jo Weber', kind: 'auditor', members: [1], attributes: [] },
   // Each hospital that has patients needs a privacy officer to review break-glass.
   { name: 'novak', fullName: 'Sam Novak', kind: 'auditor', members: [3], attributes: [] },
+  // A study needs a steward at each of its sites.
+  { name: 'ito', fullName: 'Ren Ito', kind: 'auditor', members: [2], attributes: [] },
   {
     name: 'adler',
     fullName: 'Kim Adler',

@@ -13,10 +13,16 @@ const PARENT_POLL_MS = 500
 export interface UpOptions {
   readonly data?: string
   readonly portBase?: number
+  readonly volunteers?: number
   readonly json?: boolean
 }
 
-export async function runUp({ data, portBase, json = false }: UpOptions): Promise<void> {
+export async function runUp({
+  data,
+  portBase,
+  volunteers = 0,
+  json = false,
+}: UpOptions): Promise<void> {
   const network = new SampleNetwork(data)
   const stopping = new AbortController()
   const { signal } = stopping
@@ -26,6 +32,12 @@ export async function runUp({ data, portBase, json = false }: UpOptions): Promis
   try {
     const onProgress = json ? () => {} : say
     await network.start({ portBase, signal, onProgress, onWarning: warn })
+    if (volunteers > 0) {
+      onProgress(`importing ${volunteers} volunteers for studies at each of three hospitals`)
+      const { addVolunteers } = await import('./volunteers.ts')
+      await Promise.race([addVolunteers(network.directory, volunteers), stopped])
+      signal.throwIfAborted()
+    }
     context = await saveContext(network, contextsPath()).catch((error: unknown) => {
       warn(`the context is saved with the network's data instead: ${explain(error)}`)
       return saveContext(network, join(network.directory, 'contexts.json'))

@@ -1,0 +1,66 @@
+/** A patient's studies, at every institution of the wallet. */
+import { listPatientStudies, setStudyOptOut } from '../../../client/portal/studies.ts'
+import type { PatientStudy } from '../../../client/portal/study-types.ts'
+import { createClient, type Client } from '../../../client/create-client.ts'
+import type { PortalAddress } from '../../../client/portal/call.ts'
+import { studyError } from '../../../datasets/studies/errors.ts'
+import { withPortal, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'
+import { print, printJson, table } from '../../support/output.ts'
+import { dayText } from './text.ts'
+
+type AtHospital = PatientStudy & { readonly member: number }
+
+function accountsOf({
+  client,
+  wallet,
+  portals,
+}: OpenPortal): { client: Client; at: PortalAddress }[] {
+  const { chain, transport } = client
+  return wallet.relations.flatMap(({ member, account }, relation) => {
+    const at = portals.find((each) => each.member === member && each.portal !== undefined)
+    if (at === undefined || account === undefined) return []
+    return [{ at, client: createClient({ chain, transport, account: wallet.account(relation) }) }]
+  })
+}
+
+export function showPatientStudies(items: readonly AtHospital[], json: boolean | undefined): void {
+  if (json === true) return printJson({ items })
+  if (items.length === 0) return print('your hospitals have approved no study')
+  const rows = items.map(({ study, member, institution, usedMs, optedOut }) => [
+    study.name,
+    study.title,
+    institution,
+    String(member),
+    usedMs.map(dayText).join(', ') || 'never',
+    optedOut ? 'yes' : 'no',
+  ])
+  print(table([['STUDY', 'TITLE', 'BY', 'HOSPITAL', 'YOUR DATA WAS USED', 'OPTED OUT'], ...rows]))
+}
+
+export async function patientStudies(portal: OpenPortal): Promise<AtHospital[]> {
+  const lists = accountsOf(portal).map(async ({ client, at }) =>
+    (await listPatientStudies(client, at)).map((each) => ({ ...each, member: at.member })),
+  )
+  return (await Promise.all(lists)).flat()
+}
+
+/** Applies to every study of that name, at every hospital. */
+export const optOut = (
+  wanted: string,
+  options: PortalOptions & { readonly undo?: boolean },
+): Promise<void> =>
+  withPortal(options, async (portal) => {
+    const meant = (await patientStudies(portal)).filter(
+      ({ id, study }) => study.name === wanted || (wanted.length >= 8 && id.startsWith(wanted)),
+    )
+    if (meant.length === 0)
+      throw studyError('STUDY_UNKNOWN', 'your hospitals have approved no such study')
+    const changed: AtHospital[] = []
+    for (const { client, at } of accountsOf(portal)) {
+      for (const { id, member } of meant.filter((each) => each.member === at.member)) {
+        const choice = { study: id, optOut: options.undo !== true }
+        changed.push({ ...(await setStudyOptOut(client, at, choice)), member })
+      }
+    }
+    showPatientStudies(changed, options.json)
+  })

@@ -1,0 +1,109 @@
+/** The commands with which a researcher requests a study, follows it and fetches its result. */
+import { statSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import {
+  cancelStudy,
+  fetchStudy,
+  getStudyStatus,
+  requestStudy,
+  STUDY_FILE_CHARACTERS_MAX,
+} from '../../../client/portal/studies.ts'
+import type { Study, StudyStatus } from '../../../client/portal/study-types.ts'
+import { studyError } from '../../../datasets/studies/errors.ts'
+import { weekOf, weeksPaid } from '../../../datasets/studies/series.ts'
+import { parseStudy } from '../../../datasets/studies/study-file.ts'
+import { readText } from '../../../host/yaml.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { withPortal, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'
+import { EXIT, print, printJson, say } from '../../support/output.ts'
+import { progressText, statusText, studyText } from './text.ts'
+import { writeFiles } from './write-files.ts'
+
+interface Options extends PortalOptions {
+  readonly wait?: boolean
+  readonly again?: boolean
+}
+
+const POLL_MS = 1_000
+
+function readStudy(path: string): Study {
+  const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
+  if (size <= 4 * STUDY_FILE_CHARACTERS_MAX) return parseStudy(readText(path))
+  throw studyError(
+    'STUDY_INVALID',
+    `the file may have at most ${STUDY_FILE_CHARACTERS_MAX} characters`,
+  )
+}
+
+export async function check(path: string, { json }: { readonly json?: boolean }): Promise<void> {
+  const study = readStudy(path)
+  const { demandLevelFits } = await import('../../../datasets/studies/level.ts')
+  const { createLabeller } = await import('../../../interop/labels/labeller.ts')
+  demandLevelFits(study, createLabeller())
+  if (json === true) printJson(study)
+  else print(studyText(study))
+}
+
+export function request(path: string, options: Options): Promise<void> {
+  const asked = { text: JSON.stringify(readStudy(path)), again: options.again === true }
+  return withPortal(options, async (portal) => {
+    const started = await requestStudy(portal.client, portal.at, asked)
+    if (started.state === 'done') say('This study is done. Add --again for a new table.')
+    await report(portal, started, options)
+  })
+}
+
+export const status = (name: string, options: Options): Promise<void> =>
+  withPortal(options, async (portal) =>
+    report(portal, await getStudyStatus(portal.client, portal.at, name), options),
+  )
+
+export const cancel = (name: string, options: Options): Promise<void> =>
+  withPortal(options, async (portal) =>
+    report(portal, await cancelStudy(portal.client, portal.at, name), options),
+  )
+
+/** A series has nothing to wait for once its next week lies in the future. */
+function isBusy({ state, study, series, waitingFor }: StudyStatus): boolean {
+  if (state !== 'running' || study.series === undefined) return state === 'running'
+  const counted = series!.weeks.length
+  const isDue = weekOf(study.series, counted + 1).dueMs <= Date.now()
+  return isDue || waitingFor.length > 0 || counted >= weeksPaid(study.series)
+}
+
+async function report(
+  portal: OpenPortal,
+  first: StudyStatus,
+  { wait, json }: Options,
+): Promise<void> {
+  let now = first
+  let said = ''
+  const isWaiting = (): boolean => wait === true && isBusy(now)
+  while (isWaiting()) {
+    if (said !== progressText(now)) say(progressText(now))
+    said = progressText(now)
+    await sleep(POLL_MS)
+    const before = now
+    now = await getStudyStatus(portal.client, portal.at, first.id).catch((error: unknown) => {
+      if (!(error instanceof SteleError && error.retryable)) throw error
+      return { ...before, message: 'Your gateway is not answering; still trying.' }
+    })
+  }
+  if (json === true) printJson(now)
+  else print(statusText(now))
+  if (now.state === 'failed') process.exitCode = EXIT.failure
+}
+
+export function fetchResult(
+  study: string,
+  options: Options & {
+    readonly out: string
+    readonly format: 'csv' | 'parquet'
+    readonly table?: number
+  },
+): Promise<void> {
+  const { format, table } = options
+  return withPortal(options, async ({ client, at }) =>
+    writeFiles(await fetchStudy(client, at, { study, format, ...(table && { table }) }), options),
+  )
+}

@@ -1,0 +1,68 @@
+/** The commands with which a steward reviews a study and decides on it. */
+import { decideStudy, exportStudyFiles, getStudyRisk } from '../../../client/portal/studies.ts'
+import type { OfferedStudy, StudyRisk } from '../../../client/portal/study-types.ts'
+import { withPortal, type PortalOptions } from '../../support/open-portal.ts'
+import { print, printJson, say, table } from '../../support/output.ts'
+import { dayText, studyText } from './text.ts'
+import { writeFiles } from './write-files.ts'
+
+const percent = (share: number): string => `${(100 * share).toFixed(1)} %`
+
+const headline = ({
+  id,
+  study,
+  researcher,
+  institution,
+  receivedMs,
+  decision,
+}: OfferedStudy): string =>
+  `${study.name} (${id.slice(0, 8)}) from ${researcher}, ${institution}, ${dayText(receivedMs)}: ${decision}`
+
+function riskText({
+  consenting,
+  cohort,
+  unique,
+  before,
+  after,
+  drivers,
+  warnings,
+}: StudyRisk): string {
+  const figures = table([
+    ['your patients', `${consenting} consent, ${cohort} of them are in the cohort`],
+    [
+      'risk before',
+      `highest ${percent(before.highest)}, average ${percent(before.average)}; ${unique} are unique`,
+    ],
+    ...drivers.map(({ column, averageWithout }) => [
+      `  without ${column}`,
+      `average ${percent(averageWithout)}`,
+    ]),
+    [
+      'risk after',
+      after ? `at most ${percent(after.highest)}` : 'no rows leave, only counts with noise',
+    ],
+  ])
+  return [figures, ...warnings.map((warning) => `warning: ${warning}`)].join('\n')
+}
+
+export const review = (name: string, options: PortalOptions): Promise<void> =>
+  withPortal(options, async ({ client, at, call }) => {
+    const offered = await call<OfferedStudy>('study_offer', { study: name })
+    if (options.json !== true) print(`${headline(offered)}\n\n${studyText(offered.study)}\n`)
+    say('the custodian is reading the charts of consenting patients')
+    const risk = await getStudyRisk(client, at, offered.id)
+    if (options.json === true) printJson({ ...offered, risk })
+    else print(riskText(risk))
+  })
+
+export const decide = (study: string, approve: boolean, options: PortalOptions): Promise<void> =>
+  withPortal(options, async ({ client, at }) => {
+    const offered = await decideStudy(client, at, { study, approve })
+    if (options.json === true) printJson(offered)
+    else print(headline(offered))
+  })
+
+export const exportFiles = (options: PortalOptions & { readonly out: string }): Promise<void> =>
+  withPortal(options, async ({ client, at }) =>
+    writeFiles(await exportStudyFiles(client, at), options),
+  )
