@@ -2,7 +2,7 @@ import { SteleError } from '../primitives/error.ts'
 
 /** Codes of the network: what each means and what to do next. docs/errors.md is generated from this table. */
 export const P2P_ERRORS = {
-  P2P_LISTEN_FAILED: 'The node cannot listen on the peer addresses in the details. Check whether another process uses the port.',
+  P2P_LISTEN_FAILED: 'The node cannot listen on an address of `p2p.listen`; the message names it and the cause. If the port is taken, find the process with `ss -ltnp` and stop it.',
   P2P_GUARD_MISSING: 'The installed @libp2p/yamux does not work with the limit on frame sizes, so the node does not start. Install the version that package.json names.',
   P2P_ADDRESS_INVALID: 'An address is not a TCP multiaddress such as /ip4/10.0.0.5/tcp/7001 or /dns4/node.example.org/tcp/7001.',
   P2P_KEY_INVALID: 'The transport secret must be an Ed25519 seed of 32 bytes.',

@@ -9,10 +9,10 @@ import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import type { Clock, Logger } from '../primitives/ports.ts'
 import { parseAddress } from './addresses.ts'
-import { p2pError } from './errors.ts'
 import { gossipSettings } from './gossip-settings.ts'
 import { transportKeyPair } from './identity.ts'
 import { libp2pLogger } from './libp2p-logger.ts'
+import { listenError } from './listen-error.ts'
 import { noiseCrypto } from './noise-crypto.ts'
 import { withoutFrameErrors } from './noise-frames.ts'
 import { oneWritePerMessage } from './one-write.ts'
@@ -65,7 +65,7 @@ export async function createHost(options: HostOptions, collaborators: HostCollab
       try {
         await libp2p.start()
       } catch (cause) {
-        throw p2pError('P2P_LISTEN_FAILED', 'the network listener could not open its address', { listen: listen.map(String) }, cause)
+        throw listenError(listen.map(String), cause)
       }
       state = 'started'
     },

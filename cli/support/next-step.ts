@@ -16,6 +16,7 @@ import { KEYSTORE_ERRORS } from '../../keystore/errors.ts'
 import { CHART_NODE_ERRORS } from '../../node/charts/errors.ts'
 import { REPAIR_ERRORS } from '../../node/repair/errors.ts'
 import { VERIFY_ERRORS } from '../../node/verify/errors.ts'
+import { P2P_ERRORS } from '../../p2p/errors.ts'
 import { PRIMITIVES_ERRORS } from '../../primitives/errors.ts'
 import { RPC_ERRORS } from '../../rpc/errors.ts'
 import { LEDGER_ERRORS } from '../../state/ledger/errors.ts'
@@ -40,7 +41,7 @@ const ERRORS: readonly Table[] = [
   HINTS, COMMAND_ERRORS, STEWARD_ERRORS, INTEROP_ERRORS, HL7V2_ERRORS, WEARABLE_ERRORS, ANONYMIZATION_ERRORS, VERIFY_ERRORS, NODE_ERRORS, HOLD_ERRORS, KEYSTORE_ERRORS, CUSTODIAN_ERRORS, CHART_NODE_ERRORS, ARCHIVE_ERRORS, SNAPSHOT_ERRORS, REPAIR_ERRORS,
   CCDA_ERRORS,
   TLS_ERRORS,
-  LEDGER_ERRORS, WORLD_ERRORS, VAULT_ERRORS, RPC_ERRORS, PRIMITIVES_ERRORS, CEDAR_ERRORS,
+  P2P_ERRORS, LEDGER_ERRORS, WORLD_ERRORS, VAULT_ERRORS, RPC_ERRORS, PRIMITIVES_ERRORS, CEDAR_ERRORS,
 ]
 /** Where contracts share a code, the text is that of the first by name. */
 const CONTRACTS = builtInRegistry().contracts().toSorted((a, b) => a.name.localeCompare(b.name, 'en'))
