@@ -8,13 +8,14 @@ import { HealthServer } from '../rpc/health.ts'
 import { PrometheusRegister } from '../rpc/metrics-register.ts'
 import { SteleError, errorCode } from '../primitives/error.ts'
 import { createSigner } from '../primitives/signature.ts'
-import type { Logger } from '../primitives/ports.ts'
+import type { Clock, Logger } from '../primitives/ports.ts'
 import { takeLock } from '../host/lock.ts'
 import { ServerTls } from '../host/tls.ts'
 import { tokenCheck, type TokenCheck } from '../host/token.ts'
 import type { Config } from './config/config.ts'
 import { ended, endedInTime } from '../host/shutdown.ts'
 import type { Executor } from './chain/executor.ts'
+import { createBlockMetrics } from './chain/block-metrics.ts'
 import { isFork, readHold, writeHold } from './divergence/quarantine.ts'
 import { AlertService } from './alerts/alert-service.ts'
 import type { NodeCluster } from './api/cluster.ts'
@@ -63,7 +64,7 @@ export class NodeProcess {
   #stopping: Promise<void> | undefined
   #unlock: (() => Promise<void>) | undefined
 
-  constructor(settings: NodeSettings, logger: Logger, fatal: (error: unknown) => void, executorClass?: typeof Executor) {
+  constructor(settings: NodeSettings, logger: Logger, fatal: (error: unknown) => void, executorClass?: typeof Executor, clock: Clock = systemClock) {
     const { config } = settings
     this.#settings = settings
     this.#logger = logger
@@ -72,7 +73,7 @@ export class NodeProcess {
     const adminTls = config.admin.tls && new ServerTls('admin', config.admin.tls)
     this.#register = new PrometheusRegister({ processMetrics: true })
     this.#createNode = (reason) => new SteleNode(settings, {
-      logger, metrics: this.#register, fatal, join: reason, rejoin: (wanted) => this.#begin(fatal, wanted),
+      logger, metrics: this.#register, clock, fatal, join: reason, rejoin: (wanted) => this.#begin(fatal, wanted),
       damaged: (error) => this.#damaged(error, fatal),
     }, executorClass)
     this.#node = this.#createNode()
@@ -140,6 +141,9 @@ export class NodeProcess {
     // A node that has left consensus because it differs serves nothing, from that very moment on.
     const url = await this.#listen(() => (this.#node.mode === 'repair' ? undefined : served))
     await this.#node.start()
+    const { parts } = this.#node
+    const countBlock = createBlockMetrics(this.#register)
+    this.#node.onCommitted((block) => countBlock(block, parts.driver.status.role === 'leader' ? parts.clock.nowMs() : undefined))
     this.#vault = new VaultService(this.#node, keys, this.#logger, this.#register)
     await this.#vault.start()
     const release = new ReleaseCheck(this.#node, createSigner(keys.attestation))

@@ -20,6 +20,7 @@ export function createLedgerMetrics(register: MetricsRegister, build: { readonly
     [gauge('chain_height', 'Height of the newest committed block'), ({ height }) => height],
     [gauge('chain_final_height', 'Height of the newest final block'), ({ finalHeight }) => finalHeight],
     [gauge('chain_finality_lag_seconds', 'Age of the oldest committed block without a certificate'), ({ finalityLagMs }) => finalityLagMs / 1000],
+    [gauge('clock_offset_seconds', 'This node\'s clock minus the median of the voters\' clocks; 0 while no majority is heard'), ({ clockOffsetMs = 0 }) => clockOffsetMs / 1000],
     [gauge('mempool_transactions', 'Pending transactions'), ({ mempoolTransactions }) => mempoolTransactions],
     [gauge('mempool_bytes', 'Bytes of pending transactions'), ({ mempoolBytes }) => mempoolBytes],
     [gauge('p2p_peers', 'Connected peers'), ({ peers }) => peers],

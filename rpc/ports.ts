@@ -89,6 +89,8 @@ export interface NodeReadings {
   readonly removed?: boolean
   /** Nodes that refuse this node's votes and acknowledgements, since it came back with less than it had. */
   readonly refusedBy?: readonly number[]
+  /** This node's clock minus the median of the voters' clocks, in ms; 0 while no majority is heard. */
+  readonly clockOffsetMs?: number
 }
 export interface ReadingsPort {
   read(): NodeReadings

@@ -4,6 +4,9 @@ import type { NodeReadings } from './ports.ts'
 /** One line of a probe: `[+]leader ok (node 2)`, or `[-]leader no leader known`. */
 export interface Check { readonly name: string; readonly ok: boolean; readonly text: string }
 
+/** Signed reads fail at 60 s, and a node that is behind acknowledges blocks late well before that. */
+export const CLOCK_OFFSET_MS_MAX = 5_000
+
 /** Everything that must hold before the node should get traffic. The order is that of the verbose answer. */
 export function readinessChecks(readings: NodeReadings, options: HealthOptions): Check[] {
   const { mode, modeReason, leader, voters, votersReachable, writeQuorum, certificateQuorum, commitIndex, appliedIndex, finalityLagMs, storage, syncing, keysAhead = false, removed = false, refusedBy = [] } = readings
@@ -20,7 +23,14 @@ export function readinessChecks(readings: NodeReadings, options: HealthOptions):
     check('lag', lag <= options.lagMax && !syncing, `${lag} entries`, syncing ? `catching up, ${lag} entries behind` : `${lag} entries behind, ${options.lagMax} allowed`),
     check('finality', finalityLagMs <= options.finalityLagMsMax, `${finalityLagMs} ms`, `blocks without certificate for ${finalityLagMs} ms`),
     check('storage', storage.ok && storage.freeBytes >= options.freeBytesMin, `${mebibytes(storage.freeBytes)} MiB free`, storage.ok ? `only ${mebibytes(storage.freeBytes)} MiB free` : 'the last write failed'),
+    ...(readings.clockOffsetMs === undefined ? [] : [clockCheck(readings.clockOffsetMs)]),
   ]
+}
+
+function clockCheck(offsetMs: number): Check {
+  const size = Math.abs(offsetMs)
+  if (size <= CLOCK_OFFSET_MS_MAX) return { name: 'clock', ok: true, text: `${Math.round(size)} ms from the members' median` }
+  return { name: 'clock', ok: false, text: `${Math.round(size / 1000)} s ${offsetMs > 0 ? 'ahead of' : 'behind'} the members' median; fix NTP on this machine` }
 }
 
 const MODE_TEXT: Readonly<Record<NodeReadings['mode'], string>> = {

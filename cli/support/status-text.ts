@@ -13,11 +13,20 @@ export function formatClusterStatus({ nodes, quorum, leader, finalHeight, protoc
   if (protocol !== undefined) lines.push(`protocol ${protocolText(protocol)}`)
   const outdated = nodes.filter(({ newestProtocol }) => (newestProtocol ?? NEWEST_PROTOCOL) < NEWEST_PROTOCOL)
   if (outdated.length > 0) lines.push(`software without protocol ${NEWEST_PROTOCOL}: ${outdated.map(({ node }) => `node ${node}`).join(', ')}`)
-  if (leader === null) lines.push(bad('no leader: nothing is written until one is elected'))
+  if (leader === null) lines.push(bad(leaderlessSentence(nodes)))
   if (quorum.reachable < quorum.finality && quorum.reachable >= quorum.writes) lines.push(bad(`blocks are committed but do not become final above height ${finalHeight}: that needs ${quorum.finality} nodes`))
   const release = releaseQuorum(quorum.voters)
   if (quorum.reachable < release && quorum.reachable >= quorum.writes) lines.push(bad(`custodians release no keys, so no record can be read: that needs ${release} nodes`))
   return lines.join('\n')
+}
+
+/** The asked node speaks for the whole network only if every node answered it. */
+function leaderlessSentence(nodes: RpcClusterStatus['nodes']): string {
+  const leading = nodes.find(({ role }) => role === 'leader')
+  if (leading !== undefined) return `this node has no leader, although node ${leading.node} reports that it leads: if that lasts, check the link between the two`
+  const silent = nodes.filter(({ reachable }) => !reachable).map(({ node }) => node)
+  if (silent.length === 0) return 'no leader: nothing is written until one is elected'
+  return `this node has no leader and cannot reach node${silent.length === 1 ? '' : 's'} ${silent.join(', ')}: the others may still be writing, so ask one of them with --rpc`
 }
 
 function protocolText(protocol: number): string {

@@ -129,6 +129,7 @@ export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
       mempoolTransactions: mempool.size, mempoolBytes: mempool.bytes,
       storage: { ok: this.#node.parts.ledger.failure() === undefined, freeBytes: this.#node.freeBytes, databaseBytes: this.#node.databaseBytes, ledgerBytes: this.#node.ledgerBytes },
       refusedBy: this.#refusedBy.nodes,
+      clockOffsetMs: -this.#node.parts.clocks.offsetMs,
       held: this.#node.isHeld,
       keysAhead: this.#node.parts.ownKeys.standing === 'ahead',
       removed: this.#node.parts.ownKeys.standing === 'removed',

@@ -7,6 +7,18 @@ export function createCustodyMetrics(register: MetricsRegister) {
       'stele_packs_at_risk',
       'Packs of this institution, or of a departed one without a successor, that cannot spare a holder although a new dealing would help',
     ),
+    total: register.gauge(
+      'stele_packs',
+      'Packs of this institution, or of a departed one without a successor',
+    ),
+    unreadable: register.gauge(
+      'stele_packs_unreadable',
+      'Those of `stele_packs` for which this node reaches fewer share holders than a read needs',
+    ),
+    spareHolders: register.gauge(
+      'stele_packs_spare_holders',
+      'How many more share holders may fail before one of `stele_packs` is unreadable; 0 without packs',
+    ),
     lost: register.gauge('stele_shares_lost', 'Packs whose key shares this node has lost'),
     recoveryOpen: register.gauge(
       'stele_key_recovery_open',

@@ -215,11 +215,16 @@ export class PackMonitor {
     const own = this.#reader.get(nodes, config.node)?.member
     const isPresent = (member: number): boolean =>
       rules.members.voters.some((voter) => voter.member === member)
-    const atRisk = this.survey()
-      .groups.filter(
-        (each) => each.atRisk && (each.custodian === own || !isPresent(each.custodian)),
-      )
-      .reduce((sum, { count }) => sum + count, 0)
+    const groups = this.survey().groups.filter(
+      ({ custodian }) => custodian === own || !isPresent(custodian),
+    )
+    const packsIn = (some: typeof groups): number => some.reduce((sum, { count }) => sum + count, 0)
+    const spareOf = ({ live, threshold }: PackGroup): number => live.length - threshold
+    const atRisk = packsIn(groups.filter((each) => each.atRisk))
+    const spares = new Set(groups.map(spareOf))
+    this.#metrics.total.set(packsIn(groups))
+    this.#metrics.unreadable.set(packsIn(groups.filter((each) => spareOf(each) < 0)))
+    this.#metrics.spareHolders.set(spares.size === 0 ? 0 : Math.min(...spares))
     const recovery = own === undefined ? undefined : this.#reader.get(recoveries, own)
     const isOpen = recovery !== undefined && BigInt(clock.nowMs()) < recovery.until
     this.#metrics.atRisk.set(atRisk)

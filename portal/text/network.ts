@@ -8,7 +8,7 @@ export const text = {
   health: 'Health',
   allUp: (all: number): string => `All ${all} nodes are working.`,
   someUp: (up: number, all: number): string => `${up} of ${all} nodes are working.`,
-  noLeader: 'There is no leader just now, so changes wait until one is elected.',
+  noLeader: 'The node that answers this device has no leader. Changes may have to wait.',
   writing: 'Writing',
   reading: 'Reading',
   spare: (n: number): string =>

@@ -29,7 +29,7 @@ ChartService.prototype.start = function () {
 export async function startServingNodes(
   directory,
   count,
-  { loggerOf = () => silentLogger, ...options } = {},
+  { loggerOf = () => silentLogger, clockOf = () => undefined, ...options } = {},
 ) {
   const ports = await freePorts(3 * count)
   const files = await createNetwork({
@@ -49,16 +49,26 @@ export async function startServingNodes(
       const passphrase = readFileSync(passphraseFile, 'utf8').trim()
       const keys = await readKeys(join(folder, 'node.json'), 'node', passphrase)
       const settings = { config: { ...loadConfig(path), consensus }, genesis: files.genesis, keys }
-      const running = new NodeProcess(settings, loggerOf(folder), (error) =>
+      const fatal = (error) =>
         process.nextTick(() => {
           throw error
-        }),
-      )
-      const { rpc } = await running.start()
+        })
+      const running = new NodeProcess(settings, loggerOf(folder), fatal, undefined, clockOf(i))
+      const { rpc, metrics } = await running.start()
       const { publicKey } = holderKeys(keys.attestation)
       const charts = services.find(({ holder }) => equalBytes(holder.announcement.key, publicKey))
       const { parts } = running.node
-      return { id: i + 1, rpc, folder, passphrase, keys, parts, charts, stop: () => running.stop() }
+      return {
+        id: i + 1,
+        rpc,
+        metrics,
+        folder,
+        passphrase,
+        keys,
+        parts,
+        charts,
+        stop: () => running.stop(),
+      }
     }),
   )
   await until(() => nodes.every(({ parts }) => parts.network.raft.reachable().length >= count - 1))
