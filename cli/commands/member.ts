@@ -28,6 +28,8 @@ import { memberNumber, proposalId } from '../support/references.ts'
 
 interface DeskOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean; readonly governance?: string; readonly governancePassphraseFile?: string }
 interface ChangeOptions extends DeskOptions { readonly card?: string; readonly member?: number; readonly parameters?: string; readonly contract?: string; readonly version?: number; readonly height?: number; readonly days: number }
+/** `signer`: the governance key, if it is open already. */
+interface ProposalOptions extends DeskOptions { readonly days: number; readonly signer?: ReturnType<typeof createSigner> }
 
 const DAY_MS = 86_400_000
 const POLL_MS = 500
@@ -97,6 +99,11 @@ Examples:
 Examples:
   stele member remove --member 3 --config city-hospital/custodian.yaml --governance governance.json`)
     .action(remove)
+  governanceOption(institutionOptions(member.command('move').description('propose new addresses for your own node, which keeps its keys and keeps running').requiredOption('--address <multiaddr...>', 'addresses at which other nodes reach the node from now on')))
+    .addHelpText('after', `
+Examples:
+  stele member move --address /dns4/stele.city-hospital.example/tcp/9000 --config custodian.yaml --governance governance.json`)
+    .action(move)
   registerUpgrade(governanceOption(institutionOptions(member.command('upgrade'))), governanceSigner)
   keyPassphraseOptions(member.command('card'))
     .description('generate new keys for an existing member, and the member.json needed to propose them')
@@ -261,11 +268,21 @@ async function runPreflight({ kind, json, ...options }: ChangeOptions & { readon
   }
 }
 
-async function propose(kind: Kind, options: ChangeOptions): Promise<void> {
+function propose(kind: Kind, options: ChangeOptions): Promise<void> {
+  return proposeAndPrint((desk) => changeOf(kind, desk, options), options)
+}
+
+async function move({ address, ...options }: DeskOptions & { readonly address: readonly string[] }): Promise<void> {
+  const { changeOfMove, mustBeDialable } = await import('../support/move-node.ts')
+  mustBeDialable(address)
+  const signer = await governanceSigner(options)
+  await proposeAndPrint(async ({ client, member }) => changeOfMove(member, address, signer, await client.call('cluster_membership', {})), { ...options, days: 7, signer })
+}
+
+async function proposeAndPrint(make: (desk: Institution) => Promise<MembershipChange>, options: ProposalOptions): Promise<void> {
   const desk = await openDesk(options)
   try {
-    const change = await changeOf(kind, desk, options)
-    const { proposal, state } = await proposeSafely(desk, change, options)
+    const { proposal, state } = await proposeSafely(desk, await make(desk), options)
     if (options.json === true) return printJson({ proposal: toHex(proposal), state })
     print(toHex(proposal))
     say(state === 'open' ? `proposed; the others vote with: stele member vote ${toHex(proposal)} --config FILE --governance FILE` : `the proposal is ${state}`)
@@ -278,11 +295,11 @@ function mustBeSafe({ safe, reasons, down }: Preflight): void {
   if (!safe) throw new SteleError({ code: 'PREFLIGHT_UNSAFE', message: 'the change is not safe now', details: { reasons, down } })
 }
 
-async function proposeSafely(desk: Institution, change: MembershipChange, options: DeskOptions & { readonly days: number }): Promise<{ readonly proposal: Uint8Array; readonly state: string }> {
+async function proposeSafely(desk: Institution, change: MembershipChange, options: ProposalOptions): Promise<{ readonly proposal: Uint8Array; readonly state: string }> {
   const { report, membership } = await check(change, desk)
   mustBeSafe(report)
   // The vote needs its key; better to fail before anything stands on the ledger.
-  const governance = options.governance === undefined ? undefined : await governanceSigner(options)
+  const governance = options.signer ?? (options.governance === undefined ? undefined : await governanceSigner(options))
   if (governance !== undefined) mustBeGovernanceKey(governance.publicKey, desk.member, membership)
   say(`proposing: ${describeChange(change, membership)}`)
   const { id } = await sendAndWait(desk.client, { contract: 'membership', call: 'propose', args: { change, until: BigInt(Date.now() + options.days * DAY_MS - CLOCKS_DIFFER_MS) } })
