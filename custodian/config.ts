@@ -2,6 +2,7 @@ import { dirname, resolve } from 'node:path'
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { Compile } from 'typebox/compile'
+import { adminSchema } from '../host/admin-config.ts'
 import { clientTlsSchema, resolveFiles } from '../host/tls-config.ts'
 import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
 import { configuredCommand } from '../keystore/key-passphrase.ts'
@@ -28,6 +29,7 @@ export const custodianConfigSchema = Type.Object({
   socketAccess: Type.Enum(['owner', 'group'], { default: 'owner', description: 'Who may submit keys: the custodian\'s user, or also its group. For `group`, put `socket` outside `dataDir`, which only the owner can enter.' }),
   waitMs: Type.Integer({ minimum: 100, maximum: 25_000, default: 20_000, description: 'Long-poll timeout for new permits, in ms. A low value polls more often; a high one detects a dead node later.' }),
   retryMs: Type.Integer({ minimum: 50, maximum: 60_000, default: 500, description: 'Delay before retrying a key release when too few members responded, in ms. A low value loads a struggling cluster; a high one delays readers.' }),
+  admin: Type.Optional(adminSchema),
   log: Type.Object({
     level: Type.Enum(['debug', 'info', 'warn', 'error'], { default: 'info', description: 'Lowest level that is logged.' }),
   }, { additionalProperties: false, default: {} }),

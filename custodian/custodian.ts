@@ -1,9 +1,12 @@
 import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { toHex } from '../primitives/bytes.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
-import type { Logger } from '../primitives/ports.ts'
+import { noMetrics } from '../primitives/ports.ts'
+import type { Logger, MetricsRegister } from '../primitives/ports.ts'
 import { chainFromGenesis } from '../client/chain.ts'
 import { createClient } from '../client/create-client.ts'
 import type { Client } from '../client/create-client.ts'
@@ -19,6 +22,10 @@ import { Backups } from './backups.ts'
 import type { CustodianConfig } from './config.ts'
 import { CustodianCursor } from './cursor.ts'
 import { ErasureFollower } from './erasure-follower.ts'
+import { checkNode, PROBE_MS } from './health/checks.ts'
+import type { HealthCheck } from './health/checks.ts'
+import { KeyCheck } from './health/key-check.ts'
+import { createCustodianMetrics } from './health/metrics.ts'
 import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
 import { nodeTransports } from './node-transports.ts'
@@ -61,9 +68,12 @@ export class Custodian {
   readonly #door: CustodianDoor
   readonly #follower: CustodianFollower
   readonly #transport: Transport
+  readonly #client: Client
+  readonly #keyCheck: KeyCheck
+  readonly #show: ReturnType<typeof createCustodianMetrics>
   #unlock: (() => Promise<void>) | undefined
 
-  constructor(settings: CustodianSettings, { logger, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly transport?: Transport }) {
+  constructor(settings: CustodianSettings, { logger, metrics = noMetrics, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly metrics?: MetricsRegister; readonly transport?: Transport }) {
     const { config, genesis, operator, masterKey } = settings
     const chain = chainFromGenesis(genesis)
     const account = institutionAccount(chain.id, config.member, operator.sign)
@@ -72,6 +82,9 @@ export class Custodian {
     this.#logger = logger
     this.#transport = transport
     this.#keys = new CustodianKeys({ directory: config.dataDir }, masterKey)
+    this.#client = client
+    this.#keyCheck = new KeyCheck({ client, packs: this.#keys.packs, logger })
+    this.#show = createCustodianMetrics(metrics)
     const backups = this.#backups = new Backups({ member: config.member }, { client, keys: this.#keys, logger })
     this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => backups.changed(subject) })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
@@ -110,11 +123,28 @@ export class Custodian {
       await this.stop() // An open door would keep the process alive, which then looks sound and releases nothing.
       throw error
     }
-    this.#logger.info({ rpc: config.rpc, socket: config.socket }, 'custodian ready')
+    this.#logger.info({ rpc: config.rpc, socket: config.socket }, 'custodian started')
     return { socket: config.socket }
   }
 
+  /** The checks of /readyz; it also updates the metrics. The first call starts the comparison of the keys with the ledger. */
+  async health(): Promise<HealthCheck[]> {
+    const compared = this.#keyCheck.start()
+    const node = await checkNode(this.#client)
+    // Just after a start, both are about to complete.
+    const waitMs = node.ok ? PROBE_MS : 0
+    const [isApplied] = await Promise.all([this.#erasures.applied(waitMs).then(() => true, () => false), Promise.race([compared, sleep(waitMs, undefined, { ref: false })])])
+    const hasFolder = existsSync(join(this.#settings.config.dataDir, 'keys', 'check'))
+    this.#show({ counts: this.#follower.counts, keysMissing: !hasFolder || this.#keyCheck.isMissing === true })
+    return [
+      node,
+      { name: 'erasures', ok: isApplied, text: isApplied ? 'applied' : 'not applied yet; no key is released until they are' },
+      hasFolder ? this.#keyCheck.result : { name: 'keys', ok: false, text: 'CUSTODIAN_KEYS_GONE: `dataDir` has lost its key store; mount its volume and restart, or run stele custody recover' },
+    ]
+  }
+
   async stop(): Promise<void> {
+    await this.#keyCheck.stop()
     await this.#erasures.stop()
     await Promise.all([this.#backups.stop(), this.#repair.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
     await this.#door.stop()

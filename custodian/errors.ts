@@ -5,6 +5,7 @@ export const CUSTODIAN_ERRORS = {
   CUSTODIAN_UNREACHABLE: 'Nothing responds on the custodian\'s socket. Start `stele custodian` with the same configuration file.',
   CUSTODIAN_REFUSED: 'The custodian did not store the keys. The details give its error code; see its log for more.',
   CUSTODIAN_KEYS_GONE: 'The master key file exists, but `dataDir` has no key store. Mount its volume and start again. If the folder is permanently lost, run `stele custody recover` with the governance key (docs/key-shares.md). Before the upgrade to charts nothing can be recovered: move the key file away, and the custodian starts empty.',
+  CUSTODIAN_KEYS_MISSING: 'The ledger lists packs of this institution whose keys are not in `dataDir`: the folder is new or an old copy, or the institution succeeds a departed member. The custodian runs but is not ready. Mount the right volume and restart it, or run `stele custody recover` with the governance key (docs/key-shares.md).',
   CUSTODIAN_KEYS_UNREADABLE: 'The command decrypts records, so it needs the custodian\'s master key file, its passphrase and `dataDir`; the socket gives no key out. Run it on the custodian\'s machine, as the user that runs the custodian.',
   CUSTODIAN_NOT_A_PERMIT: 'The node sent something that is not a valid permit. Do not trust that node.',
   CUSTODIAN_HEADS_INVALID: 'The node reports that the permit is still valid, but the signed chain heads it sent do not prove that. Do not trust that node.',

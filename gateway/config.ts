@@ -2,6 +2,7 @@
 import { dirname, resolve } from 'node:path'
 import { Type, type Static } from 'typebox'
 import { Compile } from 'typebox/compile'
+import { adminSchema } from '../host/admin-config.ts'
 import { serverTlsSchema, trustedProxiesSchema } from '../host/tls-config.ts'
 import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
 import { SteleError } from '../primitives/error.ts'
@@ -58,6 +59,7 @@ export const gatewayConfigSchema = Type.Object(
     ),
     fhir: Type.Optional(Type.Object({ ...listener('the FHIR API') }, CLOSED)),
     mllp: Type.Optional(mllpSchema),
+    admin: Type.Optional(adminSchema),
     clients: clientsSchema,
     openId: Type.Optional(openIdSchema),
     labelLists: Type.Array(Type.String({ minLength: 1 }), {

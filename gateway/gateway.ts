@@ -3,21 +3,31 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FastifyInstance } from 'fastify'
 import { loadCustodianConfig } from '../custodian/config.ts'
+import type { HealthCheck } from '../custodian/health/checks.ts'
 import { openMasterKey } from '../custodian/master-key.ts'
 import { takeLock } from '../host/lock.ts'
 import { openInstitution } from '../institution/institution.ts'
 import type { KdfParameters } from '../keystore/format.ts'
-import type { Logger } from '../primitives/ports.ts'
+import { noMetrics, type Logger, type MetricsRegister } from '../primitives/ports.ts'
 import type { GatewayConfig } from './config.ts'
 import { GatewayContext } from './context.ts'
 import { serveFhir } from './fhir/routes.ts'
+import { gatewayHealth } from './health.ts'
 import { createListener, listen } from './listener.ts'
+import { createGatewayMetrics } from './metrics.ts'
 import { serveMllp } from './mllp/listener.ts'
 import { servePortal } from './portal/routes.ts'
 
 export interface Gateway {
   readonly context: GatewayContext
+  health(): Promise<HealthCheck[]>
   stop(): Promise<void>
+}
+
+export interface GatewayParts {
+  readonly passphrase: string
+  readonly logger: Logger
+  readonly metrics?: MetricsRegister
 }
 
 /** Creates the key file on the first start. */
@@ -34,7 +44,7 @@ export function gatewayKeyOf(
 /** Resolves once it listens. The node and the custodian need not be running yet. */
 export async function startGateway(
   config: GatewayConfig,
-  { passphrase, logger }: { readonly passphrase: string; readonly logger: Logger },
+  { passphrase, logger, metrics = noMetrics }: GatewayParts,
 ): Promise<Gateway> {
   const undo: (() => Promise<unknown>)[] = []
   const stop = async (): Promise<void> => {
@@ -55,18 +65,20 @@ export async function startGateway(
     if (config.labelLists.length > 0) (await import('./labeller.ts')).labellerOf(context)
 
     const services = [
-      [config.portal, servePortal],
-      [config.fhir, serveFhir],
+      ['portal', config.portal, servePortal],
+      ['fhir', config.fhir, serveFhir],
     ] as const
-    for (const [listener, serve] of services) {
+    const measure = createGatewayMetrics(metrics)
+    for (const [name, listener, serve] of services) {
       if (listener === undefined) continue
       const app: FastifyInstance = createListener(config, listener)
       undo.push(() => app.close())
+      measure(app, name)
       await serve(app, context)
       await listen(app, listener)
     }
     if (config.mllp !== undefined) undo.push(await serveMllp(context, config.mllp))
-    return { context, stop }
+    return { context, health: () => gatewayHealth(institution), stop }
   } catch (error) {
     await stop()
     throw error

@@ -57,6 +57,8 @@ export interface MemberConfigPlan {
   readonly listen: readonly string[]
   readonly rpc: { readonly host: string; readonly port: number }
   readonly admin: { readonly host: string; readonly port: number }
+  /** The custodian's health and metrics port, on loopback. */
+  readonly custodianPort?: number | undefined
   /** Serves the methods of the JSON-RPC specification's examples: development networks only. */
   readonly specificationExamples?: boolean
   /** For a node that joins a running chain: where its file of peers is. */
@@ -72,7 +74,7 @@ export function listenAddresses(addresses: readonly string[]): string[] {
 }
 
 /** Writes `config.yaml` and `custodian.yaml`; returns their paths. Never overwrites: `EEXIST`. */
-export function writeMemberConfigs({ folder, member, node, genesis, passphraseFile, passphraseFiles, listen, rpc, admin, specificationExamples, peers }: MemberConfigPlan): { readonly config: string; readonly custodian: string } {
+export function writeMemberConfigs({ folder, member, node, genesis, passphraseFile, passphraseFiles, listen, rpc, admin, custodianPort, specificationExamples, peers }: MemberConfigPlan): { readonly config: string; readonly custodian: string } {
   const passphrase = (file = passphraseFile): object => (file === undefined ? {} : { passphraseFile: file })
   const config = join(folder, 'config.yaml')
   const custodian = join(folder, 'custodian.yaml')
@@ -80,7 +82,7 @@ export function writeMemberConfigs({ folder, member, node, genesis, passphraseFi
     version: 1, node, genesis, dataDir: 'data', keystore: 'node.json', ...passphrase(passphraseFiles?.node),
     p2p: { listen: [...listen], ...(peers === undefined ? {} : { peers }) }, rpc: { ...rpc, ...(specificationExamples === true && { specificationExamples }) }, admin,
   }), { flag: 'wx' })
-  writeFileSync(custodian, stringify({ version: 1, member, genesis, rpc: `http://${rpc.host}:${rpc.port}`, operator: 'operator.json', ...passphrase(passphraseFiles?.operator), dataDir: 'custodian' }), { flag: 'wx' })
+  writeFileSync(custodian, stringify({ version: 1, member, genesis, rpc: `http://${rpc.host}:${rpc.port}`, operator: 'operator.json', ...passphrase(passphraseFiles?.operator), dataDir: 'custodian', ...(custodianPort !== undefined && { admin: { port: custodianPort } }) }), { flag: 'wx' })
   return { config, custodian }
 }
 

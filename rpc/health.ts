@@ -13,19 +13,26 @@ import { readinessChecks } from './readiness.ts'
 import type { Check } from './readiness.ts'
 import { rpcError } from './refuse.ts'
 
+/** What a process shows of itself. `refresh` sets its gauges before a scrape. */
+export interface Probe {
+  checks(): readonly Check[] | Promise<readonly Check[]>
+  refresh(): void | Promise<void>
+}
+
+/** A node gives its readings; the custodian and the gateway bring their own probe. */
+export type HealthSubject = { readonly readings: ReadingsPort; readonly build: { readonly version: string; readonly node: string } } | { readonly probe: Probe }
+
 export interface HealthCollaborators {
-  readonly readings: ReadingsPort
   readonly register: PrometheusRegister
   readonly logger: Logger
   readonly https?: TlsOptions | undefined
   /** Whether an `Authorization` header holds the token for `/metrics`. Without it, none is needed. */
   readonly hasToken?: (authorization: string | undefined) => boolean
-  readonly build: { readonly version: string; readonly node: string }
 }
 
 /**
  * The second listener: `/livez` (the process answers), `/readyz` (it should get traffic; 503 with reasons otherwise; `?verbose` lists all
- * checks), `/healthz` (as readyz), `/metrics`. Probes look at readings in memory and never wait for the disk or for others.
+ * checks), `/healthz` (as readyz), `/metrics`. A node's probes look at readings in memory and never wait for the disk or for others.
  */
 export class HealthServer {
   readonly #options: HealthOptions
@@ -35,21 +42,21 @@ export class HealthServer {
   #stopped: Promise<void> | undefined
 
   /** Throws `RPC_BIND_REFUSED` for a host that is not loopback without `allowInsecure`. */
-  constructor(options: Partial<HealthOptions>, { readings, register, logger, build, https, hasToken }: HealthCollaborators) {
+  constructor(options: Partial<HealthOptions>, { register, logger, https, hasToken, ...subject }: HealthCollaborators & HealthSubject) {
     this.#options = { ...DEFAULT_HEALTH_OPTIONS, ...options }
     this.#logger = logger
     if (!isLoopback(this.#options.host) && !this.#options.allowInsecure && https === undefined) throw rpcError('RPC_BIND_REFUSED', 'the host of the health listener is not loopback', { details: { host: this.#options.host } })
-    const show = createLedgerMetrics(register, build)
+    const probe = probeOf(subject, register, this.#options)
     const settings = { logger: false, schemaController: NO_SCHEMAS, forceCloseConnections: true, requestTimeout: 10_000, bodyLimit: 1024 }
     const http = { connectionsCheckingInterval: 1_000, headersTimeout: 10_000 }
     this.#app = https === undefined ? Fastify({ ...settings, http }) : Fastify({ ...settings, https: { ...http, ...https, handshakeTimeout: 10_000 } }) as unknown as FastifyInstance
     this.#app.get('/livez', (_request, reply) => reply.type('text/plain; charset=utf-8').send('ok\n'))
-    const ready = (request: { readonly query: unknown }, reply: FastifyReply): FastifyReply => answer(reply, readinessChecks(readings.read(), this.#options), request.query)
+    const ready = async (request: { readonly query: unknown }, reply: FastifyReply): Promise<FastifyReply> => answer(reply, await probe.checks(), request.query)
     this.#app.get('/readyz', ready)
     this.#app.get('/healthz', ready)
     this.#app.get('/metrics', async (request, reply) => {
       if (hasToken?.(request.headers.authorization) === false) return reply.code(401).header('www-authenticate', 'Bearer').send('the status token is required\n')
-      show(readings.read())
+      await probe.refresh()
       return reply.header('content-type', register.contentType).send(await register.text())
     })
   }
@@ -82,6 +89,13 @@ export class HealthServer {
       throw rpcError('RPC_LISTEN_FAILED', 'the health listener could not open its port', { details: { host, port, reason: errorCode(cause) ?? 'unknown' }, cause })
     }
   }
+}
+
+function probeOf(subject: HealthSubject, register: PrometheusRegister, options: HealthOptions): Probe {
+  if ('probe' in subject) return subject.probe
+  const { readings, build } = subject
+  const show = createLedgerMetrics(register, build)
+  return { checks: () => readinessChecks(readings.read(), options), refresh: () => show(readings.read()) }
 }
 
 function answer(reply: FastifyReply, checks: readonly Check[], query: unknown): FastifyReply {

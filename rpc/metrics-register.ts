@@ -4,6 +4,21 @@ import type { Counter as CounterPort, Gauge as GaugePort, Histogram as Histogram
 /** Defaults of prom-client that Prometheus' own linter refuses: gauges named like counters. */
 const MISNAMED_DEFAULTS = ['nodejs_active_handles_total', 'nodejs_active_requests_total', 'nodejs_active_resources_total']
 
+/** Start time, memory and CPU, read at each scrape. */
+function collectBasicMetrics(registry: Registry): void {
+  const registers = [registry]
+  new Gauge({ name: 'process_start_time_seconds', help: 'Start time of the process since unix epoch in seconds.', registers }).set(Math.round(performance.timeOrigin / 1000))
+  registry.registerMetric(new Gauge({ name: 'process_resident_memory_bytes', help: 'Resident memory size in bytes.', registers: [], collect() { this.set(process.memoryUsage.rss()) } }))
+  registry.registerMetric(new Counter({
+    name: 'process_cpu_seconds_total', help: 'Total user and system CPU time spent in seconds.', registers: [],
+    collect() {
+      const { user, system } = process.cpuUsage()
+      this.reset()
+      this.inc((user + system) / 1e6)
+    },
+  }))
+}
+
 /** What one series of a counter has gained since metrics were read. */
 interface Sum { readonly metric: Counter; readonly values: Record<string, string>; untold: number }
 
@@ -15,8 +30,12 @@ export class PrometheusRegister implements MetricsRegister {
   readonly #registry = new Registry()
   readonly #sums: Sum[] = []
 
-  /** `processMetrics`: memory, CPU, event loop delay and garbage collection of the process. */
-  constructor(options: { readonly processMetrics: boolean }) {
+  /** `processMetrics`: memory, CPU, event loop delay and garbage collection of the process. `basic` has only those that need no timer. */
+  constructor(options: { readonly processMetrics: boolean | 'basic' }) {
+    if (options.processMetrics === 'basic') {
+      collectBasicMetrics(this.#registry)
+      return
+    }
     if (!options.processMetrics) return
     collectDefaultMetrics({ register: this.#registry })
     for (const name of MISNAMED_DEFAULTS) this.#registry.removeSingleMetric(name)

@@ -5,7 +5,7 @@ export function register(program: Command): void {
   program.command('custodian')
     .description('run the service that stores the institution\'s record keys and releases them to permitted readers')
     .requiredOption('--config <file>', 'custodian configuration file (custodian.yaml)')
-    .option('--json', 'print one line of JSON when the custodian is ready')
+    .option('--json', 'print one line of JSON when the custodian has started')
     .addHelpText('after', `
 Examples:
   stele custodian --config hospital-a/custodian.yaml
@@ -30,10 +30,18 @@ optionally passphraseFile. In production, give the master key its own passphrase
       const fatal = createFatal(logger)
       process.on('unhandledRejection', fatal)
       process.on('uncaughtException', fatal)
-      const custodian = new Custodian({ config, genesis, operator, masterKey }, { logger })
-      const { socket } = await custodian.start()
-      stopOnSignal(custodian, logger)
-      if (json === true) printJson({ member: config.member, socket, rpc: config.rpc, pid: process.pid })
-      else print(`custodian of member ${config.member} is ready: node ${config.rpc}, socket ${socket}`)
+      const { startMonitored } = await import('../support/admin-listener.ts')
+      const { member, rpc, socket, admin, statusTokenFile } = config
+      const running = await startMonitored({ name: 'custodian', admin, path, statusTokenFile, logger }, async (metrics) => {
+        const custodian = new Custodian({ config, genesis, operator, masterKey }, { logger, metrics })
+        await custodian.start()
+        return custodian
+      })
+      stopOnSignal(running, logger)
+      const { metrics } = running
+      const problems = (await running.service.health()).flatMap(({ ok, name, text }) => (ok ? [] : `${name}: ${text}`))
+      const ready = problems.length === 0
+      if (json === true) printJson({ member, socket, rpc, metrics, ready, problems, pid: process.pid })
+      else print([`custodian of member ${member} ${ready ? 'is ready' : 'runs, but is not ready'}: node ${rpc}, socket ${socket}${metrics === undefined ? '' : `, health ${metrics}`}`, ...problems].join('\n  '))
     })
 }

@@ -7,7 +7,7 @@ export function register(program: Command): void {
     .command('gateway')
     .description("serve the institution's portal and its FHIR API")
     .requiredOption('--config <file>', 'gateway configuration file (gateway.yaml)')
-    .option('--json', 'print one line of JSON when the gateway is ready')
+    .option('--json', 'print one line of JSON when the gateway listens')
     .addHelpText(
       'after',
       `
@@ -38,8 +38,16 @@ async function run({ config: path, json }: { config: string; json?: boolean }): 
   const passphrase = await keyPassphrase('operator', custodian)
   const fatal = life.createFatal(logger)
   process.on('unhandledRejection', fatal).on('uncaughtException', fatal)
-  life.stopOnSignal(await startGateway(config, { passphrase, logger }), logger)
+  const { startMonitored } = await import('../support/admin-listener.ts')
+  const { statusTokenFile } = custodian
+  const running = await startMonitored(
+    { name: 'gateway', admin: config.admin, path, statusTokenFile, logger },
+    (metrics) => startGateway(config, { passphrase, logger, metrics }),
+  )
+  life.stopOnSignal(running, logger)
+  const { metrics } = running
   const [portal, fhir] = [config.portal?.url, config.fhir && `${config.fhir.url}/fhir`]
-  if (json === true) return printJson({ member, portal, fhir, pid: process.pid })
-  print(`gateway of member ${member} is ready: ${[portal, fhir].filter(Boolean).join(', ')}`)
+  if (json === true) return printJson({ member, portal, fhir, metrics, pid: process.pid })
+  const urls = [portal, fhir, metrics && `health ${metrics}`].filter(Boolean)
+  print(`gateway of member ${member} serves ${urls.join(', ')}`)
 }

@@ -80,7 +80,7 @@ async function trial({ network, out, host, portBase, json }: Options, members: n
   const [{ createNetwork }, { MEMBER_NAMES }] = await Promise.all([import('../devnet/create-network.ts'), import('../devnet/dev-network.ts')])
   const made = await createNetwork({
     network, kind: 'development', directory: resolve(out), timeMs: Date.now(), ...(policy && { policy }),
-    members: Array.from({ length: members }, (_, i) => ({ name: MEMBER_NAMES[i] ?? `member-${i + 1}`, node: { host, rpc: portBase + 10 * i, admin: portBase + 10 * i + 1, p2p: portBase + 10 * i + 2 } })),
+    members: Array.from({ length: members }, (_, i) => ({ name: MEMBER_NAMES[i] ?? `member-${i + 1}`, custodianPort: portBase + 10 * i + 5, node: { host, rpc: portBase + 10 * i, admin: portBase + 10 * i + 1, p2p: portBase + 10 * i + 2 } })),
   })
   if (json === true) return printJson({ genesis: made.genesisPath, chain: toHex(made.chain), network, members: made.members.map(({ member, name: own, config, custodian }) => ({ member, name: own, config, custodian })) })
   print(table([['NODE', 'NAME', 'RPC', 'CONFIG'], ...made.members.map(({ member, name: own, config, node }) => [String(member), own, `http://${node.host}:${node.rpc}`, config])]))

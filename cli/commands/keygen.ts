@@ -33,7 +33,7 @@ export function register(program: Command): void {
     .requiredOption('--out <dir>', 'folder for the keys and configuration; created if it does not exist')
     .option('--address <multiaddr>', 'address at which other nodes reach this node, repeatable', (value: string, before: readonly string[]) => [...before, value], [])
     .option('--node <id>', 'node id, which must never be reused (default: the member number)', whole)
-    .option('--rpc-port <n>', 'RPC port to configure; health checks use the next port', whole, 8545)
+    .option('--rpc-port <n>', 'RPC port to configure; health checks use the next port, and the custodian\'s the port 105 higher', whole, 8545)
     .option('--join', 'join a running network; the node finds its peers in peers.json, from `stele member peers`')
     .option('--passphrase-file <file>', 'file containing the passphrase that encrypts the keys (default: STELE_PASSPHRASE, or a prompt)')
     .option('--json', 'print one line of JSON')
@@ -67,7 +67,7 @@ async function run({ member: memberName, number, node = number, out, address: ad
     folder, member: number, node, genesis: 'genesis.json', ...(passphraseFile === undefined ? {} : { passphraseFile: resolve(passphraseFile) }),
     passphraseFiles: { node: files.nodePassphraseFile && resolve(files.nodePassphraseFile), operator: files.operatorPassphraseFile && resolve(files.operatorPassphraseFile) },
     listen: listenAddresses(addresses),
-    rpc: { host: '127.0.0.1', port: rpcPort }, admin: { host: '127.0.0.1', port: rpcPort + 1 }, ...(joins === true && { peers: 'peers.json' }),
+    rpc: { host: '127.0.0.1', port: rpcPort }, admin: { host: '127.0.0.1', port: rpcPort + 1 }, custodianPort: rpcPort + 105, ...(joins === true && { peers: 'peers.json' }),
   })
   const { nodes: [made], ...keys } = member
   const card = cardHash({ ...keys, node: made! })

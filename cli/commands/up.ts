@@ -15,7 +15,7 @@ export function register(program: Command): void {
     )
     .option(
       '--port-base <n>',
-      'first port of a new network; each institution uses five, and the next starts 10 higher (default: free ports)',
+      'first port of a new network; each institution uses seven, and the next starts 10 higher (default: free ports)',
       integer(1024, 65_000),
     )
     .option(

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { loadCustodianConfig } from '../../custodian/config.ts'
 import { loadGatewayConfig } from '../../gateway/config.ts'
 import { gatewayKeyOf } from '../../gateway/gateway.ts'
 import { writeDurably } from '../../host/durable-file.ts'
@@ -21,18 +22,25 @@ export interface DevGateway {
 }
 
 const pathIn = (folder: string): string => join(folder, 'gateway.yaml')
+const custodianIn = (folder: string): string => join(folder, 'custodian.yaml')
+/** After the node's three ports: portal, FHIR, the custodian's health and the gateway's. */
+const OFFSETS = [3, 4, 5, 6]
 
 /**
- * Writes each member's `gateway.yaml`, unless it exists, and lets the portals call the nodes. Run it
- * before the nodes start. `folders` are in the order of the members.
+ * Writes each member's `gateway.yaml`, unless it exists, gives its custodian a fixed health port,
+ * and lets the portals call the nodes. Run it before the nodes start. `folders` are in the order of
+ * the members.
  */
 export async function configureGateways(
   folders: readonly string[],
   portBase: number | undefined,
 ): Promise<void> {
   if (folders.every((folder) => existsSync(pathIn(folder)))) {
-    for (const { portal, fhir } of folders.map((folder) => loadGatewayConfig(pathIn(folder))))
-      for (const each of [portal, fhir]) if (each) await mustBeFree(each.port)
+    for (const folder of folders) {
+      const { portal, fhir, admin } = loadGatewayConfig(pathIn(folder))
+      const custodian = loadCustodianConfig(custodianIn(folder)).admin
+      for (const each of [portal, fhir, admin, custodian]) if (each) await mustBeFree(each.port)
+    }
     return
   }
   const nodes = folders.map((folder) => loadConfig(join(folder, 'config.yaml')))
@@ -41,16 +49,17 @@ export async function configureGateways(
     admin.port,
     ...p2p.listen.map((address) => Number(address.split('/').at(-1))),
   ])
+  const count = OFFSETS.length * folders.length
   const ports =
     portBase === undefined
-      ? (await freePorts(2 * folders.length + taken.length)).filter((port) => !taken.includes(port))
-      : folders.flatMap((_, i) => [portBase + 10 * i + 3, portBase + 10 * i + 4])
-  for (const port of ports.slice(0, 2 * folders.length)) await mustBeFree(port)
+      ? (await freePorts(count + taken.length)).filter((port) => !taken.includes(port))
+      : folders.flatMap((_, i) => OFFSETS.map((offset) => portBase + 10 * i + offset))
+  for (const port of ports.slice(0, count)) await mustBeFree(port)
   // Passkeys need a host name, not an address.
   const institutions = nodes.map(({ rpc }, i) => ({
     member: i + 1,
     node: `http://127.0.0.1:${rpc.port}`,
-    portal: `http://localhost:${ports[2 * i]}`,
+    portal: `http://localhost:${ports[OFFSETS.length * i]}`,
   }))
   const origins = institutions.map(({ portal }) => portal)
   for (const folder of folders) {
@@ -58,7 +67,8 @@ export async function configureGateways(
     await writeDurably(join(folder, 'gateway-token'), `${randomBytes(24).toString('base64url')}\n`)
   }
   for (const [i, folder] of folders.entries()) {
-    const [portal, fhir] = [ports[2 * i], ports[2 * i + 1]]
+    const [portal, fhir, custodian, admin] = ports.slice(OFFSETS.length * i)
+    await setYamlValue(custodianIn(folder), ['admin'], { port: custodian })
     const client = { id: 'development', name: 'Development system', scopes: 'system/*.cruds' }
     await setYamlValue(pathIn(folder), [], {
       version: 1,
@@ -66,6 +76,7 @@ export async function configureGateways(
       institutions,
       portal: { port: portal, url: origins[i], samples: '../people' },
       fhir: { port: fhir, url: `http://127.0.0.1:${fhir}` },
+      admin: { port: admin },
       clients: [
         {
           ...client,

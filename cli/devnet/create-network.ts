@@ -10,7 +10,7 @@ import { createMemberKeys, writeMemberConfigs } from '../../keystore/member-keys
 
 /** Where one node of a new network listens. */
 export interface NodePlan { readonly p2p: number; readonly rpc: number; readonly admin: number; readonly host: string }
-export interface MemberPlan { readonly name: string; readonly node: NodePlan }
+export interface MemberPlan { readonly name: string; readonly node: NodePlan; readonly custodianPort?: number }
 
 export interface NetworkPlan {
   readonly network: string
@@ -44,7 +44,7 @@ export async function createNetwork(plan: NetworkPlan): Promise<NetworkFiles> {
   return { genesis, chain: chainIdOf(genesis), genesisPath, members: made.map(({ files }) => files) }
 }
 
-async function createMember(plan: NetworkPlan, { name, node }: MemberPlan, member: number, genesisPath: string): Promise<{ entry: GenesisMember; files: MemberFiles }> {
+async function createMember(plan: NetworkPlan, { name, node, custodianPort }: MemberPlan, member: number, genesisPath: string): Promise<{ entry: GenesisMember; files: MemberFiles }> {
   const folder = join(plan.directory, name)
   mkdirSync(folder, { mode: 0o700 })
   const passphrase = randomBytes(24).toString('base64url')
@@ -54,7 +54,7 @@ async function createMember(plan: NetworkPlan, { name, node }: MemberPlan, membe
   const address = `/ip4/${host}/tcp/${p2p}`
   const entry = await createMemberKeys({ folder, member, node: member, name, addresses: [address], passphrase, ...(plan.cost === undefined ? {} : { cost: plan.cost }) })
   const { config, custodian } = writeMemberConfigs({
-    folder, member, node: member, genesis: relative(folder, genesisPath), passphraseFile: 'passphrase', listen: [address], rpc: { host, port: rpc }, admin: { host, port: admin },
+    folder, member, node: member, genesis: relative(folder, genesisPath), passphraseFile: 'passphrase', listen: [address], rpc: { host, port: rpc }, admin: { host, port: admin }, custodianPort,
     specificationExamples: plan.kind === 'development',
   })
   return { entry, files: { member, name, folder, config, custodian, passphraseFile, node } }

@@ -22,7 +22,7 @@ export interface DevOptions {
   readonly nodes: number
   /** Folder of the network; an existing network there is started again. */
   readonly directory: string
-  /** Node i takes this + 10 i for RPC, + 1 for health, + 2 for peers; undefined takes free ports. */
+  /** Node i takes this + 10 i for RPC, + 1 for health, + 2 for peers, and + 5 for its custodian's health; undefined takes free ports. */
   readonly portBase?: number
   /** Chain parameters of a new network that differ from the defaults. */
   readonly parameters?: Partial<ChainParameters>
@@ -72,7 +72,7 @@ async function createDevNetwork(count: number, directory: string, portBase: numb
   rmSync(making, { recursive: true, force: true })
   await createNetwork({
     network: 'development', kind: 'development', directory: making, timeMs: Date.now(), cost: KEYSTORE_TEST_COST, parameters,
-    members: Array.from({ length: count }, (_, i) => ({ name: nameOf(names, i), node: { host: '127.0.0.1', rpc: ports[3 * i]!, admin: ports[3 * i + 1]!, p2p: ports[3 * i + 2]! } })),
+    members: Array.from({ length: count }, (_, i) => ({ name: nameOf(names, i), custodianPort: portBase === undefined ? 0 : portBase + 10 * i + 5, node: { host: '127.0.0.1', rpc: ports[3 * i]!, admin: ports[3 * i + 1]!, p2p: ports[3 * i + 2]! } })),
   })
   moveInto(directory)
 }

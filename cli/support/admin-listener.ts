@@ -1,0 +1,80 @@
+/** The health and metrics listener of the custodian and the gateway. */
+import { resolve } from 'node:path'
+import { resolveFiles } from '../../host/tls-config.ts'
+import type { AdminConfig } from '../../host/admin-config.ts'
+import { ServerTls } from '../../host/tls.ts'
+import { tokenCheck } from '../../host/token.ts'
+import { STELE_VERSION } from '../../host/version.ts'
+import { noMetrics, type Logger, type MetricsRegister } from '../../primitives/ports.ts'
+import type { Check } from '../../rpc/readiness.ts'
+import { createServiceMetrics } from '../../rpc/service-metrics.ts'
+import type { Running } from './lifecycle.ts'
+
+export interface Service extends Running {
+  health(): Promise<readonly Check[]>
+}
+
+export interface AdminSettings {
+  readonly name: 'custodian' | 'gateway'
+  /** Without it nothing listens. */
+  readonly admin: AdminConfig | undefined
+  /** The configuration file, to which the paths in `admin` are relative. */
+  readonly path: string
+  readonly statusTokenFile: string | undefined
+  readonly logger: Logger
+}
+
+/**
+ * Opens the listener, then starts the service, so that a taken port leaves nothing running. Checks
+ * run only when a probe asks, and probes that overlap share one run.
+ */
+export async function startMonitored<S extends Service>(
+  { name, admin, path, statusTokenFile, logger }: AdminSettings,
+  start: (metrics: MetricsRegister) => Promise<S>,
+): Promise<{ readonly service: S; readonly metrics?: string } & Running> {
+  if (admin === undefined) {
+    const alone = await start(noMetrics)
+    return { service: alone, stop: () => alone.stop() }
+  }
+  const [{ HealthServer }, { PrometheusRegister }] = await Promise.all([
+    import('../../rpc/health.ts'),
+    import('../../rpc/metrics-register.ts'),
+  ])
+  const register = new PrometheusRegister({ processMetrics: 'basic' })
+  const show = createServiceMetrics(register)
+  let service: S | undefined
+  let running: Promise<readonly Check[]> | undefined
+  let phase: string | undefined = 'starting'
+  const checks = async (): Promise<readonly Check[]> => {
+    const mode = { name: 'mode', ok: phase === undefined, text: phase ?? 'normal' }
+    if (service === undefined || !mode.ok) return [mode]
+    running ??= service.health().finally(() => (running = undefined))
+    return [mode, ...(await running)]
+  }
+  const file = (relative: string): string => resolve(path, '..', relative)
+  const tls = admin.tls && new ServerTls('admin', resolveFiles(admin.tls, file))
+  const { host, port, allowInsecure } = admin
+  const server = new HealthServer(
+    { host, port, allowInsecure },
+    {
+      probe: { checks, refresh: async () => show(name, STELE_VERSION, await checks()) },
+      register,
+      logger,
+      https: tls?.options,
+      hasToken: tokenCheck(statusTokenFile),
+    },
+  )
+  tls?.attach(server.app.server)
+  const metrics = await server.start()
+  const started = await start(register).catch(async (error: unknown) => {
+    await server.stop()
+    throw error
+  })
+  ;[service, phase] = [started, undefined]
+  const stop = async (): Promise<void> => {
+    phase = 'shutting down'
+    await started.stop()
+    await server.stop()
+  }
+  return { service: started, metrics, stop }
+}

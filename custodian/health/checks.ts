@@ -1,0 +1,33 @@
+/** Readiness checks that the custodian and the gateway share. */
+import type { Client } from '../../client/create-client.ts'
+import { errorCode } from '../../primitives/error.ts'
+
+/** `text` never holds personal data: probes need no token. */
+export interface HealthCheck {
+  readonly name: string
+  readonly ok: boolean
+  readonly text: string
+}
+
+/** A probe waits this long for another process, in ms. */
+export const PROBE_MS = 3_000
+
+const PROBLEMS: Readonly<Record<string, string>> = {
+  CLIENT_UNREACHABLE: 'no node responds; start it, or correct `rpc`',
+  CLIENT_TIMED_OUT: 'the node did not confirm a read in time; see its /readyz',
+  NO_LEADER: 'the node has no leader; see its /readyz',
+  RPC_UNAUTHENTICATED: 'the node refuses the signature; check both clocks, and the operator key',
+}
+
+/** One signed, linearizable read tests the link, the leader, the clocks and the operator key. */
+export async function checkNode(client: Client): Promise<HealthCheck> {
+  try {
+    const once = { timeoutMs: PROBE_MS, retries: 0 }
+    await client.callSigned('chart_erasures', { consistency: 'linearizable' }, once)
+    return { name: 'node', ok: true, text: 'confirms signed reads' }
+  } catch (error) {
+    const code = errorCode(error) ?? 'unknown'
+    if (code === 'RPC_METHOD_UNKNOWN') return { name: 'node', ok: true, text: 'runs release 0.1.0' }
+    return { name: 'node', ok: false, text: `${code}: ${PROBLEMS[code] ?? 'a read failed'}` }
+  }
+}

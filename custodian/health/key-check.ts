@@ -1,0 +1,100 @@
+/**
+ * Compares the custodian's folder with the ledger. A folder that was lost together with its master
+ * key looks like a first start; only the ledger shows that the institution has stored packs.
+ */
+import type { Client } from '../../client/create-client.ts'
+import { bytesOf } from '../../client/hex.ts'
+import { keptPacks } from '../../contracts/charts/read.ts'
+import { readerOf } from '../../contracts/runtime/table.ts'
+import { repeat } from '../../host/repeat.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { unlessBeforeUpgrade } from '../before-upgrade.ts'
+import type { PackKeyStore } from '../pack-key-store.ts'
+import { readProven } from '../proven-state.ts'
+import type { HealthCheck } from './checks.ts'
+
+/** Charts compared at each end of the list: a new folder lacks the oldest, an old copy the newest. */
+const SAMPLE = 3
+/** Erased charts have no keys to compare. At most this many charts are read at each end. */
+const READ_MAX = 100
+const SCHEDULE = { firstMs: 0, intervalMs: 600_000, retryMs: 1_000 }
+const CALL_MS = 10_000
+
+export interface KeyCheckParts {
+  readonly client: Client
+  readonly packs: Pick<PackKeyStore, 'getIntact'>
+  readonly logger: Logger
+}
+
+export class KeyCheck {
+  /** Undefined until a comparison has completed. */
+  isMissing: boolean | undefined
+  readonly #parts: KeyCheckParts
+  readonly #stop = new AbortController()
+  readonly #call = { timeoutMs: CALL_MS, retries: 0, signal: this.#stop.signal }
+  readonly #compared = Promise.withResolvers<void>()
+  #running: Promise<void> | undefined
+
+  constructor(parts: KeyCheckParts) {
+    this.#parts = parts
+  }
+
+  /** Starts comparing, now and at intervals. Resolves with the first result. */
+  start(): Promise<void> {
+    const failure = 'the keys could not be compared with the ledger'
+    const context = { signal: this.#stop.signal, logger: this.#parts.logger, failure }
+    this.#running ??= repeat(SCHEDULE, context, () => this.#compare())
+    return this.#compared.promise
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  get result(): HealthCheck {
+    const name = 'keys'
+    if (this.isMissing === false) return { name, ok: true, text: 'none found missing' }
+    const text = this.isMissing
+      ? 'CUSTODIAN_KEYS_MISSING: the ledger lists records of this institution whose keys are not in `dataDir`; mount the right volume, or run stele custody recover'
+      : 'not compared with the ledger yet'
+    return { name, ok: false, text }
+  }
+
+  async #compare(): Promise<void> {
+    const { oldest = [], newest = [] } = (await this.#ends().catch(unlessBeforeUpgrade)) ?? {}
+    this.isMissing = (await this.#lacksKeys(oldest)) || (await this.#lacksKeys(newest))
+    this.#compared.resolve()
+    if (!this.isMissing) return
+    const error = new SteleError({
+      code: 'CUSTODIAN_KEYS_MISSING',
+      message: 'the ledger lists records of this institution whose keys are not in the folder',
+    })
+    this.#parts.logger.error({ error }, 'keys are missing; run stele custody recover')
+  }
+
+  async #ends(): Promise<Record<'oldest' | 'newest', readonly string[]>> {
+    const { client } = this.#parts
+    const params = { consistency: 'linearizable' } as const
+    const { items, next, total } = await client.callSigned('custody_subjects', params, this.#call)
+    const from = next && { member: next.member, position: total - READ_MAX }
+    const last = from
+      ? (await client.callSigned('custody_subjects', { from }, this.#call)).items
+      : items.slice(SAMPLE)
+    return { oldest: items, newest: last.toReversed() }
+  }
+
+  async #lacksKeys(subjects: readonly string[]): Promise<boolean> {
+    const { client, packs } = this.#parts
+    let compared = 0
+    for (const each of subjects.slice(0, READ_MAX)) {
+      const subject = bytesOf('items', each, 32)
+      const all = await readProven(client, (view) => keptPacks(readerOf(view), subject), this.#call)
+      const kept = all.filter(({ slots }) => slots.length > 0)
+      for (const { pack } of kept) if ((await packs.getIntact(pack)) === undefined) return true
+      if (kept.length > 0 && ++compared === SAMPLE) break
+    }
+    return false
+  }
+}

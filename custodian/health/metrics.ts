@@ -1,0 +1,33 @@
+/** Metrics of the custodian. */
+import type { MetricsRegister } from '../../primitives/ports.ts'
+import type { FollowerCounts } from '../permit-follower.ts'
+
+export interface CustodianReadings {
+  readonly counts: FollowerCounts
+  readonly keysMissing: boolean
+}
+
+/** Returns the function to call before each scrape. */
+export function createCustodianMetrics(register: MetricsRegister) {
+  const keysMissing = register.gauge(
+    'stele_custodian_keys_missing',
+    "1 while the ledger lists packs of this institution whose keys are not in the custodian's folder",
+  )
+  const releases = register.counter(
+    'stele_custodian_releases_total',
+    'Attempts to release format 1 keys: `released`, `ended` without a key, or `waiting` for a retry',
+    ['outcome'],
+  )
+  const faults = register.counter(
+    'stele_custodian_faults_total',
+    'Failures to read permits or to release keys',
+  )
+  let shown: FollowerCounts = { released: 0, ended: 0, waiting: 0, faults: 0 }
+  return ({ counts, keysMissing: isMissing }: CustodianReadings): void => {
+    keysMissing.set(Number(isMissing))
+    for (const outcome of ['released', 'ended', 'waiting'] as const)
+      releases.inc({ outcome }, counts[outcome] - shown[outcome])
+    faults.inc({}, counts.faults - shown.faults)
+    shown = { ...counts }
+  }
+}

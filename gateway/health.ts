@@ -1,0 +1,20 @@
+/** The gateway's readiness: it needs a node of the network, and its institution's custodian. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { checkNode, PROBE_MS, type HealthCheck } from '../custodian/health/checks.ts'
+import type { Institution } from '../institution/institution.ts'
+import { errorCode } from '../primitives/error.ts'
+
+export function gatewayHealth(institution: Institution): Promise<HealthCheck[]> {
+  return Promise.all([checkNode(institution.client), checkCustodian(institution)])
+}
+
+async function checkCustodian({ door }: Institution): Promise<HealthCheck> {
+  // No account has this id, so the custodian gives nothing out.
+  const asked = door.tagKey(new Uint8Array(32)).then(
+    () => undefined,
+    (error: unknown) => errorCode(error) ?? 'unknown',
+  )
+  const code = await Promise.race([asked, sleep(PROBE_MS, 'CUSTODIAN_UNREACHABLE', { ref: false })])
+  const text = code === undefined ? 'responds' : `${code}: start the custodian, or see its /readyz`
+  return { name: 'custodian', ok: code === undefined, text }
+}
