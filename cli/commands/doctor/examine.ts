@@ -1,0 +1,37 @@
+/** Runs all of the doctor's checks. */
+import { askCluster, askMetrics } from './ask.ts'
+import { checkClock } from './clock.ts'
+import { checkCertificates, checkDisks, checkPermissions } from './files.ts'
+import type { Finding } from './finding.ts'
+import { checkKeyStore, checkPeers, checkShares, checkVersions } from './network.ts'
+import { checkProcesses } from './processes.ts'
+import { loadSite } from './site.ts'
+
+/** `paths` are configuration files or their folders; `otherNodes` are URLs to compare clocks with. */
+export async function examine(
+  paths: readonly string[],
+  otherNodes: readonly string[] = [],
+): Promise<Finding[]> {
+  const { site, findings } = loadSite(paths)
+  const [processes, metrics, cluster] = await Promise.all([
+    checkProcesses(site),
+    askMetrics(site),
+    askCluster(site),
+  ])
+  const [clock, peers] = await Promise.all([
+    checkClock(site, metrics.value, otherNodes),
+    checkPeers(site, cluster.value),
+  ])
+  return [
+    ...findings,
+    ...processes,
+    ...checkKeyStore(site, metrics.value?.get('packs')),
+    clock,
+    ...checkDisks(site),
+    ...checkPermissions(site),
+    ...checkCertificates(site),
+    ...peers,
+    ...checkShares(metrics),
+    ...checkVersions(cluster),
+  ]
+}

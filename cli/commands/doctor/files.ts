@@ -1,0 +1,151 @@
+/** Checks disks, permissions and certificates. No key file is decrypted. */
+import { randomUUID, X509Certificate } from 'node:crypto'
+import { closeSync, existsSync, fdatasyncSync, openSync, rmSync } from 'node:fs'
+import { statfsSync, statSync, writeSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { readCertificates, readKeyPair } from '../../../host/tls.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { DEFAULT_HEALTH_OPTIONS } from '../../../rpc/options.ts'
+import { findingsOf, type Finding } from './finding.ts'
+import type { Part, Site } from './site.ts'
+
+const GIB = 2 ** 30
+/** As in the alert SteleDiskFilling. */
+const FREE_BYTES_LOW = 10 * GIB
+const SYNCS = 9
+/** A commit waits for one sync, and finality for another. */
+const SYNC_MS_SLOW = 25
+const DAY_MS = 86_400_000
+const EXPIRY_DAYS_LOW = 30
+
+const unique = (paths: readonly (string | undefined)[]): string[] => [
+  ...new Set(paths.filter((path) => path !== undefined)),
+]
+const dataDirs = ({ node, custodian, gateway }: Site): string[] =>
+  unique([node?.dataDir, custodian?.dataDir, gateway?.file(gateway.dataDir)])
+const existing = (path: string): string => (existsSync(path) ? path : existing(dirname(path)))
+
+function medianSyncMs(folder: string): number {
+  const path = join(folder, `.doctor-${randomUUID()}`)
+  const file = openSync(path, 'wx', 0o600)
+  try {
+    rmSync(path) // Nothing stays behind if the command is interrupted.
+    const times = Array.from({ length: SYNCS }, () => {
+      const start = performance.now()
+      writeSync(file, new Uint8Array(4096))
+      fdatasyncSync(file)
+      return performance.now() - start
+    })
+    return times.sort((a, b) => a - b)[SYNCS >> 1]!
+  } finally {
+    closeSync(file)
+  }
+}
+
+export function judgeDisk(folder: string, freeBytes: number, syncMs: number): Finding[] {
+  const found = findingsOf('disk')
+  const space = `${(freeBytes / GIB).toFixed(1)} GiB free for ${folder}`
+  const sync = `a sync takes ${syncMs.toFixed(1)} ms in ${folder}`
+  const low = freeBytes < DEFAULT_HEALTH_OPTIONS.freeBytesMin ? found.fail : found.warn
+  return [
+    freeBytes < FREE_BYTES_LOW
+      ? low(space, 'Free space or enlarge the volume. A node exits when its disk is full.')
+      : found.ok(space),
+    syncMs > SYNC_MS_SLOW
+      ? found.warn(sync, 'Use a local SSD that nothing else keeps busy. Writes wait for syncs.')
+      : found.ok(sync),
+  ]
+}
+
+/** Each file system is measured once. */
+export function checkDisks(site: Site): Finding[] {
+  const measured = new Set<number>()
+  return dataDirs(site).flatMap((dataDir) => {
+    const folder = existing(dataDir)
+    try {
+      const { dev } = statSync(folder)
+      if (measured.has(dev)) return []
+      measured.add(dev)
+      const { bavail, bsize } = statfsSync(folder)
+      return judgeDisk(folder, bavail * bsize, medianSyncMs(folder))
+    } catch (error) {
+      const next = "Run this as the service's user. Check that the volume is writable and not full."
+      return [findingsOf('disk').fail(`cannot write in ${folder} (${errorCode(error)})`, next)]
+    }
+  })
+}
+
+type TlsFiles = Partial<Record<'certificate' | 'key' | 'clientCa' | 'ca', string>>
+
+/** Every `tls` and `rpcTls` section, with absolute paths. */
+function tlsSections({ paths, node, custodian, gateway }: Site): TlsFiles[] {
+  const sections: Record<Part, readonly (TlsFiles | undefined)[]> = {
+    node: [node?.rpc.tls, node?.admin.tls],
+    custodian: [custodian?.rpcTls, custodian?.admin?.tls],
+    gateway: [
+      ...[gateway, gateway?.portal, gateway?.fhir, gateway?.admin].map((each) => each?.tls),
+      gateway?.mllp?.clientCa === undefined ? undefined : { clientCa: gateway.mllp.clientCa },
+    ],
+  }
+  return Object.entries(paths).flatMap(([part, path]) =>
+    sections[part as Part].map((section = {}) =>
+      Object.fromEntries(
+        Object.entries(section).map(([key, file]) => [key, resolve(dirname(path), file)]),
+      ),
+    ),
+  )
+}
+
+export function checkPermissions(site: Site): Finding[] {
+  const { node, custodian, genesis, paths } = site
+  const found = findingsOf('permissions')
+  const keys = unique([node?.keystore, custodian?.operator])
+  // A group may share these, as Debian's ssl-cert does.
+  const secrets = unique([
+    ...[node, custodian].flatMap((each) => [each?.passphraseFile, each?.statusTokenFile]),
+    custodian?.masterPassphraseFile,
+    ...tlsSections(site).map(({ key }) => key),
+  ])
+  const made = unique([custodian?.keystore, ...dataDirs(site)]).filter((path) => existsSync(path))
+  const findings = [...keys, ...made, ...secrets].flatMap((path) => {
+    if (!existsSync(path)) {
+      const next = "Restore it or correct the path, and run this as the service's user."
+      // A systemd credential exists only while its service runs.
+      return (keys.includes(path) ? found.fail : found.warn)(`cannot find ${path}`, next)
+    }
+    const stat = statSync(path)
+    const isShared = secrets.includes(path)
+    if ((stat.mode & (isShared ? 0o007 : 0o077)) === 0) return []
+    const text = `other users have access to ${path} (mode ${(stat.mode & 0o777).toString(8)})`
+    const next = `chmod ${isShared ? 'o' : 'go'}-rwx ${path}`
+    return (stat.isDirectory() ? found.warn : found.fail)(text, next)
+  })
+  const beside = Object.values(paths).map((path) => join(dirname(path), 'governance.json'))
+  for (const path of unique(beside))
+    if (genesis?.kind === 'production' && existsSync(path))
+      findings.push(found.warn(`${path} is on this machine`, 'Keep the governance key offline.'))
+  if (findings.length > 0 || keys.length === 0) return findings
+  return [found.ok('key files, secrets and data folders are private')]
+}
+
+export function checkCertificates(site: Site): Finding[] {
+  const found = findingsOf('certificates')
+  const findings = tlsSections(site).flatMap(({ certificate, key, clientCa, ca }) => {
+    try {
+      const authorities = unique([clientCa, ca]).map((path) => {
+        readCertificates(path)
+        return found.ok(`${path} lists valid PEM certificates`)
+      })
+      if (certificate === undefined || key === undefined) return authorities
+      const { validToDate } = new X509Certificate(readKeyPair(certificate, key).cert)
+      const days = Math.floor((validToDate.getTime() - Date.now()) / DAY_MS)
+      const text = `${certificate} expires on ${validToDate.toISOString().slice(0, 10)}`
+      const next = 'Renew it, then send the process SIGHUP.'
+      return [days < EXPIRY_DAYS_LOW ? found.warn(text, next) : found.ok(text), ...authorities]
+    } catch (error) {
+      return [found.failedWith(error)]
+    }
+  })
+  if (findings.length === 0) return [found.ok('none is configured')]
+  return [...new Map(findings.map((each) => [each.text, each])).values()]
+}

@@ -1,0 +1,155 @@
+// `stele doctor` on an institution whose processes are down, or are played by small servers.
+import { once } from 'node:events'
+import { chmodSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import t from 'tap'
+import { examine } from '../../cli/commands/doctor/examine.ts'
+import { judgeDisk } from '../../cli/commands/doctor/files.ts'
+import { formatFindings } from '../../cli/commands/doctor/finding.ts'
+import { checkVersions } from '../../cli/commands/doctor/network.ts'
+import { createNetwork } from '../../cli/devnet/create-network.ts'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { startMonitored } from '../../cli/support/admin-listener.ts'
+import { STELE_VERSION } from '../../host/version.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
+import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
+import { silentLogger } from '../../primitives/ports.ts'
+import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
+import { createAuthority } from '../helpers/certificates.ts'
+import { shortFolder } from '../helpers/custodian-door.ts'
+
+async function institution(t) {
+  const ports = await freePorts(8)
+  const members = ['a', 'b'].map((name, i) => {
+    const [p2p, rpc, admin, custodianPort] = ports.slice(4 * i)
+    return { name, custodianPort, node: { host: '127.0.0.1', p2p, rpc, admin } }
+  })
+  const plan = { network: 'test', kind: 'development', timeMs: Date.now(), members }
+  const made = await createNetwork({ ...plan, directory: shortFolder(t), cost: KEYSTORE_TEST_COST })
+  const [own] = made.members
+  const all = async (check, ...others) =>
+    (await examine([own.folder], others))
+      .filter((each) => each.check === check)
+      .map(({ status, text, next }) => `${status}: ${text} → ${next}`)
+  return { ...own, custodianPort: members[0].custodianPort, all }
+}
+
+async function serve(t, shiftMs = 0, port = 0) {
+  const server = createServer((_request, response) => {
+    response.setHeader('date', new Date(Date.now() + shiftMs).toUTCString()).end('hello')
+  }).listen(port, '127.0.0.1')
+  t.teardown(() => server.close().closeAllConnections())
+  await once(server, 'listening')
+  return `http://127.0.0.1:${server.address().port}`
+}
+
+t.test('it needs no passphrase and no process, leaves no file, and gives next steps', async (t) => {
+  const { folder, custodian, passphraseFile } = await institution(t)
+  rmSync(passphraseFile)
+  const before = readdirSync(folder)
+  const findings = await examine([custodian])
+  t.same(readdirSync(folder), before)
+  t.same(
+    [...new Set(findings.map(({ check }) => check))].join(' '),
+    'config node custodian clock disk permissions certificates peers shares versions',
+  )
+  for (const { check, status, next } of findings) t.equal(next === null, status === 'ok', check)
+  t.match(formatFindings(findings), /^fail +node +is not running .*\n +→ .*stele start --config /m)
+  await t.rejects(examine([shortFolder(t)]), { code: 'USAGE_CHOICE' })
+})
+
+t.test('a broken file is a finding, and the other checks still run', async (t) => {
+  const { config, all } = await institution(t)
+  await setYamlValue(config, ['rpc', 'port'], 'none')
+  t.match(await all('config'), [/^fail: CONFIG_INVALID.*rpc\.port/, /^ok/, /^ok/])
+  t.match(await all('permissions'), [/^ok/])
+})
+
+t.test('permissions', async (t) => {
+  const { folder, passphraseFile, all } = await institution(t)
+  chmodSync(passphraseFile, 0o640)
+  t.match(await all('permissions'), [/^ok/])
+  chmodSync(passphraseFile, 0o644)
+  chmodSync(join(folder, 'node.json'), 0o640)
+  rmSync(join(folder, 'operator.json'))
+  mkdirSync(join(folder, 'data'))
+  chmodSync(join(folder, 'data'), 0o755)
+  t.match(await all('permissions'), [
+    /^fail: .*node.json \(mode 640\) → chmod go-rwx /,
+    /^fail: cannot find .*operator.json/,
+    /^warn: .*data \(mode 755\)/,
+    /^fail: .*passphrase \(mode 644\) → chmod o-rwx /,
+  ])
+})
+
+t.test('certificates that are good, about to expire, expired or damaged', async (t) => {
+  const { folder, config, all } = await institution(t)
+  const { issue } = createAuthority(folder)
+  await setYamlValue(config, ['rpc', 'tls'], { certificate: 'rpc.pem', key: 'rpc.key' })
+  for (const [days, expected] of [
+    [{ until: 90 }, /^ok: .*rpc.pem expires on 20/],
+    [{ until: 5 }, /^warn: .* → Renew it/],
+    [{ from: -9, until: -1 }, /^fail: TLS_INVALID: the certificate has expired/],
+  ]) {
+    issue('rpc', days)
+    t.match(await all('certificates'), [expected])
+  }
+  writeFileSync(join(folder, 'rpc.pem'), 'nothing')
+  t.match(await all('certificates'), [/^fail: .*no PEM certificate/])
+})
+
+t.test('the clock is judged against the majority of the other nodes', async (t) => {
+  const { all } = await institution(t)
+  const [right, alsoRight, ahead, alsoAhead, behind] = await Promise.all(
+    [0, 0, 120_000, 120_000, -120_000].map((shift) => serve(t, shift)),
+  )
+  t.match(await all('clock'), [/^skipped: .* --rpc/])
+  t.match(await all('clock', right, alsoRight, ahead), [/^ok: within 5 s of 2 of 3/])
+  t.match(await all('clock', right, ahead, alsoAhead), [/^fail: 1\d\d.\d s behind 2 of 3 .*NTP/])
+  t.match(await all('clock', behind), [/^warn: 1\d\d.\d s ahead of 1 of 1 .*Either clock/])
+})
+
+t.test('a route takes the place of the address on the ledger', async (t) => {
+  const { config, all } = await institution(t)
+  t.match(await all('peers'), [/^fail: node 2 accepts no connection at \/ip4.*ECONNREFUSED/])
+  const address = `/ip4/127.0.0.1/tcp/${new URL(await serve(t)).port}`
+  await setYamlValue(config, ['p2p', 'routes'], [`2=${address}`])
+  t.same(await all('peers'), [`ok: node 2 accepts connections at ${address} → null`])
+})
+
+t.test('it reads a probe over TLS, and is not fooled by another program', async (t) => {
+  const { folder, custodian, custodianPort: port, node, all } = await institution(t)
+  await serve(t, 0, node.admin)
+  t.match(await all('node'), [/^fail: another program answers/])
+
+  const { issue } = createAuthority(folder)
+  const admin = { host: '127.0.0.1', port, tls: issue('admin') }
+  await setYamlValue(custodian, ['admin'], admin)
+  const settings = { name: 'custodian', admin, path: custodian, logger: silentLogger }
+  const keys = { name: 'keys', ok: true, text: 'gone' }
+  const start = async () => ({ health: async () => [keys], stop: async () => {} })
+  t.teardown((await startMonitored(settings, start)).stop)
+  t.match(await all('custodian'), [/^ok: is ready/])
+  keys.ok = false
+  t.match(await all('custodian'), [/^fail: is not ready: keys: gone/])
+  issue('admin')
+  t.match(await all('custodian'), [/^fail: gives no answer .*SIGHUP/])
+
+  await t.rejects(startMonitored(settings, start), { details: { port, reason: 'EADDRINUSE' } })
+  const open = { ...settings, admin: { host: '0.0.0.0', port: 0, allowInsecure: false } }
+  await t.rejects(startMonitored(open, start), { code: 'RPC_BIND_REFUSED' })
+})
+
+t.test('thresholds of the disk, and versions', async (t) => {
+  const statuses = (findings) => findings.map(({ status }) => status)
+  t.same(statuses(judgeDisk('/data', 2 ** 40, 1)), ['ok', 'ok'])
+  t.same(statuses(judgeDisk('/data', 2 ** 30, 80)), ['warn', 'warn'])
+  t.same(statuses(judgeDisk('/data', 2 ** 20, 1)), ['fail', 'ok'])
+  const node = { node: 1, reachable: true, version: STELE_VERSION, newestProtocol: NEWEST_PROTOCOL }
+  const old = { ...node, node: 2, newestProtocol: 1 }
+  const of = (protocol, ...nodes) => checkVersions({ value: { protocol, nodes } })
+  t.match(of(NEWEST_PROTOCOL, node, { node: 2, reachable: false }), [{ status: 'ok' }])
+  t.match(of(1, node, old), [{ status: 'warn', text: /^node 2 runs/ }])
+  t.match(of(1, node), [{ status: 'warn', next: /stele member upgrade/ }])
+})
