@@ -1,5 +1,8 @@
 // Installs the tools of the interop tier ahead of its tests, and prints where they are.
 import { installHapi } from './hapi.ts'
+import { installPrometheus } from './prometheus.ts'
 import { pythonWithClients } from './python.ts'
 
-console.log((await Promise.all([installHapi(), pythonWithClients()])).join('\n'))
+console.log(
+  (await Promise.all([installHapi(), pythonWithClients(), installPrometheus()])).join('\n'),
+)

@@ -1,0 +1,210 @@
+# Unit tests of the alert rules: promtool test rules ops/prometheus/alerts.test.yaml
+rule_files:
+  - ../alerts.yaml
+evaluation_interval: 1m
+
+tests:
+  - name: a process stops
+    interval: 1m
+    input_series:
+      - { series: 'up{instance="a",job="stele-custodian"}', values: '1x4 0x10' }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: SteleDown, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: SteleDown
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a, job: stele-custodian }
+            exp_annotations:
+              summary: a is down; check the last lines of its log
+              runbook_url: docs/alert-runbooks.md#steledown
+
+  - name: the leader stays lost
+    interval: 1m
+    input_series:
+      - { series: 'stele_raft_has_leader{instance="a"}', values: '1x4 0x10' }
+      - { series: 'stele_node_takes_part{instance="a"}', values: '1x60' }
+      - { series: 'stele_raft_has_leader{instance="starting"}', values: '0x15' }
+      - { series: 'stele_node_takes_part{instance="starting"}', values: '0x15' }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: SteleNoLeader, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: SteleNoLeader
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: a has no leader; its reads are stale, and writes may have stopped
+              runbook_url: docs/alert-runbooks.md#stelenoleader
+
+  - name: two of four voters are left
+    interval: 1m
+    input_series:
+      - { series: 'stele_raft_voters{instance="a"}', values: '4x15' }
+      - { series: 'stele_raft_voters_reachable{instance="a"}', values: '3x4 2x10' }
+      - { series: 'stele_node_takes_part{instance="a"}', values: '1x60' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: SteleQuorumLost, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: SteleQuorumLost
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: a cannot reach a majority
+              runbook_url: docs/alert-runbooks.md#stelequorumlost
+
+  - name: two of three voters are left
+    interval: 1m
+    input_series:
+      - { series: 'stele_raft_voters{instance="a"}', values: '3x15' }
+      - { series: 'stele_raft_voters_reachable{instance="a"}', values: '3x4 2x10' }
+      - { series: 'stele_node_takes_part{instance="a"}', values: '1x60' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: SteleReleaseStopped, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: SteleReleaseStopped
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: a reaches too few members; custodians release no keys, so nobody can read
+              runbook_url: docs/alert-runbooks.md#stelereleasestopped
+
+  - name: a clock is ahead
+    interval: 1m
+    input_series:
+      - { series: 'stele_clock_offset_seconds{instance="a"}', values: '4x4 120x10' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: SteleClockWrong, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: SteleClockWrong
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: the clock of a is more than 5 s off; signed reads fail at 60 s
+              runbook_url: docs/alert-runbooks.md#steleclockwrong
+
+  - name: a clock is behind
+    interval: 1m
+    input_series:
+      - { series: 'stele_clock_offset_seconds{instance="a"}', values: '-4x4 -120x10' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: SteleClockWrong, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: SteleClockWrong
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: the clock of a is more than 5 s off; signed reads fail at 60 s
+              runbook_url: docs/alert-runbooks.md#steleclockwrong
+
+  - name: a clock drifts, and another is left to SteleClockWrong
+    interval: 1m
+    input_series:
+      - { series: 'stele_clock_offset_seconds{instance="a"}', values: '0.1x4 -2x20' }
+      - { series: 'stele_clock_offset_seconds{instance="b"}', values: '120x25' }
+    alert_rule_test:
+      - { eval_time: 14m, alertname: SteleClockDrifting, exp_alerts: [] }
+      - eval_time: 16m
+        alertname: SteleClockDrifting
+        exp_alerts:
+          - exp_labels: { severity: warn, instance: a }
+            exp_annotations:
+              summary: the clock of a is more than 0.5 s off, so it does not lead
+              runbook_url: docs/alert-runbooks.md#steleclockdrifting
+
+  - name: share holders stay away
+    interval: 1m
+    input_series:
+      - { series: 'stele_packs_unreadable{instance="a"}', values: '0x4 3x10' }
+      - { series: 'stele_node_takes_part{instance="a"}', values: '1x60' }
+    alert_rule_test:
+      - { eval_time: 5m, alertname: SteleTooFewShareHolders, exp_alerts: [] }
+      - eval_time: 7m
+        alertname: SteleTooFewShareHolders
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: a reaches too few share holders to open some of its packs; run stele custody status
+              runbook_url: docs/alert-runbooks.md#steletoofewshareholders
+
+  - name: a custodian lacks its keys
+    interval: 1m
+    input_series:
+      - { series: 'stele_custodian_keys_missing{instance="a"}', values: '0x4 1x10' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: SteleCustodianKeysMissing, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: SteleCustodianKeysMissing
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: the custodian at a lacks keys that the ledger lists; mount its volume or run stele custody recover
+              runbook_url: docs/alert-runbooks.md#stelecustodiankeysmissing
+
+  - name: a gateway loses its custodian
+    interval: 1m
+    input_series:
+      - {
+          series: 'stele_service_check_ok{instance="a",service="gateway",check="custodian"}',
+          values: '1x4 0x10',
+        }
+    alert_rule_test:
+      - { eval_time: 6m, alertname: SteleServiceNotReady, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: SteleServiceNotReady
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a, service: gateway, check: custodian }
+            exp_annotations:
+              summary: the gateway at a fails its check custodian
+              runbook_url: docs/alert-runbooks.md#steleservicenotready
+
+  - name: failures rise from 1 % to a third
+    interval: 1m
+    input_series:
+      - {
+          series: 'stele_gateway_requests_total{instance="a",listener="fhir",status="2xx"}',
+          values: '0+100x40',
+        }
+      - {
+          series: 'stele_gateway_requests_total{instance="a",listener="fhir",status="5xx"}',
+          values: '0+1x20 70+50x19',
+        }
+    alert_rule_test:
+      - { eval_time: 20m, alertname: SteleGatewayErrors, exp_alerts: [] }
+      - eval_time: 30m
+        alertname: SteleGatewayErrors
+        exp_alerts:
+          - exp_labels: { severity: warn, instance: a, listener: fhir }
+            exp_annotations:
+              summary: over 5 % of fhir requests fail at a
+              runbook_url: docs/alert-runbooks.md#stelegatewayerrors
+
+  - name: a custodian stops polling
+    interval: 1m
+    input_series:
+      - {
+          series: 'stele_rpc_requests_total{instance="a",method="access_permits",code="OK"}',
+          values: '0+3x10 30x20',
+        }
+      - { series: 'stele_node_takes_part{instance="a"}', values: '1x60' }
+    alert_rule_test:
+      - { eval_time: 10m, alertname: SteleCustodianSilent, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: SteleCustodianSilent
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: no custodian is polling a; its records cannot be read; check the custodian's log
+              runbook_url: docs/alert-runbooks.md#stelecustodiansilent
+
+  - name: the disk fills
+    interval: 1m
+    input_series:
+      - { series: 'stele_storage_free_bytes{instance="a"}', values: '20000000000x4 1000000000x20' }
+    alert_rule_test:
+      - { eval_time: 14m, alertname: SteleDiskFilling, exp_alerts: [] }
+      - eval_time: 16m
+        alertname: SteleDiskFilling
+        exp_alerts:
+          - exp_labels: { severity: warn, instance: a }
+            exp_annotations:
+              summary: less than 10 GiB free; the node exits when the disk is full
+              runbook_url: docs/alert-runbooks.md#stelediskfilling
