@@ -1,5 +1,7 @@
 import type { TreeColumn } from './coding.ts'
+import { DenseKeys } from './dense-keys.ts'
 import type { Prepared } from './prepare.ts'
+import { allRows } from './row-order.ts'
 
 /** Distinct tuples of leaves of all quasi-identifiers, with how many rows hold each: what all nodes of the lattice are grouped from. */
 export interface BaseTuples {
@@ -17,23 +19,13 @@ export interface BaseTuples {
   readonly begins: Int32Array
 }
 
-/** Distinct runs of codes over several columns, by refining one column at a time; no hashing of more than a pair. Returns a dense id per row and how many there are. */
+/** Distinct runs of codes over several columns. Returns a dense id per row and how many there are. */
 function denseIds(columns: readonly Int32Array[], sizes: readonly number[], count: number): { ids: Int32Array; distinct: number } {
-  let ids = new Int32Array(count)
-  let distinct = 1
-  for (const [q, codes] of columns.entries()) {
-    const next = new Map<number, number>()
-    const refined = new Int32Array(count)
-    for (let i = 0; i < count; i++) {
-      const key = ids[i]! * sizes[q]! + codes[i]!
-      let id = next.get(key)
-      if (id === undefined) next.set(key, (id = next.size))
-      refined[i] = id
-    }
-    ids = refined
-    distinct = next.size
-  }
-  return { ids, distinct }
+  const ids = new Int32Array(count)
+  const dense = new DenseKeys(count)
+  let range = 1
+  for (const [q, codes] of columns.entries()) range = dense.append(ids, codes, range, sizes[q]!)
+  return { ids, distinct: dense.renumber(ids, count, range) }
 }
 
 export function baseTuples({ quasi, rowCount }: Prepared, subset: Uint8Array | undefined): BaseTuples {
@@ -43,7 +35,7 @@ export function baseTuples({ quasi, rowCount }: Prepared, subset: Uint8Array | u
   const leaves = columns.map(() => new Int32Array(distinct))
   for (let row = 0; row < rowCount; row++) {
     const id = ids[row]!
-    if (rows[id]!++ === 0) for (const [q, { codes }] of columns.entries()) leaves[q]![id] = codes[row]!
+    if (rows[id]!++ === 0) for (let q = 0; q < columns.length; q++) leaves[q]![id] = columns[q]!.codes[row]!
     if (subset === undefined || subset[row] === 1) subsetRows[id]!++
   }
   const begins = new Int32Array(distinct + 1)
@@ -57,90 +49,105 @@ export function baseTuples({ quasi, rowCount }: Prepared, subset: Uint8Array | u
 /** The tuples of one node of the lattice as classes: per class rows, rows of the subset, and one base tuple that stands for it. */
 export interface Grouping { readonly count: number; readonly rows: Int32Array; readonly subsetRows: Int32Array; readonly representative: Int32Array; classOf(): Int32Array }
 
-/** Tuples that some columns have already been generalised of: fewer than the base tuples, and `reducedOf` leads from those to these. */
-interface ReducedTuples { readonly count: number; readonly representative: Int32Array; readonly rows: Int32Array; readonly subsetRows: Int32Array; readonly reducedOf: Int32Array }
+/** Classes in the order of their first tuples. That order is the same whichever finer classes they were rolled up from. */
+type Classes = Omit<Grouping, 'classOf'>
 
-/** Numbers that are remembered between nodes at most (four bytes each). */
+/** Numbers that are remembered between nodes at most (four bytes each), and what an entry costs besides its arrays. */
 const CACHE_NUMBERS_MAX = 32_000_000
+const ENTRY_NUMBERS = 200
 
 /**
- * Groups tuples by their generalised values: this is what full-domain search spends its time on. Nodes that share the levels of the widest columns are grouped from tuples that
- * were generalised there once (roll-up); an open-addressing table finds equal tuples.
+ * Groups tuples by their generalised values: this is what full-domain search spends its time on. A node is rolled up from the fewest classes that are known: those of a node just
+ * below it. If none is known, the one below in the narrowest column is grouped first, since many nodes share it. The work thus follows the number of classes, not of rows.
  */
 export class Grouper {
   private readonly base: BaseTuples
-  /** Columns with the most leaves: half of them. */
-  private readonly wide: readonly number[]
-  private readonly reductions = new Map<string, ReducedTuples>()
+  /** The columns, from the most leaves to the fewest. */
+  private readonly byLeaves: readonly number[]
+  /** By levels, the least recently used first. */
+  private readonly known = new Map<string, Classes>()
   private remembered = 0
-  private readonly all: ReducedTuples
+  private readonly all: Classes
+  private readonly keys: Int32Array
+  private readonly digits: Int32Array
+  private readonly ids: DenseKeys
 
   constructor(base: BaseTuples) {
     this.base = base
-    const byLeaves = base.columns.map((_, q) => q).sort((a, b) => base.columns[b]!.hierarchy.leaves.length - base.columns[a]!.hierarchy.leaves.length || a - b)
-    this.wide = byLeaves.slice(0, (byLeaves.length + 1) >> 1)
-    const identity = Int32Array.from({ length: base.count }, (_, tuple) => tuple)
-    this.all = { count: base.count, representative: identity, rows: base.rows, subsetRows: base.subsetRows, reducedOf: identity }
+    this.byLeaves = base.columns.map((_, q) => q).sort((a, b) => base.columns[b]!.hierarchy.leaves.length - base.columns[a]!.hierarchy.leaves.length || a - b)
+    this.all = { count: base.count, representative: allRows(base.count), rows: base.rows, subsetRows: base.subsetRows }
+    this.keys = new Int32Array(base.count)
+    this.digits = new Int32Array(base.count)
+    this.ids = new DenseKeys(base.count)
   }
 
   /** `levels`: one per column. */
   group(levels: readonly number[]): Grouping {
-    const reduced = this.reduce(levels)
-    const { classOf, ...grouped } = groupTuples(this.base, reduced, levels)
-    return { ...grouped, classOf: () => reduced.reducedOf.map((tuple) => classOf[tuple]!) }
+    const classOf = (): Int32Array => {
+      this.number(this.all, levels)
+      return this.keys.slice()
+    }
+    return { ...this.classesAt(levels), classOf }
   }
 
-  private reduce(levels: readonly number[]): ReducedTuples {
-    const key = this.wide.map((q) => levels[q]).join()
-    const known = this.reductions.get(key)
+  private classesAt(levels: readonly number[]): Classes {
+    const known = this.recall(levels)
     if (known !== undefined) return known
-    const { classOf, ...grouped } = groupTuples(this.base, this.all, levels.map((level, q) => (this.wide.includes(q) ? level : 0)))
-    const reduced = { ...grouped, reducedOf: classOf }
-    this.remembered += 3 * reduced.count + this.base.count
-    if (this.remembered > CACHE_NUMBERS_MAX) {
-      this.reductions.clear()
-      this.remembered = 3 * reduced.count + this.base.count
+    const below = levels.flatMap((level, q) => (level > 0 && this.known.get(levels.with(q, level - 1).join())) || [])
+    const narrowest = this.byLeaves.findLast((q) => levels[q]! > 0)
+    if (below.length === 0 && narrowest !== undefined) below.push(this.classesAt(levels.with(narrowest, levels[narrowest]! - 1)))
+    const classes = this.rollUp(below.reduce((a, b) => (b.count < a.count ? b : a), this.all), levels)
+    this.remembered += 3 * classes.count + ENTRY_NUMBERS
+    this.known.set(levels.join(), classes)
+    if (this.remembered > CACHE_NUMBERS_MAX) this.forgetHalf()
+    return classes
+  }
+
+  private recall(levels: readonly number[]): Classes | undefined {
+    const key = levels.join()
+    const classes = this.known.get(key)
+    if (classes !== undefined && this.known.delete(key)) this.known.set(key, classes)
+    return classes
+  }
+
+  private forgetHalf(): void {
+    for (const [key, { count }] of this.known) {
+      if (this.remembered * 2 <= CACHE_NUMBERS_MAX) return
+      this.known.delete(key)
+      this.remembered -= 3 * count + ENTRY_NUMBERS
     }
-    this.reductions.set(key, reduced)
-    return reduced
+  }
+
+  private rollUp(from: Classes, levels: readonly number[]): Classes {
+    const count = this.number(from, levels)
+    const { keys } = this
+    const [rows, subsetRows, representative] = [new Int32Array(count), new Int32Array(count), new Int32Array(count)]
+    for (let i = 0; i < from.count; i++) {
+      const index = keys[i]!
+      if (rows[index] === 0) representative[index] = from.representative[i]!
+      rows[index]! += from.rows[i]!
+      subsetRows[index]! += from.subsetRows[i]!
+    }
+    return { count, rows, subsetRows, representative }
+  }
+
+  /** Leaves the class of each entry in `keys`, and counts the classes. */
+  private number({ count, representative }: Classes, levels: readonly number[]): number {
+    const { keys, base } = this
+    keys.fill(0, 0, count)
+    let range = 1
+    for (const [q, { hierarchy }] of base.columns.entries()) {
+      const [nodeOf, leaves, nodes] = [hierarchy.nodeOf[levels[q]!]!, base.leaves[q]!, hierarchy.levels[levels[q]!]!.labels.length]
+      if (nodes === 1) continue
+      range = this.ids.append(keys, nodesOf(representative, leaves, nodeOf, this.digits), range, nodes)
+    }
+    return this.ids.renumber(keys, count, range)
   }
 }
 
-type Grouped = Omit<Grouping, 'classOf'> & { readonly classOf: Int32Array }
-
-function groupTuples(base: BaseTuples, from: ReducedTuples, levels: readonly number[]): Grouped {
-  const columns = base.columns.map(({ hierarchy }, q) => ({ nodeOf: hierarchy.nodeOf[levels[q]!]!, leaves: base.leaves[q]!, nodes: hierarchy.levels[levels[q]!]!.labels.length })).filter(({ nodes }) => nodes > 1)
-  let size = 4
-  while (size < from.count * 2) size *= 2
-  const mask = size - 1
-  const slots = new Int32Array(size).fill(-1)
-  const [classOf, representative, hashes] = [new Int32Array(from.count), new Int32Array(from.count), new Int32Array(from.count)]
-  const [rows, subsetRows] = [new Int32Array(from.count), new Int32Array(from.count)]
-  for (const { nodeOf, leaves } of columns) for (let i = 0; i < from.count; i++) hashes[i] = Math.imul(hashes[i]!, 31) + nodeOf[leaves[from.representative[i]!]!]! | 0
-  const isEqual = (a: number, b: number): boolean => {
-    for (let q = 0; q < columns.length; q++) {
-      const { nodeOf, leaves } = columns[q]!
-      if (nodeOf[leaves[a]!] !== nodeOf[leaves[b]!]) return false
-    }
-    return true
-  }
-  let count = 0
-  for (let i = 0; i < from.count; i++) {
-    const tuple = from.representative[i]!
-    const mixed = Math.imul(hashes[i]! ^ (hashes[i]! >>> 15), 0x2c1b3c6d)
-    let slot = (mixed ^ (mixed >>> 13)) & mask
-    let index = slots[slot]!
-    while (index !== -1 && !isEqual(tuple, representative[index]!)) index = slots[(slot = (slot + 1) & mask)]!
-    if (index === -1) {
-      index = count++
-      slots[slot] = index
-      representative[index] = tuple
-    }
-    classOf[i] = index
-    rows[index]! += from.rows[i]!
-    subsetRows[index]! += from.subsetRows[i]!
-  }
-  return { count, classOf, rows: rows.slice(0, count), subsetRows: subsetRows.slice(0, count), representative: representative.slice(0, count) }
+function nodesOf(tuples: Int32Array, leaves: Int32Array, nodeOf: Int32Array, scratch: Int32Array): Int32Array {
+  for (let i = 0; i < tuples.length; i++) scratch[i] = nodeOf[leaves[tuples[i]!]!]!
+  return scratch.subarray(0, tuples.length)
 }
 
 /** Row ids class by class. */
