@@ -19,6 +19,7 @@ import { syncMs } from './measure.ts'
 import { BenchNetwork, NODES } from './network.ts'
 import { readOptions, USAGE } from './options.ts'
 import type { Options } from './options.ts'
+import { measureRecoding } from './recoding.ts'
 import { formatMarkdown, formatTable, isMet, ratioOf, replaceFigures } from './report.ts'
 import type { Report, Row } from './report.ts'
 import { measureSearch } from './search.ts'
@@ -42,6 +43,10 @@ async function run({ figures, quick, sizes, etcd: wanted }: Options, cleanup: Cl
     ceiling = { oneByOne: await perNode(VERIFIED.oneByOne), together: await perNode(VERIFIED.together) }
     rows.push({ figure: 'signature verifications per node, single', unit: '/s', values: [ceiling.oneByOne] }, { figure: `signature verifications per node, batches of ${VERIFIED.together}`, unit: '/s', values: [ceiling.together] })
   }
+  if (figures.includes('anonymization')) {
+    say('anonymization')
+    rows.push(...measureRecoding(sizes, (text) => { notes.push(text) }))
+  }
   if (figures.includes('chart')) {
     rows.push(...await measureChart(sizes, cleanup, say))
     await cleanup.run()
@@ -54,7 +59,7 @@ async function run({ figures, quick, sizes, etcd: wanted }: Options, cleanup: Cl
     rows.push(...await measureGateway(sizes, cleanup, say))
     await cleanup.run()
   }
-  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'chart' && name !== 'search' && name !== 'gateway')
+  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
   const version = wanted ? etcdVersion() : undefined
   let etcd: EtcdFigures | undefined

@@ -1,10 +1,10 @@
 import { parseArgs } from 'node:util'
 
 /** Names that `--only` takes, in the order in which they run. `chart`, `search`, `gateway`, `growth` and `join` run only when named. */
-export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'policy', 'reads', 'catch-up', 'failover', 'growth', 'join', 'chart', 'search', 'gateway'] as const
+export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway'] as const
 export type FigureName = typeof FIGURES[number]
-/** The figures that share three nodes. The ceiling, the chart, the search and the gateway are taken while nothing else runs. */
-export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'chart' | 'search' | 'gateway'>
+/** The figures that share three nodes. The ceiling, anonymization, the chart, the search and the gateway are taken while nothing else runs. */
+export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway'>
 
 /** How much is done for each figure. Counts are per run; the value reported is the median of the runs. */
 export interface Sizes {
