@@ -63,7 +63,7 @@ export async function define(options: DefineOptions): Promise<void> {
 function fitMode(definition: DatasetDefinition, table: Table, { mode, coded, siteFloor }: DefineOptions): DatasetDefinition {
   if ((mode === 'joint') !== (definition.algorithm.name === 'joint')) throw invalid('algorithm', 'mode joint needs the algorithm joint, and other modes cannot use it')
   if (mode === 'joint' && siteFloor !== undefined) throw invalid('--site-floor', 'in mode joint, set algorithm.siteFloor in the definition')
-  if (!isComparable(definition)) throw invalid('algorithm', 'classes of relaxed Mondrian overlap, so later releases could not be compared with this one; take mode strict or hierarchy')
+  if (!isComparable(definition)) throw invalid('algorithm', 'classes of relaxed Mondrian overlap, so later releases could not be compared with this one; take the algorithm local, or mode strict or hierarchy')
   if ((mode === 'coded') !== coded.length > 0) throw invalid('--coded', 'mode coded needs at least one --coded, and other modes take none')
   const levels = new Map(coded.map((text) => {
     const match = /^(.+)=(\d{1,2})$/.exec(text)

@@ -24,7 +24,7 @@ export interface Judgement { readonly verdict: Verdict; readonly rule: string; r
 const fault = (verdict: Verdict, rule: string, findings: readonly Finding[] = []): Judgement => ({ verdict, rule, findings })
 
 /** Findings by what they say about the release. */
-const VERDICT_OF: Partial<Record<Finding['code'], Verdict>> = { RELEASE_K: 'policy', RELEASE_K_MAP: 'policy', RELEASE_MODEL: 'policy', RELEASE_PRESENCE: 'policy', RELEASE_RISK: 'policy', RELEASE_SUPPRESSION: 'policy', RELEASE_VALUE: 'hierarchy', RELEASE_HASH: 'rows', RELEASE_ORDER: 'rows', RELEASE_SHAPE: 'rows' }
+const VERDICT_OF: Partial<Record<Finding['code'], Verdict>> = { RELEASE_K: 'policy', RELEASE_K_MAP: 'policy', RELEASE_LIMIT: 'policy', RELEASE_MODEL: 'policy', RELEASE_PRESENCE: 'policy', RELEASE_RISK: 'policy', RELEASE_SUPPRESSION: 'policy', RELEASE_VALUE: 'hierarchy', RELEASE_HASH: 'rows', RELEASE_ORDER: 'rows', RELEASE_SHAPE: 'rows' }
 const GRAVEST_FIRST: readonly Verdict[] = ['policy', 'hierarchy', 'rows', 'figures']
 
 /**

@@ -4,7 +4,7 @@ import { ROLES } from '../../primitives/calls/index.ts'
 import type { CallArgs, Mode, Verdict } from '../../primitives/calls/index.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { readerOf } from '../../contracts/index.ts'
-import { figuresOf, makeDocument, sealSelection } from '../../contracts/anonymization/document.ts'
+import { figuresOf, makeDocument, readDocument, sealSelection } from '../../contracts/anonymization/document.ts'
 import type { Evidence } from '../../contracts/anonymization/evidence.ts'
 import { judgeRelease } from '../../contracts/anonymization/judge.ts'
 import { anonymize, codedDefinition, flatHierarchy, intervalHierarchy, releaseHash, rowCoder, tableFromColumns } from '../../contracts/anonymization/kernel/index.ts'
@@ -197,4 +197,22 @@ t.test('a data set names one mode, with openings and floors of its own', async (
   for (const bad of [{ openings: 65 }, { mode: 'committee', openings: 1 }, { siteFloor: 1 }, { mode: 'coded', siteFloor: 0 }, { mode: 'joint', siteFloor: 0 }, { mode: 'joint', siteFloor: 1, contributorsMin: 2 }, { mode: 'joint', siteFloor: 5, contributorsMin: 1 }, { mode: 'joint', siteFloor: 2, openings: 1 }] as const) t.equal(code(bad), 'DATASET_TERMS_INVALID', JSON.stringify(bad))
   t.equal(code({ mode: 'joint', siteFloor: 2, contributorsMin: 2 }), 'OK', 'two contributors, with a floor')
   t.ok(tableOfRows([]) === undefined)
+})
+
+t.test('local recoding is sound in every mode with rows, and opened rows show a false precedence', async (t) => {
+  const algorithm = { name: 'local' } as const
+  for (const mode of ['committee', 'coded'] as const) {
+    const scene = new Scene(mode, { algorithm })
+    t.equal(scene.judge({ rows: scene.files.toReversed() }), 'sound')
+  }
+  const scene = new Scene('owner', { algorithm })
+  const openings = scene.openings()
+  scene.challenge()
+  t.equal(scene.judge({ openings }), 'sound')
+  const { release } = scene
+  const [first] = release.precedence!
+  const quasi = release.quasi.map((column) => ({ ...column, values: [...column.values, { kind: 'any' as const }], codes: column.codes.with(first!, column.values.length) }))
+  const terms = { seed: mixedSeed(bytes32('seed 2'), openings.secret!), release: scene.id, count: 8, contributions: scene.files.map(({ member, rows }) => ({ member, rows: rows.length, original: sealRows(rows).root })), places: readDocument(scene.document).places! }
+  t.equal(openingsFault(openings, terms, release, scene.definition), undefined)
+  t.match(openingsFault(openings, terms, { ...release, quasi }, scene.definition), /stands in the release/, 'the first class covers every row, yet others have rows')
 })

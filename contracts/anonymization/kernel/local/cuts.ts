@@ -1,5 +1,6 @@
 // Proposes ways to cut a group of rows by the values of one column.
 import type { Hierarchy } from '../hierarchy.ts'
+import { quotient } from '../whole.ts'
 import { commonLevel } from './scale.ts'
 import type { Scale } from './scale.ts'
 
@@ -12,7 +13,7 @@ export interface Cut {
   readonly ranks: readonly number[]
   readonly parts: readonly number[]
   readonly sizes: readonly number[]
-  /** The loss that the cut saves in its own column. */
+  /** The loss that the cut saves in its own column, reduced if it wastes rows. */
   readonly gain: number
 }
 
@@ -59,10 +60,12 @@ function prefixCuts({ scale, ranks, rows, size, k }: Values, wanted: number): Cu
   const best: { taken: number; left: number; gain: number }[] = []
   for (let taken = 1, left = rows[0]!; size - left >= k; left += rows[taken++]!) {
     if (left < k) continue
-    const gain =
+    let gain =
       whole -
       left * scale.cost(first, ranks[taken - 1]!, taken) -
       (size - left) * scale.cost(ranks[taken]!, last, count - taken)
+    // The remainders of both parts would have made one more class.
+    if (left % k > size % k) gain -= quotient(gain, quotient(size, k))
     let at = best.length
     while (at > 0 && best[at - 1]!.gain < gain) at--
     if (at === wanted) continue

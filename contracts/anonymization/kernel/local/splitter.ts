@@ -1,5 +1,6 @@
 // Splits groups of rows from the top down, each time by the cut that saves the most.
 import type { ClassJudge } from '../class-test.ts'
+import { quotient } from '../whole.ts'
 import { proposeCuts } from './cuts.ts'
 import type { Cut } from './cuts.ts'
 import type { Scale } from './scale.ts'
@@ -82,11 +83,14 @@ export class Splitter {
     return [...measured.map(({ cut }) => cut), ...cuts.slice(EXACT_CUTS_MAX)]
   }
 
+  /** A part that has rows for more classes will keep less of its loss, so it counts for less. */
   private lossAfter(group: Group, cut: Cut, scales: readonly Scale[]): number {
     this.arrange(group, cut)
     let [loss, from] = [0, 0]
     for (const size of cut.sizes) {
-      for (const scale of scales) loss += scale.loss(this.arranged, from, from + size)
+      let own = 0
+      for (const scale of scales) own += scale.loss(this.arranged, from, from + size)
+      loss += quotient(own, quotient(size, this.k) + 2)
       from += size
     }
     return loss

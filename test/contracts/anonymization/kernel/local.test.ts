@@ -258,3 +258,18 @@ t.test(
     }
   },
 )
+
+t.test('a definition gives the same release in every version', async (t) => {
+  const pick = (values, i) => values[((i * i) % 101) % values.length]
+  const rows = Array.from({ length: 400 }, (_, i) => [
+    pick(AGE.leaves, 3 * i),
+    pick(CITY.leaves, i % 53),
+    pick(JOB.leaves, i % 37),
+    pick(['A', 'B', 'C'], i % 11),
+  ])
+  const labels = { age: { hierarchy: AGE }, city: { hierarchy: CITY }, job: { hierarchy: JOB } }
+  const hashes = [{}, labels, { ...labels, age: { maxWidth: '30', weight: 2 } }].map((settings) =>
+    releaseHash(anonymize(tableOf(rows), define({ k: 5 }, settings))).slice(0, 16),
+  )
+  t.same(hashes, ['5b9dc3dc4f3e1c28', 'e164d9df1fe791e9', 'c84fa0016f249912'])
+})
