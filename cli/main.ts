@@ -11,7 +11,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Getting started:': ['up', 'demo', 'dev', 'context'],
   'Patients:': ['wallet', 'consent', 'audit', 'guardian', 'representative', 'notices', 'claim', 'patient', 'device'],
   'Clinicians:': ['patients', 'chart', 'emergency', 'record', 'access'],
-  'Hospital staff:': ['invite', 'identity', 'staff', 'custodian', 'custody', 'gateway'],
+  'Hospital staff:': ['invite', 'identity', 'staff', 'custodian', 'custody', 'genome/genome', 'gateway'],
   'Researchers and data stewards:': ['study', 'search', 'dataset', 'deidentify', 'anonymize'],
   'Node operators:': ['keygen', 'backup/key', 'init', 'start', 'status', 'doctor/doctor', 'member', 'policy', 'snapshot', 'archive', 'hold', 'recovery'],
   'Auditors and developers:': ['alerts', 'verify', 'proof', 'tx'],

@@ -22,6 +22,7 @@ import { Backups } from './backups.ts'
 import type { CustodianConfig } from './config.ts'
 import { CustodianCursor } from './cursor.ts'
 import { ErasureFollower } from './erasure-follower.ts'
+import { Genomes } from './genomics/genomes.ts'
 import { checkNode, PROBE_MS } from './health/checks.ts'
 import type { HealthCheck } from './health/checks.ts'
 import { KeyCheck } from './health/key-check.ts'
@@ -63,6 +64,7 @@ export class Custodian {
   readonly #erasures: ErasureFollower
   readonly #backups: Backups
   readonly #indexer: Indexer
+  readonly #genomes: Genomes
   readonly #repair: PackRepair
   readonly #tagKeys: TagKeyGiver
   readonly #door: CustodianDoor
@@ -86,11 +88,12 @@ export class Custodian {
     this.#keyCheck = new KeyCheck({ client, packs: this.#keys.packs, logger })
     this.#show = createCustodianMetrics(metrics)
     const backups = this.#backups = new Backups({ member: config.member }, { client, keys: this.#keys, logger })
-    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => backups.changed(subject) })
+    const genomes = this.#genomes = new Genomes({ member: config.member }, { client, packs: this.#keys.packs, logger })
+    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject) } })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
     const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
     const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./research/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member }, asked)
-    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, indexer, studyRows, logger })
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, genomes, indexer, studyRows, logger })
     this.#repair = new PackRepair({ client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, keys: this.#keys, erasuresApplied, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {
@@ -144,6 +147,7 @@ export class Custodian {
   }
 
   async stop(): Promise<void> {
+    this.#genomes.stop()
     await this.#keyCheck.stop()
     await this.#erasures.stop()
     await Promise.all([this.#backups.stop(), this.#repair.stop(), this.#indexer.stop(), this.#tagKeys.stop()])

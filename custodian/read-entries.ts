@@ -76,7 +76,7 @@ async function* readPack(
 }
 
 /** The bytes are not checked here: each entry is authenticated by its key. */
-async function download(
+export async function download(
   client: Client,
   pack: Uint8Array,
   signal: AbortSignal,

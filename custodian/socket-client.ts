@@ -5,6 +5,7 @@ import { decode, encode } from '../primitives/codec.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { RpcRecordVersion } from '../primitives/rpc-types.ts'
 import type { PackKeys } from '../client/packs/deal-keys.ts'
+import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
 import type { PackNotes } from './pack-key-store.ts'
 import type { SectionKeyStore } from '../client/actions/register-record.ts'
 import { EMPTY_PATIENT_FILE, encodePatientFile } from './patient-file.ts'
@@ -22,6 +23,8 @@ const TIMEOUT_MS = 10_000
 const BACKUP_TIMEOUT_MS = 120_000
 /** Some requests about reviews read every patient's file. */
 const REVIEWS_TIMEOUT_MS = 600_000
+/** The first question after a start opens the genomes. That goes on after a timeout. */
+const GENOMES_TIMEOUT_MS = 30_000
 const CONNECTIONS_MAX = 8
 
 /** The importer's side of the custodian's door. Give it to `registerRecord` as the key store. */
@@ -89,6 +92,19 @@ export class CustodianDoorClient implements SectionKeyStore {
   async searchPatients(text: string): Promise<PatientMatches> {
     const answer = await this.#ask({ kind: 'searchPatients', value: { text } })
     invariant(answer.kind === 'patients', 'the response fits the request')
+    return answer.value
+  }
+
+  /** Exact counts over the patients whose limits allow the use. The caller must add the noise. */
+  async countGenomes(value: CountRequest): Promise<GenomeCount> {
+    const answer = await this.#ask({ kind: 'countGenomes', value }, GENOMES_TIMEOUT_MS)
+    invariant(answer.kind === 'genomeCount', 'the response fits the request')
+    return answer.value
+  }
+
+  async genomeStatus(subject: Uint8Array): Promise<GenomeStatus> {
+    const answer = await this.#ask({ kind: 'genomeStatus', value: { subject } }, GENOMES_TIMEOUT_MS)
+    invariant(answer.kind === 'genomeStatus', 'the response fits the request')
     return answer.value
   }
 

@@ -10,6 +10,8 @@ import type { Logger } from '../primitives/ports.ts'
 import { TRANSACTION_LIMITS } from '../primitives/transaction.ts'
 import { sectionKeySchema } from '../privacy/section-format.ts'
 import type { Backups } from './backups.ts'
+import type { Genomes } from './genomics/genomes.ts'
+import { countRequest, genomeCount, genomeStatus } from './genomics/requests.ts'
 import type { CustodianKeys } from './master-key.ts'
 import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
 import { labelsSchema, PATIENT_FILE_BYTES_MAX } from './patient-file.ts'
@@ -48,6 +50,8 @@ export const doorRequest = variant({
   backUp: struct({ subject: fixedBytes(32) }),
   studyRows: rowsRequest,
   index: struct({ command: indexCommand }),
+  countGenomes: countRequest,
+  genomeStatus: struct({ subject: fixedBytes(32) }),
 })
 export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
@@ -58,6 +62,7 @@ export const doorAnswer = variant({
   backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
   studyRows: rowsAnswer,
   index: indexStatus,
+  genomeCount, genomeStatus,
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
 
@@ -70,6 +75,7 @@ interface DoorParts {
   /** Absent where there is no ledger to back up to. */
   readonly backups?: Pick<Backups, 'backUp' | 'busy' | 'changed'>
   readonly indexer?: Pick<Indexer, 'carryOut' | 'identityChanged' | 'packKept'>
+  readonly genomes?: Pick<Genomes, 'count' | 'packKept' | 'status'>
   readonly studyRows?: (asked: RowsRequest) => Promise<RowsAnswer>
   readonly logger: Logger
 }
@@ -85,12 +91,13 @@ export class CustodianDoor {
   readonly #isRegistered: DoorParts['isRegistered']
   readonly #backups: DoorParts['backups']
   readonly #indexer: DoorParts['indexer']
+  readonly #genomes: DoorParts['genomes']
   readonly #erasuresApplied: DoorParts['erasuresApplied']
   readonly #studyRows: DoorParts['studyRows']
   readonly #logger: Logger
   #server: Server | undefined
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, indexer, studyRows, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -100,6 +107,7 @@ export class CustodianDoor {
     this.#isRegistered = isRegistered
     this.#erasuresApplied = erasuresApplied
     this.#backups = backups
+    this.#genomes = genomes
     this.#indexer = indexer
     this.#studyRows = studyRows
     this.#logger = logger
@@ -178,7 +186,14 @@ export class CustodianDoor {
         return { kind: 'kept', value: {} }
       case 'keepPack':
         await this.#keys.packs.put(asked.value, Date.now())
+        this.#genomes?.packKept(asked.value)
         return { kind: 'kept', value: {} }
+      case 'countGenomes':
+        invariant(this.#genomes !== undefined, 'a custodian with a ledger counts genomes')
+        return { kind: 'genomeCount', value: await this.#genomes.count(asked.value) }
+      case 'genomeStatus':
+        invariant(this.#genomes !== undefined, 'a custodian with a ledger counts genomes')
+        return { kind: 'genomeStatus', value: await this.#genomes.status(asked.value.subject) }
       case 'packNotes': {
         const { entries = [] } = (await this.#keys.packs.get(asked.value.pack)) ?? {}
         return { kind: 'packNotes', value: entries.map(({ slot, note }) => ({ slot, note })) }

@@ -7,6 +7,7 @@ import { serverTlsSchema, trustedProxiesSchema } from '../host/tls-config.ts'
 import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
 import { SteleError } from '../primitives/error.ts'
 import { clientsSchema, openIdSchema } from './auth/config.ts'
+import { beaconSchema } from './beacon/config.ts'
 import { mllpSchema } from './mllp/config.ts'
 
 const CLOSED = { additionalProperties: false } as const
@@ -59,6 +60,7 @@ export const gatewayConfigSchema = Type.Object(
     ),
     fhir: Type.Optional(Type.Object({ ...listener('the FHIR API') }, CLOSED)),
     mllp: Type.Optional(mllpSchema),
+    beacon: beaconSchema,
     admin: Type.Optional(adminSchema),
     clients: clientsSchema,
     openId: Type.Optional(openIdSchema),

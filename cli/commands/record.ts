@@ -22,6 +22,7 @@ import { mustBeWritable } from '../../host/files.ts'
 import { openInput } from '../../host/large-input.ts'
 import { importOptions, withPlan } from '../support/import-options.ts'
 import type { ImportOptions } from '../support/import-options.ts'
+import { refuseCohortVcf } from '../../interop/genomics/recognize.ts'
 import { requireCollectable } from '../../institution/collection.ts'
 import { typeAndCodes } from '../../institution/resource-entry.ts'
 import { importFile } from '../../institution/file-import.ts'
@@ -153,6 +154,7 @@ async function putFile(desk: Institution, { subject, file, type, code = [], clas
     return { kind: 'code', system: each.slice(0, at), value: each.slice(at + 1) } as const
   })
   const { content, size } = await openInput(file!)
+  await refuseCohortVcf(content instanceof Uint8Array ? [content] : content)
   const bytesMax = READ_DEFAULTS.plaintextBytesMax
   if (size > bytesMax) throw new SteleError({ code: 'CLIENT_RECORD_INVALID', message: 'the file is larger than `stele record get` can read; split it', details: { bytes: size, bytesMax } })
   const described = { resourceType: type, codes: codes.map(({ system, value }) => ({ system, code: value })) }

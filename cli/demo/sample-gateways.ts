@@ -83,6 +83,7 @@ export async function configureGateways(
           role: 'physician',
           readBack: true,
           endpoints: ['loopback'],
+          beacon: { commercial: false },
           tokenFile: 'gateway-token',
         },
       ],

@@ -1,6 +1,7 @@
 /** The systems and the staff that may call the FHIR API. */
 import { Type } from 'typebox'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
+import { beaconClientSchema } from '../beacon/config.ts'
 import { endpointsSchema } from '../fhir/subscriptions/config.ts'
 
 const CLOSED = { additionalProperties: false } as const
@@ -35,6 +36,7 @@ export const clientsSchema = Type.Array(
         description: "Lets it read this institution's own patients without a consent.",
       }),
       endpoints: endpointsSchema,
+      beacon: Type.Optional(beaconClientSchema),
       tokenFile: Type.Optional(
         Type.String({ description: 'File with a fixed token. A production network refuses it.' }),
       ),

@@ -2,6 +2,7 @@
 import type { FastifyInstance } from 'fastify'
 import { serveSmart } from '../auth/smart.ts'
 import { Tokens } from '../auth/tokens.ts'
+import { serveBeacon } from '../beacon/routes.ts'
 import type { GatewayContext } from '../context.ts'
 import { notFound, refusalOf } from '../refusal.ts'
 import { serveExport } from './export/routes.ts'
@@ -20,6 +21,7 @@ const PARTS: readonly Part[] = [
   serveReads,
   serveWrites,
   serveExport,
+  serveBeacon,
   serveSubscriptions,
 ]
 

@@ -1,6 +1,7 @@
 /** The portal's listener: the built pages, their settings, and the institution's API. */
 import rateLimit from '@fastify/rate-limit'
 import type { FastifyInstance } from 'fastify'
+import { serveGenomeChoices } from '../beacon/choices.ts'
 import type { GatewayContext } from '../context.ts'
 import { serveDevices } from '../devices/routes.ts'
 import { notFound, refusalOf } from '../refusal.ts'
@@ -23,6 +24,7 @@ const PARTS: readonly Part[] = [
   serveAccessRequests,
   serveInvitations,
   serveDevices,
+  serveGenomeChoices,
   serveWalletCopies,
   //
   serveImports,

@@ -2,6 +2,7 @@
 export const menu = {
   home: 'Home',
   sharing: 'Sharing',
+  genome: 'Genes',
   activity: 'Activity',
   ask: 'Ask for access',
 }

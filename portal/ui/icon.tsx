@@ -35,6 +35,7 @@ const PATHS = {
   pulse: 'M2 12h5l2-6l5 13l3-7h5',
   pill: 'M5 12l7-7a5 5 0 0 1 7 7l-7 7a5 5 0 0 1-7-7zM8.5 8.5l7 7',
   flask: 'M9 3h6M10 3v6l-6 12h16L14 9V3M7 15h10',
+  genome: 'M7 3c0 9 10 9 10 18M17 3c0 9-10 9-10 18M8 6h8M8 18h8',
   heart: 'M12 20C5 15 3 12 3 9a4.5 4.5 0 0 1 9-1a4.5 4.5 0 0 1 9 1c0 3-2 6-9 11z',
   calendar: 'M4 6h16v15H4zM4 11h16M8 3v5M16 3v5',
   phone: 'M7 3h10v18H7zM11 18h2',

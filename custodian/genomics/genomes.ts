@@ -1,0 +1,224 @@
+/** Counts the carriers of a variant among the patients whose limits allow a use. */
+import { createHash } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import { READ_DEFAULTS } from '../../client/actions/read-record.ts'
+import { getChartLog } from '../../client/actions/store-entries.ts'
+import type { Client } from '../../client/create-client.ts'
+import { entryContent } from '../../client/packs/open-entries.ts'
+import type { PackKeys } from '../../client/packs/deal-keys.ts'
+import { allowsUse } from '../../interop/genomics/data-use.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { newestOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { entriesInPack, openEntry } from '../../privacy/packs/pack-format.ts'
+import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import type { PackKeyStore } from '../pack-key-store.ts'
+import { IndexLedger } from '../search/index-ledger.ts'
+import { download } from '../read-entries.ts'
+import { GenomeIndex } from './genome-index.ts'
+import { decodeGenomicNote, decodeLimits } from './notes.ts'
+import { Refusals } from './refusals.ts'
+import type { CountRequest, GenomeCount, GenomeStatus } from './requests.ts'
+
+const CHARTS_AT_ONCE = 8
+const IS_OF_RECORD = /^(PACK_|CODEC_|SECTION_|VCF_|GENOME_|CLIENT_CHUNK_UNAVAILABLE)/
+
+interface Parts {
+  readonly client: Client
+  readonly packs: Pick<PackKeyStore, 'all' | 'getIntact'>
+  readonly logger: Logger
+}
+
+/** A chart's live genomes and present limits, at one revision. */
+interface Person {
+  readonly revision: number
+  readonly genomes: readonly ChartEntry[]
+  readonly limits: readonly string[]
+  readonly isOwnChoice: boolean
+}
+
+const nameOf = ({ pack, slot }: ChartEntry): string => `${toHex(pack.pack)}/${slot}`
+
+/** It stores nothing durably. The charts are the only source, and are checked at each question. */
+export class Genomes {
+  readonly #parts: Parts
+  readonly #ledger: IndexLedger
+  readonly #refusals: Refusals
+  readonly #stopping = new AbortController()
+  readonly #lock = new KeyedLock()
+  /** Account → its packs that hold a genome or limits. */
+  readonly #packs = new Map<string, Set<string>>()
+  readonly #people = new Map<string, Person>()
+  /** Account → record → index. A genome is opened only once a question may count it. */
+  readonly #indexes = new Map<string, Map<string, GenomeIndex>>()
+  #hasListed = false
+
+  constructor({ member }: { readonly member: number }, parts: Parts) {
+    this.#parts = parts
+    this.#refusals = new Refusals(parts.client)
+    this.#ledger = new IndexLedger(parts.client, member, this.#stopping.signal)
+  }
+
+  packKept({ subject, pack, entries }: PackKeys): void {
+    if (!entries.some(({ note }) => decodeGenomicNote(note) !== undefined)) return
+    this.#packs.set(toHex(subject), (this.#packs.get(toHex(subject)) ?? new Set()).add(toHex(pack)))
+  }
+
+  /** Drops all that was read from a chart, after an erasure in it. */
+  forget(subject: Uint8Array): void {
+    this.#people.delete(toHex(subject))
+    this.#keepIndexes(toHex(subject), [])
+  }
+
+  stop(): void {
+    this.#stopping.abort()
+    for (const subject of this.#indexes.keys()) this.#keepIndexes(subject, [])
+  }
+
+  async status(account: Uint8Array): Promise<GenomeStatus> {
+    const subject = toHex(account)
+    await this.#listPacks()
+    const person = (await this.#current([subject])).get(subject)
+    return {
+      genomes: person?.genomes.length ?? 0,
+      limits: [...(person?.limits ?? [])],
+      isOwnChoice: person?.isOwnChoice ?? false,
+      refusesResearch: (await this.#refusals.among([subject], 'GRU')).size > 0,
+    }
+  }
+
+  /** One at a time, so that no genome is opened twice. */
+  count(request: CountRequest): Promise<GenomeCount> {
+    return this.#lock.run('count', () => this.#count(request))
+  }
+
+  async #count({ query, use }: CountRequest): Promise<GenomeCount> {
+    const { client } = this.#parts
+    await this.#listPacks()
+    const people = await this.#current([...this.#packs.keys()])
+    const allowed = [...people.keys()]
+      .filter((subject) => allowsUse(people.get(subject)!.limits, use, client.nowMs()))
+      .sort()
+    const refused = await this.#refusals.among(allowed, use.purpose)
+    const result = { carriers: 0, alleles: 0, people: [] as Uint8Array[] }
+    const cohort = createHash('sha256')
+    for (const subject of allowed.filter((each) => !refused.has(each))) {
+      const found: number[] = []
+      for (const entry of people.get(subject)!.genomes) {
+        const index = await this.#indexOf(subject, entry)
+        if (index?.assembly !== query.assembly) continue
+        found.push(index.copies(query))
+        cohort.update(`${nameOf(entry)} `)
+      }
+      if (found.length === 0) continue
+      // The noise assumes that one person adds at most two.
+      const copies = Math.min(2, Math.max(...found))
+      result.alleles += copies
+      if (copies > 0) result.carriers++
+      result.people.push(fromHex(subject))
+      await setImmediate(undefined, { signal: this.#stopping.signal })
+    }
+    return { ...result, cohort: new Uint8Array(cohort.digest()) }
+  }
+
+  #listPacks(): Promise<void> {
+    return this.#lock.run('list', async () => {
+      if (this.#hasListed) return
+      for await (const pack of this.#parts.packs.all((error) => this.#warn(error)))
+        this.packKept(pack)
+      this.#hasListed = true
+    })
+  }
+
+  /** Leaves out accounts that are erased, or whose limits cannot be read. */
+  async #current(subjects: readonly string[]): Promise<Map<string, Person>> {
+    const people = new Map<string, Person>()
+    const charts = await this.#ledger.charts(subjects.filter((each) => this.#packs.has(each)))
+    await forEachBounded([...charts], CHARTS_AT_ONCE, async ([subject, chart]) => {
+      if (chart === null) return this.forget(fromHex(subject))
+      const known = this.#people.get(subject)
+      const person = known?.revision === chart.revision ? known : await this.#readChart(subject)
+      if (person === undefined) return
+      people.set(subject, person)
+      if (person === known) return
+      this.#people.set(subject, person)
+      this.#keepIndexes(subject, person.limits.length > 0 ? person.genomes : [])
+    })
+    return people
+  }
+
+  async #readChart(subject: string): Promise<Person | undefined> {
+    const { client, packs } = this.#parts
+    const { signal } = this.#stopping
+    const { head, chart } = await getChartLog(client, fromHex(subject), { signal })
+    const genomes: ChartEntry[] = []
+    let choice: Pick<Person, 'limits' | 'isOwnChoice'> = { limits: [], isOwnChoice: false }
+    for (const entry of chart.entries) {
+      const isCurrent = entry.state === 'live' && newestOf(entry) === entry
+      if (!isCurrent || !this.#packs.get(subject)!.has(toHex(entry.pack.pack))) continue
+      const kept = await packs.getIntact(entry.pack.pack)
+      const note = decodeGenomicNote(kept?.entries.find(({ slot }) => slot === entry.slot)?.note)
+      if (note?.kind === 'genome') genomes.push(entry)
+      else if (note !== undefined) {
+        const limits = await this.#open(entry, decodeLimits)
+        if (limits === undefined) return undefined
+        choice = { limits, isOwnChoice: note.kind === 'patient' }
+      }
+    }
+    return { revision: head.revision, genomes, ...choice }
+  }
+
+  async #indexOf(subject: string, entry: ChartEntry): Promise<GenomeIndex | undefined> {
+    const known = this.#indexes.get(subject)?.get(nameOf(entry))
+    if (known !== undefined) return known
+    const index = await this.#open(entry, (vcf) => GenomeIndex.of(vcf, this.#stopping.signal))
+    if (index === undefined) return undefined
+    // The record may have been erased or withdrawn in the meantime.
+    if (!this.#people.get(subject)?.genomes.some((each) => nameOf(each) === nameOf(entry))) {
+      index.close()
+      return undefined
+    }
+    this.#indexes.set(subject, (this.#indexes.get(subject) ?? new Map()).set(nameOf(entry), index))
+    return index
+  }
+
+  #keepIndexes(subject: string, kept: readonly ChartEntry[]): void {
+    const indexes = this.#indexes.get(subject)
+    for (const [name, index] of indexes ?? []) {
+      if (kept.some((entry) => nameOf(entry) === name)) continue
+      index.close()
+      indexes!.delete(name)
+    }
+  }
+
+  /** Undefined, with a warning, if the record's key or blob is missing or damaged. */
+  async #open<T>(
+    { pack: { pack }, slot, version }: ChartEntry,
+    read: (content: Uint8Array) => T | Promise<T>,
+  ): Promise<T | undefined> {
+    const { client, packs } = this.#parts
+    const { signal } = this.#stopping
+    try {
+      const key = (await packs.getIntact(pack))?.entries.find((each) => each.slot === slot)?.key
+      const blob = key && (await download(client, pack, signal))
+      const entry = blob && entriesInPack(blob).get(slot)
+      if (!key || !entry)
+        throw new SteleError({ code: 'PACK_DAMAGED', message: 'a key or an entry is missing' })
+      const place = { record: entry.record, version, pack, slot, key }
+      const opened = { ...openEntry(pack, entry, 'body', key), ...place }
+      const { plaintextBytesMax } = READ_DEFAULTS
+      return await read(await entryContent(client, opened, plaintextBytesMax, { signal }))
+    } catch (error) {
+      if (!IS_OF_RECORD.test(errorCode(error) ?? '')) throw error
+      this.#warn(error)
+      return undefined
+    }
+  }
+
+  /** Only the code, because a message about a VCF line quotes it. */
+  #warn(error: unknown): void {
+    this.#parts.logger.warn({ code: errorCode(error) }, 'a record is left out of Beacon counts')
+  }
+}

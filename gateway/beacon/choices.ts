@@ -1,0 +1,44 @@
+/** The portal's API through which a patient sees and changes the limits on their genome. */
+import { Type } from 'typebox'
+import type { GenomeUse } from '../../client/portal/genomics.ts'
+import { parseLimits, TERMS_MAX } from '../../interop/genomics/data-use.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { GatewayContext } from '../context.ts'
+import type { PortalApi } from '../portal/api.ts'
+import type { Signer } from '../portal/signatures.ts'
+import { badRequest, forbidden } from '../refusal.ts'
+import { BeaconBudget } from './budget.ts'
+import { asPassing } from './errors.ts'
+
+const setParams = Type.Object(
+  { limits: Type.Array(Type.String({ maxLength: 128 }), { maxItems: TERMS_MAX }) },
+  { additionalProperties: false },
+)
+
+export function serveGenomeChoices(api: PortalApi, context: GatewayContext): void {
+  const { institution } = context
+  api.signed('genome_use', Type.Object({}), async (_params, signer): Promise<GenomeUse> => {
+    const account = patientOf(signer)
+    const questions = await context.service(BeaconBudget).questionsAbout(account)
+    return { ...(await institution.door.genomeStatus(account).catch(asPassing)), questions }
+  })
+  api.signed('genome_setLimits', setParams, async (params, signer) => {
+    const [account, limits] = [patientOf(signer), limitsOf(params.limits)]
+    const { storeOwnLimits } = await import('../../institution/genomics/genome-records.ts')
+    await storeOwnLimits(institution, account, limits)
+    return {}
+  })
+}
+
+function limitsOf(terms: readonly string[]): string[] {
+  try {
+    return parseLimits(terms.join(' ') || 'none')
+  } catch (error) {
+    throw error instanceof SteleError ? badRequest(error.message) : error
+  }
+}
+
+function patientOf({ kind, isOwn, account }: Signer): Uint8Array {
+  if (kind !== 'patient' || !isOwn) throw forbidden("only this institution's patients have genomes")
+  return account
+}
