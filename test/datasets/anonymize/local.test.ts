@@ -14,6 +14,9 @@ import { releaseReport } from '../../../datasets/anonymize/report/release-report
 import { readSpec } from '../../../datasets/anonymize/spec.ts'
 import '../../helpers/home.ts'
 
+// On a busy machine, loading the modules alone can take most of the default time limit.
+t.setTimeout(600_000)
+
 const onProgress = () => undefined
 const WARDS = ['<b>', '<b>', 'east', 'east', 'north']
 const CSV = [

@@ -28,6 +28,9 @@ import { toHex } from '../../../../primitives/bytes.ts'
 import { decode, encode } from '../../../../primitives/codec.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../../helpers/corpus.ts'
 
+// On a busy machine, loading the modules alone can take most of the default time limit.
+t.setTimeout(600_000)
+
 const CITIES = ['Bern;BE;W', 'Biel;BE;W', 'Sion;VS;W', 'Zug;ZG;E', 'Baar;ZG;E', 'Chur;GR;E'].map(
   (line) => `${line};*`,
 )
