@@ -12,7 +12,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Patients:': ['wallet', 'consent', 'audit', 'guardian', 'representative', 'notices', 'claim', 'patient', 'device'],
   'Clinicians:': ['patients', 'chart', 'emergency', 'record', 'access'],
   'Hospital staff:': ['invite', 'identity', 'staff', 'custodian', 'custody', 'genome/genome', 'gateway'],
-  'Researchers and data stewards:': ['study', 'search', 'dataset', 'deidentify', 'anonymize'],
+  'Researchers and data stewards:': ['study', 'search', 'trial/trial', 'dataset', 'deidentify', 'anonymize'],
   'Node operators:': ['keygen', 'backup/key', 'init', 'start', 'status', 'doctor/doctor', 'member', 'policy', 'snapshot', 'archive', 'hold', 'recovery'],
   'Auditors and developers:': ['alerts', 'verify', 'proof', 'tx'],
 }

@@ -15,6 +15,7 @@ import { policy } from './policy/contract.ts'
 import { recordsV2 } from './records/version-2.ts'
 import type { Contract } from './runtime/contract.ts'
 import { search } from './search/contract.ts'
+import { trials } from './trials/contract.ts'
 
 /** Each protocol lists the newest version of every contract that has changed since protocol 1. */
 export const PROTOCOLS: readonly Contract[] = [
@@ -33,6 +34,7 @@ export const PROTOCOLS: readonly Contract[] = [
       emergency,
       guardians,
       search,
+      trials,
     ],
   },
 ]

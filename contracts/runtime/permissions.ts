@@ -52,6 +52,10 @@ export const PERMISSIONS = {
     'search.indexes': 'write', 'search.segments': 'write', 'search.handleKeys': 'write', 'search.open': 'write',
     'search.accountSpending': 'write', 'search.memberSpending': 'write', 'search.claims': 'write', 'search.newestClaims': 'write',
   },
+  trials: {
+    'membership.members': 'read', 'trials.trials': 'write', 'trials.versions': 'write', 'trials.participants': 'write', 'trials.entries': 'write',
+    'trials.slots': 'write', 'trials.results': 'write', 'trials.memberCounts': 'write', 'trials.memberTrials': 'write',
+  },
   anonymization: {
     ...POLICY_READS, 'membership.roster': 'read',
     'anonymization.datasets': 'write', 'anonymization.versions': 'write', 'anonymization.requests': 'write', 'anonymization.selections': 'write', 'anonymization.releases': 'write',

@@ -6,6 +6,7 @@ import type { GatewayContext } from '../context.ts'
 import { serveDevices } from '../devices/routes.ts'
 import { notFound, refusalOf } from '../refusal.ts'
 import { serveStudies } from '../studies/routes.ts'
+import { serveTrials } from '../trials/routes.ts'
 import { serveAccessRequests } from './access-requests.ts'
 import { PortalApi } from './api.ts'
 import { serveInvitations } from './invitations.ts'
@@ -23,6 +24,7 @@ type Part = (api: PortalApi, context: GatewayContext) => void | Promise<void>
 const PARTS: readonly Part[] = [
   serveAccessRequests,
   serveInvitations,
+  serveTrials,
   serveDevices,
   serveGenomeChoices,
   serveWalletCopies,

@@ -10,12 +10,13 @@ import { membershipCalls, membershipEvents } from './membership.ts'
 import { policyCalls, policyEvents } from './policy.ts'
 import { recordsCalls, recordsEvents } from './records.ts'
 import { searchCalls, searchEvents } from './search.ts'
+import { trialsCalls, trialsEvents } from './trials.ts'
 
 /** Every call of every contract: contract → call → schema of its arguments. What is not here cannot be said on the ledger. */
-export const CALLS = { identity: identityCalls, consent: consentCalls, records: recordsCalls, access: accessCalls, anonymization: anonymizationCalls, membership: membershipCalls, charts: chartsCalls, policy: policyCalls, emergency: emergencyCalls, guardians: guardiansCalls, search: searchCalls } as const
+export const CALLS = { identity: identityCalls, consent: consentCalls, records: recordsCalls, access: accessCalls, anonymization: anonymizationCalls, membership: membershipCalls, charts: chartsCalls, policy: policyCalls, emergency: emergencyCalls, guardians: guardiansCalls, search: searchCalls, trials: trialsCalls } as const
 
 /** Every event: contract → event → schema of its data. */
-export const EVENTS = { identity: identityEvents, consent: consentEvents, records: recordsEvents, access: accessEvents, anonymization: anonymizationEvents, membership: membershipEvents, charts: chartsEvents, policy: policyEvents, emergency: emergencyEvents, guardians: guardiansEvents, search: searchEvents } as const
+export const EVENTS = { identity: identityEvents, consent: consentEvents, records: recordsEvents, access: accessEvents, anonymization: anonymizationEvents, membership: membershipEvents, charts: chartsEvents, policy: policyEvents, emergency: emergencyEvents, guardians: guardiansEvents, search: searchEvents, trials: trialsEvents } as const
 
 export type ContractName = keyof typeof CALLS
 export type CallName<C extends ContractName> = keyof (typeof CALLS)[C] & string

@@ -87,7 +87,7 @@ function play(seed: number, check: (world: ContractWorld, transaction: Transacti
   for (let i = 0; i < 1800; i++) {
     const { contract, call, schema } = fuzzer.pick(calls)
     // Mostly those who may, so that calls get beyond their first check.
-    const likely = { charts: ['institution1'], search: ['institution1', 'clinician1'], emergency: ['clinician1', 'auditor1'], guardians: ['patient1', 'patient2', 'institution1'], policy: ['institution1'], consent: ['patient1', 'patient2'], identity: ['institution1', 'institution2', 'patient1'], records: ['institution1'], access: ['clinician1', 'clinician2'], anonymization: ['institution1', 'institution2', 'researcher1'], membership: ['institution1', 'institution2'] }[contract]!
+    const likely = { charts: ['institution1'], trials: ['institution1'], search: ['institution1', 'clinician1'], emergency: ['clinician1', 'auditor1'], guardians: ['patient1', 'patient2', 'institution1'], policy: ['institution1'], consent: ['patient1', 'patient2'], identity: ['institution1', 'institution2', 'patient1'], records: ['institution1'], access: ['clinician1', 'clinician2'], anonymization: ['institution1', 'institution2', 'researcher1'], membership: ['institution1', 'institution2'] }[contract]!
     const name = fuzzer.below(5) === 0 ? fuzzer.pick(Object.keys(actors)) : fuzzer.pick(likely)
     const actor = actors[name]!
     fuzzer.lastSeq = readerOf(world.state).get(sequences, actor.account) ?? 0n

@@ -1,0 +1,58 @@
+/** Reads a trial file: a ClinicalTrials.gov record, or Stele's own YAML. */
+import { Compile } from 'typebox/compile'
+import { readInput } from '../../../host/input-file.ts'
+import { markedEncoding } from '../../../host/text.ts'
+import { parseYaml } from '../../../host/yaml.ts'
+import { draftOfFile, type Draft } from '../../../interop/trials/draft.ts'
+import { invalidFile } from '../../../interop/trials/errors.ts'
+import { chooseStudy, draftOfStudy, studiesIn } from '../../../interop/trials/registry.ts'
+import { trialFileSchema, type TrialFile } from '../../../interop/trials/schema.ts'
+import { SteleError } from '../../../primitives/error.ts'
+
+export { protocolOf, reportedOf } from '../../../interop/trials/draft.ts'
+
+const FILE_BYTES_MAX = 32 * 1024 * 1024
+const YAML_LENGTH_MAX = 1024 * 1024
+const compiled = Compile(trialFileSchema)
+
+/** `study` chooses among several records, by NCT number. */
+export async function readTrialFile(path: string, study?: string): Promise<Draft> {
+  const input = await readInput(path, FILE_BYTES_MAX)
+  if ('bytes' in input) return parseTrialFile(input.bytes, study)
+  const details = { file: path, rule: input.rule }
+  throw new SteleError({ code: 'INPUT_UNREADABLE', message: 'the file cannot be used', details })
+}
+
+export function parseTrialFile(bytes: Uint8Array, study?: string): Draft {
+  const text = textOf(bytes)
+  if (/^\s*</.test(text))
+    throw invalidFile('the file is XML or a web page; download the record as JSON')
+  const studies = /^\s*[{[]/.test(text) ? studiesIn(jsonOf(text)) : undefined
+  if (studies !== undefined) return draftOfStudy(chooseStudy(studies, study))
+  if (text.length > YAML_LENGTH_MAX)
+    throw invalidFile('the file is no ClinicalTrials.gov record, and is longer than 1 MiB')
+  try {
+    return draftOfFile(parseYaml<TrialFile>(trialFileSchema, compiled, text, ''))
+  } catch (error) {
+    if (!(error instanceof SteleError)) throw error
+    const { path: _, ...details } = error.details
+    throw invalidFile(error.message.replace('configuration file', 'file'), details)
+  }
+}
+
+function textOf(bytes: Uint8Array): string {
+  try {
+    return new TextDecoder(markedEncoding(bytes) ?? 'utf-8', { fatal: true }).decode(bytes)
+  } catch {
+    throw invalidFile('the file is not text in UTF-8; save it as UTF-8')
+  }
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch (error) {
+    const [, line] = /\(line (\d+)/.exec((error as Error).message) ?? []
+    throw invalidFile('the file is not complete, well-formed JSON', { line })
+  }
+}
