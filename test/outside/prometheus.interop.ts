@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { examine } from '../../cli/commands/doctor/examine.ts'
 import { configureGateways } from '../../cli/demo/sample-gateways.ts'
 import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { startChild } from '../../cli/devnet/children.ts'
@@ -148,6 +149,10 @@ t.test('the alerts are absent on a healthy network, and fire when provoked', SLO
   const wrong = others.find(({ id }) => id !== leader)
   wrong.child.process.kill('SIGUSR2')
   t.same(await some(() => alerts('SteleClockWrong', 'firing')), [hostOf(wrong)], 'wrong clock')
+  const findings = await examine([wrong.folder])
+  const of = (name) => findings.find(({ check }) => check === name)
+  t.match(of('clock'), { status: 'fail', text: /^1\d\d\.\d s ahead of/ }, 'the doctor agrees')
+  t.match(of('versions'), { status: 'ok' }, 'and sends the token for the status')
   wrong.child.process.kill('SIGUSR2')
   await none(() => alerts(PROVOKED.join('|')))
 
