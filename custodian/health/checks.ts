@@ -21,12 +21,14 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 
 /** One signed, linearizable read tests the link, the leader, the clocks and the operator key. */
 export async function checkNode(client: Client): Promise<HealthCheck> {
+  // The gateway asks one node after another, and Prometheus gives up on a scrape after 10 s.
+  const signal = AbortSignal.timeout(2 * PROBE_MS)
   try {
-    const once = { timeoutMs: PROBE_MS, retries: 0 }
+    const once = { timeoutMs: PROBE_MS, retries: 0, signal }
     await client.callSigned('chart_erasures', { consistency: 'linearizable' }, once)
     return { name: 'node', ok: true, text: 'confirms signed reads' }
   } catch (error) {
-    const code = errorCode(error) ?? 'unknown'
+    const code = signal.aborted ? 'CLIENT_TIMED_OUT' : (errorCode(error) ?? 'unknown')
     if (code === 'RPC_METHOD_UNKNOWN') return { name: 'node', ok: true, text: 'runs release 0.1.0' }
     return { name: 'node', ok: false, text: `${code}: ${PROBLEMS[code] ?? 'a read failed'}` }
   }
