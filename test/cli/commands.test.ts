@@ -153,7 +153,7 @@ t.test('a data folder is opened by its owner alone, who is named with the comman
 
 t.test('every command shows an example, itself or in its group', async (t) => {
   const program = new Command('stele')
-  for (const name of readdirSync(new URL('../../cli/commands/', import.meta.url))) {
+  for (const name of readdirSync(new URL('../../cli/commands/', import.meta.url), { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.ts'))) {
     const { register } = (await import(`../../cli/commands/${name}`)) as { readonly register?: (program: Command) => void }
     register?.(program)
   }
