@@ -1,0 +1,269 @@
+// A trial from registration to report, on nodes and gateways that run in this process.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { parseTrialFile, protocolOf, reportedOf } from '../../cli/commands/trial/file.ts'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { erasePatient } from '../../client/actions/erase.ts'
+import { certifyAttribute } from '../../client/actions/identity.ts'
+import { callPortalSigned } from '../../client/portal/call.ts'
+import { consentToTrial, leaveTrial, listOwnTrials } from '../../client/portal/trials/index.ts'
+import { toIdentity } from '../../custodian/patient-identity.ts'
+import { GatewayContext } from '../../gateway/context.ts'
+import { createListener, listen } from '../../gateway/listener.ts'
+import { servePortal } from '../../gateway/portal/routes.ts'
+import { Participants } from '../../gateway/trials/participants.ts'
+import { SiteStore } from '../../gateway/trials/site-store.ts'
+import { buildPortalIfChanged } from '../../host/portal-build.ts'
+import { claimIdentity } from '../../institution/identity-check.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { silentLogger as logger } from '../../primitives/ports.ts'
+import { startChartNetwork } from '../helpers/chart-network.ts'
+import { bytes32 } from '../helpers/contract-world.ts'
+import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+import { openDoor, shortFolder } from '../helpers/custodian-door.ts'
+import { startServingNodes } from '../helpers/serving-nodes.ts'
+
+t.setTimeout(0)
+const SLOW = { timeout: 600_000 }
+const DAY_MS = 86_400_000
+const [SITE, SECOND_SITE, SPONSOR] = [1, 2, 3]
+const trial = 'sleep-2'
+const example = (name) =>
+  parseTrialFile(readFileSync(new URL(`../../examples/trial/${name}.yaml`, import.meta.url)))
+const protocol = protocolOf(example('protocol'))
+const refusedFor = (message) => ({ code: 'TRIAL_REFUSED', message })
+const FORBIDDEN = { code: 'GATEWAY_FORBIDDEN' }
+
+async function startGateways(t) {
+  await buildPortalIfChanged()
+  const network = await startChartNetwork(t, 3, startServingNodes)
+  const ports = await freePorts(3)
+  const institutions = network.cluster.nodes.map(({ id, rpc }, at) => ({
+    member: id,
+    node: rpc,
+    portal: `http://127.0.0.1:${ports[at]}`,
+  }))
+  const gateways = []
+  for (const [at, { member, node, portal: url }] of institutions.entries()) {
+    const { client: door } = await openDoor(t)
+    const portal = { host: '127.0.0.1', port: ports[at], url }
+    const config = { dataDir: shortFolder(t), file: (path) => path, institutions, portal }
+    const institution = { member, client: network.institutions[at], door }
+    const parts = { institution, rpc: node, masterKey: bytes32(url), logger }
+    const start = async () => {
+      const [context, app] = [new GatewayContext(config, parts), createListener(config, portal)]
+      await servePortal(app, context)
+      await listen(app, portal)
+      const stop = () => app.close().then(() => context.stop())
+      gateways[member] = { context, door, start, stop }
+    }
+    await start()
+    t.teardown(() => gateways[member].stop())
+  }
+  const as = (client, member) => (method, params) =>
+    callPortalSigned(client, institutions[member - 1], `trial_${method}`, params ?? {})
+  async function person(member, kind, number) {
+    const { id, client } = await network.enrol(member, kind)
+    if (kind === 'researcher') {
+      const role = { account: id, attribute: 'role', value: kind, untilMs: Date.now() + DAY_MS }
+      await certifyAttribute(network.institutions[member - 1], role)
+    }
+    if (kind === 'patient') {
+      const identifiers = [{ system: 'urn:example:mrn', value: number }]
+      const identity = toIdentity({ identifiers, names: [`Person ${number}`] })
+      await claimIdentity(gateways[member].door, id, identity, 'add')
+    }
+    const at = institutions[member - 1]
+    const own = async () => (await listOwnTrials(client, at))[0]
+    const agree = async (shown) => consentToTrial(client, at, shown ?? (await own()))
+    const leave = async () => leaveTrial(client, at, (await own()).id)
+    return { id, client, call: as(client, member), own, agree, leave }
+  }
+  return { ...network, gateways, as, person }
+}
+
+t.test('clinical trials', SLOW, async (t) => {
+  const { cluster, institutions, gateways, as, person } = await startGateways(t)
+  const [sponsor, monitor, doctor, doctor2, ana, ben, eva] = await Promise.all([
+    person(SPONSOR, 'researcher'),
+    person(SECOND_SITE, 'researcher'),
+    person(SITE, 'clinician'),
+    person(SECOND_SITE, 'clinician'),
+    person(SITE, 'patient', 'MRN-1'),
+    person(SITE, 'patient', 'MRN-2'),
+    person(SECOND_SITE, 'patient', 'MRN-3'),
+  ])
+  const visitMs = Date.now()
+  const entry = { trial, patient: 'mrn-1', form: 'week-1', visitMs, values: { hours: '6.125' } }
+  const enter = (changes, by = doctor) => by.call('entry', { ...entry, ...changes })
+  const kindsOf = ({ entries }) => entries.map(({ kind, participant }) => `${kind} ${participant}`)
+  const siteStore = (member) => gateways[member].context.service(SiteStore)
+  let id
+
+  await t.test('a researcher registers once, and only parties see the trial', SLOW, async (t) => {
+    const terms = { protocol, sites: ['hospital-a'] }
+    await t.rejects(doctor.call('invite', { trial, patient: 'MRN-1' }), { code: 'TRIAL_NOT_FOUND' })
+    for (const { call } of [doctor, ana]) await t.rejects(call('register', terms), FORBIDDEN)
+    await t.rejects(as(monitor.client, SPONSOR)('register', terms), FORBIDDEN)
+    await t.rejects(sponsor.call('register', { protocol, sites: ['x'] }), /members are hospital-a/)
+    const made = await sponsor.call('register', terms)
+    t.match(made, { isNew: true, trial: { name: 'SLEEP-2', sites: [SITE], windowDays: 7 } })
+    id = made.trial.id
+    t.strictSame(await sponsor.call('register', terms), { ...made, isNew: false })
+    await t.rejects(sponsor.call('register', { ...terms, windowDays: 9 }), refusedFor(/amend/))
+    t.strictSame(await monitor.call('list'), { trials: [] })
+    const outsider = as(institutions[SECOND_SITE - 1], SPONSOR)
+    await t.rejects(outsider('document', { trial: id, hash: id }), { code: 'TRIAL_NOT_FOUND' })
+  })
+
+  await t.test('a site takes only the protocol that the ledger names', SLOW, async (t) => {
+    const documents = await gateways[SPONSOR].context.store('trial-documents')
+    const [[key, real]] = await Array.fromAsync(documents.entries())
+    await documents.put(key, { ...real, protocol: { ...protocol, title: 'Forged' } })
+    t.match(await doctor.call('list'), { trials: [{ id, title: null }] })
+    await documents.put(key, real)
+    t.strictSame((await doctor.call('show', { trial })).protocol, protocol)
+  })
+
+  await t.test('an entry needs an invitation and a signed consent', SLOW, async (t) => {
+    const unknown = { code: 'TRIAL_PATIENT_NOT_FOUND' }
+    for (const patient of ['Person MRN-1', 'MRN-3', toHex(eva.id), toHex(doctor.id)])
+      await t.rejects(doctor.call('invite', { trial, patient }), unknown)
+    await t.rejects(sponsor.call('invite', { trial, patient: 'MRN-1' }), FORBIDDEN)
+    await doctor.call('invite', { trial, patient: 'urn:example:mrn|MRN-1' })
+    await t.rejects(enter(), refusedFor(/not consented/))
+    const shown = await ana.own()
+    await t.rejects(ben.agree(shown), refusedFor(/no invitation/))
+    const other = { ...shown.document, protocol: { ...protocol, summary: 'No risks.' } }
+    await t.rejects(ana.agree({ ...shown, document: other }), refusedFor(/current version/))
+    await Promise.all([ana.agree(shown), ana.agree(shown)])
+    t.strictSame(await enter(), { isNew: true, participant: 1, revision: 1 })
+    t.strictSame(await enter(), { isNew: false, participant: 1, revision: 1 })
+    await t.rejects(enter({ values: { hours: '5' } }), refusedFor(/reason/))
+    await t.rejects(enter({ visitMs: visitMs + 2 * DAY_MS }), /future/)
+    await t.rejects(enter({ values: { 'a\nb': '' } }), { code: 'GATEWAY_BAD_REQUEST' })
+
+    await doctor.call('invite', { trial, patient: 'MRN-2' })
+    await ben.leave()
+    t.equal(await ben.own(), undefined, 'a declined invitation is gone')
+    const { own, invited } = await doctor.call('show', { trial })
+    const first = { number: 1, name: 'Person MRN-1', state: 'enrolled', hasSignedConsent: true }
+    t.strictSame([own, invited], [[first], 0])
+  })
+
+  await t.test('an amendment asks again, and a withdrawal ends entries', SLOW, async (t) => {
+    const outcomes = protocol.outcomes.map((each, at) => ({ ...each, timeFrame: `Week ${at + 8}` }))
+    const terms = { trial, protocol: { ...protocol, outcomes }, sites: ['2'], change: 'Longer.' }
+    await t.rejects(sponsor.call('amend', { ...terms, windowDays: 30 }), refusedFor(/window/))
+    const wrong = { ...terms, protocol: { ...protocol, name: 'OTHER' } }
+    await t.rejects(sponsor.call('amend', wrong), refusedFor(/about OTHER/))
+    t.match(await sponsor.call('amend', terms), { isNew: true, trial: { version: 2 } })
+    t.match(await sponsor.call('amend', terms), { isNew: false, trial: { sites: [1, 2] } })
+    await t.rejects(monitor.call('lock', { trial }), FORBIDDEN)
+
+    await gateways[SPONSOR].stop()
+    t.match(await ana.own(), { state: 'consent-due', version: 1, isCurrent: false })
+    await gateways[SPONSOR].start()
+    t.match(await ana.own(), { version: 2, isCurrent: true, changes: ['Longer.'] })
+    const correction = { values: { hours: '5' }, reason: 'a typing error' }
+    await t.rejects(enter(correction), refusedFor(/current version/))
+    await ana.agree()
+    t.match(await enter(correction), { revision: 2 })
+
+    await doctor2.call('invite', { trial, patient: 'MRN-3' })
+    await eva.agree()
+    await monitor.call('invite', { trial, patient: 'MRN-3' })
+    const [unnamed] = (await monitor.call('show', { trial })).own
+    t.strictSame([unnamed.number, unnamed.name], [2, null], 'only the inviter learns the name')
+    await enter({ patient: 'MRN-3', visitMs: visitMs - 30 * DAY_MS }, doctor2)
+    await eva.leave()
+    await t.rejects(enter({ patient: 'MRN-3', form: 'b' }, doctor2), refusedFor(/withdrawn/))
+    await t.rejects(eva.agree(), refusedFor(/withdrawn/))
+    await t.rejects(doctor2.call('invite', { trial, patient: 'MRN-3' }), refusedFor(/withdrawn/))
+  })
+
+  await t.test('a switched outcome and a backdated entry are both reported', SLOW, async (t) => {
+    const results = { trial, outcomes: reportedOf(example('results')) }
+    const early = as(institutions[SPONSOR - 1], SITE)('openings', { trial: id, commitments: [] })
+    await t.rejects(early, refusedFor(/not locked/))
+    await t.rejects(sponsor.call('report', { trial }), refusedFor(/not locked/))
+    await t.rejects(sponsor.call('results', results), refusedFor(/lock/))
+    t.match(await sponsor.call('lock', { trial }), { trial: { withdrawn: 1, entries: 3 } })
+    await t.rejects(enter({ form: 'week-2' }), refusedFor(/locked/))
+    await sponsor.call('results', results)
+    t.match(await sponsor.call('results', results), { isNew: false, trial: { results: 1 } })
+
+    const report = await sponsor.call('report', { trial })
+    t.strictSame(kindsOf(report), ['edited 1', 'late 2'])
+    t.match(report.entries[0], { form: 'week-1', fields: ['hours'], reason: 'a typing error' })
+    const named = ({ changes }) => changes.map(({ kind, before }) => `${kind} ${before.measure}`)
+    t.strictSame(named(report.results), ['demoted Total sleep time', 'promoted Daytime sleepiness'])
+    t.strictSame(report.amendments.map(named), [
+      ['time-frame Daytime sleepiness', 'time-frame Night-time awakenings'],
+    ])
+    const { fields: _, reason: __, ...edit } = report.entries[0]
+    const seen = { ...report, entries: [edit, report.entries[1]] }
+    t.strictSame(await monitor.call('report', { trial }), seen, 'a site sees all but values')
+
+    const { forms } = await sponsor.call('data', { trial })
+    t.strictSame(
+      forms.map(({ values }) => values),
+      [{ hours: '5' }, entry.values],
+    )
+    await t.rejects(monitor.call('data', { trial }), FORBIDDEN)
+  })
+
+  await t.test('a site that is silent, or changes an entry, is reported', SLOW, async (t) => {
+    await gateways[SECOND_SITE].stop()
+    const report = await sponsor.call('report', { trial })
+    t.strictSame([kindsOf(report), report.silentSites], [['edited 1', 'missing 2'], [SECOND_SITE]])
+    await t.rejects(sponsor.call('data', { trial }), refusedFor(/member 2 did not answer/))
+    await gateways[SECOND_SITE].start()
+    const entries = await siteStore(SECOND_SITE).entries()
+    const [[key, kept]] = await Array.fromAsync(entries.entries())
+    await entries.put(key, { ...kept, header: { ...kept.header, visitMs } })
+    t.strictSame(kindsOf(await sponsor.call('report', { trial })), ['edited 1', 'mismatch 2'])
+    t.equal((await sponsor.call('data', { trial })).leftOut, 1)
+  })
+
+  await t.test('no block holds a word of the trial, or names a patient again', SLOW, async (t) => {
+    const folder = join(cluster.nodes[0].folder, 'data/ledger')
+    const files = readdirSync(folder, { recursive: true, withFileTypes: true })
+    const ledger = Buffer.concat(
+      files.flatMap((file) =>
+        file.isFile() ? readFileSync(join(file.parentPath, file.name)) : [],
+      ),
+    )
+    t.ok(ledger.includes(Buffer.from(id, 'hex')), 'the scan sees the trial')
+    const words = ['SLEEP-2', 'Morning light', 'sleep time', 'week-1', '6.125', 'MRN-', 'typing']
+    // An account's id is the hash of its enrolment, so only a later transaction could hold it.
+    const found = [...words, ana.id, eva.id].filter((each) => ledger.includes(each))
+    t.strictSame(found, [])
+  })
+
+  await t.test('erasing a patient drops their entries and link', SLOW, async (t) => {
+    await erasePatient(ana.client)
+    const kinds = kindsOf(await sponsor.call('report', { trial }))
+    t.strictSame(kinds, ['missing 1', 'missing 1', 'edited 1', 'mismatch 2'])
+    await gateways[SITE].context.service(Participants).sweep()
+    t.strictSame(await Array.fromAsync((await siteStore(SITE).entries()).entries()), [])
+    t.equal((await siteStore(SITE).allLinks()).size, 0)
+    t.equal((await sponsor.call('show', { trial })).withdrawn, 1, 'the ledger shows nothing of it')
+  })
+
+  const corpus = corpusPath('trials')
+  await t.test(
+    'all real records register',
+    { ...SLOW, skip: !corpus && CORPUS_ABSENT },
+    async (t) => {
+      const files = readdirSync(corpus).filter((name) => name.endsWith('.json'))
+      t.ok(files.length > 0)
+      for (const file of files) {
+        const real = protocolOf(parseTrialFile(readFileSync(join(corpus, file))))
+        await sponsor.call('register', { protocol: real, sites: ['1'] })
+        t.strictSame((await doctor.call('show', { trial: real.nct })).protocol, real, file)
+      }
+    },
+  )
+})
