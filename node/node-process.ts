@@ -73,7 +73,7 @@ export class NodeProcess {
     const adminTls = config.admin.tls && new ServerTls('admin', config.admin.tls)
     this.#register = new PrometheusRegister({ processMetrics: true })
     this.#createNode = (reason) => new SteleNode(settings, {
-      logger, metrics: this.#register, clock, fatal, join: reason, rejoin: (wanted) => this.#begin(fatal, wanted),
+      logger, metrics: this.#register, clock, fatal, outdated: fatal, join: reason, rejoin: (wanted) => this.#begin(fatal, wanted),
       damaged: (error) => this.#damaged(error, fatal),
     }, executorClass)
     this.#node = this.#createNode()

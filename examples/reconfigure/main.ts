@@ -82,9 +82,8 @@ try {
 
   say('6  a node is put back from a copy')
   const refused = await town.runOnCopy(5, () => enrol(client(), 'final'))
-  mustBe(refused.length > 0, `nobody takes its word any more: ${refused}`)
-  await stamp('a node without a vote')
-  await town.kill(5)
+  mustBe(refused.includes('stele: NODE_DATA_OUTDATED'), 'its start is refused')
+  await stamp('a refused start')
   load.use(client())
   await town.replace(5, 7, [1, 3, 4])
   mustBe(String(await town.settled()) === '1,4,6,7', 'node 7 took the place of node 5')

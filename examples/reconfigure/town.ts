@@ -143,7 +143,7 @@ export class Town {
     post.child = undefined
   }
 
-  /** A member's node is stopped, its data are copied, it goes on; then it is killed and runs on the copy. Returns why the others refuse it from then on; all of them must. */
+  /** A member's node is stopped, its data are copied, it goes on; then it is killed and started on the copy. It must end by itself; returns its log. */
   async runOnCopy(member: number, meanwhile: () => Promise<unknown>): Promise<string> {
     const post = this.post(member)
     const data = join(post.folder, 'data')
@@ -157,9 +157,9 @@ export class Town {
     await this.kill(member)
     rmSync(data, { recursive: true })
     renameSync(`${data}.copy`, data)
-    await this.boot(post)
-    const [first] = await this.#seen(post, 'on old data, and not everybody has noticed', ({ refused }) => typeof refused === 'string')
-    return String(first!['refused'])
+    const { code, err } = await stele(['start', '--config', post.config])
+    if (code !== 1) throw new Error(`a node on old data was not refused: ${err}`)
+    return err
   }
 
   /** Waits until every other running node sees this one so; returns what they see. */

@@ -164,6 +164,12 @@ export class PresenceWatch {
   /** Why nothing that this node says counts; undefined for a sound one. */
   refused(node: number): string | undefined { return this.#kept.get(node)?.refused }
 
+  /** Why `heard` would begin to refuse a node for this start. Nothing is recorded. */
+  objection(node: number, now: Presence): string | undefined {
+    const before = this.#kept.get(node)
+    return before === undefined || before.refused !== undefined || before.start === now.start ? undefined : regression(before, now, before.promised)
+  }
+
   heard(node: number, now: Presence): void {
     const before = this.#kept.get(node)
     if (before?.refused !== undefined) return

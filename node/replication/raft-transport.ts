@@ -1,7 +1,7 @@
 import type { Transport } from '../../consensus/ports.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { PeerFault } from '../../p2p/errors.ts'
-import type { RaftProtocol } from '../../p2p/raft-protocol.ts'
+import type { RaftConnections } from './gated-raft.ts'
 
 /** First byte of a control frame that carries an attestation; Raft's own messages begin with their wire version. */
 const ATTESTATION_FRAME = 0x40
@@ -28,10 +28,10 @@ export interface RaftLinesHandlers {
 
 /** Raft's messages and attestations over the same ordered control lines. Implements consensus' Transport. */
 export class RaftLines implements Transport {
-  readonly #raft: RaftProtocol
+  readonly #raft: RaftConnections
   readonly #handlers: RaftLinesHandlers
 
-  constructor(raft: RaftProtocol, handlers: RaftLinesHandlers) {
+  constructor(raft: RaftConnections, handlers: RaftLinesHandlers) {
     this.#raft = raft
     this.#handlers = handlers
   }

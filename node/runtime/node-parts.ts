@@ -50,6 +50,8 @@ export interface NodeCollaborators {
   readonly join?: JoinReason | undefined
   /** The node is so far behind that a snapshot is the better way, or the only one. Stop it and start a new one with `join`. Without this it replays, or waits. */
   readonly rejoin?: (reason: JoinReason) => void
+  /** Peers know a later state of this node: end the process. With this, the node asks each peer before it reports its state; without, peers that hear of a rollback refuse it for good. */
+  readonly outdated?: (error: unknown) => void
   /** Damage was met in ledger or state; consensus has been stopped already. Stop this node and start a new one, which repairs itself first. `fatal` unless given. */
   readonly damaged?: (error: unknown) => void
 }

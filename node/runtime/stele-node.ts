@@ -23,6 +23,7 @@ import type { NodeCollaborators, NodeMode, NodeParts, NodeSettings } from './nod
 import { keepRoster } from '../membership/roster.ts'
 import { OwnKeys, REMOVED } from '../membership/own-keys.ts'
 import { RosterServer } from '../membership/roster-proof.ts'
+import { mustNotBeOutdated } from '../membership/start-check.ts'
 import { servePeers } from './serve-peers.ts'
 import { verifyNow } from '../signatures/batch.ts'
 import { systemClock } from '../../host/system.ts'
@@ -158,6 +159,7 @@ export class SteleNode {
     const ownKeys = new OwnKeys(config.node, keys)
     const versions = new ContractVersions(registry, logger)
     try {
+      mustNotBeOutdated(config.dataDir, { startTerm: ledger.recovered.hardState.term, startLast: ledger.recovered.lastIndex })
       const { tip } = stores.executor
       registry.under(tip.rules.activations).requireAt(BigInt(tip.height + 1))
       versions.look(tip.rules.activations, tip.height)

@@ -28,7 +28,9 @@ import type { NodeCollaborators, NodeParts, NodeSettings } from './node-parts.ts
 import { keepRoster, maySettle } from '../membership/roster.ts'
 import type { RosterAt } from '../membership/roster.ts'
 import { createWitness } from '../divergence/self-check.ts'
-import { newStart, PresenceWatch } from '../membership/rollback-guard.ts'
+import { newStart, PresenceWatch, type Presence } from '../membership/rollback-guard.ts'
+import { serveStartCheck, StartCheck } from '../membership/start-check.ts'
+import { GatedRaft } from '../replication/gated-raft.ts'
 import { systemRandom } from '../../host/system.ts'
 import { pruneBlocks } from '../snapshot/pruner.ts'
 import { RaftLines } from '../replication/raft-transport.ts'
@@ -80,7 +82,7 @@ export interface NodeEvents {
 
 /** Makes the parts of a node and joins them; nothing of them runs yet. */
 export async function wireNode(ground: WiringGround, events: NodeEvents): Promise<NodeParts> {
-  const { settings: { config, genesis }, collaborators: { logger, metrics, fatal, rejoin }, rules, ledger, world, executor, window, store, network, snapshots, registry, versions, ownKeys, signer, verifier, reader, archives, clock, signal } = ground
+  const { settings: { config, genesis }, collaborators: { logger, metrics, fatal, rejoin, outdated }, rules, ledger, world, executor, window, store, network, snapshots, registry, versions, ownKeys, signer, verifier, reader, archives, clock, signal } = ground
   const { failed } = events
   const verifyBatch = verifier.verifyBatch.bind(verifier)
   const { tip } = executor
@@ -113,16 +115,20 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
   })
   const keeper = new RosterKeeper({ node: config.node, keys: ownKeys, known: ground.known, height: ground.rosterHeight, roster: network.roster, routed: ground.routed, keep: (roster) => keepRoster(config.dataDir, roster, logger), handOver: () => driver.handOver(), fatal, logger })
   const log = new LedgerLogStore(ledger, (data) => executor.describe(data), () => maker.newestHeight)
-  const lines = new RaftLines(network.raft, lineHandlers(() => ({ presence, finality, votes, clocks, lines, log, executor, rosterPursuit }), failed, logger))
+  const own = (): Presence => ({ boot: ledger.recovered.bootCounter, committed: Math.min(driver.status.committedIndex, driver.status.storedIndex), last: ledger.lastIndex(), startTerm: ledger.recovered.hardState.term, startLast: ledger.recovered.lastIndex, start })
+  const check = outdated && new StartCheck({ dataDir: config.dataDir, sync: network.sync, own, voters: () => rules.members.voters.map(({ node }) => node), onOutdated: outdated, signal, logger })
+  const connections = check === undefined ? network.raft : new GatedRaft(network.raft, (node, closed) => check.admits(node, closed), failed)
+  const lines = new RaftLines(connections, lineHandlers(() => ({ presence, finality, votes, clocks, lines, log, executor, rosterPursuit }), failed, logger))
   const start = newStart(systemRandom)
   const presence = new PresenceWatch(config.dataDir, {
-    own: () => ({ boot: ledger.recovered.bootCounter, committed: Math.min(driver.status.committedIndex, driver.status.storedIndex), last: ledger.lastIndex(), startTerm: ledger.recovered.hardState.term, startLast: ledger.recovered.lastIndex, start }), broadcast: (bytes) => lines.broadcastPresence(bytes),
+    own, broadcast: (bytes) => lines.broadcastPresence(bytes),
     known: () => network.roster.peers().map(({ node }) => node), logger,
     acknowledged: () => {
       const { term, peers } = driver.status
       return peers.map(({ id, match }) => ({ node: id, term, index: match }))
     },
   })
+  serveStartCheck(network.sync, presence)
   const clocks = new ClockWatch({ toleranceMs: CLOCK_TOLERANCE_MS, voters: () => rules.members.voters.map(({ node }) => node) }, {
     broadcast: (timeMs) => lines.broadcastClock(timeMs), clock, logger,
     onOff: () => { if (driver.status.role === 'leader') void driver.handOver() },
