@@ -13,7 +13,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Clinicians:': ['patients', 'chart', 'emergency', 'record', 'access'],
   'Hospital staff:': ['invite', 'identity', 'staff', 'custodian', 'custody', 'genome/genome', 'gateway'],
   'Researchers and data stewards:': ['study', 'search', 'trial/trial', 'dataset', 'deidentify', 'anonymize'],
-  'Node operators:': ['keygen', 'backup/key', 'init', 'start', 'status', 'doctor/doctor', 'member', 'policy', 'snapshot', 'archive', 'hold', 'recovery'],
+  'Node operators:': ['keygen', 'backup/key', 'init', 'start', 'status', 'doctor/doctor', 'member', 'policy', 'backup/backup', 'backup/restore', 'snapshot', 'archive', 'hold', 'recovery'],
   'Auditors and developers:': ['alerts', 'verify', 'proof', 'tx'],
 }
 const COMMANDS = Object.entries(GROUPS).flatMap(([group, names]) => names.map((name) => ({ name, group })))
@@ -94,6 +94,6 @@ function exitCodeOf(error: unknown): number {
   const code = error instanceof SteleError ? error.code : ''
   if (code.startsWith('USAGE_') || code === 'SEARCH_TERM_INVALID' || code === 'SEARCH_CURSOR_INVALID') return EXIT.usage
   if (code === 'NO_LEADER' || code === 'CLIENT_UNREACHABLE' || code === 'CLIENT_TIMED_OUT' || code === 'CLIENT_SEARCH_UNANSWERED') return EXIT.notReady
-  if (code.startsWith('PROOF_') || code.startsWith('CERTIFICATE_') || code === 'VERIFY_DAMAGED' || code === 'DEVICE_PROOF_INVALID') return EXIT.verificationFailed
+  if (code.startsWith('PROOF_') || code.startsWith('CERTIFICATE_') || code === 'VERIFY_DAMAGED' || code === 'BACKUP_DAMAGED' || code === 'BACKUP_INCOMPLETE' || code === 'DEVICE_PROOF_INVALID') return EXIT.verificationFailed
   return EXIT.failure
 }

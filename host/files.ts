@@ -15,6 +15,9 @@ export async function readWhole(path: string): Promise<Uint8Array> {
   return new Uint8Array(bytes)
 }
 
+/** Unlike `existsSync`, this fails for a folder that the user may not enter. */
+export const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined
+
 /** Refuses an output path before anything is asked or done: `OUTPUT_EXISTS` for what is there already (with `replace` only a folder), `OUTPUT_UNWRITABLE` for a folder that is absent or not ours. */
 export function mustBeWritable(path: string, { replace = false }: { readonly replace?: boolean } = {}): void {
   const there = statSync(path, { throwIfNoEntry: false })

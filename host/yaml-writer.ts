@@ -1,11 +1,22 @@
-/** Changes one value of a YAML file, and keeps its comments. */
+/** Changes and writes YAML files. */
 import { existsSync } from 'node:fs'
-import { Document, parseDocument } from 'yaml'
+import { Document, parse, parseDocument, stringify } from 'yaml'
 import { utf8Bytes } from '../primitives/bytes.ts'
 import { replaceFile } from './durable-file.ts'
 import { readText } from './yaml.ts'
 
-/** Without `keys`, the value is the whole file. */
+/** A file that has been checked already, as plain values without defaults or shared parts. */
+export const plainYaml = (path: string): Record<string, unknown> =>
+  JSON.parse(
+    JSON.stringify(
+      parse(readText(path).replaceAll(/\r(?!\n)/g, '\n'), { merge: true, maxAliasCount: -1 }),
+    ),
+  ) as Record<string, unknown>
+
+/** Keys whose value is undefined are left out. */
+export const yamlText = (value: object): string => stringify(value)
+
+/** Changes one value, and keeps the comments. Without `keys`, the value is the whole file. */
 export async function setYamlValue(
   path: string,
   keys: readonly string[],

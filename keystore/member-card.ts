@@ -5,6 +5,7 @@ import { createSigner } from '../primitives/signature.ts'
 import { sealPublicKey } from '../privacy/seal.ts'
 import type { KdfParameters } from './format.ts'
 import { newSeed, readKeys, signPublicKey, writeKeys } from './keys.ts'
+import type { GovernanceKeys, NodeKeys, OperatorKeys } from './keys.ts'
 import { eachPassphrase, type KeyPassphrases } from './member-keys.ts'
 
 /** The key files that each kind of renewal makes. */
@@ -36,6 +37,11 @@ export async function createCard({ from, out, renew, member, node, name, address
     await writeKeys(join(out, 'governance.json'), 'governance', governance, of.governance, cost)
     await writeKeys(join(out, 'operator.json'), 'operator', operator, of.operator, cost)
   } else await writeKeys(join(out, 'node.json'), 'node', keys, of.node, cost)
+  return cardOf({ member, node, name, addresses }, governance, operator, keys)
+}
+
+/** The public keys, with the node certified by the governance key. */
+export function cardOf({ member, node, name, addresses }: Pick<CardPlan, 'member' | 'node' | 'name' | 'addresses'>, governance: GovernanceKeys, operator: OperatorKeys, keys: NodeKeys): GenesisMember {
   const publicKeys = { transportKey: signPublicKey(keys.transport), attestationKey: signPublicKey(keys.attestation) }
   const certification = createSigner(governance.governance).sign(nodeCertificationBytes({ member, node, ...publicKeys }))
   return {

@@ -52,6 +52,7 @@ const ALLOWED: Record<string, string> = {
   'node/transactions': inNode('chain signatures'),
   'node/snapshot': inNode('chain'),
   'node/archive': inNode('chain snapshot'),
+  'node/backup': inNode('config chain snapshot archive'),
   'node/sync': inNode('chain snapshot'),
   'node/membership': inNode('chain snapshot'),
   'node/divergence': inNode('chain sync'),

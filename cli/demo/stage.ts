@@ -7,7 +7,7 @@ import type { Chain } from '../../client/chain.ts'
 import { createClient } from '../../client/create-client.ts'
 import type { Client } from '../../client/create-client.ts'
 import { fallback } from '../../client/transports/fallback.ts'
-import { http } from '../../client/transports/http.ts'
+import { nodeTransports } from '../../custodian/node-transports.ts'
 import type { Child } from '../devnet/children.ts'
 import { startDevNetwork, startNode } from '../devnet/dev-network.ts'
 import type { DevNode } from '../devnet/dev-network.ts'
@@ -43,12 +43,12 @@ export class Stage {
 
   /** A client that signs nothing, for what anybody may ask. */
   client(urls: readonly string[] = this.urls): Client {
-    return createClient({ transport: fallback(urls.map((url) => http(url))), chain: this.chain })
+    return createClient({ transport: fallback(nodeTransports(urls)), chain: this.chain })
   }
 
-  async startNodes(count: number): Promise<void> {
+  async startNodes(count: number, beforeStart: () => Promise<void> = async () => {}): Promise<void> {
     const names = INSTITUTIONS.map(({ slug }) => slug)
-    const network = await this.#started(startDevNetwork({ nodes: count, directory: this.folder, names, tied: true }))
+    const network = await this.#started(startDevNetwork({ nodes: count, directory: this.folder, names, tied: true, beforeStart }))
     this.#nodes = network.nodes
   }
 

@@ -7,6 +7,7 @@ import { HL7V2_ERRORS } from '../../interop/hl7v2/errors.ts'
 import { WEARABLE_ERRORS } from '../../interop/wearables/errors.ts'
 import { STEWARD_ERRORS } from '../../datasets/anonymize/errors.ts'
 import { ARCHIVE_ERRORS } from '../../node/archive/errors.ts'
+import { BACKUP_ERRORS } from '../../node/backup/errors.ts'
 import { COMMAND_ERRORS } from './errors.ts'
 import { CUSTODIAN_ERRORS } from '../../custodian/errors.ts'
 import { TLS_ERRORS } from '../../host/tls-errors.ts'
@@ -39,6 +40,7 @@ const TLS_HINT = 'The TLS handshake failed. The URL must name a host of the node
 
 const ERRORS: readonly Table[] = [
   HINTS, COMMAND_ERRORS, STEWARD_ERRORS, INTEROP_ERRORS, HL7V2_ERRORS, WEARABLE_ERRORS, ANONYMIZATION_ERRORS, VERIFY_ERRORS, NODE_ERRORS, HOLD_ERRORS, KEYSTORE_ERRORS, CUSTODIAN_ERRORS, CHART_NODE_ERRORS, ARCHIVE_ERRORS, SNAPSHOT_ERRORS, REPAIR_ERRORS,
+  BACKUP_ERRORS,
   CCDA_ERRORS,
   TLS_ERRORS,
   P2P_ERRORS, LEDGER_ERRORS, WORLD_ERRORS, VAULT_ERRORS, RPC_ERRORS, PRIMITIVES_ERRORS, CEDAR_ERRORS,

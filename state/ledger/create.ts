@@ -19,7 +19,7 @@ export interface LedgerOrigin {
   readonly bootCounter: number
   /** Follow the base without a gap; all committed. */
   readonly entries: readonly Entry[]
-  readonly certificate: StoredCertificate
+  readonly certificate?: StoredCertificate
 }
 
 /** Makes a ledger in an empty directory that begins behind `origin.base`; durable when it resolves. Half of one is left by a crash: the caller makes it in a place that does not count yet. */
@@ -32,6 +32,6 @@ export async function createLedgerFrom(options: LedgerOptions, collaborators: Le
   await writeLedgerStart(fileSystem, directory, chainId, { segment: 1, ordinal: 0, checksum: 0, lastType: 0, base, hardState: { ...hardState, commit: base.index }, attestation, bootCounter })
   const opened = await openLedger(options, collaborators)
   invariant(opened.status === 'normal', 'a new ledger is whole')
-  await opened.ledger.append({ hardState, entries, certificate })
+  await opened.ledger.append({ hardState, entries, ...(certificate && { certificate }) })
   await opened.ledger.close()
 }

@@ -1,7 +1,7 @@
 /** `stele key passphrase`: changes the passphrase of one of an institution's keys. */
-import { statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { Argument, type Command } from 'commander'
+import { exists } from '../../../host/files.ts'
 import { changePassphrase, type KeyFile } from '../../../keystore/change-passphrase.ts'
 import { keyPassphrase, ownMasterPassphrase } from '../../../keystore/key-passphrase.ts'
 import { readNewPassphrase } from '../../../keystore/new-passphrase.ts'
@@ -109,6 +109,3 @@ async function targetOf(key: Key, path: string, options: Options): Promise<Targe
   } else say('note: no gateway.yaml was found; if you run a gateway, repeat this with --gateway')
   return { files, current: operator }
 }
-
-/** Unlike `existsSync`, this fails for a folder that the user may not enter. */
-const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined

@@ -20,7 +20,12 @@ const data = join(files.members[3]!.folder, 'data')
 async function start(...indexes: number[]): Promise<void> {
   for (const i of indexes) {
     const { config: path, folder, passphraseFile } = files.members[i]!
-    const config = { ...loadConfig(path), consensus: FAST, verifier: { threads: 0 }, ledger: { segmentBytes: 2 ** 21 } }
+    const config = {
+      ...loadConfig(path),
+      consensus: FAST,
+      verifier: { threads: 0 },
+      ledger: { segmentBytes: 2 ** 21 },
+    }
     const passphrase = readFileSync(passphraseFile, 'utf8').trim()
     const keys = await readKeys(join(folder, 'node.json'), 'node', passphrase)
     const settings = { config, genesis: files.genesis, keys }
@@ -100,7 +105,10 @@ t.test('the right folder then starts from cold, and its vote is needed and count
   await start(3, 0, 1)
   await write()
   t.strictSame(fatal, [])
-  t.strictSame(lines.filter(({ fields }) => fields['code'] === 'NODE_REGRESSED'), [])
+  t.strictSame(
+    lines.filter(({ fields }) => fields['code'] === 'NODE_REGRESSED'),
+    [],
+  )
 })
 
 t.test('one peer that objects falsely does not stop a node', async (t) => {

@@ -1,0 +1,82 @@
+/** `stele backup` and `stele backup verify`. */
+import { randomBytes } from 'node:crypto'
+import type { Command } from 'commander'
+import { ownPassphrase } from '../../../keystore/key-passphrase.ts'
+import { readNewPassphrase } from '../../../keystore/new-passphrase.ts'
+import { EXIT, print, printJson, say } from '../../support/output.ts'
+import { backupOptions, describe, open, placeOf, progress, summaryOf } from './options.ts'
+import type { BackupOptions } from './options.ts'
+import type { ConfigPaths } from './setup.ts'
+
+interface Options extends BackupOptions, ConfigPaths {
+  readonly to: string
+  readonly vault: boolean
+}
+
+const HELP = `
+Examples:
+  stele backup --config config.yaml --to /mnt/backups --passphrase-file backup.pass
+  stele backup --config config.yaml --to s3://backups/stele --s3-endpoint https://s3.example.org
+  stele backup verify /mnt/backups/node1-20270104T020000Z-5f3a9c1e
+
+The node, the custodian and the gateway can keep running. Each run makes a new, full backup in a
+folder of its own, and reads it back. A backup holds no record keys, tag keys or key shares. The
+exit code is 5 if damaged blobs were left out. \`stele backup create --help\` lists the options.
+See docs/backup.md.`
+
+export function register(program: Command): void {
+  const backup = program
+    .command('backup')
+    .description('make or verify an encrypted backup of a running institution')
+    .addHelpText('after', HELP)
+  const making = backup
+    .command('create', { isDefault: true })
+    .description('make a backup and verify it (the default)')
+    .requiredOption('--config <file>', 'node configuration file (config.yaml)')
+    .requiredOption('--to <folder>', 'local folder, or s3://BUCKET/FOLDER')
+    .option(
+      '--custodian <file>',
+      'custodian configuration (default: beside the node configuration)',
+    )
+    .option('--gateway <file>', 'gateway configuration (default: beside the node configuration)')
+    .option('--no-vault', 'leave the ciphertext out; a restored node fetches it from other members')
+  backupOptions(making).addHelpText('after', HELP).action(create)
+  const verifying = backup
+    .command('verify')
+    .description('read a whole backup and check it; exits with 4 if it is damaged or incomplete')
+    .argument('<backup>', 'folder of one backup, local or s3://')
+  backupOptions(verifying).addHelpText('after', HELP).action(verify)
+}
+
+async function create(options: Options): Promise<void> {
+  const { createBackup } = await import('../../../node/backup/backup.ts')
+  const plan = await (await import('./setup.ts')).collectSetup(options)
+  const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')
+  const name = `node${plan.config.node}-${time}-${randomBytes(4).toString('hex')}`
+  const place = await placeOf(options.to, options, name)
+  const passphrase =
+    (await ownPassphrase('backup', options)) ?? (await readNewPassphrase(undefined))
+  const settings = { ...plan, hasVault: options.vault, passphrase }
+  const report = await createBackup(place, settings, progress())
+  const { location } = place
+  if (options.json === true) printJson({ location, ...summaryOf(report) })
+  else print(`${location}\n${describe(report)}\nverified`)
+  const { formatOne } = plan.setup
+  if (formatOne > 0) {
+    say(
+      `warning: the custodian holds the keys of ${formatOne} format 1 record versions, and this backup does not. Any that are not repacked are lost with the custodian's folder. Run \`stele record repack --all\`, or copy that folder: see docs/backup.md#format-1-records`,
+    )
+  }
+  if (report.damagedBlobs.length === 0) return
+  say(
+    `warning: ${report.damagedBlobs.length} damaged blobs were left out; --json lists them. The node repairs blobs from other members. Back up again afterwards`,
+  )
+  process.exitCode = EXIT.incomplete
+}
+
+async function verify(location: string, options: BackupOptions): Promise<void> {
+  const { readBackup } = await import('../../../node/backup/backup.ts')
+  const report = await readBackup(await open(location, options), 'verifying', progress())
+  if (options.json === true) printJson({ location, ...summaryOf(report) })
+  else print(`${describe(report)}\nverified`)
+}

@@ -1,0 +1,87 @@
+/** What `stele backup` and `stele restore` share: locations, the passphrase, and progress. */
+import { join, resolve } from 'node:path'
+import type { Command } from 'commander'
+import { keyPassphrase } from '../../../keystore/key-passphrase.ts'
+import type { BackupReport, OpenBackup, Progress } from '../../../node/backup/backup.ts'
+import { folderPlace, s3Place, type Place } from '../../../node/backup/place.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { say } from '../../support/output.ts'
+
+const PROGRESS_MS = 2_000
+const S3_URL = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[\w-][\w.-]*)*)\/?$/
+
+export interface BackupOptions {
+  readonly passphraseFile?: string
+  readonly s3Endpoint?: string
+  readonly s3Region?: string
+  readonly s3Credentials?: string
+  readonly json?: boolean
+}
+
+export function backupOptions(command: Command): Command {
+  return command
+    .option(
+      '--passphrase-file <file>',
+      "file containing the backup's passphrase (default: the credential backup-passphrase, STELE_PASSPHRASE, or a prompt)",
+    )
+    .option('--s3-endpoint <url>', 'for s3://BUCKET/FOLDER: URL of the object store')
+    .option('--s3-region <name>', 'region in the signature (default: us-east-1)')
+    .option(
+      '--s3-credentials <file>',
+      'file with aws_access_key_id and aws_secret_access_key (default: the AWS_ variables)',
+    )
+    .option('--json', 'print JSON')
+}
+
+export const usage = (message: string): SteleError =>
+  new SteleError({ code: 'USAGE_CHOICE', message })
+
+/** The folder `name` below `location`, or `location` itself. */
+export async function placeOf(location: string, options: BackupOptions, name = ''): Promise<Place> {
+  if (!/^\w+:\/\//.test(location)) return folderPlace(resolve(location, name))
+  const [, bucket, path] = S3_URL.exec(location) ?? []
+  if (bucket === undefined) throw usage('give a local folder, or s3://BUCKET/FOLDER')
+  const { s3Endpoint: endpoint, s3Region: region, s3Credentials: credentialsFile } = options
+  if (endpoint === undefined) throw usage('an s3:// location needs --s3-endpoint')
+  const prefix = join('/', path!, name).slice(1)
+  const { S3Client } = await import('../../../host/s3/client.ts')
+  const optional = { ...(region && { region }), ...(credentialsFile && { credentialsFile }) }
+  return s3Place(
+    new S3Client({ endpoint, bucket, prefix, ...optional }),
+    `s3://${bucket}/${prefix}`,
+  )
+}
+
+export async function open(location: string, options: BackupOptions): Promise<OpenBackup> {
+  const { openBackup } = await import('../../../node/backup/backup.ts')
+  return openBackup(await placeOf(location, options), () => keyPassphrase('backup', options))
+}
+
+const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1)
+
+/** One line when a stage begins, and then one every two seconds. */
+export function progress(): Progress {
+  let shown = { stage: '', atMs: 0 }
+  return (stage, bytes, total) => {
+    if (stage === shown.stage && performance.now() - shown.atMs < PROGRESS_MS) return
+    shown = { stage, atMs: performance.now() }
+    const of = total === undefined ? '' : ` of ${mebibytes(total)}`
+    say(bytes === 0 ? stage : `${stage}: ${mebibytes(bytes)}${of} MiB`)
+  }
+}
+
+/** The fields of `--json`. */
+export function summaryOf({ manifest, ...counts }: BackupReport): object {
+  const { createdMs, chain, member, node, height, hasVault, formatOne, configs } = manifest
+  const created = new Date(createdMs).toISOString()
+  const hasGateway = configs.gateway !== undefined
+  return { created, chain, member, node, height, hasVault, hasGateway, formatOne, ...counts }
+}
+
+export function describe({ manifest, blocks, blobs, files, bytes }: BackupReport): string {
+  const { node, height, createdMs, hasVault } = manifest
+  return [
+    `node ${node} at certified height ${height}, taken ${new Date(createdMs).toISOString()}`,
+    `${blocks} blocks, ${hasVault ? `${blobs} blobs` : 'no vault'}, ${files} files, ${mebibytes(bytes)} MiB`,
+  ].join('\n')
+}

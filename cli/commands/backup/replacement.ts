@@ -1,0 +1,132 @@
+/** Gives a restored folder a new node: its number, keys, card and configuration. */
+import { existsSync, statSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { replaceFile } from '../../../host/durable-file.ts'
+import { readGenesis } from '../../../host/genesis-file.ts'
+import { yamlText } from '../../../host/yaml-writer.ts'
+import { readGovernanceKey } from '../../../keystore/governance-key.ts'
+import { keyPassphrase, ownPassphrase } from '../../../keystore/key-passphrase.ts'
+import { newSeed, readKeys, signPublicKey, writeKeys } from '../../../keystore/keys.ts'
+import { cardOf } from '../../../keystore/member-card.ts'
+import { listenAddresses } from '../../../keystore/member-keys.ts'
+import { readNewPassphrase } from '../../../keystore/new-passphrase.ts'
+import type { Manifest, Settings } from '../../../node/backup/format.ts'
+import { utf8Bytes } from '../../../primitives/bytes.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import type { RpcMembership } from '../../../primitives/rpc-types.ts'
+import type { KeyPassphraseFiles } from '../../support/key-options.ts'
+import { writeMemberFile } from '../../support/member-file.ts'
+import { cardHash } from '../../support/membership-change.ts'
+import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
+import { say } from '../../support/output.ts'
+import { connect } from '../../support/rpc-connection.ts'
+import { usage } from './options.ts'
+import { visitTexts } from './setup.ts'
+
+const ADDRESS = /^\/(?:ip4\/[0-9.]+|ip6\/[0-9a-f:]+|dns[46]?\/[a-z0-9.-]+)\/tcp\/[0-9]{1,5}$/i
+/** Settings that name passphrases, tokens and TLS files, which a backup does not hold. */
+const NOT_BACKED_UP = /File$|^(key|certificate|ca|clientCa)$/
+
+export interface ReplacementOptions extends KeyPassphraseFiles {
+  readonly governance?: string
+  readonly address?: readonly string[]
+}
+
+export interface Replacement {
+  readonly node: number
+  readonly cardHash: string
+  readonly rpc: string
+  /** The options that give a command the governance key. */
+  readonly governance: readonly string[]
+  readonly membership: RpcMembership
+  readonly isDevelopment: boolean
+}
+
+/** Writes `node.json` and `member.json`. Throws `RESTORE_NOT_A_MEMBER`, KEYSTORE_* or CLIENT_*. */
+export async function prepareReplacement(
+  folder: string,
+  { chain, member }: Manifest,
+  rpc: string,
+  options: ReplacementOptions,
+): Promise<Replacement> {
+  if (options.address?.every((address) => ADDRESS.test(address)) === false)
+    throw usage('--address takes a multiaddress, such as /ip4/203.0.113.5/tcp/9000')
+  const peer = connect(rpc)
+  const membership = await peer.call('cluster_membership', {})
+  const own = membership.members.find((each) => each.member === member && each.active)
+  if (own === undefined || (await peer.call('chain_info', {})).chain !== chain) {
+    const message = "the backup's institution is not a member of the network at --rpc"
+    throw new SteleError({ code: 'RESTORE_NOT_A_MEMBER', message, details: { member, chain } })
+  }
+  const path = resolve(options.governance ?? join(folder, 'original', 'governance.json'))
+  if (options.governance === undefined && !existsSync(path))
+    throw usage('the backup holds no governance key; give it with --governance')
+  const { governancePassphraseFile: file, nodePassphraseFile } = options
+  const settings = { passphraseFile: options.operatorPassphraseFile }
+  const governance = await readGovernanceKey(path, file, settings)
+  mustBeGovernanceKey(signPublicKey(governance), member, membership)
+  const passphrase = await keyPassphrase('operator', settings)
+  const operator = await readKeys(join(folder, 'operator.json'), 'operator', passphrase)
+
+  const keys = { transport: newSeed(), attestation: newSeed() }
+  const ofNode = await ownPassphrase('node', { passphraseFile: nodePassphraseFile })
+  if (ofNode === undefined && process.stdin.isTTY) say('The new node keys need a passphrase.')
+  const nodePassphrase = ofNode ?? (await readNewPassphrase(undefined))
+  await writeKeys(join(folder, 'node.json'), 'node', keys, nodePassphrase)
+  const { nextNode: node, nodes } = membership
+  const addresses = options.address ?? nodes.find((each) => each.member === member)!.addresses
+  const card = cardOf({ member, node, name: own.name, addresses }, { governance }, operator, keys)
+  writeMemberFile(join(folder, 'member.json'), card)
+  const { nodes: made, ...rest } = card
+  const passphraseFlag = isLasting(file) ? ['--governance-passphrase-file', resolve(file)] : []
+  return {
+    node,
+    cardHash: cardHash({ ...rest, node: made[0]! }),
+    rpc,
+    governance: ['--governance', path, ...passphraseFlag],
+    membership,
+    isDevelopment: readGenesis(join(folder, 'genesis.json')).kind === 'development',
+  }
+}
+
+/** A pipe, as from `<(command)`, can be read only once. */
+const isLasting = (file: string | undefined): file is string =>
+  file !== undefined && statSync(file, { throwIfNoEntry: false })?.isFile() === true
+
+const passphraseSettings = (file: string | undefined): Settings =>
+  isLasting(file) ? { passphraseFile: resolve(file), passphraseCommand: undefined } : {}
+
+/** Writes the configuration files, the node's last. Returns the files they name that are absent. */
+export async function writeConfigs(
+  folder: string,
+  { configs, hasVault }: Manifest,
+  { node }: Replacement,
+  { address, nodePassphraseFile, operatorPassphraseFile }: ReplacementOptions,
+): Promise<string[]> {
+  const { p2p, vault } = configs.node as { p2p?: Settings; vault?: Settings }
+  const listen = address && { listen: listenAddresses(address) }
+  const files = {
+    'gateway.yaml': configs.gateway,
+    'custodian.yaml': { ...configs.custodian, ...passphraseSettings(operatorPassphraseFile) },
+    'config.yaml': {
+      ...configs.node,
+      ...passphraseSettings(nodePassphraseFile),
+      node,
+      p2p: { ...p2p, ...listen, peers: 'peers.json' },
+      // The blobs are on the disk now, and the bucket belongs to the old node.
+      ...(hasVault && vault && { vault: { ...vault, driver: undefined, s3: undefined } }),
+    },
+  }
+  const missing = new Set<string>()
+  for (const [name, settings] of Object.entries(files)) {
+    if (settings === undefined) continue
+    visitTexts(settings, (key, text) => {
+      const path = resolve(folder, text)
+      if (NOT_BACKED_UP.test(key) && !existsSync(path)) missing.add(path)
+      return undefined
+    })
+    const path = join(folder, name)
+    await replaceFile(path, `${path}.new`, utf8Bytes(yamlText(settings)))
+  }
+  return [...missing]
+}

@@ -1,0 +1,127 @@
+/** The votes and commands that remain after `stele restore`. */
+import { join } from 'node:path'
+import type { Manifest } from '../../../node/backup/format.ts'
+import type { Replacement } from './replacement.ts'
+
+export interface Step {
+  readonly id: string
+  readonly text: string
+  /** The arguments of `stele`. */
+  readonly command?: readonly string[]
+}
+
+const step = (id: string, text: string, ...command: string[]): Step => ({
+  id,
+  text,
+  ...(command.length > 0 && { command }),
+})
+
+export function remainingSteps(
+  folder: string,
+  manifest: Manifest,
+  replacement: Replacement | undefined,
+  missing: readonly string[],
+): Step[] {
+  const at = (name: string): string => join(folder, name)
+  if (replacement === undefined) {
+    const verify = ['verify', '--data', at('data'), '--genesis', at('genesis.json')]
+    return [
+      step('inspect', 'Check the signatures, and execute the blocks again:', ...verify),
+      step('rejoin', 'No node can start here. To rejoin, restore again with --rpc, elsewhere.'),
+    ]
+  }
+  const { rpc, governance, isDevelopment } = replacement
+  const custodian = ['--config', at('custodian.yaml')]
+  const recover = ['custody', 'recover', ...custodian, '--rpc', rpc, ...governance]
+  const delay = isDevelopment ? '' : ' This run announces it, and exits with 3.'
+  const isOnS3 = (manifest.configs.node['vault'] as { driver?: string } | null)?.driver === 's3'
+  const steps = [
+    missing.length > 0 &&
+      step(
+        'files',
+        `A backup holds no passphrases, tokens or TLS files. Provide: ${missing.join(', ')}`,
+      ),
+    step(
+      'recover',
+      `Recover the custodian's keys from the members' shares, unless its folder survived.${delay}`,
+      ...recover,
+    ),
+    ...voteSteps(at, manifest, replacement),
+    step(
+      'peers',
+      'Once it has passed, list the peers:',
+      'member',
+      'peers',
+      '--rpc',
+      rpc,
+      '--out',
+      at('peers.json'),
+    ),
+    isOnS3 &&
+      step(
+        'vault',
+        manifest.hasVault
+          ? 'The vault was on S3, and is on this disk now. To move it back, see docs/s3.md.'
+          : 'The vault is on S3. Let the new node take its bucket over: see docs/s3.md.',
+      ),
+    step('node', 'Start the node:', 'start', '--config', at('config.yaml')),
+    step('wait', 'Wait until it votes:', 'member', 'wait', '--rpc', rpc),
+    step('custodian', 'Start the custodian:', 'custodian', ...custodian),
+    manifest.configs.gateway &&
+      step('gateway', 'Start the gateway:', 'gateway', '--config', at('gateway.yaml')),
+    !isDevelopment &&
+      step(
+        'finish',
+        '24 hours after the announcement, stop the custodian, run this, and start it again:',
+        ...recover,
+      ),
+    step(
+      'shares',
+      'The new node has no key shares. Change no other node until this exits with 0:',
+      ...['custody', 'status', '--all', ...custodian],
+    ),
+    manifest.formatOne > 0 &&
+      step(
+        'format-1',
+        `The custodian had the keys of ${manifest.formatOne} format 1 record versions. Any that were not repacked need a copy of its folder: see docs/backup.md#format-1-records`,
+      ),
+  ]
+  return steps.filter((each) => typeof each === 'object')
+}
+
+function voteSteps(
+  at: (name: string) => string,
+  { member }: Manifest,
+  { node, rpc, governance, cardHash, membership }: Replacement,
+): Step[] {
+  const { needed, members, nodes, voters } = membership
+  const others = members.filter((each) => each.active && each.member !== member)
+  const old = nodes.find((each) => each.member === member)!
+  const steps = [
+    step(
+      'propose',
+      `Propose node ${node} in place of node ${old.node}${old.connected ? ', which is still running' : ''}. This casts your vote, and prints the ID:`,
+      ...['member', 'propose', 'replace', '--card', at('member.json')],
+      ...['--config', at('custodian.yaml'), '--rpc', rpc, ...governance],
+    ),
+    step(
+      'vote',
+      `${needed - 1} of ${others.map(({ name }) => name).join(', ')} must vote, with their own files. Tell them by telephone that the card is ${cardHash}:`,
+      ...['member', 'vote', 'ID', '--config', 'custodian.yaml', '--governance', 'governance.json'],
+    ),
+  ]
+  if (voters.filter((voter) => voter !== old.node).length >= needed) return steps
+  const text = `The other nodes cannot finalize a vote without node ${old.node}. If it is lost, these steps cannot work: see docs/membership.md#a-lost-majority`
+  return [step('majority', text), ...steps]
+}
+
+const quoted = (word: string): string =>
+  /^[\w./:@=-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
+
+export const stepsText = (steps: readonly Step[]): string =>
+  steps
+    .map(({ text, command }, i) => {
+      const line = command ? `\n      stele ${command.map(quoted).join(' ')}` : ''
+      return `${String(i + 1).padStart(2)}. ${text}${line}`
+    })
+    .join('\n')

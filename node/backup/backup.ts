@@ -1,0 +1,120 @@
+/** Creates, opens and verifies a backup. It counts only once `backup.json` is written, last. */
+import { randomBytes } from 'node:crypto'
+import { parseKeystore, type KdfParameters } from '../../keystore/format.ts'
+import { openJson, sealJson } from '../../keystore/keystore.ts'
+import { equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { Config } from '../config/config.ts'
+import { blobItems } from './blob-source.ts'
+import { ContentCheck, type Contents } from './check.ts'
+import { fileItems, gatewayFiles, nodeFiles } from './file-source.ts'
+import { damaged, type Item, type Manifest, type Setup } from './format.ts'
+import { cutLedger } from './ledger-source.ts'
+import { readParts, writeParts } from './parts.ts'
+import type { Place } from './place.ts'
+
+const SEAL = 'backup.json'
+const KIND = 'stele-backup'
+const FORMAT = '1'
+
+/** `total` is unknown while a backup is written. */
+export type Progress = (stage: string, bytes: number, total?: number) => void
+
+export interface BackupPlan {
+  readonly config: Config
+  readonly chain: Uint8Array
+  readonly setup: Setup
+  /** Configuration and key files, by their path in the restored folder. */
+  readonly files: ReadonlyMap<string, Uint8Array>
+  readonly gatewayDir?: string | undefined
+  readonly hasVault: boolean
+  readonly passphrase: string
+  readonly cost?: KdfParameters
+}
+
+export interface OpenBackup {
+  readonly place: Place
+  readonly key: Uint8Array
+  readonly bytes: number
+}
+
+export interface BackupReport extends Contents {
+  readonly bytes: number
+}
+
+/** `place` must be new: after a failure, it is removed. */
+export async function createBackup(
+  place: Place,
+  { config, chain, setup, files, gatewayDir, hasVault, passphrase, cost }: BackupPlan,
+  progress: Progress,
+): Promise<BackupReport & { readonly damagedBlobs: readonly string[] }> {
+  progress('reading the ledger', 0)
+  const { height, base, items: ledgerItems } = await cutLedger(config.dataDir, chain)
+  const where = { createdMs: Date.now(), chain: toHex(chain), node: config.node, height, base }
+  const manifest: Manifest = { ...setup, ...where, hasVault }
+  const damagedBlobs: string[] = []
+  async function* items(): AsyncGenerator<Item> {
+    for (const [path, bytes] of files) yield* fileItems(path, bytes)
+    yield { kind: 'manifest', value: utf8Bytes(JSON.stringify(manifest)) }
+    yield* ledgerItems()
+    yield* nodeFiles(config.dataDir)
+    if (gatewayDir !== undefined) yield* gatewayFiles(gatewayDir)
+    // A blob is stored before its record is registered, so this finds all of the blocks above.
+    if (hasVault) yield* blobItems(config, (blob) => damagedBlobs.push(toHex(blob)))
+  }
+  const key = new Uint8Array(randomBytes(32))
+  try {
+    const bytes = await writeParts(place, key, items(), (done) => progress('writing', done))
+    const report = await readBackup({ place, key, bytes }, 'verifying', progress)
+    const created = new Date(manifest.createdMs).toISOString()
+    const readable = { format: FORMAT, created, height: String(height) }
+    const secret = { key: toHex(key), bytes }
+    const seal = utf8Bytes(await sealJson(KIND, readable, secret, passphrase, cost))
+    await place.put(SEAL, seal)
+    if (!equalBytes((await place.get(SEAL)) ?? new Uint8Array(), seal))
+      throw damaged('a file reads back differently', { file: SEAL })
+    return { ...report, damagedBlobs }
+  } catch (error) {
+    // The first error is the one to report. Parts that stay behind are no backup.
+    await Promise.allSettled([place.discard()])
+    throw error
+  }
+}
+
+/** `passphrase` is called only for a complete backup. Throws BACKUP_* or KEYSTORE_*. */
+export async function openBackup(
+  place: Place,
+  passphrase: () => Promise<string>,
+): Promise<OpenBackup> {
+  const seal = await place.get(SEAL)
+  const details = { location: place.location }
+  if (seal === undefined) {
+    const message = 'there is no complete backup here'
+    throw new SteleError({ code: 'BACKUP_INCOMPLETE', message, details })
+  }
+  const text = new TextDecoder().decode(seal)
+  const { kind, public: readable } = parseKeystore(text)
+  if (kind !== KIND) throw damaged(`${SEAL} is another kind of key file`, details)
+  if (readable['format'] !== FORMAT) {
+    const message = 'the backup has an unknown format'
+    throw new SteleError({ code: 'BACKUP_VERSION_UNSUPPORTED', message, details })
+  }
+  const { secret } = await openJson(text, await passphrase())
+  const { key, bytes } = secret as { key: string; bytes: number }
+  return { place, key: fromHex(key), bytes }
+}
+
+/** Reads and checks every item, and then gives it to `onItem`. Throws `BACKUP_DAMAGED`. */
+export async function readBackup(
+  { place, key, bytes }: OpenBackup,
+  stage: string,
+  progress: Progress,
+  onItem?: (item: Item, check: ContentCheck) => Promise<void>,
+): Promise<BackupReport> {
+  const check = new ContentCheck()
+  for await (const item of readParts(place, key, (done) => progress(stage, done, bytes))) {
+    check.take(item)
+    await onItem?.(item, check)
+  }
+  return { ...check.finish(), bytes }
+}

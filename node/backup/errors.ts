@@ -1,0 +1,14 @@
+/** Error codes of `stele backup` and `stele restore`. */
+export const BACKUP_ERRORS = {
+  BACKUP_INCOMPLETE:
+    'There is no backup.json here. Name the folder of one backup, as `stele backup` printed it. A folder that has only .part files is an interrupted backup: delete it.',
+  BACKUP_DAMAGED:
+    'A part of the backup is missing, altered or inconsistent; the details say which. Use another backup.',
+  BACKUP_VERSION_UNSUPPORTED: 'A later version of Stele wrote this backup. Use that version.',
+  BACKUP_SOURCE_UNUSABLE:
+    'The data folder has no intact, certified ledger to copy, so no backup was made. If the node was pruning or joining, run the command again. Otherwise check `dataDir` and `stele status`, and run `stele verify --data DIR`.',
+  RESTORE_FOLDER_TAKEN:
+    'A restore never overwrites files. Choose another --out, or move away the file in the details.',
+  RESTORE_NOT_A_MEMBER:
+    "The node at --rpc belongs to another network, or the backup's member has left. A member that has left joins as a new one (docs/membership.md#add-a-member).",
+} as const
