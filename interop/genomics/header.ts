@@ -41,7 +41,7 @@ const FIELD =
 const META_LINE_MAX = 2 ** 20
 
 export function beginHeader(line: string): VcfHeader {
-  const version = /^##fileformat=VCFv(4\.[1-4])\s*$/.exec(line)?.[1]
+  const version = /^##fileformat=VCFv(4\.[1-4])$/.exec(line)?.[1]
   if (version === undefined)
     fail(`the first line must be ##fileformat=VCFv4.1 to VCFv4.4, not ${quote(line)}`)
   const isStrict = version >= '4.3'
@@ -56,7 +56,7 @@ export function beginHeader(line: string): VcfHeader {
 }
 
 export function readMetaLine(header: VcfHeader, line: string): void {
-  const [, key, value] = /^##([^=]+)=(.+)$/s.exec(line.trimEnd()) ?? []
+  const [, key, value] = /^##([^=]+)=(.+)$/s.exec(line) ?? []
   if (key === undefined || value === undefined) fail('a header line must be ##key=value')
   if (key === 'reference') header.assembly ??= assemblyNamed(value)
   if ((key === 'assembly' || key === 'pedigreeDB') && !isLocation(value))
@@ -146,6 +146,7 @@ export function readColumnLine(header: VcfHeader, line: string): void {
   const seen = new Set<string>()
   for (const name of header.samples) {
     if (name.trim() === '') fail('a sample has no name')
+    if (/\p{Cc}/u.test(name)) fail(`the sample name ${quote(name)} has a control character`)
     if (seen.has(name)) fail(`two samples are named ${quote(name)}`)
     seen.add(name)
   }

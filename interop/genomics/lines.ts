@@ -54,7 +54,7 @@ export async function readLines(
   }
   if (pendingBytes === 0) return
   if (line === 1 && pending[0]!.includes('\r')) throw invalid('lines must end with LF or CRLF')
-  throw invalid('the last line has no line end, so the file may have been cut off')
+  throw invalid('the last line has no line end; add one if the file has not been cut off')
 }
 
 async function* decompress(

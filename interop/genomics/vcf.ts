@@ -64,9 +64,10 @@ export async function readVcf(chunks: Chunks, sink: VcfSink = {}): Promise<VcfRe
   }
 
   try {
-    await readLines(chunks, (text, number) => {
+    await readLines(chunks, (raw, number) => {
       line = number
-      if (text.trim() !== '') return isInBody ? readDataLine(text) : readHeaderLine(text)
+      const text = raw.trimEnd()
+      if (text !== '') return isInBody ? readDataLine(text) : readHeaderLine(text)
       if (++blankLines > VCF_LIMITS.blankLinesMax) fail('the file has too many empty lines')
     })
     if (header === undefined) fail('the file is empty')

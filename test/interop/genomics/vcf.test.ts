@@ -91,6 +91,7 @@ t.test('every way to save a file, in pieces of any size, gives one report', asyn
   const forms = [
     Buffer.from(FAMILY),
     Buffer.from(`\ufeff${FAMILY.replaceAll('\n', '\r\n')}\r\n`),
+    Buffer.from(FAMILY.replaceAll('\n', ' \n')),
     gzipSync(FAMILY),
     Buffer.concat([...blocks, BGZF_END]),
   ]
@@ -127,6 +128,7 @@ t.test('a faulty data line is refused with its number and cause', async (t) => {
     await t.rejects(read(fileOf(['1 5 . A C . . . GT 0/1 0/0', line])), expected, line)
   }
   await t.rejects(read(fileOf([], { samples: 'a a' })), /two samples are named "a"/)
+  await t.rejects(read(fileOf([], { samples: 'a\0' })), /control character/)
   await t.rejects(read(fileOf([], { version: '4.0' })), /VCFv4.1 to VCFv4.4/)
   const older = { version: '4.2', meta: ['##FORMAT=<ID=AD,Number=.,Type=Integer,Description="">'] }
   await t.resolves(read(fileOf([], older)), 'GATK declares AD like this')
