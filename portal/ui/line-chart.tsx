@@ -19,6 +19,8 @@ interface Props {
   readonly unit?: string
   /** The usual range, drawn as a band. */
   readonly range?: readonly [number, number] | undefined
+  /** An error band of plus or minus this around each value, which never goes below zero. */
+  readonly margin?: number
   readonly fromZero?: boolean
   readonly formatWhen?: (ms: number) => string
 }
@@ -29,6 +31,11 @@ const TABLE_ROWS_MAX = 500
 const extentOf = (values: readonly number[]): [number, number] => [
   values.reduce((a, b) => Math.min(a, b)),
   values.reduce((a, b) => Math.max(a, b)),
+]
+
+const bandOf = (value: number, margin: number): [number, number] => [
+  Math.max(0, value - margin),
+  value + margin,
 ]
 
 /** Round values that enclose the extent. */
@@ -42,13 +49,13 @@ function ticksOf([low, high]: readonly [number, number]): number[] {
 }
 
 export function LineChart(props: Props): JSX.Element | null {
-  const { label, series, unit = '', range, formatWhen = formatDate } = props
+  const { label, series, unit = '', range, margin, formatWhen = formatDate } = props
   const [hasTable, setTable] = useState(false)
   const all = series.flatMap(({ points }) => points)
   if (all.length === 0) return null
   const [start, end] = extentOf(all.map(([ms]) => ms))
   const values = [
-    ...all.map(([, value]) => value),
+    ...all.flatMap(([, value]) => (margin === undefined ? [value] : bandOf(value, margin))),
     ...(range ?? []),
     ...(props.fromZero ? [0] : []),
   ]
@@ -79,6 +86,17 @@ export function LineChart(props: Props): JSX.Element | null {
             const dots = places.length > DOTS_MAX ? [] : places
             return (
               <g key={name} class={`chart-series-${at}`}>
+                {margin !== undefined && (
+                  <polygon
+                    class="chart-margin"
+                    points={[
+                      ...points.map(([ms, value]) => `${x(ms)} ${y(bandOf(value, margin)[1])}`),
+                      ...points
+                        .toReversed()
+                        .map(([ms, value]) => `${x(ms)} ${y(bandOf(value, margin)[0])}`),
+                    ].join(' ')}
+                  />
+                )}
                 <polyline points={places.join(' ')} />
                 <path class="chart-dots" d={dots.map((place) => `M${place}h0`).join('')} />
               </g>

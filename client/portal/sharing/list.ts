@@ -11,6 +11,7 @@ import { withCommonMeanings } from '../../fhir-consent/export-conditions.ts'
 import { accountsOf, hasChart, type Sharer, type SharerAccount } from './accounts.ts'
 import { granteeKey, type Grantee, type SharingChoices } from './choices.ts'
 import { choicesOf, plainRules, type PlainRule } from './plain-rules.ts'
+import { isOwnResearchConsent } from './research.ts'
 
 /** A device's consent to collect shares nothing, and is managed with the device. */
 const isOfDevice = ({ terms: { rules } }: StoredConsent): boolean =>
@@ -66,7 +67,11 @@ export async function listSharing(sharer: Sharer, signal: AbortSignal): Promise<
   const nowMs = client.nowMs()
   const all = lists.flatMap(({ at, stored }) => {
     const current = stored.filter(
-      (each) => isCurrent(each, nowMs) && each.terms.active && !isOfDevice(each),
+      (each) =>
+        isCurrent(each, nowMs) &&
+        each.terms.active &&
+        !isOfDevice(each) &&
+        !isOwnResearchConsent(each, at.member),
     )
     const tags = current.length > 0 ? at.tags && withCommonMeanings(at.tags) : undefined
     return current.map((consent) => {

@@ -19,6 +19,7 @@ import type { HospitalOutcome, Sharer, SharerAccount } from './accounts.ts'
 import { compileSharing, granteeKey, SHARING_TOPICS } from './choices.ts'
 import type { Grantee, SharingChoices } from './choices.ts'
 import type { SharedTerms } from './list.ts'
+import { isOwnResearchConsent } from './research.ts'
 
 interface Saving {
   /** For the grantee's note. */
@@ -129,7 +130,10 @@ async function store(
   const stored = await storedConsents(client, at)
   const nowMs = client.nowMs()
   const current = stored.filter((each) => isCurrent(each, nowMs))
-  const earlier = current.filter((each) => replaced !== undefined && isOf(replaced, each))
+  const earlier = current.filter(
+    (each) =>
+      replaced !== undefined && isOf(replaced, each) && !isOwnResearchConsent(each, at.member),
+  )
   const same = current.find((each) => meansTheSame(each.terms, terms, nowMs))
   const kept = same ?? earlier[0]
   const grant = asGrant(terms)

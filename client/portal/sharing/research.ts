@@ -1,0 +1,81 @@
+/** A patient's consent to studies: each hospital may put their row into tables and counts. */
+import { grantConsent, revokeConsent } from '../../actions/consent.ts'
+import { isCurrent, storedConsents, type StoredConsent } from '../../directives/stored.ts'
+import { createTagDictionary } from '../../../privacy/tags.ts'
+import type { Study } from '../study-types.ts'
+import { accountsOf, atEach, hasChart } from './accounts.ts'
+import type { HospitalOutcome, Sharer, SharerAccount } from './accounts.ts'
+
+export const RESEARCH_CONSENT_DAYS = 5 * 365
+
+/** The class `research` keeps it from opening any clinical record to a person. */
+const isForStudies = ({ terms: { rules } }: StoredConsent): boolean =>
+  rules.every(
+    ({ effect, actions, filters, actors }) =>
+      effect === 'permit' &&
+      String(actions) === 'export' &&
+      actors.length === 1 &&
+      actors[0]!.kind === 'member' &&
+      filters.some(({ classes }) => String(classes) === 'research'),
+  )
+
+/** Whether the Research page shows this consent, and the Sharing page therefore does not. */
+export const isOwnResearchConsent = (consent: StoredConsent, member: number): boolean =>
+  isForStudies(consent) &&
+  consent.terms.rules.every(
+    ({ actors, purposes }) =>
+      actors[0]!.value === member &&
+      purposes.length > 0 &&
+      purposes.every((each) => each === 'HRESCH' || each === 'PUBHLTH'),
+  )
+
+async function currentAt(
+  { client }: Sharer,
+  at: SharerAccount,
+  purpose: Study['purpose'],
+): Promise<StoredConsent[]> {
+  return (await storedConsents(client, at)).filter(
+    (each) =>
+      isCurrent(each, client.nowMs()) &&
+      isOwnResearchConsent(each, at.member) &&
+      each.terms.rules[0]!.purposes.includes(purpose),
+  )
+}
+
+/** The hospitals at which the patient consents. */
+export async function researchConsentAt(
+  sharer: Sharer,
+  purpose: Study['purpose'],
+): Promise<number[]> {
+  const accounts = accountsOf(sharer)
+  const found = await Promise.all(accounts.map((at) => currentAt(sharer, at, purpose)))
+  return accounts.filter((_, i) => found[i]!.length > 0).map(({ member }) => member)
+}
+
+/** Gives or ends the consent at all hospitals. It is safe to repeat. */
+export function setResearchConsent(
+  sharer: Sharer,
+  purpose: Study['purpose'],
+  consents: boolean,
+): Promise<HospitalOutcome[]> {
+  const { client } = sharer
+  // One attempt at a permit: sending it again could undo a revocation from another device.
+  return atEach(accountsOf(sharer), consents ? 1 : 3, async (at, done) => {
+    const signed = { account: at.account }
+    const current = await currentAt(sharer, at, purpose)
+    if (!consents) {
+      for (const { id } of current) await revokeConsent(client, id, signed)
+    } else if (current.length === 0 && (await hasChart(client, at))) {
+      const choices = {
+        grantee: { member: at.member },
+        purposes: [purpose],
+        actions: ['export'],
+        classes: ['research'],
+        days: RESEARCH_CONSENT_DAYS,
+      } as const
+      // These terms have no tag, so any dictionary will do.
+      const tags = at.tags ?? createTagDictionary(new Uint8Array(32))
+      done.push((await grantConsent(client, choices, tags, signed)).consent)
+    }
+  })
+}

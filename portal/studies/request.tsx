@@ -1,0 +1,151 @@
+/** The form for a new study. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { requestStudy, STUDY_FILE_CHARACTERS_MAX } from 'stele/portal'
+import { useNetwork } from '../app/session.ts'
+import { text } from '../text/studies.ts'
+import { Button } from '../ui/button.tsx'
+import { ChangeStatus, useChange } from '../ui/change.tsx'
+import { Check, Choice, Field, FileField, Form, Group, type Option } from '../ui/form.tsx'
+import { Card, Page } from '../ui/page.tsx'
+import { emptyDraft, studyFileOf, type Draft } from './draft.ts'
+import { explained, useGateway } from './gateway.ts'
+import { CONDITION_NAMES, MEASUREMENT_NAMES } from './presets.ts'
+
+const words = text.form
+const KINDS = (['table', 'series', 'file'] as const).map((value) => ({
+  value,
+  label: words.kinds[value],
+}))
+const CONDITIONS = CONDITION_NAMES.map((value) => ({ value, label: text.conditions[value] }))
+const PERSON = [
+  { value: 'age', label: text.terms.age },
+  { value: 'sex', label: text.terms.sex },
+]
+const MEASURED = MEASUREMENT_NAMES.map((value) => ({ value, label: text.measurements[value] }))
+
+function Checks<T>(props: {
+  readonly label: string
+  readonly options: readonly Option<T>[]
+  readonly values: readonly T[]
+  readonly onChange: (values: T[]) => void
+}): JSX.Element {
+  const { label, options, values, onChange } = props
+  return (
+    <Group label={label}>
+      {options.map(({ value, label: name }) => (
+        <Check
+          key={name}
+          label={name}
+          checked={values.includes(value)}
+          onChange={(isOn) =>
+            onChange(isOn ? [...values, value] : values.filter((each) => each !== value))
+          }
+        />
+      ))}
+    </Group>
+  )
+}
+
+interface Editing {
+  readonly draft: Draft
+  readonly set: (change: Partial<Draft>) => void
+}
+
+function Fields({ draft, set }: Editing): JSX.Element {
+  const sites = useNetwork()
+    .settings.institutions.filter(({ portal }) => portal !== undefined)
+    .map(({ member, name }) => ({ value: member, label: name }))
+  const isSeries = draft.kind === 'series'
+  const bound = (
+    name: 'title' | 'description' | 'ageMin' | 'regions' | 'k' | 'start' | 'weeks' | 'epsilon',
+  ) => ({
+    value: draft[name],
+    onInput: (value: string) => set({ [name]: value }),
+  })
+  return (
+    <>
+      <Field label={words.name} required maxLength={120} {...bound('title')} />
+      <Field
+        label={words.description}
+        hint={words.descriptionHint}
+        type="multiline"
+        required
+        maxLength={2000}
+        {...bound('description')}
+      />
+      <Checks
+        label={words.sites}
+        options={sites}
+        values={draft.sites}
+        onChange={(values) => set({ sites: values })}
+      />
+      <Checks
+        label={isSeries ? words.cases : words.cohort}
+        options={CONDITIONS}
+        values={draft.conditions}
+        onChange={(conditions) => set({ conditions })}
+      />
+      <Field label={words.ageMin} type="number" {...bound('ageMin')} />
+      <Checks
+        label={isSeries ? words.lines : words.columns}
+        options={isSeries ? PERSON : [...PERSON, ...MEASURED]}
+        values={draft.columns}
+        onChange={(columns) => set({ columns })}
+      />
+      <Field label={words.regions} hint={words.regionsHint} {...bound('regions')} />
+      <Field label={words.k} type="number" required {...bound('k')} />
+      {isSeries && (
+        <>
+          <Field label={words.start} type="date" required {...bound('start')} />
+          <Field label={words.weeks} type="number" required {...bound('weeks')} />
+          <Field label={words.epsilon} hint={words.epsilonHint} required {...bound('epsilon')} />
+        </>
+      )}
+    </>
+  )
+}
+
+export function Request(props: {
+  readonly onSent: (id: string) => void
+  readonly onBack: () => void
+}): JSX.Element {
+  const { client, at } = useGateway()
+  const [draft, setDraft] = useState(emptyDraft)
+  const set = (change: Partial<Draft>): void => setDraft((before) => ({ ...before, ...change }))
+  const change = useChange()
+  const send = (): Promise<boolean> =>
+    change.run(async () => {
+      const file = await studyFileOf(draft, STUDY_FILE_CHARACTERS_MAX)
+      props.onSent((await requestStudy(client, at, { text: file }).catch(explained)).id)
+    })
+  return (
+    <Page title={words.title} back={props.onBack}>
+      <Card>
+        <Form onSubmit={send}>
+          <Choice
+            label={words.kind}
+            options={KINDS}
+            value={draft.kind}
+            onChange={(kind) =>
+              set({ kind, columns: kind === 'table' ? emptyDraft().columns : [] })
+            }
+          />
+          {draft.kind === 'file' ? (
+            <FileField
+              label={words.file}
+              hint={words.fileHint}
+              onChange={([file]) => set({ file })}
+            />
+          ) : (
+            <Fields draft={draft} set={set} />
+          )}
+          <ChangeStatus change={change} />
+          <Button kind="primary" submit busy={change.isPending}>
+            {words.send}
+          </Button>
+        </Form>
+      </Card>
+    </Page>
+  )
+}

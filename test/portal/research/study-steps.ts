@@ -1,0 +1,121 @@
+// A study and a weekly count through the portal: researcher, three stewards and a patient.
+import { readFileSync } from 'node:fs'
+import { parse } from 'csv-parse/sync'
+import { addVolunteers, volunteersOf } from '../../../cli/demo/volunteers.ts'
+import { checkScreen, DESKTOP, goTo, signInAs } from '../../helpers/browser.ts'
+
+const VOLUNTEERS = 4
+const SITES = ['City Hospital', 'Lakeside Clinic', 'St Brigid Hospital']
+const TITLE = 'Blood sugar <b>by age</b>'
+const SERIES = 'Flu by week'
+
+const button = (page, name) => page.getByRole('button', { name, exact: true })
+const see = (page, words) => page.getByText(words).first().waitFor()
+const tick = (page, name) => page.getByRole('checkbox', { name }).click()
+
+async function downloaded(page, name) {
+  const [file] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('button', { name }).click(),
+  ])
+  return readFileSync(await file.path(), 'utf8')
+}
+
+export async function studySteps(t, net, openDevice) {
+  await addVolunteers(net.network.directory, VOLUNTEERS)
+  const open = async (member, name, path) => {
+    const page = await openDevice(net.gateway(member).portal, DESKTOP)
+    await signInAs(page, name)
+    await goTo(page, path)
+    return page
+  }
+  const ben = await open(1, 'Ben Okafor', '/research')
+  await tick(ben, /Use my data in studies/)
+  await ben.getByRole('checkbox', { name: /Use my data in studies/, checked: true }).waitFor()
+
+  const researcher = await open(4, 'Prof Lindqvist', '/catalogue')
+  await see(researcher, 'Systolic blood pressure')
+  await checkScreen(t, researcher, 'catalogue')
+  await goTo(researcher, '/studies')
+  const begin = async (title) => {
+    await researcher.getByLabel('Title').fill(title)
+    await researcher.getByLabel('Description for patients').fill('We want to learn who needs help.')
+    for (const site of SITES) await tick(researcher, site)
+  }
+  await button(researcher, 'New study').click()
+  await begin(TITLE)
+  await tick(researcher, 'HbA1c')
+  await researcher.getByLabel('Smallest group').fill('1')
+  await button(researcher, 'Send to the institutions').click()
+  await see(researcher, /Privacy.k must be >= 2/)
+  await checkScreen(t, researcher, 'study-request')
+  await researcher.getByLabel('Smallest group').fill('5')
+  await button(researcher, 'Send to the institutions').click()
+  await see(researcher, 'Has not decided')
+  await button(researcher, 'Back').click()
+
+  await button(researcher, 'New study').click()
+  await researcher.getByRole('radio', { name: 'A weekly count' }).click()
+  await begin(SERIES)
+  for (const name of ['Influenza', 'COVID-19']) await tick(researcher, name)
+  await researcher.getByLabel('Smallest group').fill('2')
+  await researcher.getByLabel('First day').fill('2026-01-05')
+  await researcher.getByLabel('Number of weeks').fill('2')
+  await researcher.getByLabel('Privacy cost').fill('50')
+  await button(researcher, 'Send to the institutions').click()
+  await see(researcher, 'Has not decided')
+
+  for (const [at, name] of ['Jo Weber', 'Ren Moreau', 'Sam Novak'].entries()) {
+    const steward = await open(at + 1, name, '/study-approvals')
+    for (const title of [TITLE, SERIES]) {
+      await steward.getByRole('button', { name: title }).click()
+      await see(steward, 'Risk before')
+      if (at === 0 && title === TITLE) {
+        t.match(await steward.locator('main').innerText(), /Patients who consent\s+5\b/)
+        await checkScreen(t, steward, 'study-review')
+      }
+      await button(steward, 'Approve').click()
+      await see(steward, 'Your decision is saved')
+      await button(steward, 'Back').click()
+    }
+    await steward.context().close()
+  }
+
+  await see(researcher, 'is spent after 2 weekly counts')
+  t.equal(await researcher.locator('.chart-margin').count(), 2, 'each line has its error band')
+  t.match(
+    await researcher.getByRole('table').innerText(),
+    /5 Jan 2026\s+3\s+Below 2\s+12 Jan 2026\s+6\s+3/,
+  )
+  await checkScreen(t, researcher, 'study-series')
+  await button(researcher, 'Back').click()
+  await researcher.getByRole('button', { name: TITLE }).click()
+  const rowsOf = async (table) =>
+    parse(await downloaded(researcher, `CSV: Table ${table}`), { columns: true })
+  t.equal((await rowsOf(1)).length, 3 * VOLUNTEERS + 1)
+  t.match(await downloaded(researcher, 'Report: Table 1'), 'Blood sugar &#60;b&#62;by age')
+  await checkScreen(t, researcher, 'study-results')
+
+  await goTo(ben, '/more')
+  await see(ben, 'Erase')
+  await goTo(ben, '/research')
+  await see(ben, 'Your data was used on')
+  await button(ben, `Leave me out: ${TITLE}`).click()
+  await see(ben, 'You opted out')
+  await checkScreen(t, ben, 'research')
+
+  await button(researcher, 'Request a new table').click()
+  const rows = await rowsOf(2)
+  const values = (list) => list.map(({ hba1c }) => Number(hba1c)).sort((a, b) => a - b)
+  t.strictSame(
+    values(rows),
+    values(volunteersOf(VOLUNTEERS)),
+    'the next table has only the volunteers',
+  )
+  const classes = Map.groupBy(rows, ({ age, sex }) => `${age} ${sex}`)
+  t.ok(
+    [...classes.values()].every(({ length }) => length >= 5),
+    'and is 5-anonymous',
+  )
+  await Promise.all([ben, researcher].map((page) => page.context().close()))
+}
