@@ -11,6 +11,9 @@ Examples:
   stele study approve blood-sugar --as weber              once at each site
   stele study status blood-sugar --wait --as lindqvist
   stele study fetch blood-sugar --out results --as lindqvist
+  stele study decline blood-sugar --as weber              also withdraws an approval
+  stele study cancel blood-sugar --as lindqvist
+  stele study export --out earlier --as weber             before a release by hand
   stele study list --as ana                               was my data used?
   stele study opt-out blood-sugar --as ana
 

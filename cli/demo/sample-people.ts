@@ -66,7 +66,7 @@ export const SAMPLE_PEOPLE: readonly SamplePerson[] = [
   // Each hospital that has patients needs a privacy officer to review break-glass.
   { name: 'novak', fullName: 'Sam Novak', kind: 'auditor', members: [3], attributes: [] },
   // A study needs a steward at each of its sites.
-  { name: 'ito', fullName: 'Ren Ito', kind: 'auditor', members: [2], attributes: [] },
+  { name: 'moreau', fullName: 'Ren Moreau', kind: 'auditor', members: [2], attributes: [] },
   {
     name: 'adler',
     fullName: 'Kim Adler',

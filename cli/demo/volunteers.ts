@@ -123,6 +123,7 @@ async function add(institution: Institution, volunteer: Volunteer, folder: strin
     grantee,
     purposes: ['HRESCH', 'PUBHLTH'],
     actions: ['export'],
+    classes: ['research'],
     days: 3650,
   } as const
   if ((await listConsents(client)).length === 0) await grantConsent(client, choices, tags)

@@ -13,6 +13,8 @@ import { toJson } from '../../primitives/codec.ts'
 import { formatCsvRecord } from '../../primitives/csv-writer.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import { writeParquet } from '../anonymize/parquet.ts'
+import { releaseReport } from '../anonymize/report/release-report.ts'
+import { definitionOf } from './definition.ts'
 
 export type TableFormat = 'csv' | 'parquet'
 
@@ -52,8 +54,11 @@ export function tableFiles(
     study,
     claims: toJson(headSchema, releaseHead(release)),
   }
+  const title = `${study.title}, table ${table.number}`
+  const { html } = releaseReport(release, definitionOf(study), { title, at: at.slice(0, 10) })
   return [
     { name, bytes },
+    { name: `${base}.report.html`, bytes: utf8Bytes(html) },
     { name: `${name}.manifest.json`, bytes: utf8Bytes(`${JSON.stringify(manifest, null, 1)}\n`) },
   ]
 }

@@ -21,7 +21,7 @@ import type { Say, Step } from '../shared/run-demo.ts'
 
 export const VOLUNTEERS = 9
 const STUDY = join(import.meta.dirname, 'blood-sugar.yaml')
-const STEWARDS = ['weber', 'ito', 'novak']
+const STEWARDS = ['weber', 'moreau', 'novak']
 const RESEARCHER = ['--as', 'lindqvist']
 const K = 5
 
@@ -72,6 +72,7 @@ async function checkTable(scene: Scene, expected: readonly Volunteer[], say: Say
   const { files } = await scene.stele.json('study', 'fetch', 'blood-sugar', ...RESEARCHER)
   const rows = parse<Row>(readFileSync(scene.stele.at((files as string[])[0]!)), { columns: true })
   assert.equal(rows.length, expected.length)
+  say(`wrote ${(files as string[]).join(', ')}`)
   const classes = Map.groupBy(rows, ({ age, sex }) => `${age} ${sex}`)
   assert.ok(classes.size > 1, 'the table keeps some detail')
   for (const [name, members] of classes) {

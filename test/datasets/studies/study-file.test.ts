@@ -1,0 +1,105 @@
+// Reading a study file, and the data set that follows from it.
+import { readFileSync } from 'node:fs'
+import fc from 'fast-check'
+import t from 'tap'
+import { measurementText, valuesOf } from '../../../datasets/studies/columns.ts'
+import { definitionOf, studyId, studyTerms } from '../../../datasets/studies/definition.ts'
+import { demandLevelFits } from '../../../datasets/studies/level.ts'
+import { parseStudy } from '../../../datasets/studies/study-file.ts'
+import { createLabeller } from '../../../interop/labels/labeller.ts'
+
+const example = (name) =>
+  readFileSync(new URL(`../../../examples/study/${name}.yaml`, import.meta.url), 'utf8')
+const TABLE = parseStudy(example('blood-sugar'))
+const SERIES = parseStudy(example('respiratory'))
+const [AGE, , HBA1C] = TABLE.columns
+const changed = (study, change) => parseStudy(JSON.stringify({ ...study, ...change }))
+
+t.test('defaults are filled in, and the result reads as itself', async (t) => {
+  t.strictSame(TABLE.privacy, { k: 5, confidentiality: 'N', siteFloor: 2, overlaps: 3 })
+  for (const study of [TABLE, SERIES])
+    t.equal(JSON.stringify(changed(study, {})), JSON.stringify(study))
+  t.strictSame(parseStudy(`\uFEFF${example('blood-sugar').replaceAll('\n', '\r\n')}`), TABLE)
+})
+
+t.test('a mistake is refused with its field', async (t) => {
+  const column = (change) => ({ columns: [AGE, { ...HBA1C, ...change }] })
+  const cases = [
+    [TABLE, { colums: [] }, /colums is not a known field.*did you mean columns/],
+    [TABLE, { sites: [1, 1] }, /sites must name each member once/],
+    [TABLE, { title: 'a\u001b[2Jb' }, /title must be plain text/],
+    [TABLE, { privacy: { k: 1 } }, /privacy.k must be >= 2/],
+    [TABLE, { columns: [HBA1C] }, /need one of the kinds age, sex and region/],
+    [TABLE, { columns: [AGE, AGE] }, /different names/],
+    [TABLE, column({ unit: undefined }), /columns.1.unit is needed/],
+    [TABLE, column({ values: ['a'] }), /columns.1.values has no meaning/],
+    [TABLE, column({ step: 0 }), /step above 0/],
+    [TABLE, column({ step: 0.7 }), /whole steps/],
+    [TABLE, column({ step: 0.001 }), /at most 2000 steps/],
+    [TABLE, column({ codes: ['4548-4'] }), /system\|code/],
+    [TABLE, column({ since: '2025-02-30' }), /since is not a day/],
+    [
+      TABLE,
+      { columns: [AGE, ...'abc'.split('').map((name) => ({ ...HBA1C, name }))] },
+      /combinations/,
+    ],
+    [TABLE, { columns: [{ name: 'r', kind: 'region', values: ['Other'] }] }, /must differ/],
+    [SERIES, { cohort: {} }, /which records make a case/],
+    [SERIES, { columns: [HBA1C] }, /cannot be measurements/],
+    [SERIES, { series: { ...SERIES.series, budget: 1 } }, /at least epsilon/],
+  ]
+  for (const [study, change, message] of cases)
+    t.throws(() => changed(study, change), { code: 'STUDY_INVALID', message }, String(message))
+  t.throws(() => parseStudy('a: [1'), { code: 'STUDY_INVALID', message: /not valid YAML/ })
+  t.throws(() => parseStudy(' '.repeat(100_001)), { message: /at most 100000 characters/ })
+})
+
+t.test('a damaged file is read or refused, and never breaks the definition', async (t) => {
+  const text = example('blood-sugar')
+  const damage = fc.tuple(fc.nat(text.length), fc.nat(12), fc.string({ maxLength: 3 }))
+  const property = fc.property(damage, ([at, length, put]) => {
+    try {
+      studyTerms(parseStudy(text.slice(0, at) + put + text.slice(at + length)), 4)
+    } catch (error) {
+      if (error.code !== 'STUDY_INVALID') throw error
+    }
+  })
+  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 200 }))
+})
+
+t.test('a measurement becomes the nearest listed value', async (t) => {
+  const property = fc.property(
+    fc.integer({ min: -50, max: 50 }),
+    fc.constantFrom(0.01, 0.1, 0.25, 1, 5),
+    fc.integer({ min: 1, max: 60 }),
+    fc.double({ min: -400, max: 400, noNaN: true }),
+    (min, step, steps, value) => {
+      const column = { ...HBA1C, min, step, max: Number((min + steps * step).toFixed(2)) }
+      const text = measurementText(column, value)
+      const clamped = Math.min(Math.max(value, min), column.max)
+      return valuesOf(column).includes(text) && Math.abs(text - clamped) <= step / 2 + 1e-6
+    },
+  )
+  t.doesNotThrow(() => fc.assert(property, { seed: 2, numRuns: 500 }))
+  t.equal(measurementText(HBA1C, 6.85), '6.9')
+})
+
+t.test('the id binds the cohort, which the definition does not hold', async (t) => {
+  const other = changed(TABLE, { cohort: { ageMin: 60 } })
+  const offer = { salt: '11'.repeat(32), owner: 4, requester: '22'.repeat(32) }
+  const [a, b] = [TABLE, other].map((study) => studyId({ ...offer, text: JSON.stringify(study) }))
+  t.not(a, b)
+  t.match(studyTerms(TABLE, 4), { mode: 'joint', contributorsMin: 3, recipients: [4], budget: 3e6 })
+  t.equal(definitionOf(changed(TABLE, { sites: [2] })).algorithm.name, 'mondrian')
+})
+
+t.test('a sensitive code needs its confidentiality level', async (t) => {
+  const cohort = { has: [{ codes: ['http://snomed.info/sct|86406008'] }] }
+  const labeller = createLabeller()
+  t.doesNotThrow(() => demandLevelFits(TABLE, labeller))
+  t.throws(() => demandLevelFits(changed(TABLE, { cohort }), labeller), {
+    message: /privacy.confidentiality must be [RV], because .*86406008/,
+  })
+  const declared = changed(TABLE, { cohort, privacy: { confidentiality: 'V' } })
+  t.doesNotThrow(() => demandLevelFits(declared, labeller))
+})
