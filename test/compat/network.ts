@@ -23,7 +23,8 @@ const WAIT_MS_MAX = 120_000
 export class Stele {
   readonly #launcher: string
   readonly #folder: string
-  readonly #stops: (() => Promise<void>)[] = []
+  /** By configuration file. */
+  readonly #stops = new Map<string, () => Promise<void>>()
 
   constructor(checkout: string, folder: string) {
     this.#launcher = join(checkout, 'node/stele')
@@ -61,12 +62,12 @@ export class Stele {
           'rpc.port': 0,
           'admin.port': 0,
         })
-        return this.#start<{ rpc: string; metrics: string }>('start', config)
+        return this.start<{ rpc: string; metrics: string }>('start', config)
       }),
     )
     this.configure(CUSTODIAN_CONFIG, { rpc: nodes[0]!.rpc })
     await Promise.all([
-      this.#start('custodian', CUSTODIAN_CONFIG),
+      this.start('custodian', CUSTODIAN_CONFIG),
       ...nodes.map(({ metrics }) =>
         waitUntil(`${metrics}/readyz to return 200`, async () => {
           const response = await fetch(`${metrics}/readyz`)
@@ -78,9 +79,9 @@ export class Stele {
     return nodes
   }
 
-  /** Stops every process that this object started. Throws unless all exit with 0. */
-  async stop(): Promise<void> {
-    const results = await Promise.allSettled(this.#stops.splice(0).map((stop) => stop()))
+  /** Stops these processes, or all that this object started. Throws unless all exit with 0. */
+  async stop(configs: readonly string[] = [...this.#stops.keys()]): Promise<void> {
+    const results = await Promise.allSettled(configs.map((config) => this.#stops.get(config)!()))
     for (const result of results) if (result.status === 'rejected') throw result.reason
   }
 
@@ -93,7 +94,7 @@ export class Stele {
   }
 
   /** Starts a server and returns the line of JSON that it prints once it listens. */
-  async #start<T>(command: string, config: string): Promise<T> {
+  async start<T>(command: string, config: string): Promise<T> {
     const child = spawn(this.#launcher, [command, '--config', config, '--json'], {
       cwd: this.#folder,
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -103,7 +104,8 @@ export class Stele {
     child.stderr.setEncoding('utf8').on('data', (text: string) => (log += text))
     const failure = (what: string) => new Error(`stele ${command} (${config}) ${what}\n${log}`)
 
-    this.#stops.push(async () => {
+    this.#stops.set(config, async () => {
+      this.#stops.delete(config)
       child.kill('SIGTERM')
       const timer = setTimeout(() => child.kill('SIGKILL'), WAIT_MS_MAX)
       const [code, signal] = await closed.finally(() => clearTimeout(timer))
