@@ -13,12 +13,12 @@ const WAIT_MS = 90_000
 const SCREENSHOTS = process.env['STELE_SCREENSHOTS']
 const FLAGS = ['--disable-gpu', '--disable-quic', '--disable-background-networking']
 
+/** The first is Chromium without its own windows and menus, which starts with far less work. */
+const BROWSERS = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
+
 function chromiumPath() {
-  const candidates = (process.env['PATH'] ?? '')
-    .split(delimiter)
-    .flatMap((folder) =>
-      ['chromium', 'chromium-browser', 'google-chrome'].map((name) => join(folder, name)),
-    )
+  const folders = (process.env['PATH'] ?? '').split(delimiter)
+  const candidates = BROWSERS.flatMap((name) => folders.map((folder) => join(folder, name)))
   const found = process.env['STELE_CHROMIUM'] ?? candidates.find((path) => existsSync(path))
   if (found === undefined) throw new Error('install Chromium, or name it in STELE_CHROMIUM')
   return found
