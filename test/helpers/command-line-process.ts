@@ -1,4 +1,5 @@
 /** A process that runs one command line after another, as told by its parent: starting Node costs more than most commands. */
+import './remember-keys.ts'
 import { runCli } from '../../cli/main.ts'
 
 process.stdout.setMaxListeners(0)

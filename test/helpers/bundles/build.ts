@@ -1,7 +1,7 @@
 // Usage: build.ts commands|libraries FOLDER
 // Bundles the command line, or the libraries that consist of many files, into a new folder.
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, relative, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 
@@ -40,11 +40,21 @@ const LIBRARIES = [
   'yaml',
 ]
 
-/** A source file still finds the files beside it. */
+const PROGRAMS = [
+  'cli/main.ts',
+  'cli/demo/actor-desk.ts',
+  'cli/demo/actor-person.ts',
+  'node/signatures/worker.ts',
+]
+/** These start a program that is beside them, and it is in the bundle too. */
+const STARTERS = ['cli/demo/actor-process.ts', 'node/signatures/verifier.ts']
+
+/** Any other source file still finds the files beside it. */
 const keepLocations = {
   name: 'keep-locations',
   setup: ({ onLoad }) =>
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      if (STARTERS.includes(relative(ROOT, path))) return undefined
       const meta = { url: pathToFileURL(path), filename: path, dirname: dirname(path) }
       const contents = readFileSync(path, 'utf8').replace(
         /import\.meta\.(url|filename|dirname)/g,
@@ -68,7 +78,10 @@ const nameExports = {
 }
 
 const KINDS = {
-  commands: { entryPoints: { main: join(ROOT, 'cli/main.ts') }, plugins: [keepLocations] },
+  commands: {
+    entryPoints: Object.fromEntries(PROGRAMS.map((path) => [basename(path, '.ts'), path])),
+    plugins: [keepLocations],
+  },
   libraries: {
     entryPoints: Object.fromEntries(LIBRARIES.map((name) => [name, `library:${name}`])),
     plugins: [nameExports],
