@@ -9,7 +9,7 @@ import {
   type RequestAuth,
 } from '../../primitives/request.ts'
 import type { RpcAccount } from '../../primitives/rpc-types.ts'
-import { keyIdToPublicKey, verify } from '../../primitives/signature.ts'
+import { ed25519KeyId, keyIdToPublicKey, verify } from '../../primitives/signature.ts'
 import { provenStanding } from '../../client/portal/standing.ts'
 import type { GatewayContext } from '../context.ts'
 import { forbidden, Refusal, unauthenticated } from '../refusal.ts'
@@ -41,6 +41,10 @@ export class Signatures {
   async verify(header: string | undefined, method: string, params: unknown): Promise<Signer> {
     const { client, member } = this.#context.institution
     const auth = this.#authentic(header, method, params)
+    if (await this.#isOperatorBeforeFirstBlock(auth)) {
+      this.#use(toHex(auth.account) + toHex(auth.nonce))
+      return { account: auth.account, kind: 'institution', member, role: undefined, isOwn: true }
+    }
     const found = await provenStanding(client, auth.account)
     const hasKey = found?.signKeys.some(({ key }) => toHex(key) === toHex(auth.signer))
     if (found === undefined || hasKey !== true || found.suspended)
@@ -54,6 +58,15 @@ export class Signatures {
       role,
       isOwn: found.member === member,
     }
+  }
+
+  /** A new network can prove nothing yet, and its first step is to invite an administrator. */
+  async #isOperatorBeforeFirstBlock({ account, signer: key }: RequestAuth): Promise<boolean> {
+    const { client } = this.#context.institution
+    const { id, signer } = client.signer()
+    const isOperator =
+      toHex(account) === toHex(id) && toHex(key) === toHex(ed25519KeyId(signer.publicKey))
+    return isOperator && (await client.call('chain_head', {})).asOf.height === 0
   }
 
   #authentic(header: string | undefined, method: string, params: unknown): RequestAuth {
