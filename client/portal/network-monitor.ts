@@ -1,8 +1,9 @@
 /** Asks every node how it is, and measures throughput and latency. It needs no account. */
-import { errorCode } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { RpcBlockSummary, RpcClusterStatus } from '../../primitives/rpc-types.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'
 import { withTransport, type Client } from '../create-client.ts'
+import { callPortalSigned, type PortalAddress } from './call.ts'
 
 export const MONITOR = { spanMs: 300_000, stepMs: 10_000, blocksAtOnce: 40 } as const
 const BLOCKS_LISTED = 10
@@ -47,30 +48,39 @@ export function ratesOf(counts: readonly Point[], sinceMs: number, nowMs: number
   return sums.map((sum, age): Point => [nowMs - age * stepMs, (1000 * sum) / stepMs]).reverse()
 }
 
+/** Asks their own gateway for the status if every node demands its token. */
+export interface Administrator {
+  readonly client: Client
+  readonly at: PortalAddress
+}
+
 export class NetworkMonitor {
   readonly #client: Client
+  readonly #administrator: Administrator | undefined
   #blocks: RpcBlockSummary[] = []
   #counts: Point[] = []
   #latency: NetworkView['latency'] = { median: [], slowest: [] }
   /** Before this time, not all blocks are known. */
   #knownSinceMs = 0
 
-  constructor(client: Client) {
+  constructor(client: Client, administrator?: Administrator) {
     this.#client = client
+    this.#administrator = administrator
   }
 
-  /** Takes one measurement. Throws only if no node answers. */
+  /** Takes one measurement. Throws only if no node answers, or none shows the status. */
   async measure(signal: AbortSignal): Promise<NetworkView> {
     const asked = await Promise.allSettled(
       this.#client.transport.nodes().map((node) => ask(withTransport(this.#client, node), signal)),
     )
     const answers = asked.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []))
+    const reach = ({ status }: Answer): number => status?.quorum.reachable ?? -1
     const [best] = answers.toSorted(
-      ({ status: a }, { status: b }) =>
-        b.quorum.reachable - a.quorum.reachable || b.height - a.height,
+      (a, b) => reach(b) - reach(a) || (b.status?.height ?? 0) - (a.status?.height ?? 0),
     )
     if (best === undefined) throw (asked[0] as PromiseRejectedResult).reason
-    await this.#fetchBlocks(best, signal).catch((error: unknown) => {
+    const status = best.status ?? (await this.#statusFromGateway(signal))
+    await this.#fetchBlocks(best, status, signal).catch((error: unknown) => {
       // The node has just failed or pruned. The next measurement shows that, and asks another.
       if (errorCode(error) === undefined) throw error
     })
@@ -84,7 +94,6 @@ export class NetworkMonitor {
       median: [...recent(this.#latency.median), [timeMs, trips[(trips.length - 1) >> 1]!]],
       slowest: [...recent(this.#latency.slowest), [timeMs, trips.at(-1)!]],
     }
-    const { status } = best
     return {
       status,
       roundTripMs: new Map(answers.map(({ node, ms }) => [node, ms])),
@@ -96,8 +105,19 @@ export class NetworkMonitor {
     }
   }
 
+  async #statusFromGateway(signal: AbortSignal): Promise<RpcClusterStatus> {
+    if (this.#administrator === undefined)
+      throw new SteleError({ code: 'RPC_TOKEN_REQUIRED', message: 'no node shows the status' })
+    const { client, at } = this.#administrator
+    return callPortalSigned(client, at, 'clusterStatus', {}, { signal })
+  }
+
   /** If more blocks are new than it fetches, the newest stand for all of them. */
-  async #fetchBlocks({ client, status, firstHeight }: Answer, signal: AbortSignal): Promise<void> {
+  async #fetchBlocks(
+    { client, firstHeight }: Answer,
+    status: RpcClusterStatus,
+    signal: AbortSignal,
+  ): Promise<void> {
     const known = this.#blocks[0]?.height
     const fresh = status.height - (known ?? Math.max(0, firstHeight - 1))
     const length = Math.min(fresh, MONITOR.blocksAtOnce)
@@ -121,12 +141,18 @@ interface Answer {
   readonly node: number
   readonly firstHeight: number
   readonly ms: number
-  readonly status: RpcClusterStatus
+  /** Undefined if the node demands its token. */
+  readonly status: RpcClusterStatus | undefined
 }
 
 /** The timed request comes second, so that it does not include opening the connection. */
 async function ask(client: Client, signal: AbortSignal): Promise<Answer> {
-  const status = await client.call('cluster_status', {}, { ...ONE_TRY, signal })
+  const status = await client
+    .call('cluster_status', {}, { ...ONE_TRY, signal })
+    .catch((error: unknown) => {
+      if (errorCode(error) !== 'RPC_TOKEN_REQUIRED') throw error
+      return undefined
+    })
   const startMs = performance.now()
   const { node, firstHeight } = await client.call('node_info', {}, { ...ONE_TRY, signal })
   return {

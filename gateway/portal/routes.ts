@@ -9,6 +9,7 @@ import { serveStudies } from '../studies/routes.ts'
 import { serveTrials } from '../trials/routes.ts'
 import { serveAccessRequests } from './access-requests.ts'
 import { PortalApi } from './api.ts'
+import { serveClusterStatus } from './cluster-status.ts'
 import { serveInvitations } from './invitations.ts'
 import { serveImports } from './imports.ts'
 import { servePages } from './pages.ts'
@@ -33,6 +34,7 @@ const PARTS: readonly Part[] = [
   serveStudies,
   serveStaff,
   serveVotes,
+  serveClusterStatus,
 ]
 
 /** For one address, which a whole hospital may share. */

@@ -1,8 +1,9 @@
 /** The operator's page: nodes, spare capacity, throughput, latency and recent blocks. */
 import type { JSX } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
+import { SteleError } from 'stele'
 import { MONITOR, NetworkMonitor, type NetworkView } from 'stele/portal'
-import { useNetwork } from '../app/session.ts'
+import { useNetwork, usePortal } from '../app/session.ts'
 import { LOCALE } from '../text/common.ts'
 import { text } from '../text/network.ts'
 import { formatDay, formatNumber } from '../ui/format.ts'
@@ -19,9 +20,14 @@ interface Shown {
   readonly view: NetworkView
 }
 
-function useMeasurements(): { readonly view?: NetworkView; readonly hasFailed?: boolean } {
-  const { client } = useNetwork()
-  const monitor = useMemo(() => new NetworkMonitor(client), [client])
+function useMeasurements(): { readonly view?: NetworkView; readonly failure?: string } {
+  const { network, session } = usePortal()
+  const monitor = useMemo(() => {
+    const staff = session?.staff
+    if (staff?.role !== 'administrator') return new NetworkMonitor(network.client)
+    const at = network.institution(staff.member)
+    return new NetworkMonitor(network.client, { client: staff.client, at })
+  }, [network, session])
   const [state, setState] = useState<ReturnType<typeof useMeasurements>>({})
   useEffect(() => {
     const stop = new AbortController()
@@ -29,7 +35,10 @@ function useMeasurements(): { readonly view?: NetworkView; readonly hasFailed?: 
     const measure = async (): Promise<void> => {
       await monitor.measure(stop.signal).then(
         (view) => setState({ view }),
-        () => setState((old) => ({ ...old, hasFailed: true })),
+        (error: unknown) => {
+          const isRefused = error instanceof SteleError && error.code === 'RPC_TOKEN_REQUIRED'
+          setState((old) => ({ ...old, failure: isRefused ? text.restricted : text.noNode }))
+        },
       )
       if (!stop.signal.aborted) timer = setTimeout(measure, PAUSE_MS)
     }
@@ -43,15 +52,15 @@ function useMeasurements(): { readonly view?: NetworkView; readonly hasFailed?: 
 }
 
 export default function NetworkPage(): JSX.Element {
-  const { view, hasFailed = false } = useMeasurements()
+  const { view, failure } = useMeasurements()
   return (
     <Page title={text.title} lead={view && text.updated(clock(view.timeMs))} wide>
-      {hasFailed && (
+      {failure !== undefined && (
         <div role="alert">
-          <Note tone="danger">{text.noNode}</Note>
+          <Note tone="danger">{failure}</Note>
         </div>
       )}
-      {view === undefined && !hasFailed && <Loading />}
+      {view === undefined && failure === undefined && <Loading />}
       {view && (
         <>
           <div class="columns">

@@ -1,4 +1,4 @@
-/** The state of the network. Nodes tell it to anyone, so it needs no session. */
+/** The state of the network. It needs no session, unless every node demands its token. */
 import type { Route } from '../app/router.ts'
 import { menus } from '../text/staff-menus.ts'
 

@@ -5,6 +5,7 @@ export const text = {
   title: 'Network',
   updated: (time: string): string => `Updates by itself. Last measured at ${time}.`,
   noNode: 'No node answers this device. What you see may be out of date. It keeps trying.',
+  restricted: 'Only administrators can see the state of this network. Sign in as one.',
   health: 'Health',
   allUp: (all: number): string => `All ${all} nodes are working.`,
   someUp: (up: number, all: number): string => `${up} of ${all} nodes are working.`,
