@@ -26,7 +26,9 @@ export const clientTlsSchema = Type.Object(
 
 const BYTE = '(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])'
 const IPV4 = `${BYTE}(\\.${BYTE}){3}(/(3[0-2]|[12][0-9]|[1-9]))?`
-const IPV6 = '[0-9a-fA-F]{0,4}(:[0-9a-fA-F]{0,4}){2,7}(/[1-9][0-9]{0,2})?'
+const GROUP = '[0-9a-fA-F]{1,4}'
+const GROUPS = `(${GROUP}(:${GROUP}){0,6})?`
+const IPV6 = `((${GROUP}:){7}${GROUP}|${GROUPS}::${GROUPS})(/(12[0-8]|1[01][0-9]|[1-9][0-9]?))?`
 
 export const trustedProxiesSchema = Type.Array(Type.String({ pattern: `^(${IPV4}|${IPV6})$` }), {
   minItems: 1,

@@ -6,6 +6,7 @@ import type { GenesisMember } from '../primitives/genesis.ts'
 import { createSigner } from '../primitives/signature.ts'
 import { sealPublicKey } from '../privacy/seal.ts'
 import type { KdfParameters } from './format.ts'
+import { rpcSettings } from './rpc-settings.ts'
 import { newSeed, signPublicKey, writeKeys } from './keys.ts'
 
 export type KeyPassphrases = Readonly<Record<'governance' | 'operator' | 'node', string>>
@@ -56,6 +57,8 @@ export interface MemberConfigPlan {
   readonly passphraseFiles?: { readonly node?: string | undefined; readonly operator?: string | undefined }
   readonly listen: readonly string[]
   readonly rpc: { readonly host: string; readonly port: number }
+  /** The name in the node's certificate. With it, RPC is served with TLS. */
+  readonly rpcName?: string | undefined
   readonly admin: { readonly host: string; readonly port: number }
   /** The custodian's health and metrics port, on loopback. */
   readonly custodianPort?: number | undefined
@@ -74,15 +77,16 @@ export function listenAddresses(addresses: readonly string[]): string[] {
 }
 
 /** Writes `config.yaml` and `custodian.yaml`; returns their paths. Never overwrites: `EEXIST`. */
-export function writeMemberConfigs({ folder, member, node, genesis, passphraseFile, passphraseFiles, listen, rpc, admin, custodianPort, specificationExamples, peers }: MemberConfigPlan): { readonly config: string; readonly custodian: string } {
+export function writeMemberConfigs({ folder, member, node, genesis, passphraseFile, passphraseFiles, listen, rpc, rpcName, admin, custodianPort, specificationExamples, peers }: MemberConfigPlan): { readonly config: string; readonly custodian: string } {
   const passphrase = (file = passphraseFile): object => (file === undefined ? {} : { passphraseFile: file })
   const config = join(folder, 'config.yaml')
   const custodian = join(folder, 'custodian.yaml')
+  const { listener, url, token } = rpcSettings(folder, rpc, rpcName)
   writeFileSync(config, stringify({
-    version: 1, node, genesis, dataDir: 'data', keystore: 'node.json', ...passphrase(passphraseFiles?.node),
-    p2p: { listen: [...listen], ...(peers === undefined ? {} : { peers }) }, rpc: { ...rpc, ...(specificationExamples === true && { specificationExamples }) }, admin,
+    version: 1, node, genesis, dataDir: 'data', keystore: 'node.json', ...passphrase(passphraseFiles?.node), ...token,
+    p2p: { listen: [...listen], ...(peers === undefined ? {} : { peers }) }, rpc: { ...listener, ...(specificationExamples === true && { specificationExamples }) }, admin,
   }), { flag: 'wx' })
-  writeFileSync(custodian, stringify({ version: 1, member, genesis, rpc: `http://${rpc.host}:${rpc.port}`, operator: 'operator.json', ...passphrase(passphraseFiles?.operator), dataDir: 'custodian', ...(custodianPort !== undefined && { admin: { port: custodianPort } }) }), { flag: 'wx' })
+  writeFileSync(custodian, stringify({ version: 1, member, genesis, rpc: url, ...token, operator: 'operator.json', ...passphrase(passphraseFiles?.operator), dataDir: 'custodian', ...(custodianPort !== undefined && { admin: { port: custodianPort } }) }), { flag: 'wx' })
   return { config, custodian }
 }
 

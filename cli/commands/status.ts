@@ -1,10 +1,11 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Command } from 'commander'
-import { errorCode } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { EXIT, explain, print, printJson, say } from '../support/output.ts'
 import { connect, withRpcOption } from '../support/rpc-connection.ts'
 import type { NodeConnection } from '../support/rpc-connection.ts'
 import { formatClusterStatus, formatNodeInfo, isWritable } from '../support/status-text.ts'
+import { tlsHint } from '../support/tls-hint.ts'
 
 interface Options { readonly cluster?: boolean; readonly watch?: boolean; readonly rpc?: string; readonly json?: boolean }
 
@@ -53,8 +54,9 @@ async function orNotReady(show: () => Promise<boolean>, json: boolean): Promise<
   } catch (error) {
     const code = errorCode(error)
     if (code === undefined || !NOT_READY.includes(code)) throw error
+    const hint = error instanceof SteleError ? tlsHint(error.details) : undefined
     if (json) printJson({ error: { code } })
-    else say(`stele: ${explain(error)}`)
+    else say(`stele: ${explain(error)}${hint === undefined ? '' : `\n→ ${hint}`}`)
     return EXIT.notReady
   }
 }

@@ -9,6 +9,7 @@ import { STEWARD_ERRORS } from '../../datasets/anonymize/errors.ts'
 import { ARCHIVE_ERRORS } from '../../node/archive/errors.ts'
 import { BACKUP_ERRORS } from '../../node/backup/errors.ts'
 import { COMMAND_ERRORS } from './errors.ts'
+import { tlsHint } from './tls-hint.ts'
 import { CUSTODIAN_ERRORS } from '../../custodian/errors.ts'
 import { TLS_ERRORS } from '../../host/tls-errors.ts'
 import { NODE_ERRORS } from '../../node/errors.ts'
@@ -36,8 +37,6 @@ const HINTS: Table = {
   RPC_UNAUTHENTICATED: 'The node did not accept the signature. Check that the account id belongs to this wallet (`stele wallet show`, `stele wallet enrolled`), that the account is not suspended or recovered to another wallet, and that your clock is correct.',
 }
 
-const TLS_HINT = 'The TLS handshake failed. The URL must name a host of the node\'s certificate. Give a private authority in STELE_TLS_CA, or in `rpcTls.ca` of custodian.yaml.'
-
 const ERRORS: readonly Table[] = [
   HINTS, COMMAND_ERRORS, STEWARD_ERRORS, INTEROP_ERRORS, HL7V2_ERRORS, WEARABLE_ERRORS, ANONYMIZATION_ERRORS, VERIFY_ERRORS, NODE_ERRORS, HOLD_ERRORS, KEYSTORE_ERRORS, CUSTODIAN_ERRORS, CHART_NODE_ERRORS, ARCHIVE_ERRORS, SNAPSHOT_ERRORS, REPAIR_ERRORS,
   BACKUP_ERRORS,
@@ -61,7 +60,7 @@ function reviewHint({ review, reason, status }: Readonly<Record<string, unknown>
 /** What an error code means and what to do next, from the code tables; of a transaction that had no effect, what its result means. Undefined for a code that stands in none of them. */
 export function nextStep(code: string, details: Readonly<Record<string, unknown>> = {}): string | undefined {
   const { result } = details
-  if (code === 'CLIENT_UNREACHABLE' && /CERT|SSL|TLS|SIGNATURE/.test(String(details['system']))) return TLS_HINT
+  if (code === 'CLIENT_UNREACHABLE' && tlsHint(details) !== undefined) return tlsHint(details)
   if (code === 'PATIENT_MISMATCH' && details['review'] !== undefined) return reviewHint(details)
   return code === 'CLIENT_TX_FAILED' && typeof result === 'string' ? textOf(RESULTS, result) : textOf(ERRORS, code)
 }

@@ -15,6 +15,8 @@ import { reloadOnHangup } from '../../host/reload.ts'
 import { ServerTls } from '../../host/tls.ts'
 import { tokenCheck } from '../../host/token.ts'
 import { noMetrics, silentLogger } from '../../primitives/ports.ts'
+import { HealthServer } from '../../rpc/health.ts'
+import { PrometheusRegister } from '../../rpc/metrics-register.ts'
 import { RpcServer } from '../../rpc/server.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -135,6 +137,21 @@ t.test('one listener of the gateway can demand a certificate without the other',
   t.equal(await outcome(fhir, { ca }), 'refused')
   t.equal(await outcome(fhir, { ca, ...stranger }), 'refused')
   t.equal(await outcome(fhir, { ca, ...client }), 'served')
+})
+
+t.test('the health listener serves TLS, and metrics only with the token', async (t) => {
+  const https = new ServerTls('admin', server).options
+  const register = new PrometheusRegister({ processMetrics: false })
+  const parts = { register, logger: silentLogger, build: { version: '0', node: '1' } }
+  const health = new HealthServer(
+    { port: 0 },
+    { ...parts, https, hasToken: tokenCheck(statusTokenFile) },
+  )
+  t.teardown(() => health.stop())
+  const url = await health.start()
+  t.match(url, /^https:/)
+  t.equal(await outcome(`${url}/livez`, { ca }), 'ok\n')
+  t.match(await outcome(`${url}/metrics`, { ca }), 'token is required')
 })
 
 t.test('SIGHUP takes good certificates, and keeps the old ones over bad ones', async (t) => {
