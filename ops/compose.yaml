@@ -1,60 +1,53 @@
-# A trial network of four members in containers. Checked by reading only: it was written where no container engine runs.
-#   docker compose -f ops/compose.yaml up --build
-#   curl -s http://127.0.0.1:8511/readyz?verbose
-# `init` makes the keys of all four in one place, which is why this is a trial: real members run `stele keygen` each at home (docs/installation.md).
-name: stele-trial
+# One institution: node, custodian, and gateway with the portal. See docs/deployment.md.
+# STELE_HOME is a folder with `institution` (keys, configuration and data) and `secrets`.
+name: stele
 
-x-node: &node
+x-service: &service
   image: stele
   build: ..
+  # The configuration alone decides what listens where, and rate limits see real addresses.
+  network_mode: host
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
-  security_opt: ["no-new-privileges:true"]
-  restart: on-failure
+  security_opt: ['no-new-privileges:true']
+  restart: unless-stopped
   stop_grace_period: 40s
-  depends_on:
-    init:
-      condition: service_completed_successfully
+  ulimits: { nofile: 65536, core: 0 }
+  environment: { CREDENTIALS_DIRECTORY: /run/secrets }
 
+# Only the custodian may write to the whole folder, since its key file lies at the top.
 services:
-  init:
-    image: stele
-    build: ..
-    # Root only to hand the fresh volumes to the user of the nodes.
-    user: "0"
-    entrypoint: [sh, /init.sh]
-    command: [/network]
+  node:
+    <<: *service
+    command: [start, --config, /data/config.yaml]
+    secrets: [node-passphrase]
     volumes:
-      - ./compose-init.sh:/init.sh:ro
-      - node1:/network/node1
-      - node2:/network/node2
-      - node3:/network/node3
-      - node4:/network/node4
+      - ${STELE_HOME:?set STELE_HOME}/institution:/data:ro
+      - ${STELE_HOME}/institution/data:/data/data
 
-  node1:
-    <<: *node
-    command: [start, --config, /network/node1/config.yaml]
-    volumes: ["node1:/network/node1"]
-    ports: ["127.0.0.1:8510:8545", "127.0.0.1:8511:8546"]
-  node2:
-    <<: *node
-    command: [start, --config, /network/node2/config.yaml]
-    volumes: ["node2:/network/node2"]
-    ports: ["127.0.0.1:8520:8545", "127.0.0.1:8521:8546"]
-  node3:
-    <<: *node
-    command: [start, --config, /network/node3/config.yaml]
-    volumes: ["node3:/network/node3"]
-    ports: ["127.0.0.1:8530:8545", "127.0.0.1:8531:8546"]
-  node4:
-    <<: *node
-    command: [start, --config, /network/node4/config.yaml]
-    volumes: ["node4:/network/node4"]
-    ports: ["127.0.0.1:8540:8545", "127.0.0.1:8541:8546"]
+  custodian:
+    <<: *service
+    command: [custodian, --config, /data/custodian.yaml]
+    secrets: [operator-passphrase, master-passphrase]
+    volumes:
+      - ${STELE_HOME}/institution:/data
+    # The image's check would ask the node's port.
+    healthcheck: { disable: true }
 
-volumes:
-  node1:
-  node2:
-  node3:
-  node4:
+  gateway:
+    <<: *service
+    command: [gateway, --config, /data/gateway.yaml]
+    secrets: [operator-passphrase]
+    volumes:
+      - ${STELE_HOME}/institution:/data:ro
+      - ${STELE_HOME}/institution/gateway:/data/gateway
+    healthcheck: { disable: true }
+
+secrets:
+  node-passphrase:
+    file: ${STELE_HOME}/secrets/node-passphrase
+  operator-passphrase:
+    file: ${STELE_HOME}/secrets/operator-passphrase
+  master-passphrase:
+    file: ${STELE_HOME}/secrets/master-passphrase

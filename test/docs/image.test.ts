@@ -44,8 +44,8 @@ t.test('the image runs as a user without rights, reports its health and starts t
   t.match(last, new RegExp(`^EXPOSE .*${String(rpc.properties.port.default)}`, 'm'))
 })
 
-t.test('the compose file publishes RPC and health on loopback only and gives each node its own folder', async (t) => {
-  const compose = await text('ops/compose.yaml')
+t.test('the trial compose file publishes RPC and health on loopback only and gives each node its own folder', async (t) => {
+  const compose = await text('ops/compose-trial.yaml')
   const published = [...compose.matchAll(/"([^"]*:\d+:\d+)"/g)].map(([, port]) => port!)
   t.equal(published.length, 8)
   for (const port of published) t.match(port, /^127\.0\.0\.1:/)

@@ -6,13 +6,22 @@ import { ROOT } from '../../docs/generate/sources.ts'
 /** A page, with shell line continuations joined. */
 const read = async (path: string) => (await readFile(new URL(path, ROOT), 'utf8')).replaceAll(/ \\\n +/g, ' ')
 const page = await read('docs/installation.md')
-const unit = /```ini\n(.*?)```/s.exec(page)![1]!
+const unit = await read('ops/systemd/stele.service')
 
-t.test('the unit loads the passphrase that the keys were made with, and its user owns them', async (t) => {
-  const [, out, passphrase] = /stele keygen .* --out (\S+) --passphrase-file (\S+)/.exec(page)!
-  t.match(unit, `LoadCredential=passphrase:${passphrase!}\n`)
-  const [, user] = /^User=(\w+)$/m.exec(unit)!
-  t.match(page, `\nchown -R ${user!}: ${out!}\n`)
+t.test('the units load the passphrases that the keys were made with, and their users own the keys', async (t) => {
+  const [, secrets, out] = /CREDENTIALS_DIRECTORY=(\S+) stele keygen .* --out (\S+)/.exec(page)!
+  const made = /for key in (.*); do/.exec(page)![1]!.split(' ')
+  t.match(page, `> ${secrets!}/$key-passphrase`)
+  t.match(page, `\nchown -R stele: ${out!}\n`)
+  t.match(unit, ` --config ${out!}/config.yaml\n`)
+  for (const [name, keys] of Object.entries({ stele: ['node'], 'stele-custodian': ['operator', 'master'], 'stele-gateway': ['operator'] })) {
+    const text = await read(`ops/systemd/${name}.service`)
+    t.same(text.match(/^LoadCredential=.*/gm), keys.map((key) => `LoadCredential=${key}-passphrase:${secrets!}/${key}-passphrase`))
+    t.ok(keys.every((key) => made.includes(key)))
+    t.match(text, `\nUser=${name}\n`)
+    t.match(page, new RegExp(`^useradd .* ${name}$`, 'm'))
+    t.match(page, `dataDir: /var/lib/${/^StateDirectory=(.*)/m.exec(text)![1]!}/data`)
+  }
 })
 
 t.test('the unit lets the node list its network interfaces, which listening on 0.0.0.0 takes', async (t) => {

@@ -1,0 +1,118 @@
+// Stands in for a container engine: performs the Dockerfile in a folder, and runs what results.
+import { execFile, execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { dirname, join, matchesGlob, relative, resolve } from 'node:path'
+import { createInterface } from 'node:readline'
+import { promisify } from 'node:util'
+
+export const ROOT = resolve(import.meta.dirname, '../..')
+/** The image's user. Only root can become another user. */
+const USER = process.getuid() === 0 ? { uid: 65_534, gid: 65_534 } : {}
+const OWNER = `${USER.uid ?? process.getuid()}:${USER.gid ?? process.getgid()}`
+
+export const giveToUser = (path) => execFileSync('chown', ['-R', OWNER, path])
+
+/** Moves the container's absolute paths in `text` below `root`. */
+export const below = (root, text) =>
+  text.replaceAll(/(?<=^|[\s="])\/(?=(?:app|data|etc|run|tmp|usr\/local)\b)/g, `${root}/`)
+
+const lines = (name) =>
+  readFileSync(join(ROOT, name), 'utf8')
+    .replaceAll('\\\n', ' ')
+    .split('\n')
+    .filter((line) => /^[^#]/.test(line))
+
+/** As in Docker, the last rule that matches the path or a parent decides. */
+function isSent(rules, path) {
+  const parents = path.split('/').map((_, i, parts) => parts.slice(0, i + 1).join('/'))
+  const matches = (rule) => parents.some((each) => matchesGlob(each, rule.replace(/^!/, '')))
+  return rules.findLast(matches)?.startsWith('!') ?? true
+}
+
+/** Hard links where the file system allows them. */
+const link = (from, to) =>
+  execFileSync('sh', ['-c', 'cp -al "$0" "$1" || { rm -rf "$1"; cp -a "$0" "$1"; }', from, to])
+
+/**
+ * The one step that differs from a real build: `npm ci` only checks the lock file, and the
+ * checkout's modules, which come from that file, stand in for the download.
+ */
+async function install(shell, command, app) {
+  await shell(`${command} --dry-run`)
+  link(join(ROOT, 'node_modules'), join(app, 'node_modules'))
+  // npm would write through the link.
+  for (const name of ['.package-lock.json', '.cache'])
+    rmSync(join(app, 'node_modules', name), { recursive: true, force: true })
+}
+
+/** Returns the last stage: its folder, and what the Dockerfile says about running it. */
+export async function buildImage(folder) {
+  const bin = join(folder, 'bin')
+  mkdirSync(bin)
+  link(process.execPath, join(bin, 'node'))
+  const rules = lines('.dockerignore')
+  const { NODE_OPTIONS: _preloads, npm_config_local_prefix: _prefix, ...inherited } = process.env
+  const stages = {}
+  let stage
+  for (const line of lines('Dockerfile')) {
+    const [, word, rest] = /^(\S+) +(.*)$/.exec(line)
+    const words = rest.split(/ +/)
+    if (word === 'FROM') {
+      const name = words[2] ?? 'image'
+      const root = join(folder, name)
+      mkdirSync(join(root, 'usr/local/bin'), { recursive: true })
+      stage = stages[name] = { root, env: { PATH: `${root}/usr/local/bin:${bin}:/usr/bin:/bin` } }
+    } else if (word === 'WORKDIR') {
+      mkdirSync((stage.cwd = join(stage.root, rest)))
+    } else if (word === 'ENV') {
+      Object.assign(stage.env, Object.fromEntries(words.map((pair) => pair.split('='))))
+    } else if (word === 'COPY' && rest.startsWith('--from=')) {
+      const target = join(stage.cwd, words[2])
+      mkdirSync(dirname(target), { recursive: true })
+      link(join(stages[words[0].slice('--from='.length)].root, words[1]), target)
+    } else if (word === 'COPY') {
+      const target = words.pop()
+      const filter = (path) => isSent(rules, relative(ROOT, path))
+      for (const source of words) {
+        if (!isSent(rules, source)) throw new Error(`.dockerignore hides ${source}`)
+        const to = join(stage.cwd, target, target.endsWith('/') ? source : '')
+        cpSync(join(ROOT, source), to, { recursive: true, filter })
+      }
+    } else if (word === 'RUN') {
+      const env = { ...inherited, PATH: `${bin}:${inherited.PATH}`, npm_config_offline: 'true' }
+      const shell = (text) => promisify(execFile)('sh', ['-c', text], { cwd: stage.cwd, env })
+      const command = below(stage.root, rest).replace('node:node', OWNER)
+      await (command.startsWith('npm ci ') ? install(shell, command, stage.cwd) : shell(command))
+    } else if (['ENTRYPOINT', 'CMD', 'HEALTHCHECK'].includes(word)) {
+      stage[word] = JSON.parse(rest.slice(rest.indexOf('[')))
+    } else if (!['USER', 'VOLUME', 'EXPOSE', 'STOPSIGNAL'].includes(word)) {
+      throw new Error(`this test cannot perform ${word}`)
+    }
+  }
+  return stage
+}
+
+/** Runs a program of the image as its user. The container's own files are below `root`. */
+export function runIn(image, root, [program, ...args], environment = {}) {
+  const moved = (text) => below(root, text)
+  const { PATH, ...rest } = { ...image.env, ...environment }
+  const env = Object.fromEntries(Object.entries(rest).map(([name, value]) => [name, moved(value)]))
+  const options = { cwd: image.cwd, env: { ...env, PATH }, stdio: ['ignore', 'pipe', 'pipe'] }
+  const child = spawn(below(image.root, program), args.map(moved), { ...options, ...USER })
+  const [stdout, stderr] = [[], []]
+  createInterface(child.stdout).on('line', (line) => stdout.push(line))
+  createInterface(child.stderr).on('line', (line) => stderr.push(line))
+  const ended = once(child, 'close').then(([code]) => ({
+    code,
+    stdout: stdout.join('\n'),
+    stderr: stderr.join('\n'),
+  }))
+  const printed = once(child.stdout, 'data').then(() => undefined)
+  /** Resolves on the first output, which a service prints when it is ready. */
+  async function ready() {
+    const failure = await Promise.race([printed, ended])
+    if (failure !== undefined) throw new Error(`ended with ${failure.code}: ${failure.stderr}`)
+  }
+  return { child, stderr, ended, ready }
+}
