@@ -6,12 +6,12 @@ import type { CustodianConfig } from './config.ts'
 
 type Settings = Pick<CustodianConfig, 'rpcTls' | 'statusTokenFile'>
 
-const variable = (name: string): string | undefined => process.env[`STELE_${name}`] || undefined
+const variable = (name: string): string | undefined => process.env[name] || undefined
 
 export const tlsFromEnvironment = (): NodeAccess => ({
-  ca: variable('TLS_CA'),
-  certificate: variable('TLS_CERTIFICATE'),
-  key: variable('TLS_KEY'),
+  ca: variable('STELE_TLS_CA'),
+  certificate: variable('STELE_TLS_CERTIFICATE'),
+  key: variable('STELE_TLS_KEY'),
 })
 
 /**
@@ -20,7 +20,7 @@ export const tlsFromEnvironment = (): NodeAccess => ({
  */
 export function nodeTransports(
   urls: readonly string[],
-  { rpcTls, statusTokenFile = variable('STATUS_TOKEN_FILE') }: Settings = {},
+  { rpcTls, statusTokenFile = variable('STELE_STATUS_TOKEN_FILE') }: Settings = {},
   options: HttpOptions = {},
 ): Transport[] {
   const connect = connector(rpcTls ?? tlsFromEnvironment())
