@@ -124,7 +124,7 @@ export class ChartHospital {
   }
 }
 
-async function enrol({ client, door, member }: Institution, kind: 'patient' | 'clinician') {
+export async function enrol({ client, door, member }: Institution, kind: 'patient' | 'clinician') {
   const { chain, transport } = client
   const wallet = stele.createWallet({ chain: chain.id })
   const { tagKey } = wallet.addRelation(member)
@@ -134,5 +134,6 @@ async function enrol({ client, door, member }: Institution, kind: 'patient' | 'c
   return {
     client: stele.createClient({ chain, transport, account: wallet.account(0) }),
     tags: wallet.tags(0),
+    wallet,
   }
 }

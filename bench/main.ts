@@ -5,6 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { measureCapacity } from './capacity.ts'
 import { VERIFIED, verificationsPerSecond } from './ceiling.ts'
 import { measureChart } from './chart.ts'
 import { Cleanup } from './cleanup.ts'
@@ -59,7 +60,11 @@ async function run({ figures, quick, sizes, etcd: wanted }: Options, cleanup: Cl
     rows.push(...await measureGateway(sizes, cleanup, say))
     await cleanup.run()
   }
-  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway')
+  if (figures.includes('capacity')) {
+    rows.push(...await measureCapacity(sizes, cleanup, say))
+    await cleanup.run()
+  }
+  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'capacity')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
   const version = wanted ? etcdVersion() : undefined
   let etcd: EtcdFigures | undefined

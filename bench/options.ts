@@ -1,10 +1,10 @@
 import { parseArgs } from 'node:util'
 
-/** Names that `--only` takes, in the order in which they run. `chart`, `search`, `gateway`, `growth` and `join` run only when named. */
-export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway'] as const
+/** Names that `--only` takes, in the order in which they run. `chart`, `search`, `gateway`, `capacity`, `growth` and `join` run only when named. */
+export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'capacity'] as const
 export type FigureName = typeof FIGURES[number]
-/** The figures that share three nodes. The ceiling, anonymization, the chart, the search and the gateway are taken while nothing else runs. */
-export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway'>
+/** The figures that share three nodes. The ceiling, anonymization, the chart, the search, the gateway and capacity are taken while nothing else runs. */
+export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway' | 'capacity'>
 
 /** How much is done for each figure. Counts are per run; the value reported is the median of the runs. */
 export interface Sizes {
@@ -25,10 +25,12 @@ export interface Sizes {
   readonly chartPatients: number
   /** The same for `search`. Each of the first patients has ten hits. */
   readonly searchPatients: number
+  /** The same for `capacity`. */
+  readonly capacityPatients: number
 }
 
-const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, chartPatients: 20, searchPatients: 20 }
-const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, chartPatients: 2, searchPatients: 2 }
+const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, capacityPatients: 1000, chartPatients: 20, searchPatients: 20 }
+const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacityPatients: 4, chartPatients: 2, searchPatients: 2 }
 
 export interface Options { readonly figures: readonly FigureName[]; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes }
 
@@ -36,7 +38,7 @@ export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --ma
                  [--transactions N] [--runs N] [--growth N]
 
   --quick          a one-minute smoke test; its figures are not meaningful
-  --only NAME      one of ${FIGURES.join(', ')}; repeatable (growth, join, chart, search and gateway run only when named)
+  --only NAME      one of ${FIGURES.join(', ')}; repeatable (growth, join, chart, search, gateway and capacity run only when named)
   --no-etcd        skip etcd even if it is installed
   --json           one JSON document on standard output instead of the table
   --markdown       the table as in docs/performance.md
@@ -52,7 +54,7 @@ export function readOptions(args: readonly string[]): Options {
       only: { type: 'string', multiple: true }, transactions: { type: 'string' }, runs: { type: 'string' }, growth: { type: 'string' },
     },
   })
-  const figures = (values.only ?? FIGURES.filter((name) => name !== 'growth' && name !== 'join' && name !== 'chart' && name !== 'search' && name !== 'gateway')).map((name) => {
+  const figures = (values.only ?? FIGURES.filter((name) => name !== 'growth' && name !== 'join' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'capacity')).map((name) => {
     const known = FIGURES.find((figure) => figure === name)
     if (known === undefined) throw new RangeError(`--only ${name}: must be one of ${FIGURES.join(', ')}`)
     return known
