@@ -1,4 +1,3 @@
-import { writeFileSync } from 'node:fs'
 import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
 import { listRecords, readRecord } from '../../client/actions/index.ts'
@@ -11,6 +10,7 @@ import { COARSE_CLASSES } from '../../primitives/calls/labels.ts'
 import type { CoarseClass } from '../../primitives/calls/labels.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { RpcRecordVersion } from '../../primitives/rpc-types.ts'
+import { BLOB_LIMITS } from '../../privacy/blob.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
 import { institutionOptions, integer, openDesk, openPerson, personOptions } from '../support/command-options.ts'
@@ -18,6 +18,7 @@ import type { PersonOptions } from '../support/command-options.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { flushOrWarn } from '../support/flush-index.ts'
 import { print, printJson, say, table } from '../support/output.ts'
+import { saveRecord } from '../support/save-record.ts'
 import { mustBeWritable } from '../../host/files.ts'
 import { openInput } from '../../host/large-input.ts'
 import { importOptions, withPlan } from '../support/import-options.ts'
@@ -155,13 +156,13 @@ async function putFile(desk: Institution, { subject, file, type, code = [], clas
   })
   const { content, size } = await openInput(file!)
   await refuseCohortVcf(content instanceof Uint8Array ? [content] : content)
-  const bytesMax = READ_DEFAULTS.plaintextBytesMax
-  if (size > bytesMax) throw new SteleError({ code: 'CLIENT_RECORD_INVALID', message: 'the file is larger than `stele record get` can read; split it', details: { bytes: size, bytesMax } })
   const described = { resourceType: type, codes: codes.map(({ system, value }) => ({ system, code: value })) }
   const section: SectionInput = { plaintext: content, class: coarse, confidentiality, meanings: [{ kind: 'type', system: RESOURCE_TYPE_SYSTEM, value: type }, ...codes] }
   const descriptor = new TextEncoder().encode(JSON.stringify(described))
   const provenance = { activity: 'create', author: SOURCE, source: SOURCE, recordedAtMs: Date.now() } as const
   const isPacked = format !== 1 && await canPack(desk.client, { subject, isRequired: format === 2 })
+  const bytesMax = isPacked ? BLOB_LIMITS.plainChunkBytes * BLOB_LIMITS.chunksMax : READ_DEFAULTS.plaintextBytesMax
+  if (size > bytesMax) throw new SteleError({ code: 'CLIENT_RECORD_INVALID', message: 'the file is larger than `stele record get` can read; split it', details: { bytes: size, bytesMax } })
   if (!isPacked) await requireCollectable(desk, subject, { ...section, tags: typeAndCodes(type, described.codes).map((meaning) => tags.tagOf(meaning)) }, ['type'])
   const { record, version, height } = isPacked
     ? await importFile(desk, { subject, tags, source: SOURCE }, { ...described, content, class: coarse, confidentiality })
@@ -175,12 +176,15 @@ async function get(options: AskOptions & { readonly out?: string; readonly wait:
   // Asking stands in the patient's audit trail for ever: what cannot be written is not asked for.
   if (options.out !== undefined) mustBeWritable(options.out)
   const { client } = await openPerson(options)
-  const { sections, access } = await readRecord(client, accessInput(options), { keyWaitMs: options.wait * 1000 })
+  const reading = { keyWaitMs: options.wait * 1000 }
+  if (options.out === undefined) {
+    const { sections } = await readRecord(client, accessInput(options), reading)
+    process.stdout.write(Buffer.concat(sections.map(({ plaintext }) => plaintext)))
+  } else {
+    const { request, bytes } = await saveRecord(client, accessInput(options), options.out, reading)
+    if (options.json === true) printJson({ request: toHex(request), bytes, out: options.out })
+  }
   await client.transport.close()
-  const bytes = Buffer.concat(sections.map(({ plaintext }) => plaintext))
-  if (options.out === undefined) process.stdout.write(bytes)
-  else writeFileSync(options.out, bytes, { mode: 0o600, flag: 'wx' })
-  if (options.out !== undefined && options.json === true) printJson({ request: toHex(access.request), bytes: bytes.length, out: options.out })
 }
 
 async function list(options: PersonOptions & ConsentListOptions & { readonly config?: string }): Promise<void> {

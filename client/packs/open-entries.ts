@@ -130,20 +130,29 @@ async function atAnyNode<T>(
 }
 
 /** The content of an entry whose body was opened. A large one is downloaded now. */
-export async function entryContent(
+export function entryContent(
   client: Client,
-  { pack, slot, body }: OpenedEntry,
+  entry: OpenedEntry,
   bytesMax: number,
   signed: SignedOptions = {},
 ): Promise<Uint8Array> {
+  return collectBytes(entryStream(client, entry, signed), bytesMax)
+}
+
+/** The same content in verified pieces of at most 1 MiB. */
+export async function* entryStream(
+  client: Client,
+  { pack, slot, body }: OpenedEntry,
+  signed: SignedOptions = {},
+): AsyncGenerator<Uint8Array> {
   if (body === undefined) {
     throw clientError('CLIENT_CALL_INVALID', {
       details: { path: 'entry', rule: 'must have been opened with its body' },
     })
   }
-  if (body.content.kind === 'inline') return collectBytes([body.content.value], bytesMax)
+  if (body.content.kind === 'inline') return yield body.content.value
   const file = body.content.value
   const hashes = await fetchChunkHashes(client, file, signed)
   const section = await openSection(filePlace(pack, slot), file, file.key, hashes)
-  return collectBytes(section.decrypt(fetchChunks(client, file, section, signed)), bytesMax)
+  yield* section.decrypt(fetchChunks(client, file, section, signed))
 }

@@ -338,7 +338,7 @@ t.test('a file becomes one entry, up to a limit', async (t) => {
   }
   t.same(await contentsOf(ana), digests(contents))
   const huge = write('x')
-  truncateSync(huge, 2 ** 28 + 1)
+  truncateSync(huge, 2 ** 34 + 1)
   t.match(await scene.run('record', 'put', '--subject', ana.id, '--file', huge), {
     code: 1,
     stderr: /CLIENT_RECORD_INVALID.*bytesMax/,
