@@ -34,6 +34,7 @@ import { SearchKeyHolder } from './search/key-holder.ts'
 import { SteleNode } from './runtime/stele-node.ts'
 import { systemClock } from '../host/system.ts'
 import type { JoinReason, NodeSettings } from './runtime/node-parts.ts'
+import { prepareVault } from './config/vault-place.ts'
 import { VaultService } from './records/vault-service.ts'
 import { STELE_VERSION } from '../host/version.ts'
 
@@ -137,6 +138,7 @@ export class NodeProcess {
       this.#logger.error({ code: hold.code, height: hold.height, reason: hold.reason }, 'the node differs from the cluster; it serves nothing until an operator acts (stele hold)')
       return this.#holdFor(hold.reason)
     }
+    await prepareVault(this.#settings, this.#logger)
     let served: RpcPorts | undefined
     // A node that has left consensus because it differs serves nothing, from that very moment on.
     const url = await this.#listen(() => (this.#node.mode === 'repair' ? undefined : served))

@@ -7,6 +7,7 @@ export function createVaultMetrics(register: MetricsRegister) {
   for (const part of ['hashes', 'chunk']) damage.inc({ part }, 0)
   return {
     damage,
+    storeFailures: register.counter('stele_vault_store_failures_total', 'Requests to the object store that failed after their retries'),
     usedBytes: register.gauge('stele_vault_used_bytes', 'Bytes of blobs and uploads on this node'),
     copies: register.counter('stele_vault_copies_total', 'Copies of record versions to other members', ['outcome']),
     mailboxEntries: register.gauge('stele_mailbox_entries', 'Expiring mailbox entries and tombstones, such as sealed keys'),

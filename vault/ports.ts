@@ -24,8 +24,8 @@ export interface BlobStage {
 }
 
 /**
- * Ciphertext by its id, the hash of its content (drivers: local disk, later S3). All ids are 32 bytes.
- * Every method may throw `VAULT_STOPPED`, `VAULT_IO`, and where it writes `VAULT_DISK_FULL`.
+ * Ciphertext by its id, the hash of its content (drivers: local disk, S3). All ids are 32 bytes.
+ * Every method may throw `VAULT_STOPPED`, `VAULT_IO`, `VAULT_UNAVAILABLE`, and where it writes `VAULT_DISK_FULL`.
  */
 export interface BlobStore {
   /**

@@ -78,7 +78,7 @@ recovery discarded its block (SUPERSEDED).`)
 
 async function verifyFolder({ data, genesis: genesisOption, only, allowTornTail, json }: DataOptions): Promise<void> {
   if (data === undefined) throw new SteleError({ code: 'USAGE_DATA_MISSING', message: 'name what to verify: --data DIR, `receipt FILE` or `proof FILE`; see stele verify --help' })
-  const [{ findPlace }, { readGenesis }, { verifyData }, { createProgressLine, formatVerifyReport }] = await Promise.all([
+  const [{ findPlace, findVaultConfig }, { readGenesis }, { verifyData }, { createProgressLine, formatVerifyReport }] = await Promise.all([
     import('../../node/verify/place.ts'), import('../../host/genesis-file.ts'), import('../../node/verify/data.ts'), import('../support/verify-text.ts'),
   ])
   const place = findPlace(data, genesisOption)
@@ -87,7 +87,7 @@ async function verifyFolder({ data, genesis: genesisOption, only, allowTornTail,
   const abort = new AbortController()
   process.once('SIGINT', () => abort.abort(new SteleError({ code: 'VERIFY_INTERRUPTED', message: 'the verification was interrupted; nothing was changed' })))
   const report = await verifyData({
-    dataDir: place.dataDir, genesis: readGenesis(place.genesis), signal: abort.signal, tornTailAllowed: allowTornTail === true, ...(only === undefined ? {} : { parts: only }),
+    dataDir: place.dataDir, config: findVaultConfig(data, place.dataDir), genesis: readGenesis(place.genesis), signal: abort.signal, tornTailAllowed: allowTornTail === true, ...(only === undefined ? {} : { parts: only }),
     onProgress: (progress) => { if (interactive) line.show(progress) },
   })
   if (interactive) line.clear()

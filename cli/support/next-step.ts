@@ -24,6 +24,8 @@ import { RPC_ERRORS } from '../../rpc/errors.ts'
 import { LEDGER_ERRORS } from '../../state/ledger/errors.ts'
 import { SNAPSHOT_ERRORS } from '../../state/snapshot/errors.ts'
 import { WORLD_ERRORS } from '../../state/db/errors.ts'
+import { S3_ERRORS } from '../../host/s3/errors.ts'
+import { VAULT_DRIVER_ERRORS } from '../../vault/s3/errors.ts'
 import { VAULT_ERRORS } from '../../vault/errors.ts'
 
 type Table = Readonly<Record<string, string>>
@@ -42,7 +44,7 @@ const ERRORS: readonly Table[] = [
   BACKUP_ERRORS,
   CCDA_ERRORS,
   TLS_ERRORS,
-  P2P_ERRORS, LEDGER_ERRORS, WORLD_ERRORS, VAULT_ERRORS, RPC_ERRORS, PRIMITIVES_ERRORS, CEDAR_ERRORS,
+  P2P_ERRORS, LEDGER_ERRORS, WORLD_ERRORS, VAULT_ERRORS, VAULT_DRIVER_ERRORS, S3_ERRORS, RPC_ERRORS, PRIMITIVES_ERRORS, CEDAR_ERRORS,
 ]
 /** Where contracts share a code, the text is that of the first by name. */
 const CONTRACTS = builtInRegistry().contracts().toSorted((a, b) => a.name.localeCompare(b.name, 'en'))

@@ -5,6 +5,7 @@ import { openJson, sealJson } from '../../keystore/keystore.ts'
 import { equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Config } from '../config/config.ts'
+import { vaultPlaceOf } from '../config/vault-place.ts'
 import { blobItems } from './blob-source.ts'
 import { ContentCheck, type Contents } from './check.ts'
 import { fileItems, gatewayFiles, nodeFiles } from './file-source.ts'
@@ -60,7 +61,8 @@ export async function createBackup(
     yield* nodeFiles(config.dataDir)
     if (gatewayDir !== undefined) yield* gatewayFiles(gatewayDir)
     // A blob is stored before its record is registered, so this finds all of the blocks above.
-    if (hasVault) yield* blobItems(config, (blob) => damagedBlobs.push(toHex(blob)))
+    if (hasVault)
+      yield* blobItems(vaultPlaceOf(config, chain), (blob) => damagedBlobs.push(toHex(blob)))
   }
   const key = new Uint8Array(randomBytes(32))
   try {

@@ -1,19 +1,21 @@
 /** Reads a vault's blobs for a backup. It writes nothing, so the node can keep running. */
-import { join } from 'node:path'
 import { errorCode } from '../../primitives/error.ts'
 import { noMetrics, silentLogger } from '../../primitives/ports.ts'
 import { CompleteBlobs } from '../../vault/blobs/complete-blobs.ts'
 import { createVaultMetrics } from '../../vault/metrics.ts'
-import type { Config } from '../config/config.ts'
+import { driverOf, readPlacement } from '../../vault/s3/placement.ts'
+import type { VaultPlace } from '../../vault/s3/placement.ts'
 import type { Item } from './format.ts'
 
 /** Every chunk is checked against its hash. A blob that is deleted meanwhile is left out. */
 export async function* blobItems(
-  config: Config,
+  place: VaultPlace,
   onDamaged: (blob: Uint8Array) => void,
 ): AsyncGenerator<Item> {
   const parts = { logger: silentLogger, metrics: createVaultMetrics(noMetrics) }
-  const blobs = new CompleteBlobs(join(config.dataDir, 'vault', 'blobs'), parts)
+  // After a move, the configuration may still name the old driver.
+  const { driver } = (await readPlacement(place.directory)) ?? { driver: 'disk' as const }
+  const blobs = new CompleteBlobs(driverOf({ ...place, driver }, parts), parts)
   for await (const blob of blobs.list()) {
     try {
       const { hashes } = await blobs.index(blob)

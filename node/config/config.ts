@@ -3,6 +3,7 @@ import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { Compile } from 'typebox/compile'
 import { resolveFiles, serverTlsSchema, trustedProxiesSchema } from '../../host/tls-config.ts'
+import { s3Schema } from '../../host/s3/config.ts'
 import { deepFreeze, parseYaml, readText } from '../../host/yaml.ts'
 import { configuredCommand } from '../../keystore/key-passphrase.ts'
 
@@ -66,6 +67,8 @@ export const configSchema = Type.Object({
   }, { ...closed, default: {} }),
   vault: Type.Object({
     bytesMax: Type.Integer({ minimum: 1_048_576, maximum: Number.MAX_SAFE_INTEGER, default: 107_374_182_400, description: 'Maximum ciphertext stored, in bytes. A full vault refuses uploads and never evicts.' }),
+    driver: Type.Optional(Type.Enum(['disk', 's3'], { description: 'Where ciphertext is stored; without it, on the disk. Change it only after `stele vault move`. See [S3 storage](s3.md).' })),
+    s3: Type.Optional(s3Schema),
   }, { ...closed, default: {} }),
   log: Type.Object({
     level: Type.Enum(['debug', 'info', 'warn', 'error'], { default: 'info', description: 'Lowest level that is logged.' }),
@@ -96,6 +99,7 @@ function withAbsolutePaths(config: Config, base: string): Config {
     ...config, genesis: absolute(config.genesis), dataDir: absolute(config.dataDir), keystore: absolute(config.keystore),
     rpc: withTls(config.rpc), admin: withTls(config.admin),
     ...(config.statusTokenFile !== undefined && { statusTokenFile: absolute(config.statusTokenFile) }),
+    ...(config.vault.s3?.credentialsFile !== undefined && { vault: { ...config.vault, s3: { ...config.vault.s3, credentialsFile: absolute(config.vault.s3.credentialsFile) } } }),
     p2p: config.p2p.peers === undefined ? config.p2p : { ...config.p2p, peers: absolute(config.p2p.peers) },
     ...(config.passphraseFile === undefined ? {} : { passphraseFile: absolute(config.passphraseFile) }),
   }

@@ -88,6 +88,8 @@ export class BlobRepair {
     } catch (error) {
       // Not every member has a copy, and a node that took another's place begins without any.
       if (errorCode(error) === 'VAULT_NOT_FOUND') return elsewhere()
+      // If no member has it either, the caller must hear of the outage, not that the blob is gone.
+      if (errorCode(error) === 'VAULT_UNAVAILABLE') return elsewhere().catch((cause: unknown) => { throw cause instanceof SteleError ? error : cause })
       if (errorCode(error) !== 'VAULT_DAMAGED') throw error
       try {
         return await elsewhere()

@@ -8,6 +8,8 @@ import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
 import { isRegisteredBy, readAccount, readVersion, readerOf, takesPart } from '../../contracts/index.ts'
 import { aggregateSites, answers, releaseRequests } from '../../contracts/anonymization/tables.ts'
 import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
+import { driverOf } from '../../vault/s3/placement.ts'
+import { vaultPlaceOf } from '../config/vault-place.ts'
 import { LocalBlobStore } from '../../vault/blobs/local-store.ts'
 import { Mailbox } from '../../vault/mailbox/mailbox.ts'
 import { BlobReader } from '../../vault/replication/blob-reader.ts'
@@ -51,9 +53,10 @@ export class VaultService {
   constructor(node: SteleNode, keys: NodeKeys, logger: Logger, register: MetricsRegister = noMetrics) {
     const metrics = createVaultMetrics(register)
     const { config, rules, clock, network, world } = node.parts
-    const directory = join(config.dataDir, 'vault')
+    const place = vaultPlaceOf(config, rules.chain)
+    const { directory } = place
     this.#node = node
-    this.store = new LocalBlobStore({ ...BLOB_STORE_DEFAULTS, directory, quotaBytes: BigInt(config.vault.bytesMax) }, { clock, logger, metrics })
+    this.store = new LocalBlobStore({ ...BLOB_STORE_DEFAULTS, directory, quotaBytes: BigInt(config.vault.bytesMax) }, { clock, logger, metrics, driver: driverOf(place, { logger, metrics }) })
     this.mailbox = new Mailbox({ ...MAILBOX_DEFAULTS, directory: join(config.dataDir, 'mailbox') }, { clock, logger, metrics })
     this.receipts = new StorageReceipts({ chain: rules.chain }, { store: this.store, signer: createSigner(keys.attestation) })
     const client = new VaultPeerClient(REPLICATION_DEFAULTS, {

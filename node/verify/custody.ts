@@ -1,5 +1,3 @@
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
 import { readAccount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
@@ -34,15 +32,15 @@ export function nodeOf(ledger: ScannedLedger): number | undefined {
 
 /** Whether the vault still has every blob for which the node signed a storage receipt that stands on the ledger: the record's owner relies on it. */
 export class CustodyCheck {
-  readonly #root: string
+  readonly #has: (blob: Uint8Array) => boolean
   readonly #node: number
   readonly #journal: VerifyJournal
   readonly #missing: { readonly promise: StoragePromise; readonly blob: Uint8Array; readonly height: number; readonly index: number }[] = []
   /** Blobs promised and looked for. */
   promised = 0
 
-  constructor(dataDir: string, node: number, journal: VerifyJournal) {
-    this.#root = join(dataDir, 'vault', 'blobs')
+  constructor(has: (blob: Uint8Array) => boolean, node: number, journal: VerifyJournal) {
+    this.#has = has
     this.#node = node
     this.#journal = journal
   }
@@ -53,8 +51,7 @@ export class CustodyCheck {
       if (promise?.receipts.some(({ node }) => node === this.#node) !== true) return
       for (const blob of promise.blobs) {
         this.promised++
-        const name = toHex(blob)
-        if (!existsSync(join(this.#root, name.slice(0, 2), name))) this.#missing.push({ promise, blob, height, index })
+        if (!this.#has(blob)) this.#missing.push({ promise, blob, height, index })
       }
     })
   }

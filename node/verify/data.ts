@@ -16,13 +16,17 @@ import { VERIFY_PARTS, VerifyJournal } from './report.ts'
 import type { VerifyPart, VerifyProgress, VerifyReport } from './report.ts'
 import { checkState, openStateCopy, stateFolder } from './state.ts'
 import type { StateCopy } from './state.ts'
-import { checkVault } from './vault.ts'
+import { vaultPlaceOf } from '../config/vault-place.ts'
+import type { Config } from '../config/config.ts'
+import { checkVault, openVault } from './vault.ts'
 
 export interface VerifyDataOptions {
   /** A node's data folder: ledger/, state/, vault/. Not one byte of it is changed. */
   readonly dataDir: string
   /** From a source the caller trusts: everything is judged by it. */
   readonly genesis: Genesis
+  /** The node's configuration, which says where a vault on S3 is. */
+  readonly config?: Config | undefined
   /** All by default. `ledger` always runs, since the others read through it. */
   readonly parts?: readonly VerifyPart[]
   /** Bytes after the last durable record are no finding: for a copy that was taken of a running node. */
@@ -38,7 +42,7 @@ export interface VerifyDataOptions {
  * attestations, the state database with its tree and indexes, and every stored blob. Damage is reported, not thrown; thrown are `VERIFY_NO_DATA`, `LEDGER_WRONG_CHAIN`, `LEDGER_VERSION_UNSUPPORTED` and what the disk says.
  * While a node runs in the folder, the state database is left out and an unfinished batch at the ledger's end is no finding. Memory: 60 bytes an entry, and the state of a small ledger; a larger one's is built in the temporary folder.
  */
-export async function verifyData({ dataDir, genesis, parts = VERIFY_PARTS, tornTailAllowed = false, threads = 1, onProgress = () => {}, signal }: VerifyDataOptions): Promise<VerifyReport> {
+export async function verifyData({ dataDir, genesis, config, parts = VERIFY_PARTS, tornTailAllowed = false, threads = 1, onProgress = () => {}, signal }: VerifyDataOptions): Promise<VerifyReport> {
   const startedMs = performance.now()
   const rules = headerRules(genesis)
   const journal = new VerifyJournal(onProgress)
@@ -64,13 +68,14 @@ export async function verifyData({ dataDir, genesis, parts = VERIFY_PARTS, tornT
     const view = state === undefined ? undefined : state.world.rows()
     const index = view === undefined ? undefined : new IndexComparison(view, state!.world.height, rules.chain, journal, base === 0)
     const node = ledger === undefined ? undefined : nodeOf(ledger)
-    const custody = node === undefined || !wanted('vault') || ledgerAlone ? undefined : new CustodyCheck(dataDir, node, journal)
+    const blobs = !wanted('vault') || ledgerAlone ? undefined : await openVault(dataDir, config && vaultPlaceOf(config, rules.chain), journal)
+    const custody = node === undefined || blobs === undefined ? undefined : new CustodyCheck(blobs.has, node, journal)
     const chain = ledger === undefined || !wanted('chain') ? undefined : await new ChainCheck(genesis, rules, ledger, verifier, journal, { index, custody, ground }).run(signal)
     const certificates = ledger === undefined || chain === undefined || !wanted('certificates') ? undefined : await checkCertificates(rules, ledger, chain.contents, journal, signal)
     const evidence = wanted('certificates') ? await checkEvidence(dataDir, rules, journal) : []
     if (chain !== undefined) await index?.finish(signal)
     const values = state === undefined || ledger === undefined ? undefined : await checkState(state, rules, ledger, folder!, journal, signal)
-    const vault = wanted('vault') && !ledgerAlone ? await checkVault(dataDir, journal, signal) : undefined
+    const vault = blobs && await checkVault(dataDir, blobs, journal, signal)
     const log = ledger?.image.state.index
     return {
       sound: journal.findingCount === 0, chain: toHex(rules.chain), directory: dataDir, running,

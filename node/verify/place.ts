@@ -5,6 +5,7 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import { isBegun } from '../../state/ledger/image.ts'
 import { lockPath } from '../../state/ledger/segment.ts'
 import { loadConfig } from '../config/config.ts'
+import type { Config } from '../config/config.ts'
 import { ledgerFolder } from './ledger.ts'
 
 const SQLITE_BUSY = 5
@@ -28,6 +29,13 @@ export function findPlace(directory: string, genesis: string | undefined): Verif
   const found = genesis === undefined ? near.find((path) => path !== undefined && existsSync(path)) : resolve(genesis)
   if (found === undefined) throw new SteleError({ code: 'VERIFY_GENESIS_MISSING', message: 'no genesis file lies near the folder; name it with --genesis FILE', details: { directory: folder } })
   return { dataDir, genesis: found }
+}
+
+/** The configuration in or above `directory`, if the vault in `dataDir` has ever used a bucket. */
+export function findVaultConfig(directory: string, dataDir: string): Config | undefined {
+  if (!existsSync(join(dataDir, 'vault', 'driver.json'))) return undefined
+  const path = [resolve(directory), dirname(resolve(directory))].map((base) => join(base, 'config.yaml')).find((each) => existsSync(each))
+  return path === undefined ? undefined : loadConfig(path)
 }
 
 /** A folder that this user may not read would else be told as one that is not there. */

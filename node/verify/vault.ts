@@ -1,27 +1,59 @@
+import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { noMetrics, silentLogger } from '../../primitives/ports.ts'
+import { DiskDriver } from '../../vault/blobs/disk-driver.ts'
+import type { BlobDriver } from '../../vault/driver.ts'
+import { bucketOf, readPlacement } from '../../vault/s3/placement.ts'
+import type { VaultPlace } from '../../vault/s3/placement.ts'
+import { S3Driver } from '../../vault/s3/driver.ts'
 import { CompleteBlobs } from '../../vault/blobs/complete-blobs.ts'
 import { createVaultMetrics } from '../../vault/metrics.ts'
 import type { VerifyJournal } from './report.ts'
 
+const parts = { logger: silentLogger, metrics: createVaultMetrics(noMetrics) }
+
+export interface OpenVault {
+  readonly driver: BlobDriver
+  readonly has: (blob: Uint8Array) => boolean
+  readonly count: number
+}
+
+/** Opens the driver that holds the folder's blobs. Undefined, and noted as skipped, if that is a bucket and `place` names none. An outage is thrown: it is no finding. */
+export async function openVault(dataDir: string, place: VaultPlace | undefined, journal: VerifyJournal): Promise<OpenVault | undefined> {
+  const directory = join(dataDir, 'vault')
+  if (((await readPlacement(directory))?.driver ?? 'disk') === 'disk') {
+    const driver = new DiskDriver(join(directory, 'blobs'))
+    return { driver, has: (blob) => existsSync(driver.locationOf(blob)), count: await fileCount(join(directory, 'blobs')) }
+  }
+  if (place?.s3 === undefined) {
+    journal.skip('vault', 'the blobs are in an S3 bucket; name the folder of the node\'s config.yaml with --data to check them')
+    return undefined
+  }
+  const bucket = bucketOf(place, parts)
+  await bucket.requireOwned()
+  const driver = new S3Driver(bucket, directory)
+  const names = new Set<string>()
+  for await (const { blob } of driver.list()) names.add(toHex(blob))
+  return { driver, has: (blob) => names.has(toHex(blob)), count: names.size }
+}
+
 /** Re-hashes every chunk of every complete blob; reads only. Uploads in progress are no one's promise yet and are left out. */
-export async function checkVault(dataDir: string, journal: VerifyJournal, signal: AbortSignal | undefined): Promise<{ readonly blobs: number; readonly bytes: number }> {
+export async function checkVault(dataDir: string, { driver, count: total }: OpenVault, journal: VerifyJournal, signal: AbortSignal | undefined): Promise<{ readonly blobs: number; readonly bytes: number }> {
   const root = join(dataDir, 'vault', 'blobs')
-  const store = new CompleteBlobs(root, { logger: silentLogger, metrics: createVaultMetrics(noMetrics) })
-  const total = await fileCount(root)
+  const store = new CompleteBlobs(driver, parts)
   let blobs = 0
   let bytes = 0
   for await (const blob of store.list()) {
     signal?.throwIfAborted()
     blobs++
     try {
-      const size = Number((await store.fileBytes(blob)) ?? 0n)
+      const size = Number((await driver.fileBytes(blob)) ?? 0n)
       bytes += size
       for (const chunk of await store.verify(blob, signal)) {
-        journal.find({ part: 'vault', code: 'VAULT_DAMAGED', rule: chunk < 0 ? 'the blob\'s chunk hashes give its id' : 'the chunk has its hash', file: join(root, toHex(blob).slice(0, 2), toHex(blob)), details: { blob: toHex(blob), chunk } })
+        journal.find({ part: 'vault', code: 'VAULT_DAMAGED', rule: chunk < 0 ? 'the blob\'s chunk hashes give its id' : 'the chunk has its hash', file: driver.locationOf(blob), details: { blob: toHex(blob), chunk } })
       }
     } catch (error) {
       if (errorCode(error) !== 'VAULT_NOT_FOUND') throw error // Deleted by a running node since it was listed.

@@ -53,7 +53,7 @@ export interface Cluster {
 }
 
 /** Vaults 1 … n, one per member, joined by a network of function calls. */
-export async function createCluster(directory: string, count: number, clock = createClock(), options: Partial<ReplicationOptions> = {}): Promise<Cluster> {
+export async function createCluster(directory: string, count: number, clock = createClock(), options: Partial<ReplicationOptions> = {}, openStore = (folder: string, _node: number) => createStore(folder, {}, clock)): Promise<Cluster> {
   const settings = { ...REPLICATION_DEFAULTS, ...options }
   const chain = random.bytes(32)
   const signers = Array.from({ length: count }, () => createSigner(random.bytes(32)))
@@ -80,7 +80,7 @@ export async function createCluster(directory: string, count: number, clock = cr
       },
     }
     const own = join(directory, String(node))
-    const store = await createStore(join(own, 'vault'), {}, clock)
+    const store = await openStore(join(own, 'vault'), node)
     const mailbox = new Mailbox({ ...MAILBOX_DEFAULTS, directory: join(own, 'mailbox') }, { clock, logger: silentLogger })
     await mailbox.start()
     const receipts = new StorageReceipts({ chain }, { store, signer: signers[node - 1]! })

@@ -1,95 +1,43 @@
-import { mkdir, rename, rm, stat, utimes } from 'node:fs/promises'
-import type { FileHandle } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
 import { LRUCache } from 'lru-cache'
-import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { BLOB_LIMITS, chunkHash, chunkLength } from '../../privacy/blob.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
-import { indexFits, readIndex, writeIndex } from './blob-file.ts'
+import { indexBytes, indexFits, readIndex } from './blob-file.ts'
 import type { BlobIndex } from './blob-file.ts'
-import { syncDirectory } from '../../host/durable-file.ts'
-import { isMissing, isUnreadable, namesIn, readExactly, salvageFile, withFile, writeFully } from '../disk/disk.ts'
+import { isUnreadable } from '../disk/disk.ts'
+import type { BlobDriver, BlobFile, SparePath } from '../driver.ts'
 import type { VaultErrorCode } from '../errors.ts'
 import type { VaultMetrics } from '../metrics.ts'
 
 /** Hashes of complete blobs held in memory at most, over all blobs (about 64 bytes each). */
 const CACHED_HASHES_MAX = 65_536
 
-/** Finds room for a copy of so many bytes, and a path for it in the same file system. */
-export type SparePath = (bytes: bigint) => Promise<string>
-
-/** Blobs that are whole, as files `<first byte>/<id>` below one folder. Every read is hashed. The caller holds the blob's lock around changes. */
+/** Blobs that are whole, wherever the driver keeps them. Every read is hashed. The caller holds the blob's lock around changes. */
 export class CompleteBlobs {
-  readonly #root: string
+  readonly driver: BlobDriver
   readonly #logger: Logger
   readonly #metrics: VaultMetrics
   readonly #indexes = new LRUCache<string, BlobIndex>({ maxSize: CACHED_HASHES_MAX, sizeCalculation: (index) => index.hashes.length })
-  /** Folders known to be there and on disk; at most 256. */
-  readonly #buckets = new Set<string>()
   readonly #damaged = new Map<string, Set<number>>()
 
-  constructor(directory: string, { logger, metrics }: { readonly logger: Logger; readonly metrics: VaultMetrics }) {
-    this.#root = directory
+  constructor(driver: BlobDriver, { logger, metrics }: { readonly logger: Logger; readonly metrics: VaultMetrics }) {
+    this.driver = driver
     this.#logger = logger
     this.#metrics = metrics
   }
 
-  /** Makes the folder. */
-  async start(): Promise<void> {
-    await mkdir(this.#root, { recursive: true, mode: 0o700 })
-    await syncDirectory(dirname(this.#root))
-  }
-
-  /** Bytes of the blob's file; undefined when there is none. */
-  async fileBytes(blob: Uint8Array): Promise<bigint | undefined> {
-    try {
-      return (await stat(this.#pathOf(blob), { bigint: true })).size
-    } catch (error) {
-      if (isMissing(error)) return undefined
-      throw error
-    }
-  }
-
   /** Moves a synced file into place; the blob is complete once this returns, also after a power failure. `index`, where the caller just wrote it, spares reading it back. */
   async adopt(path: string, blob: Uint8Array, index?: BlobIndex): Promise<void> {
-    const target = this.#pathOf(blob)
-    if (!this.#buckets.has(dirname(target))) {
-      await mkdir(dirname(target), { recursive: true, mode: 0o700 })
-      await syncDirectory(this.#root)
-      this.#buckets.add(dirname(target))
-    }
-    await rename(path, target)
-    await syncDirectory(dirname(target))
+    await this.driver.adopt(path, blob)
     if (index !== undefined) this.#indexes.set(toHex(blob), index)
   }
 
-  /** Sets the time from which the blob's age counts. `VAULT_NOT_FOUND`. */
-  async renew(blob: Uint8Array, nowMs: number): Promise<void> {
-    try {
-      await utimes(this.#pathOf(blob), nowMs / 1000, nowMs / 1000)
-    } catch (error) {
-      if (isMissing(error)) throw blobError('VAULT_NOT_FOUND', 'this vault has no such blob', blob)
-      throw error
-    }
-  }
-
-  /** When the blob came or was renewed last; undefined when there is none. */
-  async timeMs(blob: Uint8Array): Promise<number | undefined> {
-    try {
-      return (await stat(this.#pathOf(blob))).mtimeMs
-    } catch (error) {
-      if (isMissing(error)) return undefined
-      throw error
-    }
-  }
-
   async remove(blob: Uint8Array): Promise<void> {
+    await this.driver.remove(blob)
     this.#indexes.delete(toHex(blob))
     this.#damaged.delete(toHex(blob))
-    await rm(this.#pathOf(blob), { force: true })
-    await syncDirectory(dirname(this.#pathOf(blob)))
   }
 
   /** Size and hashes, proved by the id. `VAULT_NOT_FOUND`, `VAULT_DAMAGED` with index -1. */
@@ -107,7 +55,7 @@ export class CompleteBlobs {
     const { size, hashes } = await this.index(blob)
     const length = chunkLength(size, index)
     if (length === 0) throw blobError('VAULT_NOT_FOUND', 'the blob has no such chunk', blob, { index })
-    const chunk = await this.#read(blob, (file) => readExactly(file, index * BLOB_LIMITS.chunkBytes, length))
+    const chunk = await this.#read(blob, (file) => file.read(index * BLOB_LIMITS.chunkBytes, length))
     if (chunk === undefined || !equalBytes(chunkHash(chunk), hashes[index]!)) throw this.#damage(blob, index)
     return chunk
   }
@@ -132,16 +80,13 @@ export class CompleteBlobs {
     if (expected === undefined || chunk.length !== chunkLength(size, index) || !equalBytes(chunkHash(chunk), expected)) {
       throw blobError('VAULT_CHUNK_REFUSED', 'the chunk is not the one the blob demands here', blob, { index })
     }
-    await this.#overwrite(blob, spare, (file) => writeFully(file, index * BLOB_LIMITS.chunkBytes, chunk))
+    await this.driver.patch(blob, { at: index * BLOB_LIMITS.chunkBytes, bytes: chunk, isEnd: false }, spare)
     this.#mended(blob, index)
   }
 
   /** Writes the hashes anew; they were checked against the id. */
   async repairIndex({ blob, size }: BlobRef, hashes: readonly Uint8Array[], spare: SparePath): Promise<void> {
-    await this.#overwrite(blob, spare, async (file) => {
-      await file.truncate(Number(size))
-      await writeIndex(file, size, hashes)
-    })
+    await this.driver.patch(blob, { at: Number(size), bytes: indexBytes(size, hashes), isEnd: true }, spare)
     this.#indexes.delete(toHex(blob))
     this.#mended(blob, -1)
   }
@@ -150,46 +95,14 @@ export class CompleteBlobs {
   damagedOf(blob: Uint8Array): number[] { return [...(this.#damaged.get(toHex(blob)) ?? [])].sort((a, b) => a - b) }
 
   /** Ids in byte order, `from` and those behind it. */
-  async *list(from: Uint8Array = new Uint8Array(32)): AsyncGenerator<Uint8Array> {
-    const first = toHex(from)
-    for (const bucket of await namesIn(this.#root)) {
-      if (bucket < first.slice(0, 2)) continue
-      for (const name of await namesIn(join(this.#root, bucket))) if (/^[0-9a-f]{64}$/.test(name) && name >= first) yield fromHex(name)
-    }
+  async *list(from?: Uint8Array): AsyncGenerator<Uint8Array> {
+    for await (const { blob } of this.driver.list(from)) yield blob
   }
 
-  #pathOf(blob: Uint8Array): string {
-    const name = toHex(blob)
-    return join(this.#root, name.slice(0, 2), name)
-  }
-
-  async #overwrite(blob: Uint8Array, spare: SparePath, write: (file: FileHandle) => Promise<void>): Promise<void> {
-    const path = this.#pathOf(blob)
-    const overwrite = (): Promise<void> => withFile(path, 'r+', async (file) => {
-      await write(file)
-      await file.datasync()
-    })
+  async #read<T>(blob: Uint8Array, task: (file: BlobFile) => Promise<T>): Promise<T> {
     try {
-      await overwrite()
+      return await this.driver.read(blob, task)
     } catch (error) {
-      if (!isUnreadable(error)) throw error
-      // Whoever writes a part of a page has the system read the rest of it first. So what can be read moves to another place of the disk, and is mended there.
-      const copy = await spare((await this.fileBytes(blob)) ?? 0n)
-      try {
-        await salvageFile(path, copy)
-        await this.adopt(copy, blob)
-      } finally {
-        await rm(copy, { force: true })
-      }
-      await overwrite()
-    }
-  }
-
-  async #read<T>(blob: Uint8Array, task: Parameters<typeof withFile<T>>[2]): Promise<T> {
-    try {
-      return await withFile(this.#pathOf(blob), 'r', task)
-    } catch (error) {
-      if (isMissing(error)) throw blobError('VAULT_NOT_FOUND', 'this vault has no such blob', blob)
       // Not even the file can be opened: all of it is lost here.
       if (isUnreadable(error)) throw this.#damage(blob, -1)
       throw error

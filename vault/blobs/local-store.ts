@@ -2,14 +2,15 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as rest } from 'node:timers/promises'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { SteleError } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { noMetrics } from '../../primitives/ports.ts'
 import type { Clock, Logger } from '../../primitives/ports.ts'
 import { blobIdOfHashes, chunkCount } from '../../privacy/blob.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 import { blobFileBytes, indexFits } from './blob-file.ts'
 import { blobError, CompleteBlobs, unlessDamaged } from './complete-blobs.ts'
-import type { SparePath } from './complete-blobs.ts'
+import { DiskDriver } from './disk-driver.ts'
+import type { BlobDriver, SparePath } from '../driver.ts'
 import { diskError, withFile } from '../disk/disk.ts'
 import { DiskSpace, freeBytesOf } from '../disk/disk-space.ts'
 import { FirstCount } from '../disk/usage-scan.ts'
@@ -26,15 +27,19 @@ export interface LocalBlobStoreCollaborators {
   readonly clock: Pick<Clock, 'nowMs'>
   readonly logger: Logger
   readonly metrics?: VaultMetrics
+  /** Keeps the complete blobs; by default the folder `blobs`. Uploads always grow on the local disk. */
+  readonly driver?: BlobDriver
   /** Free bytes of the disk; by default the file system is asked. */
   readonly freeBytes?: () => Promise<bigint>
 }
 
 /** After so many blobs the count rests for a moment: without, it takes most of the event loop. */
 const COUNTED_AT_ONCE = 16
+/** A count that an outage of the object store has interrupted goes on after this long. */
+const COUNT_RETRY_MS = 500
 
 /**
- * Blobs on a local disk: `partial/<id>-<owner>` while they grow, `blobs/<first byte>/<id>` once complete; a blob moves by rename after its bytes are
+ * This node's blobs: `partial/<id>-<owner>` on the local disk while they grow, with the driver once complete; a blob moves there after its bytes are
  * synced, so a complete blob is whole after any crash. Every read is hashed; a damaged chunk is named, never served.
  */
 export class LocalBlobStore implements BlobStore {
@@ -44,6 +49,7 @@ export class LocalBlobStore implements BlobStore {
   readonly #metrics: VaultMetrics
   readonly #space: DiskSpace
   readonly #uploads: Uploads
+  readonly #driver: BlobDriver
   readonly #complete: CompleteBlobs
   readonly #locks = new KeyedLock()
   readonly #spare: SparePath = async (bytes) => {
@@ -55,14 +61,15 @@ export class LocalBlobStore implements BlobStore {
   #sweeper: NodeJS.Timeout | undefined
   #running = false
 
-  constructor(options: BlobStoreOptions, { clock, logger, metrics = createVaultMetrics(noMetrics), freeBytes }: LocalBlobStoreCollaborators) {
+  constructor(options: BlobStoreOptions, { clock, logger, metrics = createVaultMetrics(noMetrics), freeBytes, driver = new DiskDriver(join(options.directory, 'blobs')) }: LocalBlobStoreCollaborators) {
     this.#options = options
     this.#clock = clock
     this.#logger = logger
     this.#metrics = metrics
     this.#space = new DiskSpace(options, freeBytes ?? (() => freeBytesOf(options.directory)))
     this.#uploads = new Uploads({ ...options, directory: join(options.directory, 'partial') }, { space: this.#space, clock })
-    this.#complete = new CompleteBlobs(join(options.directory, 'blobs'), { logger, metrics })
+    this.#driver = driver
+    this.#complete = new CompleteBlobs(driver, { logger, metrics })
   }
 
   /** Bytes of all files, uploads at their full size; after a start less, until `counted`. */
@@ -78,7 +85,7 @@ export class LocalBlobStore implements BlobStore {
       await this.#disk('open the store', async () => {
         await mkdir(join(this.#options.directory, 'partial'), { recursive: true, mode: 0o700 })
         this.#space.reset(0n)
-        await this.#complete.start()
+        await this.#driver.start()
         await this.#uploads.start()
       })
       await this.expireUploads()
@@ -95,13 +102,14 @@ export class LocalBlobStore implements BlobStore {
   async stop(): Promise<void> {
     clearInterval(this.#sweeper)
     this.#running = false
+    this.#driver.stop()
     await this.#counted
   }
 
   /** One blob whose length the disk cannot tell must not keep the others from being counted. */
   async #bytesToCount(blob: Uint8Array): Promise<bigint> {
     try {
-      return (await this.#complete.fileBytes(blob)) ?? 0n
+      return (await this.#driver.fileBytes(blob)) ?? 0n
     } catch (error) {
       this.#logger.warn({ blob: toHex(blob), error }, 'the length of a blob cannot be read; its room is not counted')
       return 0n
@@ -113,19 +121,24 @@ export class LocalBlobStore implements BlobStore {
     const first = new FirstCount()
     this.#first = first
     let blobs = 0
-    try {
-      for await (const blob of this.#complete.list()) {
-        if (++blobs % COUNTED_AT_ONCE === 0) await rest(1)
-        if (!this.#running) return
-        await this.#locks.run(toHex(blob), async () => {
-          if (!first.has(blob)) this.#space.count(await this.#bytesToCount(blob))
-          first.reach(blob)
-        })
+    let from: Uint8Array | undefined
+    while (this.#running) {
+      try {
+        for await (const { blob, bytes } of this.#driver.list(from)) {
+          if (++blobs % COUNTED_AT_ONCE === 0) await rest(1)
+          if (!this.#running) return
+          await this.#locks.run(toHex(blob), async () => {
+            if (!first.has(blob) && !first.wasRemoved(blob)) this.#space.count(bytes ?? await this.#bytesToCount(blob))
+            first.reach(blob)
+          })
+          from = blob
+        }
+        first.end()
+        return this.#metrics.usedBytes.set(Number(this.#space.usedBytes))
+      } catch (error) {
+        if (errorCode(error) !== 'VAULT_UNAVAILABLE') return this.#logger.error({ error }, 'the blobs could not be counted; the quota knows only a part of them')
+        await rest(COUNT_RETRY_MS)
       }
-      first.end()
-      this.#metrics.usedBytes.set(Number(this.#space.usedBytes))
-    } catch (error) {
-      this.#logger.error({ error }, 'the blobs could not be counted; the quota knows only a part of them')
     }
   }
 
@@ -147,11 +160,12 @@ export class LocalBlobStore implements BlobStore {
   }
 
   async room(): Promise<bigint> {
-    return this.#disk('look for room', () => this.#space.reserve(0n))
+    const left = await this.#disk('look for room', () => this.#space.reserve(0n))
+    return this.#driver.isLocal ? left : this.#options.quotaBytes - this.#space.usedBytes
   }
 
   async has(blob: Uint8Array): Promise<boolean> {
-    return this.#disk('look for a blob', async () => this.#complete.damagedOf(blob).length === 0 && (await this.#complete.fileBytes(blob)) !== undefined)
+    return this.#disk('look for a blob', async () => this.#complete.damagedOf(blob).length === 0 && (await this.#driver.fileBytes(blob)) !== undefined)
   }
 
   async stat(blob: Uint8Array): Promise<BlobStat | undefined> {
@@ -165,7 +179,8 @@ export class LocalBlobStore implements BlobStore {
 
   async putChunk(blob: Uint8Array, index: number, chunk: Uint8Array): Promise<void> {
     await this.#exclusive(blob, 'write a chunk', async () => {
-      if ((await this.#complete.fileBytes(blob)) !== undefined) return
+      // An open upload needs no look at the driver, which may be a request over the network.
+      if ((await this.#uploads.open(blob)) === undefined && (await this.#driver.fileBytes(blob)) !== undefined) return
       await this.#uploads.put(await this.#announced(blob), index, chunk)
     })
   }
@@ -173,7 +188,10 @@ export class LocalBlobStore implements BlobStore {
   async finish(blob: Uint8Array): Promise<BlobRef> {
     return this.#exclusive(blob, 'complete a blob', async () => {
       const complete = await this.#statComplete(blob)
-      if (complete !== undefined) return { blob, size: complete.size }
+      if (complete !== undefined) {
+        await this.#uploads.remove(blob)
+        return { blob, size: complete.size }
+      }
       const upload = await this.#announced(blob)
       const missing = missingRanges(upload.present)
       if (missing.length > 0) throw blobError('VAULT_INCOMPLETE', 'chunks are missing', blob, { ranges: missing.length, first: missing[0] })
@@ -204,19 +222,23 @@ export class LocalBlobStore implements BlobStore {
   }
 
   async delete(blob: Uint8Array): Promise<boolean> {
-    return this.#exclusive(blob, 'delete a blob', async () => (await this.#removeComplete(blob)) || this.#uploads.remove(blob))
+    return this.#exclusive(blob, 'delete a blob', async () => {
+      // Both exist if the driver took the blob and its reply was lost.
+      const wasUploading = await this.#uploads.remove(blob)
+      return (await this.#removeComplete(blob)) || wasUploading
+    })
   }
 
   async renew(blob: Uint8Array): Promise<void> {
-    await this.#exclusive(blob, 'renew a blob', () => this.#complete.renew(blob, this.#clock.nowMs()))
+    await this.#exclusive(blob, 'renew a blob', () => this.#driver.renew(blob, this.#clock.nowMs()))
   }
 
   async deleteOlder(blob: Uint8Array, sinceMs: number): Promise<boolean> {
-    return this.#exclusive(blob, 'delete an old blob', async () => ((await this.#complete.timeMs(blob)) ?? Infinity) < sinceMs && this.#removeComplete(blob))
+    return this.#exclusive(blob, 'delete an old blob', async () => ((await this.#driver.timeMs(blob)) ?? Infinity) < sinceMs && this.#removeComplete(blob))
   }
 
   async #removeComplete(blob: Uint8Array): Promise<boolean> {
-    const bytes = await this.#complete.fileBytes(blob)
+    const bytes = await this.#driver.fileBytes(blob)
     if (bytes === undefined) return false
     await this.#complete.remove(blob)
     if (this.#first.remove(blob)) this.#space.release(bytes)
@@ -235,7 +257,7 @@ export class LocalBlobStore implements BlobStore {
     return this.#disk('begin a stage', async () => LocalStage.create(this.#uploads.stagePath(), {
       space: this.#space,
       adopt: (path, ref, hashes) => this.#exclusive(ref.blob, 'complete a stage', async () => {
-        if ((await this.#complete.fileBytes(ref.blob)) !== undefined) return false
+        if ((await this.#driver.fileBytes(ref.blob)) !== undefined) return false
         await this.#uploads.remove(ref.blob)
         await this.#complete.adopt(path, ref.blob, { size: ref.size, hashes })
         this.#first.add(ref.blob)
@@ -255,7 +277,7 @@ export class LocalBlobStore implements BlobStore {
   async repairHashes(ref: BlobRef, chunkHashes: readonly Uint8Array[]): Promise<void> {
     requireFit(ref, chunkHashes)
     await this.#exclusive(ref.blob, 'repair the hashes of a blob', async () => {
-      const before = await this.#complete.fileBytes(ref.blob)
+      const before = await this.#driver.fileBytes(ref.blob)
       if (before === undefined) throw blobError('VAULT_NOT_FOUND', 'this vault has no such blob', ref.blob)
       await this.#complete.repairIndex(ref, chunkHashes, this.#spare)
       if (!this.#first.has(ref.blob)) return
@@ -282,7 +304,7 @@ export class LocalBlobStore implements BlobStore {
   }
 
   async #statComplete(blob: Uint8Array): Promise<BlobStat | undefined> {
-    if ((await this.#complete.fileBytes(blob)) === undefined) return undefined
+    if ((await this.#driver.fileBytes(blob)) === undefined) return undefined
     const index = await unlessDamaged(this.#complete.index(blob))
     const { size, hashes } = index ?? { size: 0n, hashes: [] }
     return { blob, size, chunkCount: hashes.length, complete: true, missing: [], damaged: this.#complete.damagedOf(blob) }

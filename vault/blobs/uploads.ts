@@ -6,7 +6,7 @@ import { sha256 } from '../../primitives/hash.ts'
 import type { Clock } from '../../primitives/ports.ts'
 import { chunkHash, chunkLength, BLOB_LIMITS } from '../../privacy/blob.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
-import { blobFileBytes, hashPosition, indexFits, isKnown, readIndex, unknownHashes, writeIndex } from './blob-file.ts'
+import { asBlobFile, blobFileBytes, hashPosition, indexFits, isKnown, readIndex, unknownHashes, writeIndex } from './blob-file.ts'
 import { isMissing, namesIn, readExactly, withFile, writeFully } from '../disk/disk.ts'
 import type { DiskSpace } from '../disk/disk-space.ts'
 import type { ChunkRange } from '../ports.ts'
@@ -94,7 +94,7 @@ export class Uploads {
 
   async #load(blob: Uint8Array): Promise<Upload | undefined> {
     return withFile(this.pathOf(blob), 'r', async (file) => {
-      const index = await readIndex(file)
+      const index = await readIndex(asBlobFile(file))
       if (index === undefined) return undefined
       const present: boolean[] = []
       for (const [i, hash] of index.hashes.entries()) {

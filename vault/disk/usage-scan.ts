@@ -8,6 +8,8 @@ export class FirstCount {
   #reached = ''
   /** Blobs further on that came since the count began: their room was taken then. */
   readonly #came = new Set<string>()
+  /** Blobs further on that went since the count began; a page of a listing may still name them. */
+  readonly #went = new Set<string>()
 
   has(blob: Uint8Array): boolean { return toHex(blob) <= this.#reached || this.#came.has(toHex(blob)) }
 
@@ -20,8 +22,11 @@ export class FirstCount {
   remove(blob: Uint8Array): boolean {
     const had = this.has(blob)
     this.#came.delete(toHex(blob))
+    if (toHex(blob) > this.#reached) this.#went.add(toHex(blob))
     return had
   }
+
+  wasRemoved(blob: Uint8Array): boolean { return this.#went.has(toHex(blob)) }
 
   /** All blobs up to this one are in the count. */
   reach(blob: Uint8Array): void { this.#reached = toHex(blob) }
@@ -29,5 +34,6 @@ export class FirstCount {
   end(): void {
     this.#reached = END
     this.#came.clear()
+    this.#went.clear()
   }
 }

@@ -53,12 +53,12 @@ export class BlobReader {
     return found
   }
 
-  /** Undefined when the own vault has not got it, or not whole. */
+  /** Undefined when the own vault has not got it, or not whole, or cannot reach its store. */
   async #local<T>(read: () => Promise<T>): Promise<T | undefined> {
     try {
       return await read()
     } catch (error) {
-      if (error instanceof SteleError && (error.code === 'VAULT_NOT_FOUND' || error.code === 'VAULT_DAMAGED')) return undefined
+      if (error instanceof SteleError && (error.code === 'VAULT_NOT_FOUND' || error.code === 'VAULT_DAMAGED' || error.code === 'VAULT_UNAVAILABLE')) return undefined
       throw error
     }
   }

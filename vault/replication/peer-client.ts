@@ -58,7 +58,7 @@ export class VaultPeerClient {
 
   /**
    * Tries `task` on the nodes until one succeeds: in turn, but past one that lets it wait the next is tried too, never more than two at once, as they share the link. `task` gets a signal that ends who is no longer needed.
-   * Throws `code` with every node's reason when none did; an abort of `signal` passes through.
+   * Throws `code` with every node's reason when none did, or `VAULT_UNAVAILABLE` if a node's object store is down; an abort of `signal` passes through.
    */
   async anyNode<T>(code: 'VAULT_NOT_FOUND' | 'VAULT_UNREPAIRED', blob: Uint8Array, task: (node: number, signal: AbortSignal) => Promise<T>, signal?: AbortSignal): Promise<T> {
     const failures: Record<number, string> = {}
@@ -75,7 +75,7 @@ export class VaultPeerClient {
         if (limits.aborted) return found.reject(limits.reason)
         failures[node] = reasonOf(outcome.error)
       }
-      if (--lanes === 0) found.reject(new SteleError({ code, message: 'no other vault could give the blob', details: { blob: toHex(blob), failures }, retryable: true }))
+      if (--lanes === 0) found.reject(new SteleError({ code: Object.values(failures).includes('VAULT_UNAVAILABLE') ? 'VAULT_UNAVAILABLE' : code, message: 'no other vault could give the blob', details: { blob: toHex(blob), failures }, retryable: true }))
     }
     void lane()
     return found.promise.finally(() => { enough.abort() })
