@@ -70,7 +70,9 @@ async function startNginx(t, folder, ports, { certificate, key }) {
   if (!t.passing()) throw new Error('nginx would listen beyond loopback')
   const kinds = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
   const temporary = kinds.map((kind) => `${kind}_temp_path ${folder}/${kind};`).join('\n')
-  const main = `daemon off; master_process off; pid ${folder}/pid; events {}`
+  // As root, nginx would look for the group `nobody`, which Debian does not have.
+  const user = process.getuid() === 0 ? 'user root;' : ''
+  const main = `${user} daemon off; master_process off; pid ${folder}/pid; events {}`
   const path = join(folder, 'nginx.conf')
   writeFileSync(path, `${main}\nhttp { access_log off;\n${temporary}\n${site} }`)
   const [program, args] = [await deployTool('nginx'), ['-p', folder, '-e', 'stderr', '-c', path]]
