@@ -62,7 +62,7 @@ export interface StaffMatch extends StaffEntry {
   readonly institution: string
 }
 
-const wordsOf = (name: string): string[] =>
+export const wordsOf = (name: string): string[] =>
   name
     .normalize('NFKD')
     .replaceAll(/\p{Diacritic}/gu, '')

@@ -2,6 +2,7 @@
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Role } from '../../../primitives/calls/attributes.ts'
 import { isStaffOf } from '../../../primitives/staff-directory.ts'
+import { wordsOf } from '../../actions/get-directories.ts'
 import type { Client } from '../../create-client.ts'
 import { provenMembers } from '../../proven-rows.ts'
 import { fetchDirectory } from '../../staff/fetch-directory.ts'
@@ -26,13 +27,6 @@ export interface StaffSearch {
     readonly hasMore: boolean
   }>
 }
-
-const wordsOf = (name: string): string[] =>
-  name
-    .normalize('NFKD')
-    .replaceAll(/\p{Diacritic}/gu, '')
-    .toLowerCase()
-    .match(/[\p{L}\p{M}\p{N}]+/gu) ?? []
 
 /** Fetches each present member's signed directory once. */
 export async function openStaffSearch(client: Client, signal: AbortSignal): Promise<StaffSearch> {
