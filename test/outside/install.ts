@@ -1,11 +1,15 @@
 // Installs the tools of the interop tier ahead of its tests, and prints where they are.
+import { hasRelease, installRelease } from '../compat/released.ts'
 import { deployTool } from './deploy-tools.ts'
 import { installHapi } from './hapi.ts'
 import { installPrometheus } from './prometheus.ts'
 import { pythonWithClients } from './python.ts'
 
-console.log(
-  (
-    await Promise.all([installHapi(), pythonWithClients(), installPrometheus(), deployTool('helm')])
-  ).join('\n'),
-)
+const folders = await Promise.all([
+  installHapi(),
+  pythonWithClients(),
+  installPrometheus(),
+  deployTool('helm'),
+  ...(hasRelease() ? [installRelease()] : []),
+])
+console.log(folders.join('\n'))
