@@ -58,12 +58,13 @@ export function remainingSteps(
       at('peers.json'),
     ),
     isOnS3 &&
-      step(
-        'vault',
-        manifest.hasVault
-          ? 'The vault was on S3, and is on this disk now. To move it back, see docs/s3.md.'
-          : 'The vault is on S3. Let the new node take its bucket over: see docs/s3.md.',
-      ),
+      (manifest.hasVault
+        ? step('vault', 'The vault is on this disk now. To move it back to S3, see docs/s3.md.')
+        : step(
+            'vault',
+            "Take over the old node's bucket:",
+            ...['vault', 'claim', '--config', at('config.yaml')],
+          )),
     step('node', 'Start the node:', 'start', '--config', at('config.yaml')),
     step('wait', 'Wait until it votes:', 'member', 'wait', '--rpc', rpc),
     step('custodian', 'Start the custodian:', 'custodian', ...custodian),
