@@ -1,0 +1,20 @@
+/** `npm run demo:operations`: TLS, a backup under load, a lost disk and a restore. */
+import { runDemo } from '../shared/run-demo.ts'
+import { setScene, startNetwork } from './scene.ts'
+import { STEPS } from './steps.ts'
+
+const HELP = `Runs four nodes with mutual TLS, backs one institution up under load, destroys its disk, restores it,
+and reads every chart again. It checks each step, and exits with 1 if a check fails. It needs openssl,
+and takes no options.
+
+  npm run demo:operations
+`
+
+process.exit(
+  await runDemo({
+    help: HELP,
+    start: ['starting four nodes with mutual TLS, and a custodian', startNetwork],
+    setUp: ['enrolling a physician and two patients', setScene],
+    steps: STEPS,
+  }),
+)
