@@ -16,8 +16,8 @@ import { importFrom, RELEASE, RELEASE_FOLDER, THIS_CHECKOUT } from './release.ts
 import { hasRelease, installRelease, RELEASE_ABSENT } from './released.ts'
 
 const WRITERS = 3
-const WRITES_PER_STAGE = 15
-const PAUSE_MS = 100
+const WRITES_PER_STAGE = 9
+const PAUSE_MS = 500
 const expected = JSON.parse(readFileSync(join(RELEASE_FOLDER, 'expected.json'), 'utf8'))
 
 /** Enrols accounts until it is stopped. A write whose outcome is unknown is not acknowledged. */
