@@ -75,6 +75,8 @@ export interface StudyTable {
   readonly rows: number
   readonly classes: number
   readonly smallestClass: number
+  /** Measurements that no row has, often because of a wrong code or unit. */
+  readonly emptyColumns: readonly string[]
 }
 
 export interface StudySeries {

@@ -22,7 +22,6 @@ export function demandLevelFits({ cohort, columns, privacy }: Study, labeller: L
     const { confidentiality } = labeller.judge('Observation', record)
     if (compareConfidentiality(confidentiality, privacy.confidentiality) <= 0) continue
     const rule = `must be ${confidentiality}, because ${written} is a sensitive code`
-    const field = 'privacy.confidentiality'
-    throw studyError('STUDY_INVALID', `${field} ${rule}`, { field, rule })
+    throw studyError('STUDY_INVALID', `privacy.confidentiality ${rule}`)
   }
 }

@@ -1,6 +1,6 @@
 /** Tells a steward how exposed the institution's patients would be, and what deserves a look. */
 import type { Study, StudyRisk } from '../../client/portal/study-types.ts'
-import { isQuasiIdentifier } from './columns.ts'
+import { isQuasiIdentifier, NO_MEASUREMENT } from './columns.ts'
 
 /** Above this, one week's noise no longer hides a person well. */
 const EPSILON_HIGH = 2
@@ -33,9 +33,18 @@ export function riskOf(
     },
     ...(study.series === undefined && { after: { highest: 1 / study.privacy.k } }),
     drivers: drivers.toSorted((a, b) => a.averageWithout - b.averageWithout),
-    warnings: warningsOf(study, rows.length),
+    warnings: [...warningsOf(study, rows.length), ...emptyColumns(study, rows)],
   }
 }
+
+const emptyColumns = ({ columns }: Study, rows: readonly (readonly string[])[]): string[] =>
+  columns.flatMap((column, at) =>
+    column.kind === 'measurement' &&
+    rows.length > 0 &&
+    rows.every((row) => row[at] === NO_MEASUREMENT)
+      ? [`None of your patients has a value for ${column.name} in the unit ${column.unit}.`]
+      : [],
+  )
 
 function warningsOf({ privacy, series, sites, columns }: Study, cohort: number): string[] {
   const { k, l, siteFloor, overlaps, confidentiality } = privacy

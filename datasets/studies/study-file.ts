@@ -18,7 +18,7 @@ const VALUES_MAX = 2_000
 const closed = <P extends TProperties>(properties: P, options: object = {}): TObject<P> =>
   Type.Object(properties, { additionalProperties: false, ...options })
 const line = (maxLength: number) => Type.String({ minLength: 1, maxLength })
-const day = Type.String({ pattern: '^\\d{4}-\\d{2}-\\d{2}$' })
+const day = Type.String()
 const age = Type.Optional(Type.Integer({ minimum: 0, maximum: 130 }))
 const codes = Type.Array(line(200), { minItems: 1, maxItems: 200 })
 const period = { since: Type.Optional(day), until: Type.Optional(day) }
@@ -94,7 +94,7 @@ const checker = {
 }
 
 const invalid = (field: string, rule: string): SteleError =>
-  studyError('STUDY_INVALID', `${field} ${rule}`, { field, rule })
+  studyError('STUDY_INVALID', `${field} ${rule}`)
 
 function demand(holds: boolean, field: string, rule: string): void {
   if (!holds) throw invalid(field, rule)
@@ -174,7 +174,11 @@ function checkLabels(labels: readonly string[], reserved: string, path: string):
 
 function checkCriterion({ codes: list, since, until }: StudyCriterion, path: string): void {
   for (const [field, value] of Object.entries({ since, until }))
-    demand(value === undefined || isDay(value), `${path}.${field}`, 'is not a day of the calendar')
+    demand(
+      value === undefined || isDay(value),
+      `${path}.${field}`,
+      'is not a day in the form YYYY-MM-DD',
+    )
   demand((since ?? '') <= (until ?? '9999'), `${path}.since`, 'is after until')
   for (const code of list) {
     const rule = 'must have the form system|code, such as http://loinc.org|4548-4'
@@ -197,7 +201,7 @@ function checkTable({ columns, sites }: Study): void {
 
 function checkSeries({ columns, cohort }: Study, series: NonNullable<Study['series']>): void {
   const { axes, cells } = QUERY_LIMITS
-  demand(isDay(series.start), 'series.start', 'is not a day of the calendar')
+  demand(isDay(series.start), 'series.start', 'is not a day in the form YYYY-MM-DD')
   demand(series.epsilon <= series.budget, 'series.budget', 'must be at least epsilon')
   demand(cohort.has.length > 0, 'cohort.has', 'must say which records make a case')
   demand(columns.length <= axes, 'columns', `may be at most ${axes} in a series`)

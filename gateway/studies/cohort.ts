@@ -6,20 +6,20 @@ import { fromHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import type { GatewayContext } from '../context.ts'
-import { studyFiles, type Offered } from './stores.ts'
+import { optOutKey, studyFiles, type Offered } from './stores.ts'
 
 /** Keeps the document of a release within what gateways send each other. */
 export const COHORT_MAX = 50_000
 
 export async function buildCohort(
   context: GatewayContext,
-  { id, offer }: Offered,
+  offered: Offered,
   { since, until }: Period,
   request?: Uint8Array,
 ): Promise<Pick<RowsAnswer, 'consenting' | 'cohort'>> {
-  const optedOut = new Set(await (await studyFiles(context, 'optOuts')).get(id))
+  const optedOut = new Set(await (await studyFiles(context, 'optOuts')).get(optOutKey(offered)))
   const patients = (await listPatients(context)).filter((account) => !optedOut.has(account))
-  const asked = { study: offer.text, request: request ?? null, since: since ?? null, until }
+  const asked = { study: offered.offer.text, request: request ?? null, since: since ?? null, until }
   const all = { consenting: 0, cohort: [] as RowsAnswer['cohort'] }
   for (let at = 0; at < patients.length; at += ACCOUNTS_AT_ONCE) {
     context.signal.throwIfAborted()

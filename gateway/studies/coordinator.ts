@@ -79,7 +79,10 @@ export class Coordinator {
       if (run.study.series !== undefined)
         return { weeks: [...requested.weeks, await countNextWeek(run, requested)] }
       const table = await makeTable(run, requested)
-      const message = `Table ${table.number} is ready, with ${table.rows} rows.`
+      const notes = table.emptyColumns.map(
+        (name) => ` No row has a value for ${name}; check its code and unit.`,
+      )
+      const message = `Table ${table.number} is ready, with ${table.rows} rows.${notes.join('')}`
       return { tables: [...requested.tables, table], end: { state: 'done', message } }
     } catch (error) {
       if (run.signal.aborted) return undefined

@@ -2,23 +2,20 @@
 import type { PatientStudy } from '../../client/portal/study-types.ts'
 import { releases } from '../../contracts/anonymization/tables.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
-import { weekOf } from '../../datasets/studies/series.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../context.ts'
 import { listOffers } from './approvals.ts'
+import { isErased } from './erased.ts'
 import { readLedger } from './ledger.ts'
-import { offeredStudies, studyFiles, studyOf, type Offered } from './stores.ts'
+import { offeredStudies, optOutKey, studyFiles, studyOf, type Offered } from './stores.ts'
 
 async function usesOf(
   context: GatewayContext,
   offered: Offered,
   account: string,
 ): Promise<number[]> {
-  const { series } = studyOf(offered)
-  if (series !== undefined) {
-    const weeks = (await (await studyFiles(context, 'cases')).get(offered.id))?.[account] ?? []
-    return weeks.map((week) => weekOf(series, week).dueMs)
-  }
+  if (studyOf(offered).series !== undefined)
+    return [...((await (await studyFiles(context, 'cases')).get(offered.id))?.times[account] ?? [])]
   const times: number[] = []
   for (const release of offered.releases) {
     const places = await (await studyFiles(context, 'placed')).get(release)
@@ -35,7 +32,7 @@ async function viewFor(
   account: string,
 ): Promise<PatientStudy> {
   const { id, researcher, institution } = offered
-  const optOuts = (await (await studyFiles(context, 'optOuts')).get(id)) ?? []
+  const optOuts = (await (await studyFiles(context, 'optOuts')).get(optOutKey(offered))) ?? []
   const usedMs = await usesOf(context, offered, account)
   const optedOut = optOuts.includes(account)
   return { id, study: studyOf(offered), researcher, institution, usedMs, optedOut }
@@ -46,6 +43,7 @@ export async function studiesOfPatient(
   context: GatewayContext,
   account: string,
 ): Promise<PatientStudy[]> {
+  if (await isErased(context, account)) return []
   const studies: PatientStudy[] = []
   for (const offered of await listOffers(context)) {
     if (offered.decision === 'waiting') continue
@@ -64,9 +62,10 @@ export async function setOptOut(
   if (offered === undefined || offered.decision === 'waiting')
     throw studyError('STUDY_UNKNOWN', 'no approved study has this id')
   const store = await studyFiles(context, 'optOuts')
-  await store.exclusive(study, async () => {
-    const others = ((await store.get(study)) ?? []).filter((each) => each !== account)
-    await store.put(study, optOut ? [...others, account] : others)
+  const key = optOutKey(offered)
+  await store.exclusive(key, async () => {
+    const others = ((await store.get(key)) ?? []).filter((each) => each !== account)
+    await store.put(key, optOut ? [...others, account] : others)
   })
   return viewFor(context, offered, account)
 }

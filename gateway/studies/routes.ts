@@ -9,6 +9,7 @@ import { requireRole, type Signer } from '../portal/signatures.ts'
 import { readSignedBody, signedParamsOf } from '../portal/signed-body.ts'
 import { CLOSED, hex } from '../portal/staff-methods.ts'
 import { forbidden } from '../refusal.ts'
+import { forgetErased } from './erased.ts'
 import { Jobs } from './jobs.ts'
 import { STEP_BYTES_MAX, STEP_METHOD, STEPS, type Step } from './steps.ts'
 import { requestedStudies, studyRows, toBase64, valuesIn } from './stores.ts'
@@ -68,6 +69,9 @@ export async function serveStudies(api: PortalApi, context: GatewayContext): Pro
         context.service((await load()).Coordinator).start(each)
     }
   })
+  context.every('forgetting erased patients of studies', SWEEP_PAUSE_MS, () =>
+    forgetErased(context),
+  )
   context.every('deleting expired rows of studies', SWEEP_PAUSE_MS, async () => {
     const rows = await studyRows(context)
     for await (const [key, { untilMs }] of rows.entries())

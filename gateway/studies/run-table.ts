@@ -2,9 +2,10 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { StudyTable } from '../../client/portal/study-types.ts'
-import { documentHash } from '../../contracts/anonymization/document.ts'
+import { documentHash, readDocument } from '../../contracts/anonymization/document.ts'
 import { releases, type Release } from '../../contracts/anonymization/tables.ts'
 import { selectionFile } from '../../datasets/federated/selection.ts'
+import { NO_MEASUREMENT } from '../../datasets/studies/columns.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { unpack } from './files.ts'
@@ -51,7 +52,10 @@ export async function makeTable(run: Run, requested: Requested): Promise<StudyTa
   await (await studyFiles(run.context, 'document')).put(release, document)
   const { rows, classes, smallestClass } = found.figures
   const timeMs = Number(found.timeMs)
-  return { number: tables.length + 1, release, timeMs, rows, classes, smallestClass }
+  const emptyColumns = readDocument(fromBase64(document))
+    .release.payload.filter(({ values }) => values.every((value) => value === NO_MEASUREMENT))
+    .map(({ name }) => name)
+  return { number: tables.length + 1, release, timeMs, rows, classes, smallestClass, emptyColumns }
 }
 
 /** Goes round again if another table of the same patients is accepted in the meantime. */

@@ -106,11 +106,13 @@ export async function answer(
   await aggregates.answerAggregate(client, fromHex(request), form, file, keys, { waitMs: 0 })
 
   const cases = await studyFiles(context, 'cases')
-  const weeks = { ...(await cases.get(offered.id)) }
-  for (const { account, row } of file.people) {
-    if (row.at(-1) === 'yes')
-      weeks[toHex(account)] = [...new Set([...(weeks[toHex(account)] ?? []), week])]
-  }
-  await cases.put(offered.id, weeks)
+  await cases.exclusive(offered.id, async () => {
+    const before = (await cases.get(offered.id)) ?? { week: 0, times: {} }
+    if (before.week >= week) return
+    const times = { ...before.times }
+    for (const { account } of file.people.filter(({ row }) => row.at(-1) === 'yes'))
+      times[toHex(account)] = [...(times[toHex(account)] ?? []), Date.now()]
+    await cases.put(offered.id, { week, times })
+  })
   return {}
 }

@@ -43,10 +43,13 @@ interface Files {
   readonly placed: Readonly<Record<string, number>>
   /** By release: this institution's parts of its comparisons. */
   readonly parts: readonly { readonly position: number; readonly part: string }[]
-  /** By study: the accounts that opted out. */
+  /** By `optOutKey`: the accounts that opted out. */
   readonly optOuts: readonly string[]
-  /** By study: the weeks in which each account was a case. */
-  readonly cases: Readonly<Record<string, readonly number[]>>
+  /** By study: the last week that was answered, and when each account was counted as a case. */
+  readonly cases: {
+    readonly week: number
+    readonly times: Readonly<Record<string, readonly number[]>>
+  }
 }
 
 /** Rows with their accounts. They are deleted once they are used, or at `untilMs`. */
@@ -78,6 +81,10 @@ export async function valuesIn<T>(store: Promise<Store<T>>): Promise<T[]> {
 /** The text was checked before it was stored. */
 export const studyOf = ({ offer }: { readonly offer: Offer }): Study =>
   JSON.parse(offer.text) as Study
+
+/** An opt-out also holds for later versions of a study, which have other ids. */
+export const optOutKey = (offered: Offered): string =>
+  `${offered.offer.owner} ${studyOf(offered).name}`
 
 export const toBase64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
 export const fromBase64 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'base64'))

@@ -146,7 +146,7 @@ async function scopesOf(
   }
   refuse(
     (sample) => found.get(sample)!.length === 0 && !(enrol && identityOf(sample)),
-    'no patient has this identifier; give --samples, or --enrol with --system to make accounts',
+    'no patient has this identifier; name the patient in --samples, or give --enrol with --system to make accounts',
   )
   refuse(
     (sample) => found.get(sample)!.length > 1,

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { volunteerClient, volunteersOf } from '../../cli/demo/volunteers.ts'
+import { erasePatient } from '../../client/actions/erase.ts'
 import { postToPortal, signedMethod } from '../../client/portal/call.ts'
 import * as api from '../../client/portal/index.ts'
 import { readDocument } from '../../contracts/anonymization/document.ts'
@@ -15,6 +16,10 @@ import { placed, placesFile } from '../../datasets/federated/overlaps.ts'
 import { remoteState } from '../../datasets/federated/remote-state.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { setScene, STEPS, VOLUNTEERS } from '../../examples/study/steps.ts'
+import { loadGatewayConfig } from '../../gateway/config.ts'
+import { GatewayContext } from '../../gateway/context.ts'
+import { gatewayKeyOf } from '../../gateway/gateway.ts'
+import { studyFiles, valuesIn } from '../../gateway/studies/stores.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
@@ -47,7 +52,7 @@ const ended = (name) => statusWhen(name, ({ state }) => state !== 'running')
 
 async function decide(name, member, approve = true) {
   const { client } = stewards[member - 1]
-  const isThere = (items) => items.some(({ study }) => study.name === name)
+  const isThere = (items) => items.some(({ id, study }) => [id, study.name].includes(name))
   await eventually(() => api.listOfferedStudies(client, at(member)), isThere)
   await api.decideStudy(client, at(member), { study: name, approve })
 }
@@ -250,3 +255,51 @@ await t.test(
     t.equal(spent, 300_000_000, 'the ledger has charged for three weeks')
   },
 )
+
+await t.test(
+  'an opt-out outlasts a changed file, and an empty column is named',
+  LONG,
+  async (t) => {
+    const [age, , hba1c] = TABLE.columns
+    const columns = [age, { ...hba1c, unit: 'percent' }]
+    const study = {
+      ...TABLE,
+      name: 'reworded',
+      sites: [3],
+      columns,
+      privacy: { k: 2, overlaps: 9 },
+    }
+    const { id, tables, message } = await run(study)
+    t.match(message, /No row has a value for hba1c/)
+    const who = consenting.find(({ member }) => member === 3)
+    await api.setStudyOptOut(await volunteerClient(net.institution(3), who), at(3), {
+      study: id,
+      optOut: true,
+    })
+    const next = await request({ ...study, description: 'Other words.' })
+    await decide(next.id, 3)
+    t.strictSame([tables[0].rows, (await ended(next.id)).tables[0].rows], [8, 7])
+  },
+)
+
+await t.test('an erased patient is no longer known as a case', LONG, async (t) => {
+  const client = await volunteerClient(
+    net.institution(2),
+    consenting.find(({ member }) => member === 2),
+  )
+  const config = loadGatewayConfig(net.gateway(2).config)
+  const passphrase = readFileSync(join(net.folderOf(2), 'passphrase'), 'utf8').trim()
+  const context = new GatewayContext(config, { masterKey: await gatewayKeyOf(config, passphrase) })
+  const isCase = async () =>
+    (await valuesIn(studyFiles(context, 'cases'))).some(
+      ({ times }) => toHex(client.signer().id) in times,
+    )
+  t.ok(await isCase())
+  await erasePatient(client)
+  await eventually(
+    () => api.listPatientStudies(client, at(2)),
+    (items) => items.length === 0,
+  )
+  await net.restartGateway(2)
+  t.notOk(await eventually(isCase, (is) => !is))
+})

@@ -26,15 +26,18 @@ function accountsOf({
 export function showPatientStudies(items: readonly AtHospital[], json: boolean | undefined): void {
   if (json === true) return printJson({ items })
   if (items.length === 0) return print('your hospitals have approved no study')
-  const rows = items.map(({ study, member, institution, usedMs, optedOut }) => [
+  const rows = items.map(({ id, study, member, institution, usedMs, optedOut }) => [
     study.name,
+    id.slice(0, 8),
     study.title,
     institution,
     String(member),
     usedMs.map(dayText).join(', ') || 'never',
     optedOut ? 'yes' : 'no',
   ])
-  print(table([['STUDY', 'TITLE', 'BY', 'HOSPITAL', 'YOUR DATA WAS USED', 'OPTED OUT'], ...rows]))
+  print(
+    table([['STUDY', 'ID', 'TITLE', 'BY', 'HOSPITAL', 'YOUR DATA WAS USED', 'OPTED OUT'], ...rows]),
+  )
 }
 
 export async function patientStudies(portal: OpenPortal): Promise<AtHospital[]> {

@@ -171,6 +171,8 @@ t.test('the risk report names the column that drives the risk', async (t) => {
     { column: 'sex', averageWithout: 0.75 },
   ])
   t.match(risk.warnings[0], /Fewer than 5 of your patients fit/)
+  const { warnings } = riskOf(studyOf([AGE, SYSTOLIC]), 1, [['20..24', '']])
+  t.match(warnings.at(-1), 'has a value for bp in the unit mm[Hg]')
 })
 
 const synthea = corpusPath('fhir/synthea')

@@ -44,6 +44,7 @@ t.test('a mistake is refused with its field', async (t) => {
       /combinations/,
     ],
     [TABLE, { columns: [{ name: 'r', kind: 'region', values: ['Other'] }] }, /must differ/],
+    [SERIES, { series: { ...SERIES.series, start: '05.01.2026' } }, /series.start .* YYYY-MM-DD/],
     [SERIES, { cohort: {} }, /which records make a case/],
     [SERIES, { columns: [HBA1C] }, /cannot be measurements/],
     [SERIES, { series: { ...SERIES.series, budget: 1 } }, /at least epsilon/],
