@@ -5,6 +5,7 @@ import type { StaffEntry } from '../../primitives/staff-directory.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { provenAccounts, provenMembers } from '../proven-rows.ts'
 import { fetchDirectory } from '../staff/fetch-directory.ts'
+import { wordsOf } from '../staff/name-words.ts'
 import type { DirectoryState } from '../staff/fetch-directory.ts'
 
 export type { DirectoryState, StaffEntry }
@@ -61,13 +62,6 @@ export interface StaffMatch extends StaffEntry {
   /** The institution's display name. */
   readonly institution: string
 }
-
-export const wordsOf = (name: string): string[] =>
-  name
-    .normalize('NFKD')
-    .replaceAll(/\p{Diacritic}/gu, '')
-    .toLowerCase()
-    .match(/[\p{L}\p{M}\p{N}]+/gu) ?? []
 
 /**
  * Everyone whose name has all the words of `name`, ignoring case, accents and punctuation: "rao"

@@ -327,7 +327,7 @@ t.test('sockets, binary messages and oversized ones have limits', async (t) => {
 })
 
 t.test('no address takes all WebSockets, and those it gives up are free again', async (t) => {
-  let open: (socket: EventEmitter, request: { ip: string }) => void = () => undefined
+  let open: (socket: EventEmitter, request: { ip: string; headers: object }) => void = () => undefined
   const app = { register: async () => undefined, get: (_path: string, _options: object, handler: typeof open) => { open = handler } }
   const hub = new SocketHub({ ...DEFAULT_RPC_OPTIONS, socketsMax: 8 }, { metrics: createRpcMetrics(noMetrics) } as never)
   t.teardown(() => hub.close())
@@ -335,7 +335,7 @@ t.test('no address takes all WebSockets, and those it gives up are free again', 
   const connect = (ip: string): EventEmitter | undefined => {
     let refused = false
     const socket = Object.assign(new EventEmitter(), { close: () => { refused = true }, terminate: () => undefined })
-    open(socket, { ip })
+    open(socket, { ip, headers: {} })
     return refused ? undefined : socket
   }
   const taken = (ip: string) => Array.from({ length: 10 }, () => connect(ip)).filter((socket) => socket !== undefined)

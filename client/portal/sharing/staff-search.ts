@@ -2,10 +2,10 @@
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Role } from '../../../primitives/calls/attributes.ts'
 import { isStaffOf } from '../../../primitives/staff-directory.ts'
-import { wordsOf } from '../../actions/get-directories.ts'
 import type { Client } from '../../create-client.ts'
 import { provenMembers } from '../../proven-rows.ts'
 import { fetchDirectory } from '../../staff/fetch-directory.ts'
+import { wordsOf } from '../../staff/name-words.ts'
 import { provenStanding, type Standing } from '../standing.ts'
 
 const MATCHES_MAX = 8

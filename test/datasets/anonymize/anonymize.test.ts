@@ -228,7 +228,7 @@ t.test('a data set that could never be released, or not be held against later re
   const write = (policy: string, mode: string): void => writeFileSync(definition, `version: 1\nattributes:\n  - { name: age, role: quasi-identifier }\n  - { name: disease, role: sensitive }\npolicy: { k: 4${policy} }\nalgorithm: { name: mondrian, mode: ${mode} }\n`)
   write('', 'relaxed')
   const options = { config: 'none', rpc: [], table: place.input, definition, purpose: ['HRESCH'], recipient: [4], invite: [], contributors: 3, budget: 0, mode: 'committee', openings: 0, coded: [], datasetVersion: 1, out: place.out } as const
-  t.match(await refusal(() => define(options)), { code: 'DEFINITION_INVALID', details: { member: 'algorithm', rule: /take mode strict or hierarchy/ } })
+  t.match(await refusal(() => define(options)), { code: 'DEFINITION_INVALID', details: { member: 'algorithm', rule: /take the algorithm local, or mode strict or hierarchy/ } })
   write(', diversity: [{ attribute: illness, l: 2 }]', 'strict')
   t.match(await refusal(() => define(options)), { code: 'ANONYMIZATION_COLUMN_MISSING', details: { column: 'illness' } })
   t.notOk(existsSync(place.out))

@@ -31,5 +31,6 @@ t.test('settling writes a backlog of snapshot boundaries without pausing', async
   await applier.settled()
   pauses.restore()
   t.same(flushed, [5, 10, 15, 20])
-  t.equal(pauses().length, 0)
+  // Other tests of this process can still have timers going.
+  t.equal(pauses().filter(({ stack }) => stack.includes('node/chain/applier.ts')).length, 0)
 })
