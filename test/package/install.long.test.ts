@@ -72,6 +72,10 @@ t.test('installed from a tarball', async (t) => {
     'examples/patient.json',
     'examples/policy/psychiatry.cases.yaml',
     'examples/policy/psychiatry.cedar',
+    'examples/study/blood-sugar.yaml',
+    'examples/study/respiratory.yaml',
+    'examples/trial/protocol.yaml',
+    'examples/trial/results.yaml',
     'node/stele',
     'package.json',
   ])
