@@ -1,5 +1,5 @@
 /** How a program under Node reaches a node: a private authority, a client certificate, a token. */
-import { createSecureContext, getCACertificates } from 'node:tls'
+import nodeTls from 'node:tls'
 import { onReload } from './reload.ts'
 import { describe, invalidTls, readCertificates, readKeyPair } from './tls.ts'
 import { readToken } from './token.ts'
@@ -15,7 +15,8 @@ export interface NodeAccess {
 /** Options for the SDK's `http` and `webSocket`. */
 export interface ConnectionOptions {
   readonly fetch: typeof fetch
-  readonly WebSocket: typeof WebSocket
+  /** Absent on Node 20, which has none. */
+  readonly WebSocket?: typeof WebSocket
 }
 
 /** An undici agent. The DOM's types do not know the options that Node adds. */
@@ -38,14 +39,20 @@ export function connector(tls: NodeAccess): (statusTokenFile?: string) => Connec
           token.length === 0 ? {} : { headers: [...new Headers(init?.headers), ...token] }
         return fetch(input, { ...init, ...headers, ...dispatch() } as RequestInit)
       },
-      WebSocket: class extends WebSocket {
-        constructor(url: string | URL) {
-          super(url, { headers: token, ...dispatch() } as never)
-        }
-      },
+      ...('WebSocket' in globalThis && {
+        WebSocket: class extends WebSocket {
+          constructor(url: string | URL) {
+            super(url, { headers: token, ...dispatch() } as never)
+          }
+        },
+      }),
     }
   }
 }
+
+/** Node 20 can list only the authorities that it ships. */
+const trustedByDefault = (): readonly string[] =>
+  nodeTls.getCACertificates?.() ?? nodeTls.rootCertificates
 
 function dispatchFor({ ca, certificate, key }: NodeAccess): () => { dispatcher?: Dispatcher } {
   if ((certificate === undefined) !== (key === undefined))
@@ -53,8 +60,8 @@ function dispatchFor({ ca, certificate, key }: NodeAccess): () => { dispatcher?:
   if (ca === undefined && certificate === undefined) return () => ({})
   const load = (): { readonly dispatcher: Dispatcher; readonly fields: object } => {
     const pair = certificate === undefined ? undefined : readKeyPair(certificate, key!)
-    const trust = ca !== undefined && { ca: [...getCACertificates(), readCertificates(ca)] }
-    const secureContext = createSecureContext({ ...pair, ...trust })
+    const trust = ca !== undefined && { ca: [...trustedByDefault(), readCertificates(ca)] }
+    const secureContext = nodeTls.createSecureContext({ ...pair, ...trust })
     return { dispatcher: newAgent({ secureContext }), fields: pair ? describe(pair) : {} }
   }
   let { dispatcher } = load()
