@@ -14,14 +14,14 @@ export interface AuditList {
 /** Part of a trail: the newest entries at a height. */
 export interface AuditPart { readonly subject: string; readonly limit: number; readonly atHeight?: number | undefined }
 
-/** Longest wait for the list of one node where there are others, ms. */
+/** Longest wait for the list of one node where there are others, ms, unless the caller's `timeoutMs` is longer. */
 const LIST_MS = 15_000
 
 /** The lists of all nodes that give one in time, and the names of the others. When none does, the transport as a whole is asked, with all its patience; then one node is heard. */
 export async function fetchAuditLists(client: Client, part: AuditPart, options: SignedOptions): Promise<{ readonly lists: readonly AuditList[]; readonly silent: readonly string[] }> {
   const nodes = client.transport.nodes().map((node) => withTransport(client, node))
   if (nodes.length > 1) {
-    const signal = AbortSignal.any([AbortSignal.timeout(LIST_MS), ...(options.signal ? [options.signal] : [])])
+    const signal = AbortSignal.any([AbortSignal.timeout(Math.max(LIST_MS, options.timeoutMs ?? 0)), ...(options.signal ? [options.signal] : [])])
     const answers = await Promise.allSettled(nodes.map((node) => fetchList(node, part, { retries: 2, ...options, signal })))
     options.signal?.throwIfAborted()
     const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
