@@ -53,7 +53,7 @@ export async function startInstitution(t: Test, config: object = {}) {
 
   async function grow(blocks: number): Promise<void> {
     await cluster.leader()
-    const { store, admission, driver, maker } = parts
+    const { store, admission, driver } = parts
     for (const last = store.height + blocks; store.height < last;) {
       const before = store.height
       const { bytes, key } = cluster.enrolment(0, LIFETIME_MS - 100)
@@ -61,7 +61,6 @@ export async function startInstitution(t: Test, config: object = {}) {
       driver.kick()
       // On a busy machine the transaction may expire first.
       await until(() => store.height > before || !parts.mempool.isWaiting(key))
-      await until(() => maker.newestHeight >= 8 * Math.floor(store.height / 8))
     }
     await until(() => store.finalHeight === store.height)
     // A certificate reaches the disk with the next write.
