@@ -1,0 +1,19 @@
+/** `stele drug`: traces medicines from the manufacturer to the patient. */
+import type { Command } from 'commander'
+
+export function register(program: Command): void {
+  const drug = program
+    .command('drug')
+    .description('trace medicines with EPCIS events and GS1 codes')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  stele drug hash events.jsonld
+
+See docs/drug-formats.md.`,
+    )
+  for (const add of SUBCOMMANDS) add(drug)
+}
+
+const SUBCOMMANDS: readonly ((drug: Command) => void)[] = []
