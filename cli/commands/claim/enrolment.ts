@@ -1,15 +1,15 @@
-/** `stele claim`: a patient answers whether another institution's enrolment is their own. */
+/** `stele claim confirm` and `dispute`: is another institution's enrolment the patient's own? */
 import type { Command } from 'commander'
-import { answerClaim } from '../../client/actions/find-patient.ts'
-import type { ClaimAnswer } from '../../client/actions/find-patient.ts'
-import { listNotices } from '../../client/actions/notices.ts'
-import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { plain } from '../support/chart-text.ts'
-import { personOptions } from '../support/command-options.ts'
-import type { PersonOptions } from '../support/command-options.ts'
-import { print, printJson } from '../support/output.ts'
-import { hospitalName, openWholeWallet } from '../support/patient-accounts.ts'
-import { onlyMatch, prefixOf, Reference } from '../support/references.ts'
+import { answerClaim } from '../../../client/actions/find-patient.ts'
+import type { ClaimAnswer } from '../../../client/actions/find-patient.ts'
+import { listNotices } from '../../../client/actions/notices.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
+import { plain } from '../../support/chart-text.ts'
+import { personOptions } from '../../support/command-options.ts'
+import type { PersonOptions } from '../../support/command-options.ts'
+import { print, printJson } from '../../support/output.ts'
+import { hospitalName, openWholeWallet } from '../../support/patient-accounts.ts'
+import { onlyMatch, prefixOf, Reference } from '../../support/references.ts'
 
 const HELP = `
 Examples:
@@ -20,11 +20,7 @@ Examples:
 goes to that institution for review. Neither answer gives anyone access. A later answer
 replaces the earlier one.`
 
-export function register(program: Command): void {
-  const claim = program
-    .command('claim')
-    .description('confirm or dispute an enrolment under your identifier at another institution')
-    .addHelpText('after', HELP)
+export function registerEnrolmentAnswers(claim: Command): void {
   const add = (name: string, description: string, answer: ClaimAnswer['answer']): Command =>
     personOptions(claim.command(name))
       .description(description)

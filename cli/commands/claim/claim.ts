@@ -1,0 +1,16 @@
+/** `stele claim`: insurance claims, and a patient's answer to an enrolment elsewhere. */
+import type { Command } from 'commander'
+import { registerEnrolmentAnswers } from './enrolment.ts'
+
+const HELP = `
+Examples:
+  stele claim confirm 3fa85c01d2e7 --as ana
+  stele claim dispute 3fa85c01d2e7 --wallet ana.json`
+
+export function register(program: Command): void {
+  const claim = program
+    .command('claim')
+    .description('handle insurance claims; confirm or dispute an enrolment under your identifier')
+    .addHelpText('after', HELP)
+  registerEnrolmentAnswers(claim)
+}
