@@ -1,0 +1,181 @@
+/**
+ * Claims, decisions and remittances, independent of FHIR and X12. All of it is plain JSON.
+ * Dates are `YYYY-MM-DD`. Text that a file leaves out is the empty string.
+ */
+
+/** Whole cents, as a safe integer. */
+export type Cents = number
+
+/** A provider or a payer. */
+export interface Party {
+  /** An NPI, a tax id, a payer id, or the id in a FHIR reference. */
+  readonly id: string
+  readonly name: string
+}
+
+export interface Patient {
+  readonly family: string
+  readonly given: string
+  readonly birthDate: string
+  /** `Claim.patient.reference`; empty for an 837P. */
+  readonly reference: string
+  /** True if an 837P bills for a dependent under the subscriber's member id. */
+  readonly dependent: boolean
+}
+
+export interface Diagnosis {
+  /** The FHIR URI of the code system. */
+  readonly system: string
+  /** As FHIR writes it: an ICD code has its dot. */
+  readonly code: string
+}
+
+export interface ClaimLine {
+  /** From 1, and unique in the claim. */
+  readonly number: number
+  /** The FHIR URI of the code system. */
+  readonly system: string
+  /** The procedure code. */
+  readonly code: string
+  readonly modifiers: readonly string[]
+  /** The first and the last day of the service. */
+  readonly date: string
+  readonly endDate: string
+  /** Above zero, with at most three decimals. */
+  readonly units: number
+  readonly charge: Cents
+  /** Indexes into `Claim.diagnoses`, from 0. */
+  readonly diagnoses: readonly number[]
+  /** The service records of this line: its own citations, or else those of the whole claim. */
+  readonly records: readonly string[]
+  /** The provider's line control number (REF*6R), which an 835 returns. */
+  readonly controlNumber: string
+}
+
+export interface Claim {
+  /** The provider's claim number. */
+  readonly number: string
+  /** Only a `claim` asks for a first payment. */
+  readonly use: 'claim' | 'replacement' | 'void' | 'estimate' | 'report'
+  /** ISO 4217. */
+  readonly currency: string
+  readonly provider: Party
+  readonly payer: Party
+  readonly memberId: string
+  readonly patient: Patient
+  readonly diagnoses: readonly Diagnosis[]
+  readonly lines: readonly ClaimLine[]
+  /** The sum of the lines' charges. */
+  readonly total: Cents
+  /** What other payers have paid for this claim already. */
+  readonly paidByOthers: Cents
+  /** Every cited service record once, as written: `Encounter/ID`, `urn:uuid:ID` or a bare id. */
+  readonly records: readonly string[]
+}
+
+/** A part of a charge that is not paid. */
+export interface Adjustment {
+  /** `PR`: the patient owes it. `CO`: the provider writes it off. Also `OA`, `PI` and `CR`. */
+  readonly group: string
+  /** A claim adjustment reason code (CARC). */
+  readonly code: string
+  readonly amount: Cents
+}
+
+export type Denial =
+  | 'duplicate'
+  | 'no-service-record'
+  | 'not-a-member'
+  | 'outside-coverage'
+  | 'after-death'
+  | 'not-covered'
+  | 'diagnosis'
+  | 'bundled'
+
+/** `charge` equals `paid` plus the adjustments. */
+export interface LineDecision {
+  readonly number: number
+  readonly charge: Cents
+  readonly allowed: Cents
+  readonly paid: Cents
+  readonly patientShare: Cents
+  readonly adjustments: readonly Adjustment[]
+  /** Absent if the line is accepted. */
+  readonly denial?: Denial
+  /** A short sentence for the patient. It holds no code and no personal data. */
+  readonly reason: string
+}
+
+export interface Adjudication {
+  /** `paid`: no line is denied. `partial`: some are. `denied`: all are. */
+  readonly outcome: 'paid' | 'partial' | 'denied'
+  readonly charge: Cents
+  readonly allowed: Cents
+  readonly paid: Cents
+  readonly patientShare: Cents
+  /** In the order of the claim's lines. */
+  readonly lines: readonly LineDecision[]
+}
+
+/** What the payer knows besides the claim and the plan. */
+export interface Facts {
+  /** The cited records that exist, by their text in `Claim.records`, with their days if known. */
+  readonly records: readonly {
+    readonly reference: string
+    readonly date?: string
+    readonly endDate?: string
+  }[]
+  readonly deathDate?: string
+  /** `lineKeys(claim, adjudication)` of the earlier claims. */
+  readonly paidLines: readonly string[]
+}
+
+export interface RemittedLine {
+  /** Empty in a ClaimResponse, which names a line by its number. */
+  readonly code: string
+  /** Absent if a ClaimResponse does not state it. */
+  readonly charge?: Cents
+  readonly paid: Cents
+  readonly adjustments: readonly Adjustment[]
+}
+
+/** Amounts are negative in a reversal. */
+export interface RemittedClaim {
+  readonly number: string
+  readonly status: 'processed' | 'denied' | 'reversed' | 'pending'
+  readonly charge?: Cents
+  readonly paid: Cents
+  readonly patientShare: Cents
+  /** Those of the whole claim, without those of its lines. */
+  readonly adjustments: readonly Adjustment[]
+  readonly lines: readonly RemittedLine[]
+}
+
+/** One 835 transaction set, or one ClaimResponse. */
+export interface Remittance {
+  readonly payer: Party
+  readonly payee: Party
+  readonly traceNumber: string
+  readonly date: string
+  /** The claims' payments less the provider adjustments. */
+  readonly total: Cents
+  readonly claims: readonly RemittedClaim[]
+  /** A positive amount lowers the payment. */
+  readonly providerAdjustments: readonly { readonly code: string; readonly amount: Cents }[]
+}
+
+export interface ClaimFile {
+  readonly format: 'fhir' | 'x12'
+  readonly claims: readonly Claim[]
+  readonly remittances: readonly Remittance[]
+  /** Faults that change no amount. Each names its place. */
+  readonly warnings: readonly string[]
+}
+
+/** What a ClaimResponse or an 835 says besides the decision. */
+export interface Payment {
+  /** The payer's own number for the claim. Letters and digits, at most 50. */
+  readonly id: string
+  /** When the payer decided or paid, as an ISO 8601 time. */
+  readonly time: string
+}
