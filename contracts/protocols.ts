@@ -5,8 +5,13 @@
  */
 import { accessV2 } from './access/version-2.ts'
 import { charts } from './charts/contract.ts'
+import { claims } from './claims/contract.ts'
+import { coin } from './coin/contract.ts'
 import { consentV2 } from './consent/version-2.ts'
+import { credentials } from './credentials/contract.ts'
+import { drugs } from './drugs/contract.ts'
 import { emergency } from './emergency/contract.ts'
+import { features } from './features/contract.ts'
 import { guardians } from './guardians/contract.ts'
 import { identityV2 } from './identity/version-2.ts'
 import { membership } from './membership/contract.ts'
@@ -35,6 +40,11 @@ export const PROTOCOLS: readonly Contract[] = [
       guardians,
       search,
       trials,
+      features,
+      credentials,
+      coin,
+      claims,
+      drugs,
     ],
   },
 ]

@@ -14,6 +14,9 @@ export const plainYaml = (path: string): Record<string, unknown> =>
   ) as Record<string, unknown>
 
 /** Keys whose value is undefined are left out. */
+/** Throws the parser's own error. */
+export const yamlValue = (text: string): unknown => parse(text)
+
 export const yamlText = (value: object): string => stringify(value)
 
 /** Changes one value, and keeps the comments. Without `keys`, the value is the whole file. */

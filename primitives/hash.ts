@@ -15,6 +15,7 @@ export const DOMAINS = [
   'dealing', 'share-receipt', 'erasure-receipt', 'key-recovery', 'succession', 'slot-filler', 'entry', 'entry-key', 'share', 'share-root', 'share-key', 'share-release', 'holder-key', 'recovery-key', 'directory-key',
   'patient-note', 'key-fingerprint', 'tag-key',
   'trial-id', 'trial-document', 'trial-outcomes', 'trial-consent', 'trial-entry', 'trial-values',
+  'feature-change',
   'device-batch', 'device-salt', 'device-seed',
   'local-purpose', 'staff-group', 'implicit-basis', 'consent-document',
   'search-date', 'search-list', 'search-handle', 'search-segment', 'search-receipt', 'search-blinded', 'search-answer', 'search-query', 'search-cursor',

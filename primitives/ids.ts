@@ -15,5 +15,8 @@ export const nodeId: Schema<number> = u32
 
 /** Kinds of account. An institution's account exists from genesis; the others are enrolled by an institution. */
 export const ACCOUNT_KINDS = ['institution', 'patient', 'clinician', 'researcher', 'device', 'service', 'auditor'] as const
-export type AccountKind = (typeof ACCOUNT_KINDS)[number]
-export const accountKind: Schema<AccountKind> = oneOf(...ACCOUNT_KINDS)
+/** Kinds that a feature's contract creates. They can send only the calls that are open to them. */
+export const LIMITED_KINDS = ['anonymous', 'coin'] as const
+export type LimitedKind = (typeof LIMITED_KINDS)[number]
+export type AccountKind = (typeof ACCOUNT_KINDS)[number] | LimitedKind
+export const accountKind: Schema<AccountKind> = oneOf(...ACCOUNT_KINDS, ...LIMITED_KINDS)

@@ -837,7 +837,7 @@ export interface RpcWardList {
 export interface RpcAccount {
   /** account id */
   readonly id: string
-  readonly kind: 'institution' | 'patient' | 'clinician' | 'researcher' | 'device' | 'service' | 'auditor'
+  readonly kind: 'institution' | 'patient' | 'clinician' | 'researcher' | 'device' | 'service' | 'auditor' | 'anonymous' | 'coin'
   /** member institution, from 1 */
   readonly member: number
   readonly suspended: boolean

@@ -142,6 +142,7 @@ const HOMES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^uqr$/, ['client']],
   [/^(?:csv-parse|read-excel-file|fflate)(?:\/.*)?$/, ['interop']],
   [/^@cedar-policy\//, ['cedar']],
+  [/^@docknetwork\//, ['privacy']],
   [/^pino$/, ['host']],
   [/^commander$/, ['cli']],
   [/^yaml$/, ['host', 'keystore', 'datasets']],

@@ -23,6 +23,7 @@ export function register(program: Command): void {
       'add this many made-up patients who consent to studies, at each of three hospitals',
       integer(0, 1_000),
     )
+    .option('--features', 'switch on anonymous credentials, the coin, claims and drug tracing')
     .option('--json', 'print one line of JSON when everything is ready')
     .addHelpText(
       'after',

@@ -1,6 +1,7 @@
 /** Runs `stele up`: starts the sample network, says what to try, and stops it on a signal. */
 import { once } from 'node:events'
 import { join } from 'node:path'
+import { FEATURES } from '../../primitives/calls/features.ts'
 import { contextsPath } from '../support/context-file.ts'
 import { explain, print, printJson, say } from '../support/output.ts'
 import { saveContext } from './sample-context.ts'
@@ -14,6 +15,7 @@ export interface UpOptions {
   readonly data?: string
   readonly portBase?: number
   readonly volunteers?: number
+  readonly features?: boolean
   readonly json?: boolean
 }
 
@@ -21,6 +23,7 @@ export async function runUp({
   data,
   portBase,
   volunteers = 0,
+  features = false,
   json = false,
 }: UpOptions): Promise<void> {
   const network = new SampleNetwork(data)
@@ -32,6 +35,12 @@ export async function runUp({
   try {
     const onProgress = json ? () => {} : say
     await network.start({ portBase, signal, onProgress, onWarning: warn })
+    if (features) {
+      onProgress('switching on the optional features')
+      const { switchOnFeatures } = await import('./features.ts')
+      await Promise.race([switchOnFeatures(network.directory, FEATURES), stopped])
+      signal.throwIfAborted()
+    }
     if (volunteers > 0) {
       onProgress(`importing ${volunteers} volunteers for studies at each of three hospitals`)
       const { addVolunteers } = await import('./volunteers.ts')

@@ -39,5 +39,7 @@ export function authorise(sources: AuthorisationSources, block: AuthorisationBlo
   if (signers.length !== 1 || signer === undefined || !isActiveSignKey(account, signer, block.height)) return { notIncludable: 'SIGNER_NOT_ACTIVE' }
   // Suspension must not shut the way out: a patient can always withdraw a consent.
   if (account.suspended && sources.registry.under(readActivations(sources.reader)).call(body.contract, body.call, block.height)?.openWhileSuspended !== true) return { notIncludable: 'ACCOUNT_SUSPENDED' }
+  const isLimited = account.kind === 'coin' || account.kind === 'anonymous'
+  if (isLimited && sources.registry.under(readActivations(sources.reader)).call(body.contract, body.call, block.height)?.openTo !== account.kind) return { notIncludable: 'ACCOUNT_LIMITED' }
   return { account }
 }

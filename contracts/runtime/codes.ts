@@ -16,6 +16,7 @@ export const AUTHORISATION_CODES = {
   TX_COST_TOO_HIGH: 'the transaction exceeds the cost limit of a whole block; split it',
   ACCOUNT_UNKNOWN: 'the account does not exist at this height; wait until its enrolment is committed',
   ACCOUNT_SUSPENDED: 'the account is suspended; its institution can resume it',
+  ACCOUNT_LIMITED: 'a coin account or an anonymous account cannot send this call; use your own account',
   SIGNER_NOT_ACTIVE: 'the signing key is not an active key of the account at this height',
 } as const
 export type AuthorisationCode = keyof typeof AUTHORISATION_CODES

@@ -1,6 +1,6 @@
 import type { Schema } from '../../primitives/codec.ts'
 import type { ChainParameters } from '../../primitives/genesis.ts'
-import type { AccountKind } from '../../primitives/ids.ts'
+import type { AccountKind, LimitedKind } from '../../primitives/ids.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
 import type { Reader, Writer } from './table.ts'
 import type { EventIndex } from '../../primitives/event-indexes.ts'
@@ -57,6 +57,8 @@ export interface Call<A, P> {
   fixedCost?(args: A): number
   /** The call stays open to a suspended account. */
   readonly openWhileSuspended?: boolean
+  /** Accounts of this limited kind may send the call too. */
+  readonly openTo?: LimitedKind
 }
 
 /** A key that an event reserves until a block time (exclusive, ms). */

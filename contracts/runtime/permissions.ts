@@ -56,6 +56,21 @@ export const PERMISSIONS = {
     'membership.members': 'read', 'trials.trials': 'write', 'trials.versions': 'write', 'trials.participants': 'write', 'trials.entries': 'write',
     'trials.slots': 'write', 'trials.results': 'write', 'trials.memberCounts': 'write', 'trials.memberTrials': 'write',
   },
+  features: {
+    'membership.members': 'read', 'membership.roster': 'read', 'features.features': 'write', 'features.votes': 'write',
+  },
+  credentials: {
+    'features.features': 'read',
+  },
+  coin: {
+    'features.features': 'read',
+  },
+  claims: {
+    'features.features': 'read',
+  },
+  drugs: {
+    'features.features': 'read',
+  },
   anonymization: {
     ...POLICY_READS, 'membership.roster': 'read',
     'anonymization.datasets': 'write', 'anonymization.versions': 'write', 'anonymization.requests': 'write', 'anonymization.selections': 'write', 'anonymization.releases': 'write',

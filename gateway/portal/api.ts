@@ -3,6 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { Static, TSchema } from 'typebox'
 import { Value } from 'typebox/value'
 import { signedMethod } from '../../client/portal/call.ts'
+import type { LimitedKind } from '../../primitives/ids.ts'
 import type { GatewayContext } from '../context.ts'
 import { badRequest } from '../refusal.ts'
 import { Signatures, type Signer } from './signatures.ts'
@@ -11,6 +12,8 @@ export interface MethodOptions {
   readonly bodyBytesMax?: number
   /** For one address. The default is that of the whole listener. */
   readonly perMinute?: number
+  /** Accounts of this limited kind may sign too. */
+  readonly openTo?: LimitedKind
 }
 
 export class PortalApi {
@@ -62,14 +65,19 @@ export class PortalApi {
     options?: MethodOptions,
   ): void {
     const withSigner = async (params: Static<S>, request: FastifyRequest): Promise<object> =>
-      answer(params, await this.signerOf(request, method, params))
+      answer(params, await this.signerOf(request, method, params, options?.openTo))
     this.open(method, schema, withSigner, options)
   }
 
-  signerOf(request: FastifyRequest, method: string, params: unknown): Promise<Signer> {
+  signerOf(
+    request: FastifyRequest,
+    method: string,
+    params: unknown,
+    openTo?: LimitedKind,
+  ): Promise<Signer> {
     const name = signedMethod(this.#context.institution.member, method)
     const auth = request.headers['stele-auth']?.toString()
-    return this.#context.service(Signatures).verify(auth, name, params)
+    return this.#context.service(Signatures).verify(auth, name, params, openTo)
   }
 }
 

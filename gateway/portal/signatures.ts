@@ -2,13 +2,13 @@
 import { toHex } from '../../primitives/bytes.ts'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { LIMITED_KINDS, type AccountKind, type LimitedKind } from '../../primitives/ids.ts'
 import {
   decodeRequestAuth,
   REQUEST_TOLERANCE_MS,
   requestSigningBytes,
   type RequestAuth,
 } from '../../primitives/request.ts'
-import type { RpcAccount } from '../../primitives/rpc-types.ts'
 import { ed25519KeyId, keyIdToPublicKey, verify } from '../../primitives/signature.ts'
 import { provenStanding } from '../../client/portal/standing.ts'
 import type { GatewayContext } from '../context.ts'
@@ -16,7 +16,7 @@ import { forbidden, Refusal, unauthenticated } from '../refusal.ts'
 
 export interface Signer {
   readonly account: Uint8Array
-  readonly kind: RpcAccount['kind']
+  readonly kind: AccountKind
   readonly member: number
   /** What the account's own institution certifies now. */
   readonly role: Role | undefined
@@ -38,7 +38,12 @@ export class Signatures {
   }
 
   /** Throws `GATEWAY_UNAUTHENTICATED`. */
-  async verify(header: string | undefined, method: string, params: unknown): Promise<Signer> {
+  async verify(
+    header: string | undefined,
+    method: string,
+    params: unknown,
+    openTo?: LimitedKind,
+  ): Promise<Signer> {
     const { client, member } = this.#context.institution
     const auth = this.#authentic(header, method, params)
     if (await this.#isOperatorBeforeFirstBlock(auth)) {
@@ -51,6 +56,8 @@ export class Signatures {
       throw unauthenticated('the key does not belong to an active account')
     this.#use(toHex(auth.account) + toHex(auth.nonce))
     const { kind, role } = found
+    if (kind !== openTo && LIMITED_KINDS.some((each) => each === kind))
+      throw forbidden('a coin account or an anonymous account cannot do that')
     return {
       account: auth.account,
       kind,

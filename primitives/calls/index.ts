@@ -2,8 +2,13 @@ import type { Infer, Schema } from '../codec.ts'
 import { accessCalls, accessEvents } from './access.ts'
 import { anonymizationCalls, anonymizationEvents } from './anonymization.ts'
 import { chartsCalls, chartsEvents } from './charts.ts'
+import { claimsCalls, claimsEvents } from './claims.ts'
+import { coinCalls, coinEvents } from './coin.ts'
 import { consentCalls, consentEvents } from './consent.ts'
+import { credentialsCalls, credentialsEvents } from './credentials.ts'
+import { drugsCalls, drugsEvents } from './drugs.ts'
 import { emergencyCalls, emergencyEvents } from './emergency.ts'
+import { featuresCalls, featuresEvents } from './features.ts'
 import { guardiansCalls, guardiansEvents } from './guardians.ts'
 import { identityCalls, identityEvents } from './identity.ts'
 import { membershipCalls, membershipEvents } from './membership.ts'
@@ -13,10 +18,10 @@ import { searchCalls, searchEvents } from './search.ts'
 import { trialsCalls, trialsEvents } from './trials.ts'
 
 /** Every call of every contract: contract → call → schema of its arguments. What is not here cannot be said on the ledger. */
-export const CALLS = { identity: identityCalls, consent: consentCalls, records: recordsCalls, access: accessCalls, anonymization: anonymizationCalls, membership: membershipCalls, charts: chartsCalls, policy: policyCalls, emergency: emergencyCalls, guardians: guardiansCalls, search: searchCalls, trials: trialsCalls } as const
+export const CALLS = { identity: identityCalls, consent: consentCalls, records: recordsCalls, access: accessCalls, anonymization: anonymizationCalls, membership: membershipCalls, charts: chartsCalls, policy: policyCalls, emergency: emergencyCalls, guardians: guardiansCalls, search: searchCalls, trials: trialsCalls, features: featuresCalls, credentials: credentialsCalls, coin: coinCalls, claims: claimsCalls, drugs: drugsCalls } as const
 
 /** Every event: contract → event → schema of its data. */
-export const EVENTS = { identity: identityEvents, consent: consentEvents, records: recordsEvents, access: accessEvents, anonymization: anonymizationEvents, membership: membershipEvents, charts: chartsEvents, policy: policyEvents, emergency: emergencyEvents, guardians: guardiansEvents, search: searchEvents, trials: trialsEvents } as const
+export const EVENTS = { identity: identityEvents, consent: consentEvents, records: recordsEvents, access: accessEvents, anonymization: anonymizationEvents, membership: membershipEvents, charts: chartsEvents, policy: policyEvents, emergency: emergencyEvents, guardians: guardiansEvents, search: searchEvents, trials: trialsEvents, features: featuresEvents, credentials: credentialsEvents, coin: coinEvents, claims: claimsEvents, drugs: drugsEvents } as const
 
 export type ContractName = keyof typeof CALLS
 export type CallName<C extends ContractName> = keyof (typeof CALLS)[C] & string

@@ -6,7 +6,7 @@ export const ACCOUNT_KINDS = ['institution', 'patient', 'clinician', 'researcher
 
 export const account = record({
   id: accountId,
-  kind: oneOf(ACCOUNT_KINDS),
+  kind: oneOf([...ACCOUNT_KINDS, 'anonymous', 'coin']),
   member: memberNumber,
   suspended: Type.Boolean(),
   enrolledAt: height,

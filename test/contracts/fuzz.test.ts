@@ -50,7 +50,7 @@ class Fuzzer {
       case 'i64': return 0n
       case 'oneOf': return this.pick(shape.values)
       case 'bytes': return new Uint8Array(0)
-      case 'text': return name === 'addresses' ? '/ip4/127.0.0.1/tcp/1' : name === 'purpose' ? 'TREAT' : 'access'
+      case 'text': return name === 'addresses' ? '/ip4/127.0.0.1/tcp/1' : name === 'purpose' ? 'TREAT' : name === 'prefixes' ? '0952123' : 'access'
       case 'fixedBytes': return shape.length === 32 ? this.pick(this.ids) : shape.length === 16 ? tagOf(String(this.below(6))) : shape.length === 33 ? ed25519KeyId(signerOf(`k${this.below(5)}`).publicKey) : new Uint8Array(shape.length)
       case 'optional': return this.below(2) === 0 ? null : this.value(shape.of, name)
       case 'array': {
@@ -87,7 +87,7 @@ function play(seed: number, check: (world: ContractWorld, transaction: Transacti
   for (let i = 0; i < 1800; i++) {
     const { contract, call, schema } = fuzzer.pick(calls)
     // Mostly those who may, so that calls get beyond their first check.
-    const likely = { charts: ['institution1'], trials: ['institution1'], search: ['institution1', 'clinician1'], emergency: ['clinician1', 'auditor1'], guardians: ['patient1', 'patient2', 'institution1'], policy: ['institution1'], consent: ['patient1', 'patient2'], identity: ['institution1', 'institution2', 'patient1'], records: ['institution1'], access: ['clinician1', 'clinician2'], anonymization: ['institution1', 'institution2', 'researcher1'], membership: ['institution1', 'institution2'] }[contract]!
+    const likely = { features: ['institution1'], credentials: ['institution1'], coin: ['institution1'], claims: ['institution1'], drugs: ['institution1'], charts: ['institution1'], trials: ['institution1'], search: ['institution1', 'clinician1'], emergency: ['clinician1', 'auditor1'], guardians: ['patient1', 'patient2', 'institution1'], policy: ['institution1'], consent: ['patient1', 'patient2'], identity: ['institution1', 'institution2', 'patient1'], records: ['institution1'], access: ['clinician1', 'clinician2'], anonymization: ['institution1', 'institution2', 'researcher1'], membership: ['institution1', 'institution2'] }[contract]!
     const name = fuzzer.below(5) === 0 ? fuzzer.pick(Object.keys(actors)) : fuzzer.pick(likely)
     const actor = actors[name]!
     fuzzer.lastSeq = readerOf(world.state).get(sequences, actor.account) ?? 0n

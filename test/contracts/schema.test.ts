@@ -14,6 +14,7 @@ const VARIABLE_BYTES: Readonly<Record<string, { readonly max: number, readonly w
 const MACHINE_TEXT: ReadonlySet<string> = new Set([
   'membership.propose.change|add.name', 'membership.propose.change|add.node.addresses[]', 'membership.propose.change|replace.node.addresses[]', 'membership.propose.change|rotateNode.addresses[]',
   'membership.propose.change|parameters.policy[].purpose', 'membership.propose.change|parameters.policy[].roles[]', 'membership.propose.change|activate.contract', 'membership.propose.change|deactivate.contract',
+  'features.vote.change.settings|drugs.manufacturers[].prefixes[]',
   'policy.propose.policy.attributes[].name', 'policy.propose.policy.attributes[].values[]',
 ])
 
@@ -24,7 +25,7 @@ const POLICY_TEXT = 'policy.propose.policy.text'
 const LONG_LISTS = /^(charts\.(registerPack|relabel)\.(slots|originals|labels\.(tags|keys|flags|indexes(\[\])?))|charts\.(withdraw|erase)\.records|consent\.direct\.terms\.rules\[\]\.(labels|filters\[\])\.tags|(access\.requestHit|search\.claim)\.handle|access\.found\.keys|access\.requestChart\.selection\.keys|access\.opened\.packs\[\]\.slots)$/
 
 /** Sizes of fixed bytes that may occur: hashes, ids and X25519 keys, key ids, signatures, tags. */
-const FIXED_SIZES = new Map([[16, 'opaque tag'], [32, 'hash, id or key'], [33, 'key id'], [64, 'signature']])
+const FIXED_SIZES = new Map([[16, 'opaque tag'], [32, 'hash, id or key'], [33, 'key id'], [48, 'curve point'], [64, 'signature']])
 const WORD = /^[A-Za-z-]{1,24}$/
 
 function faultsIn(path: string, shape: SchemaShape): string[] {

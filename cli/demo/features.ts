@@ -1,0 +1,58 @@
+/** Switches the optional features on in a development network, with the example settings. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { voteOnFeature, getFeature, type Feature } from '../../client/features/index.ts'
+import { loadCustodianConfig } from '../../custodian/config.ts'
+import { openInstitution } from '../../institution/institution.ts'
+import { readGovernanceKey } from '../../keystore/governance-key.ts'
+import type { FeatureRow } from '../../primitives/calls/features.ts'
+import { createSigner } from '../../primitives/signature.ts'
+import { INSTITUTIONS } from './people.ts'
+
+type Settings = FeatureRow['settings']
+
+/** The same as in `examples/features/`. */
+export const SAMPLE_SETTINGS: readonly Settings[] = [
+  { kind: 'coin', value: { confirmers: [1], coinsPerMonth: 10_000 } },
+  { kind: 'claims', value: { payers: [4] } },
+  {
+    kind: 'drugs',
+    value: {
+      manufacturers: [{ member: 4, prefixes: ['0952123'] }],
+      wholesalers: [3],
+      pharmacies: [1, 2],
+      regulators: [],
+    },
+  },
+]
+
+/** Leaves a feature alone once the members have decided on it. */
+export async function switchOnFeatures(
+  directory: string,
+  features: readonly Feature[],
+): Promise<void> {
+  const voters = await Promise.all(
+    INSTITUTIONS.slice(0, 3).map(async ({ slug }) => {
+      const config = loadCustodianConfig(join(directory, slug, 'custodian.yaml'))
+      const key = join(directory, slug, 'governance.json')
+      const passphrase = readFileSync(config.passphraseFile!, 'utf8').trim()
+      const governanceKey = createSigner(await readGovernanceKey(key, undefined, config))
+      return { institution: await openInstitution(config, passphrase), governanceKey }
+    }),
+  )
+  async function switchOn(feature: Feature): Promise<void> {
+    if ((await getFeature(voters[0]!.institution.client, feature)) !== undefined) return
+    const settings = SAMPLE_SETTINGS.find(({ kind }) => kind === feature)
+    if (settings === undefined) return
+    await Promise.all(
+      voters.map(({ institution, governanceKey }) =>
+        voteOnFeature(institution.client, { on: true, settings }, governanceKey),
+      ),
+    )
+  }
+  try {
+    await Promise.all(features.map(switchOn))
+  } finally {
+    await Promise.all(voters.map(({ institution }) => institution.close()))
+  }
+}

@@ -1,0 +1,93 @@
+/** Reads the optional features of a network, and votes on them (docs/features.md). */
+import { equalBytes } from '../../primitives/bytes.ts'
+import {
+  changeId,
+  featureKeys,
+  featureRow,
+  featureVoteRow,
+  yesBallot,
+} from '../../primitives/calls/features.ts'
+import type { Feature, FeatureRow, SettingsOf } from '../../primitives/calls/features.ts'
+import { decode } from '../../primitives/codec.ts'
+import type { Schema } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { Signer } from '../../primitives/signature.ts'
+import { getStateProof } from '../actions/index.ts'
+import { sendAndWait } from '../actions/wait-for-receipt.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+
+export { FEATURES } from '../../primitives/calls/features.ts'
+export type { Feature, FeatureRow, SettingsOf }
+
+/** A row of the state, checked against its proof. */
+export async function provenRow<T>(
+  client: Client,
+  key: Uint8Array,
+  schema: Schema<T>,
+  options?: SignedOptions,
+): Promise<T | undefined> {
+  const { value } = await getStateProof(client, { key }, options)
+  return value && decode(schema, value)
+}
+
+/** Undefined if the members have never voted on it. */
+export const getFeature = (
+  client: Client,
+  feature: Feature,
+  options?: SignedOptions,
+): Promise<FeatureRow | undefined> =>
+  provenRow(client, featureKeys.features(feature), featureRow, options)
+
+/** Throws `FEATURE_OFF`. */
+export async function getSettings<F extends Feature>(
+  client: Client,
+  feature: F,
+  options?: SignedOptions,
+): Promise<SettingsOf<F>> {
+  const row = await getFeature(client, feature, options)
+  if (row?.on === true) return row.settings.value as SettingsOf<F>
+  const message = `the members have not switched on the feature "${feature}"`
+  throw new SteleError({ code: 'FEATURE_OFF', message, details: { feature } })
+}
+
+/** The changes that wait for more votes, each with the members that voted for it. */
+export async function listFeatureVotes(
+  client: Client,
+  feature: Feature,
+  members: readonly number[],
+): Promise<{ readonly change: Uint8Array; readonly members: number[] }[]> {
+  const next = ((await getFeature(client, feature))?.revision ?? 0) + 1
+  const changes: { change: Uint8Array; members: number[] }[] = []
+  for (const member of members) {
+    const vote = await provenRow(client, featureKeys.votes(feature, member), featureVoteRow)
+    if (vote?.revision !== next || vote.untilMs <= client.nowMs()) continue
+    const same = changes.find(({ change }) => equalBytes(change, vote.change))
+    if (same) same.members.push(member)
+    else changes.push({ change: vote.change, members: [member] })
+  }
+  return changes
+}
+
+export interface FeatureVote {
+  readonly change: Uint8Array
+  readonly inForce: boolean
+  /** Absent if the change was in force already, so that no vote was sent. */
+  readonly tally?: { readonly votes: number; readonly needed: number }
+}
+
+/** For an institution's own account. Safe to repeat. */
+export async function voteOnFeature(
+  client: Client,
+  wanted: Omit<FeatureRow, 'revision'>,
+  governanceKey: Signer,
+): Promise<FeatureVote> {
+  const now = await getFeature(client, wanted.settings.kind)
+  if (now && equalBytes(changeId(now), changeId({ ...wanted, revision: now.revision })))
+    return { change: changeId(now), inForce: true }
+  const change = { ...wanted, revision: (now?.revision ?? 0) + 1 }
+  const id = changeId(change)
+  const args = { change, signature: governanceKey.sign(yesBallot(client.chain.id, id)) }
+  const { events } = await sendAndWait(client, { contract: 'features', call: 'vote', args })
+  const { votes, needed } = events[0]!.data as { votes: number; needed: number }
+  return { change: id, inForce: votes >= needed, tally: { votes, needed } }
+}

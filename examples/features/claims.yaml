@@ -1,0 +1,2 @@
+feature: claims
+payers: [4]

@@ -1,0 +1,3 @@
+feature: coin
+confirmers: [1]
+coinsPerMonth: 10000

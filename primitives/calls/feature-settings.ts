@@ -1,0 +1,40 @@
+/** The settings that members vote on when they switch a feature on. */
+import { array, fixedBytes, struct, text, u32 } from '../codec.ts'
+import { memberId } from '../ids.ts'
+
+const members = array(memberId, { max: 64 })
+/** A compressed point of BLS12-381's group G1. */
+export const g1Point = fixedBytes(48)
+
+const credentials = struct({
+  openingKey: g1Point,
+  /** How many openers together can open a request. */
+  threshold: u32,
+  /** Each holds one share of the opening key. `key` checks what they compute with it. */
+  openers: array(struct({ member: memberId, key: g1Point }), { max: 64 }),
+})
+
+const coin = struct({
+  /** They take the monthly fee, and confirm it. */
+  confirmers: members,
+  coinsPerMonth: u32,
+})
+
+const claims = struct({ payers: members })
+
+const drugs = struct({
+  manufacturers: array(
+    struct({
+      member: memberId,
+      /** Its GS1 company prefixes. */
+      prefixes: array(text({ max: 12, pattern: /^\d{4,12}$/ }), { max: 16 }),
+    }),
+    { max: 64 },
+  ),
+  wholesalers: members,
+  pharmacies: members,
+  regulators: members,
+})
+
+/** The order is part of the state's keys, so a new feature goes at the end. */
+export const FEATURE_SETTINGS = { credentials, coin, claims, drugs } as const

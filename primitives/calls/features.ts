@@ -1,0 +1,51 @@
+/** Calls, events, rows and state keys of the `features` contract. */
+import { concatBytes, u32Bytes } from '../bytes.ts'
+import { boolean, encode, oneOf, struct, u32, u64, variant } from '../codec.ts'
+import type { Infer } from '../codec.ts'
+import { hash } from '../hash.ts'
+import { hash32, memberId, signature64 } from '../ids.ts'
+import { FEATURE_SETTINGS } from './feature-settings.ts'
+import { ballotBytes } from './membership.ts'
+
+export type Feature = keyof typeof FEATURE_SETTINGS
+export type SettingsOf<F extends Feature> = Infer<(typeof FEATURE_SETTINGS)[F]>
+export const FEATURES = Object.keys(FEATURE_SETTINGS) as readonly Feature[]
+
+/** How long a vote waits for the others. */
+export const FEATURE_VOTE_MS = 30n * 86_400_000n
+
+/** `revision` counts the changes of one feature from 1. */
+export const featureRow = struct({
+  revision: u32,
+  on: boolean,
+  settings: variant(FEATURE_SETTINGS),
+})
+export type FeatureRow = Infer<typeof featureRow>
+
+/** `change` is a `changeId`. */
+export const featureVoteRow = struct({ change: hash32, revision: u32, untilMs: u64 })
+
+export const changeId = (change: FeatureRow): Uint8Array =>
+  hash('feature-change', encode(featureRow, change))
+
+/** What a governance key signs to vote for `id`. */
+export const yesBallot = (chain: Uint8Array, id: Uint8Array): Uint8Array =>
+  ballotBytes(chain, { proposal: id, vote: 'yes', reason: 'agreed', text: null })
+
+/** For proofs. A test compares them with the contract's tables. */
+export const featureKeys = {
+  features: (feature: Feature) => Uint8Array.of(13, 1, FEATURES.indexOf(feature)),
+  votes: (feature: Feature, member: number) =>
+    concatBytes(Uint8Array.of(13, 2, FEATURES.indexOf(feature)), u32Bytes(member)),
+} as const
+
+const feature = oneOf(...FEATURES)
+
+export const featuresCalls = {
+  vote: struct({ change: featureRow, signature: signature64 }),
+} as const
+
+export const featuresEvents = {
+  voted: struct({ feature, change: hash32, member: memberId, votes: u32, needed: u32 }),
+  changed: struct({ feature, revision: u32, on: boolean }),
+} as const

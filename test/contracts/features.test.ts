@@ -1,0 +1,70 @@
+// Members switch a feature on and off by voting for the same change.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { SAMPLE_SETTINGS } from '../../cli/demo/features.ts'
+import { readFeatureFile } from '../../cli/support/feature-file.ts'
+import { features, settingsOf, votes } from '../../contracts/features/tables.ts'
+import { changeId, FEATURE_VOTE_MS, featureKeys } from '../../primitives/calls/features.ts'
+import { ChartWorld } from '../helpers/chart-world.ts'
+import { ballotBy, setFeature, voteBy } from '../helpers/features.ts'
+
+const sample = SAMPLE_SETTINGS.find(({ kind }) => kind === 'claims').value
+const paidBy = (payer) => ({ ...sample, payers: [payer] })
+const changeTo = (payer, revision = 1) => ({
+  revision,
+  on: true,
+  settings: { kind: 'claims', value: paidBy(payer) },
+})
+
+t.test('three of four members must vote for the very same change', async (t) => {
+  const world = new ChartWorld()
+  for (const member of [1, 1, 2]) t.equal(voteBy(world, member, changeTo(4)).code, 'OK')
+  voteBy(world, 3, changeTo(3))
+  t.equal(settingsOf(world.reader, 'claims'), undefined)
+  voteBy(world, 3, changeTo(4))
+  t.same(settingsOf(world.reader, 'claims'), paidBy(4))
+  t.equal(settingsOf(world.reader, 'coin'), undefined, 'other features stay off')
+  t.equal(voteBy(world, 4, changeTo(4)).code, 'FEATURE_CHANGED', 'an old ballot is of no use')
+  setFeature(world, 'claims', paidBy(4), false)
+  t.equal(settingsOf(world.reader, 'claims'), undefined)
+})
+
+t.test('a vote needs the governance key and the institution, and expires', async (t) => {
+  const world = new ChartWorld()
+  const change = changeTo(4)
+  t.equal(voteBy(world, 1, change, 2).code, 'FEATURE_VOTER_INVALID')
+  const signature = ballotBy(world, 2, changeId(change))
+  const byStaff = world.call(world.doctor, 'features', 'vote', { change, signature })
+  t.equal(byStaff.code, 'FEATURE_VOTER_INVALID')
+  voteBy(world, 1, change)
+  world.block([], FEATURE_VOTE_MS)
+  for (const member of [2, 3]) voteBy(world, member, change)
+  t.equal(settingsOf(world.reader, 'claims'), undefined)
+})
+
+t.test("the SDK's keys are the tables' keys", async (t) => {
+  t.same(featureKeys.features('drugs'), features.keyOf('drugs'))
+  t.same(featureKeys.votes('coin', 3), votes.keyOf('coin', 3))
+})
+
+t.test('the example files hold the settings of the sample network', async (t) => {
+  for (const settings of SAMPLE_SETTINGS) {
+    const path = join(import.meta.dirname, '../../examples/features', `${settings.kind}.yaml`)
+    t.same(await readFeatureFile(path), { on: true, settings })
+  }
+})
+
+t.test('a bad file is refused with its cause', async (t) => {
+  const path = join(t.testdir(), 'feature.yaml')
+  const cases = [
+    ['feature: [', /not YAML/],
+    ['feature: loans', /"feature" must be one of/],
+    ['feature: claims\non: soon', /"on" must be true or false/],
+    ['feature: claims\npayers: [four]', /payers/],
+  ]
+  for (const [text, message] of cases) {
+    writeFileSync(path, text)
+    await t.rejects(readFeatureFile(path), { code: 'FEATURE_FILE_INVALID', message })
+  }
+})
