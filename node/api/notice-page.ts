@@ -63,16 +63,18 @@ export async function noticePage(
   const top = world.height
   const owners = [fromHex(caller.account), ...officesOf(readerOf(world.view()), caller, nowMs)]
   const pages = await Promise.all(
-    owners.map(async (owner) =>
-      readPage(world.rows(), {
+    owners.map(async (owner) => {
+      const start = after ?? (await startOf(world, owner, sinceMs, top))
+      // The view is taken after that wait, because any flush during it closes the one before.
+      return readPage(world.rows(), {
         space: 'noticeByAccount',
         owner,
         order: 'oldest',
         atHeight: top,
-        after: after ?? (await startOf(world, owner, sinceMs, top)),
+        after: start,
         limit,
-      }),
-    ),
+      })
+    }),
   )
   const rows = pages
     .flatMap((page, i) => page.rows.map((row) => ({ ...row, asOfficer: i > 0, at: cursorOf(row) })))

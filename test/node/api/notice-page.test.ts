@@ -6,6 +6,7 @@ import { notice } from '../../../primitives/calls/notices.ts'
 import { encode } from '../../../primitives/codec.ts'
 import { indexOperation, orderedWrite } from '../../../state/db/indexes.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
+import { openWorldState } from '../../../state/world/world-state.ts'
 import { ConsentWorld } from '../../helpers/consent-world.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
 
@@ -17,12 +18,12 @@ const administrator = staff('administrator')
 const db = memoryDatabase()
 const world = { height: 20, view: () => chain.state, rows: () => db.view() }
 
-async function notify(owner, name, height, ordinal = 0) {
+function noticeWrite(owner, name, height, ordinal = 0) {
   const row = { transaction: bytes32(name), contract: 'guardians', name, data: bytes32(name) }
   const value = encode(notice, { ...row, timeMs: BigInt(1000 * height) })
-  const write = orderedWrite('noticeByAccount', owner, { height, position: 0, ordinal }, value)
-  await db.write([indexOperation(write)], { sync: false })
+  return orderedWrite('noticeByAccount', owner, { height, position: 0, ordinal }, value)
 }
+const notify = (...args) => db.write([indexOperation(noticeWrite(...args))], { sync: false })
 const own = Buffer.from(administrator.account, 'hex')
 await notify(chain.hospital.account, 'a', 2)
 await notify(own, 'b', 2, 1)
@@ -62,4 +63,23 @@ t.test('pages of any size, from any time', async (t) => {
 t.test('a cursor from a node that is ahead does not move back', async (t) => {
   const after = '00000000000000ffffffffffffff'
   t.match(await noticePage(world, { after }, administrator, 0), { next: after, more: false })
+})
+
+t.test('a block that is flushed during the search for the start fails no page', async (t) => {
+  const state = openWorldState(memoryDatabase(), { chain: bytes32('chain') })
+  t.teardown(() => state.close())
+  const flush = (name, height) => {
+    const position = { height, appliedIndex: height, blockHash: bytes32(name) }
+    return state.flush([], position, [noticeWrite(own, name, height)])
+  }
+  await flush('old', 20)
+  const moving = { ...world, rows: () => state.rows() }
+  const [page] = await Promise.all([
+    noticePage(moving, { sinceMs: 0 }, administrator, Number(chain.timeMs)),
+    flush('new', 21),
+  ])
+  t.match(page, { items: [{ name: 'old' }], more: false })
+  const after = page.next
+  const rest = await noticePage({ ...moving, height: 21 }, { after }, administrator, 0)
+  t.match(rest.items, [{ name: 'new' }])
 })
