@@ -2,13 +2,17 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { delimiter, join } from 'node:path'
-import { chromium } from 'playwright-core'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { chromium, errors } from 'playwright-core'
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 export const PHONE = { width: 360, height: 740 }
 export const DESKTOP = { width: 1280, height: 800 }
 /** Only ends a hang. */
 const WAIT_MS = 90_000
+const SHOWN_CHARACTERS = 600
+/** A page that is stuck in a loop never tells what it shows. */
+const SHOWN_WAIT_MS = 10_000
 /** Set it to a folder to keep a picture of every screen. */
 const SCREENSHOTS = process.env['STELE_SCREENSHOTS']
 const FLAGS = ['--disable-gpu', '--disable-quic', '--disable-background-networking']
@@ -24,6 +28,54 @@ function chromiumPath() {
   return found
 }
 
+/** Runs in the page. Alerts and the dialog come first, so that a long page cannot push them out. */
+function shownText() {
+  // An alert keeps its error code folded away.
+  for (const details of document.querySelectorAll('[role=alert] details')) details.open = true
+  return ['[role=alert]', 'dialog[open]', 'main']
+    .flatMap((part) =>
+      [...document.querySelectorAll(part)].map(
+        ({ innerText }) => innerText && `${part}: ${innerText}`,
+      ),
+    )
+    .filter(Boolean)
+    .join(' | ')
+}
+
+/** On one line, because tap makes the first line of a message the title of the failure. */
+async function describePage(page) {
+  const shown = await Promise.race([
+    page.evaluate(shownText).catch(({ message }) => `nothing readable (${message})`),
+    sleep(SHOWN_WAIT_MS, 'nothing, because it does not answer', { ref: false }),
+  ])
+  const cut = (text) => text.replaceAll(/\s+/g, ' ').slice(0, SHOWN_CHARACTERS)
+  return `The page shows ${cut(shown)} | faults: ${cut(page.faults?.join(', ') || 'none')}`
+}
+
+const explained = new WeakSet()
+
+/** Adds what the page shows to the timeouts of all methods of the class of `sample`. */
+function explainTimeouts(sample, pageOf) {
+  const prototype = Object.getPrototypeOf(sample)
+  if (explained.has(prototype)) return
+  explained.add(prototype)
+  for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
+    if (value?.[Symbol.toStringTag] !== 'AsyncFunction' || name.startsWith('_')) continue
+    prototype[name] = async function (...args) {
+      try {
+        return await value.apply(this, args)
+      } catch (error) {
+        if (!(error instanceof errors.TimeoutError) || explained.has(error)) throw error
+        explained.add(error)
+        const [title] = error.message.split('\n')
+        const told = `${title} ${await describePage(pageOf(this))}`
+        for (const key of ['stack', 'message']) error[key] = error[key].replace(title, () => told)
+        throw error
+      }
+    }
+  }
+}
+
 /** Returns a function that opens a page on a new device: a browser profile of its own. */
 export async function startBrowser(t) {
   const browser = await chromium.launch({ executablePath: chromiumPath(), args: FLAGS })
@@ -37,6 +89,8 @@ export async function startBrowser(t) {
     const context = await browser.newContext({ viewport, reducedMotion: 'reduce' })
     context.setDefaultTimeout(WAIT_MS)
     const page = await context.newPage()
+    explainTimeouts(page, (self) => self)
+    explainTimeouts(page.locator('main'), (locator) => locator.page())
     /** Uncaught errors and violations of the content security policy. */
     page.faults = []
     /** The URL, headers and body of every request, and every WebSocket frame sent. */
@@ -63,6 +117,8 @@ export async function signInAs(page, fullName) {
   await page.getByRole('button', { name: fullName }).click()
   await page.getByRole('navigation').waitFor()
 }
+
+export const see = (page, words) => page.getByText(words).first().waitFor()
 
 export const goTo = (page, path) => page.evaluate((hash) => location.assign(`#${hash}`), path)
 

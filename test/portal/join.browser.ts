@@ -9,7 +9,7 @@ import { createClient, createWallet, erasePatient, getAccount } from '../../clie
 import { getDirectories, grantConsent, importWallet, listConsents } from '../../client/index.ts'
 import * as sdk from '../../client/portal/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { checkScreen, goTo, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, goTo, see, startBrowser } from '../helpers/browser.ts'
 import {
   addPasskeyDevice,
   identify,
@@ -38,7 +38,6 @@ const newPatient = () => {
 }
 const tokenOf = ({ link }) => sdk.parsePortalLink(link).token
 const clientOf = (account) => createClient({ chain: net.chain, transport: net.transport, account })
-const see = (page, words) => page.getByText(words).first().waitFor()
 
 function newKeys() {
   const wallet = createWallet({ chain: net.chain.id })

@@ -2,14 +2,13 @@
 // a read that the patient sees as it happens, a revocation and a refusal.
 import t from 'tap'
 import { generatePatientBundle } from '../../interop/fhir/generator.ts'
-import { checkScreen, DESKTOP, goTo, signInAs, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { addPasskeyDevice, joinWithPasskey, press } from '../helpers/portal-join.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
 const [NAME, BORN, SYSTEM, NUMBER] = ['Eva Lind', '1990-04-12', 'urn:example:mrn', '4711']
 
-const see = (page, words) => page.getByText(words).first().waitFor()
 const follow = (page, name) => page.getByRole('link', { name }).first().click()
 const arrive = (page, name) => page.getByRole('heading', { name }).waitFor()
 

@@ -15,7 +15,7 @@ import {
 } from '../../client/index.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
-import { checkScreen, goTo, signInAs, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
@@ -60,7 +60,6 @@ const button = (page, name) => page.getByRole('button', { name })
 const heading = (page, name) => page.getByRole('heading', { name, exact: true })
 const card = (page, name) => page.locator('section', { has: heading(page, name) })
 const shown = (page) => page.locator('main').innerText()
-const seen = (page, text) => page.getByText(text).first().waitFor()
 
 async function checkHostile(t, page) {
   await button(page, NAME).first().click()
@@ -135,7 +134,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       const { resourceType, entry } = JSON.parse(readFileSync(await saved.path(), 'utf8'))
       t.equal(resourceType, 'Bundle')
       t.equal(entry.filter(({ resource }) => resource.resourceType === 'Patient').length, 2)
-      await seen(patient, `${entry.length} records`)
+      await see(patient, `${entry.length} records`)
 
       await button(patient, 'Naproxen').first().click()
       await button(patient, 'Osteoarthritis of knee').waitFor()
@@ -159,7 +158,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     'a clinician reads under a consent, and loses the chart with it',
     LONG,
     async (t) => {
-      await seen(doctor, 'Nobody shares records with you yet')
+      await see(doctor, 'Nobody shares records with you yet')
       const choices = { grantee: { account: rao.id }, purposes: ['TREAT'], days: 30 }
       await grantConsentEverywhere(ana.client, ana.wallet, choices, {
         holder: { name: 'Eva Silva', birthDate: '1984-06-02' },
@@ -183,7 +182,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       await goTo(doctor, '/search')
       await doctor.getByLabel('Code', { exact: true }).fill('718*')
       await button(doctor, 'Search').click()
-      await seen(doctor, 'takes no wildcard')
+      await see(doctor, 'takes no wildcard')
       await doctor.getByLabel('Common codes').selectOption({ label: 'Haemoglobin' })
       await button(doctor, 'Search').click()
       await heading(doctor, '4 records of 1 patient').waitFor()
@@ -215,7 +214,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       await doctor.getByLabel('Kind', { exact: true }).selectOption('Conditions')
       await doctor.getByLabel('Hospital', { exact: true }).selectOption('St Brigid Hospital')
       await doctor.getByLabel('Find in these records').fill('ankle')
-      await seen(doctor, /^1 of \d+ records/)
+      await see(doctor, /^1 of \d+ records/)
       t.match(await card(doctor, 'Conditions').innerText(), /Sprain of ankle[^]*St Brigid/)
       await checkScreen(t, doctor, 'clinician-chart')
       await button(doctor, 'Clear the filters').click()
@@ -228,7 +227,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
         code: { text: name },
         verificationStatus,
       })
-      await seen(doctor, 'This chart has changed')
+      await see(doctor, 'This chart has changed')
       await button(doctor, 'Refresh').click()
       t.match(await button(doctor, name).innerText(), 'Ruled out')
 
@@ -248,7 +247,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       )
       await checkScreen(t, doctor, 'refused')
       await goTo(doctor, '/search')
-      await seen(doctor, 'No records found')
+      await see(doctor, 'No records found')
     },
   )
 
@@ -256,11 +255,11 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     async function declare() {
       await doctor.getByLabel('Why is this an emergency?').fill('unconscious after a fall')
       await button(doctor, 'Continue').click()
-      await seen(doctor, 'The patient and the privacy officer will be told')
+      await see(doctor, 'The patient and the privacy officer will be told')
     }
     await goTo(doctor, '/break-glass')
     await button(doctor, 'Continue').click()
-    await seen(doctor, 'Say why this is an emergency.')
+    await see(doctor, 'Say why this is an emergency.')
     await doctor.getByLabel('Look up by number').check()
     await doctor.getByLabel('Patient’s number').fill('MRN-1001')
     await declare()
@@ -293,7 +292,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       .fill(emergencyCardText({ chain: chain.id, accounts }))
     await declare()
     await button(doctor, 'Open the summary').click()
-    await seen(doctor, 'may belong to different people: ')
+    await see(doctor, 'may belong to different people: ')
     t.match(await shown(doctor), 'Acute bronchitis')
     await doctor.getByLabel('Ben Okafor').check()
     await heading(doctor, 'Ben Okafor').waitFor()
@@ -331,12 +330,12 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     await button(patient, NAME).first().click()
     await button(patient, 'Erase this record').click()
     await button(patient, 'Erase for good').click()
-    await seen(patient, 'Nothing has been erased.')
+    await see(patient, 'Nothing has been erased.')
     t.equal((await listErasures(ana.client)).length, before.length)
     await patient.getByLabel('Type ERASE').fill('erase')
     await checkScreen(t, patient, 'erase-record')
     await button(patient, 'Erase for good').click()
-    await seen(patient, 'The record is erased.')
+    await see(patient, 'The record is erased.')
     await heading(patient, 'Allergies').waitFor()
     t.equal(await button(patient, NAME).count(), 0)
     await button(patient, 'Refresh').click()
@@ -355,18 +354,18 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     t.comment(`${count} were shown after ${Math.round(performance.now() - start)} ms`)
     t.match(await shown(page), 'usual range: 3.5 to 5.1 mmol/L')
     await button(page, 'Show more: Test results').click()
-    await seen(page, /^30 of 3\d\d records/)
+    await see(page, /^30 of 3\d\d records/)
     t.equal(await card(page, 'Test results').getByRole('listitem').count(), 30)
 
     await goTo(page, '/erase')
     await button(page, 'Erase everything').click()
     await page.getByLabel('Type ERASE').fill('ERASE')
     await button(page, 'Erase for good').click()
-    await seen(page, 'All hospitals have confirmed.')
+    await see(page, 'All hospitals have confirmed.')
     t.equal(await page.getByText('Confirmed', { exact: true }).count(), 4)
     await checkScreen(t, page, 'erase')
     await goTo(page, '/records')
-    await seen(page, 'Your records at City Hospital were erased.')
+    await see(page, 'Your records at City Hospital were erased.')
     t.match(await shown(page), 'No records to show')
   })
 })

@@ -24,7 +24,7 @@ import { readKeys } from '../../keystore/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SPECIALTIES } from '../../primitives/calls/attributes.ts'
 import { createSigner } from '../../primitives/signature.ts'
-import { checkScreen, DESKTOP, goTo, signInAs, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -34,7 +34,6 @@ const DAY_MS = 86_400_000
 const MRN = 'https://hospital.example/mrn'
 
 const button = (page, name) => page.getByRole('button', { name, exact: true })
-const see = (page, words) => page.getByText(words).first().waitFor()
 const fileOf = (name, content) => ({
   name,
   mimeType: 'application/json',

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'csv-parse/sync'
 import { addVolunteers, volunteersOf } from '../../../cli/demo/volunteers.ts'
-import { checkScreen, DESKTOP, goTo, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/browser.ts'
 
 const VOLUNTEERS = 4
 const SITES = ['City Hospital', 'Lakeside Clinic', 'St Brigid Hospital']
@@ -10,7 +10,6 @@ const TITLE = 'Blood sugar <b>by age</b>'
 const SERIES = 'Flu by week'
 
 const button = (page, name) => page.getByRole('button', { name, exact: true })
-const see = (page, words) => page.getByText(words).first().waitFor()
 const tick = (page, name) => page.getByRole('checkbox', { name }).click()
 
 async function downloaded(page, name) {

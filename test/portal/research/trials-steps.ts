@@ -3,14 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { saveContext } from '../../../cli/demo/sample-context.ts'
-import { checkScreen, DESKTOP, goTo, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/browser.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
 
 const EXAMPLES = resolve(import.meta.dirname, '../../../examples/trial')
 const TITLE = 'Morning light for better sleep'
 const CHANGE = 'We now count <b>awakenings</b> in week 6.'
 
-const see = (page, words) => page.getByText(words).first().waitFor()
 const press = (page, name) => page.getByRole('button', { name }).click()
 const daysAgo = (days) => new Date(Date.now() - days * 86_400_000).toISOString().slice(0, 10)
 
