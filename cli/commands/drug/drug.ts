@@ -1,5 +1,6 @@
 /** `stele drug`: traces medicines from the manufacturer to the patient. */
 import type { Command } from 'commander'
+import { registerDrugHash } from './hash.ts'
 
 export function register(program: Command): void {
   const drug = program
@@ -13,7 +14,5 @@ Examples:
 
 See docs/drug-formats.md.`,
     )
-  for (const add of SUBCOMMANDS) add(drug)
+  registerDrugHash(drug)
 }
-
-const SUBCOMMANDS: readonly ((drug: Command) => void)[] = []
