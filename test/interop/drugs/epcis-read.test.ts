@@ -158,7 +158,7 @@ t.test('other files, and documents beyond a limit, are refused', async (t) => {
     t.throws(() => readEpcis(Buffer.from(text, 'latin1')), { code: 'EPCIS_MALFORMED' })
   for (const [limit, bytes] of Object.entries({
     bytes: Buffer.alloc(8 * 2 ** 20 + 1),
-    events: epcisDocument(Array(10_001).fill({})),
+    events: epcisDocument(Array(10_001).fill(0)),
     values: epcisDocument([{ a: Array(500_000).fill(0) }]),
     'levels of nesting': Buffer.from(`{"eventTime":${'['.repeat(1e4)}${']'.repeat(1e4)}}`),
     'characters when expanded': epcisDocument([{ 'a:b': Array(400).fill(0) }], {
