@@ -13,7 +13,19 @@ type Settings = FeatureRow['settings']
 
 /** The same as in `examples/features/`. */
 export const SAMPLE_SETTINGS: readonly Settings[] = [
-  { kind: 'coin', value: { confirmers: [1], coinsPerMonth: 10_000 } },
+  {
+    kind: 'coin',
+    value: {
+      confirmers: [1],
+      coinsPerMonth: 10_000,
+      poolPercent: 20,
+      purchasesPerMonth: 10_000_000,
+      approvers: [1],
+      poolPerCost: 5000,
+      poolPerYear: 20_000,
+      rewardPerPerson: 100,
+    },
+  },
   { kind: 'claims', value: { payers: [4] } },
   {
     kind: 'drugs',

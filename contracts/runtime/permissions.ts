@@ -8,6 +8,12 @@ const CONSENT_READS = {
   ...POLICY_READS, 'identity.groups': 'read', 'consent.consents': 'read', 'consent.pairs': 'read', 'consent.directives': 'read', 'consent.liveDirectives': 'read',
 } as const
 
+/** What a contract needs to move coins through `contracts/coin/ledger.ts`. */
+export const COIN_WRITES = {
+  'features.features': 'read', 'membership.members': 'read', 'identity.accounts': 'read',
+  'coin.balances': 'write', 'coin.pages': 'write', 'coin.movements': 'write', 'coin.escrows': 'write',
+} as const
+
 /**
  * Contract × table → read or write; what is not listed is closed. One table, so that a reviewer sees in one place who can change
  * what: only `consent` writes consents, only `records` writes records, only `membership` writes members and their keys, and `access` writes nothing at all.
@@ -63,7 +69,8 @@ export const PERMISSIONS = {
     'features.features': 'read',
   },
   coin: {
-    'features.features': 'read',
+    ...COIN_WRITES, 'identity.accounts': 'write', 'coin.supply': 'write', 'coin.fees': 'write', 'coin.sold': 'write', 'coin.drawn': 'write', 'coin.rewards': 'write',
+    'anonymization.datasets': 'read', 'anonymization.requests': 'read', 'anonymization.selections': 'read', 'anonymization.releases': 'read',
   },
   claims: {
     'features.features': 'read',

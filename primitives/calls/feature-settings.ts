@@ -1,5 +1,5 @@
 /** The settings that members vote on when they switch a feature on. */
-import { array, fixedBytes, struct, text, u32 } from '../codec.ts'
+import { array, fixedBytes, struct, text, u32, where } from '../codec.ts'
 import { memberId } from '../ids.ts'
 
 const members = array(memberId, { max: 64 })
@@ -18,6 +18,17 @@ const coin = struct({
   /** They take the monthly fee, and confirm it. */
   confirmers: members,
   coinsPerMonth: u32,
+  /** The part of each month's coins that goes to the pool. */
+  poolPercent: where(u32, (percent) => percent <= 100, 'must be at most 100'),
+  /** The coins of institutions' purchases that one confirmer may confirm in a month. */
+  purchasesPerMonth: u32,
+  /** They approve the costs that the pool pays. */
+  approvers: members,
+  poolPerCost: u32,
+  /** For one account. */
+  poolPerYear: u32,
+  /** The most that one person gets for one release. */
+  rewardPerPerson: u32,
 })
 
 const claims = struct({ payers: members })
