@@ -36,11 +36,14 @@ export function parseYaml<T>(
   check: CompiledSchema<T>,
   text: string,
   path: string,
+  /** `failsafe` keeps every scalar as the text that was written. */
+  scalars: 'core' | 'failsafe' = 'core',
 ): T {
   const lines = new LineCounter()
   const document = parseDocument(text.replace(/\r(?!\n)/g, '\n'), {
     lineCounter: lines,
     merge: true,
+    ...(scalars === 'failsafe' && { schema: scalars }),
     logLevel: 'error',
   })
   const written = normalize(schema, valueOf(document, lines, path))

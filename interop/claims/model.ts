@@ -19,7 +19,7 @@ export interface Patient {
   readonly birthDate: string
   /** `Claim.patient.reference`; empty for an 837P. */
   readonly reference: string
-  /** True if an 837P bills for a dependent under the subscriber's member id. */
+  /** True for a dependent who is billed under the subscriber's member id. */
   readonly dependent: boolean
 }
 
@@ -55,8 +55,8 @@ export interface ClaimLine {
 export interface Claim {
   /** The provider's claim number. */
   readonly number: string
-  /** Only a `claim` asks for a first payment. */
-  readonly use: 'claim' | 'replacement' | 'void' | 'estimate' | 'report'
+  /** `information` asks for no payment: an estimate, a draft or an encounter report. */
+  readonly use: 'claim' | 'replacement' | 'void' | 'information'
   /** ISO 4217. */
   readonly currency: string
   readonly provider: Party
@@ -168,8 +168,18 @@ export interface ClaimFile {
   readonly format: 'fhir' | 'x12'
   readonly claims: readonly Claim[]
   readonly remittances: readonly Remittance[]
-  /** Faults that change no amount. Each names its place. */
+  /** Faults that did not stop the reading. Each names its place. */
   readonly warnings: readonly string[]
+}
+
+/** The payer as an 835 must name it. */
+export interface Payer extends Party {
+  /** Nine digits. */
+  readonly taxId: string
+  readonly address: string
+  readonly city: string
+  readonly state: string
+  readonly zip: string
 }
 
 /** What a ClaimResponse or an 835 says besides the decision. */

@@ -1,4 +1,4 @@
-// Provides FHIR clients that share no code with ours. Needs Python 3.11 or later, with venv.
+// Provides Python tools that share no code with ours. Needs Python 3.11 or later, with venv.
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { installed, run } from './cache.ts'
@@ -6,12 +6,17 @@ import { installed, run } from './cache.ts'
 const PACKAGES = ['fhirpy==2.3.1', 'smart-fetch==1.0.3']
 
 /** The `bin` folder of a venv, with `python` (which can import fhirpy) and `smart-fetch`. */
-export async function pythonWithClients(): Promise<string> {
+export const pythonWithClients = (): Promise<string> => pythonWith(PACKAGES)
+
+/** The `bin` folder of a venv whose `python` can import pyx12. */
+export const pythonWithPyx12 = (): Promise<string> => pythonWith(['pyx12==4.0.0'])
+
+async function pythonWith(packages: readonly string[]): Promise<string> {
   // A venv works only with the interpreter that made it.
   const python = execFileSync('python3', ['-c', 'import sys; print(sys.base_prefix, sys.version)'])
-  const venv = await installed('python', `${python}${PACKAGES}`, async (folder) => {
+  const venv = await installed('python', `${python}${packages}`, async (folder) => {
     await run('python3', ['-m', 'venv', folder])
-    await run(join(folder, 'bin/python'), ['-m', 'pip', 'install', '--quiet', ...PACKAGES])
+    await run(join(folder, 'bin/python'), ['-m', 'pip', 'install', '--quiet', ...packages])
   })
   return join(venv, 'bin')
 }

@@ -1,9 +1,11 @@
 /** `stele claim`: insurance claims, and a patient's answer to an enrolment elsewhere. */
 import type { Command } from 'commander'
+import { registerClaimCheck } from './check.ts'
 import { registerEnrolmentAnswers } from './enrolment.ts'
 
 const HELP = `
 Examples:
+  stele claim check examples/claims/visit.837 --plan examples/claims/plan.yaml
   stele claim confirm 3fa85c01d2e7 --as ana
   stele claim dispute 3fa85c01d2e7 --wallet ana.json`
 
@@ -12,5 +14,6 @@ export function register(program: Command): void {
     .command('claim')
     .description('handle insurance claims; confirm or dispute an enrolment under your identifier')
     .addHelpText('after', HELP)
+  registerClaimCheck(claim)
   registerEnrolmentAnswers(claim)
 }

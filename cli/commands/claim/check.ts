@@ -1,0 +1,132 @@
+/** `stele claim check`: previews a claim or remittance file without a node. */
+import type { Command } from 'commander'
+import { readInput } from '../../../host/input-file.ts'
+import { markedEncoding } from '../../../host/text.ts'
+import { adjudicate, lineKeys } from '../../../interop/claims/adjudicate.ts'
+import type { Adjudication, Adjustment, Claim, Remittance } from '../../../interop/claims/model.ts'
+import { comparable, type Plan } from '../../../interop/claims/plan.ts'
+import { formatCents } from '../../../interop/claims/values.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { counted } from '../../support/chart-text.ts'
+import { print, printJson, say, table } from '../../support/output.ts'
+
+const HELP = `
+Examples:
+  stele claim check examples/claims/visit.837
+  stele claim check examples/claims/visit.json --plan examples/claims/plan.yaml
+  stele claim check remittance.835 --json
+
+Nothing is stored or sent. In JSON, amounts are whole cents. See docs/claim-formats.md.`
+
+const ASSUMPTION =
+  'This preview assumes that the cited records exist, that the patient is alive, and that no claim outside this file was paid.'
+
+interface Options {
+  readonly plan?: string
+  readonly json?: boolean
+}
+
+export function registerClaimCheck(claim: Command): void {
+  claim
+    .command('check')
+    .description('check and preview a claim or remittance file; needs no node')
+    .argument('<file>', 'X12 837P or 835, FHIR Claim or ClaimResponse, or - for standard input')
+    .option('--plan <file>', "also preview the adjudication by a payer's plan")
+    .option('--json', 'print the result as JSON')
+    .addHelpText('after', HELP)
+    .action(run)
+}
+
+async function run(path: string, options: Options): Promise<void> {
+  const { readClaimFile, CLAIM_FILE_BYTES_MAX } = await import('../../../interop/claims/read.ts')
+  const file = readClaimFile(await bytesOf(path, CLAIM_FILE_BYTES_MAX))
+  const adjudications =
+    options.plan === undefined ? undefined : preview(file.claims, await planAt(options.plan))
+  if (options.json === true) return printJson({ ...file, adjudications })
+  const claims = file.claims.map((claim, index) => claimText(claim, adjudications?.[index]))
+  print([...claims, ...file.remittances.map(remittanceText)].join('\n\n'))
+  for (const warning of file.warnings) say(`warning: ${warning}`)
+  if (adjudications?.length) say(ASSUMPTION)
+}
+
+async function bytesOf(path: string, bytesMax: number): Promise<Uint8Array> {
+  const input = await readInput(path, bytesMax)
+  if ('bytes' in input) return input.bytes
+  const details = { file: path, rule: input.rule }
+  throw new SteleError({ code: 'INPUT_UNREADABLE', message: 'the file cannot be used', details })
+}
+
+async function planAt(path: string): Promise<Plan> {
+  const { readPlan, PLAN_LENGTH_MAX } = await import('../../../institution/claims/plan.ts')
+  const bytes = await bytesOf(path, PLAN_LENGTH_MAX)
+  return readPlan(new TextDecoder(markedEncoding(bytes) ?? 'utf-8').decode(bytes))
+}
+
+function preview(claims: readonly Claim[], plan: Plan): Adjudication[] {
+  const paidByMember = new Map<string, string[]>()
+  return claims.map((claim) => {
+    const member = comparable(claim.memberId)
+    const paidLines = paidByMember.get(member) ?? []
+    const records = claim.records.map((reference) => ({ reference }))
+    const adjudication = adjudicate(claim, plan, { records, paidLines })
+    paidByMember.set(member, [...paidLines, ...lineKeys(claim, adjudication)])
+    return adjudication
+  })
+}
+
+const adjustmentsText = (adjustments: readonly Adjustment[]): string =>
+  adjustments.map(({ group, code, amount }) => `${group}-${code} ${formatCents(amount)}`).join(', ')
+
+function claimText(claim: Claim, adjudication: Adjudication | undefined): string {
+  const { provider, payer, lines } = claim
+  const facts = [
+    [claim.use, claim.number],
+    ['provider', provider.name || provider.id],
+    ['payer', payer.name || payer.id || 'not stated'],
+    ['member', claim.memberId || 'not stated'],
+    ['records', claim.records.join(', ') || 'none cited, so a payer would deny every line'],
+    ['total', `${formatCents(claim.total)} ${claim.currency} in ${counted(lines.length, 'line')}`],
+  ]
+  const heading = ['LINE', 'DATE', 'CODE', 'UNITS', 'CHARGE']
+  if (adjudication !== undefined) {
+    const { outcome, paid, patientShare } = adjudication
+    facts.push([
+      'outcome',
+      `${outcome}: the plan pays ${formatCents(paid)}, the patient ${formatCents(patientShare)}`,
+    ])
+    heading.push('PAID', 'ADJUSTMENTS', 'REASON')
+  }
+  const rows = lines.map(({ number, date, code, modifiers, units, charge }, index) => {
+    const row = [`${number}`, date, [code, ...modifiers].join('-'), `${units}`, formatCents(charge)]
+    const decision = adjudication?.lines[index]
+    if (decision === undefined) return row
+    return [
+      ...row,
+      formatCents(decision.paid),
+      adjustmentsText(decision.adjustments),
+      decision.reason,
+    ]
+  })
+  return `${table(facts)}\n\n${table([heading, ...rows])}`
+}
+
+function remittanceText({ payer, payee, total, claims, providerAdjustments }: Remittance): string {
+  const rows = claims.map((claim) => [
+    claim.number,
+    claim.status,
+    claim.charge === undefined ? '' : formatCents(claim.charge),
+    formatCents(claim.paid),
+    formatCents(claim.patientShare),
+    adjustmentsText([claim, ...claim.lines].flatMap(({ adjustments }) => adjustments)),
+  ])
+  const facts = [
+    ['remittance', `${formatCents(total)} for ${counted(claims.length, 'claim')}`],
+    ['payer', payer.name || payer.id],
+    ['payee', payee.name || payee.id],
+    ...providerAdjustments.map(({ code, amount }) => [
+      'withheld',
+      `${formatCents(amount)} ${code}`,
+    ]),
+  ]
+  return `${table(facts)}\n\n${table([['CLAIM', 'STATUS', 'CHARGE', 'PAID', 'PATIENT', 'ADJUSTMENTS'], ...rows])}`
+}

@@ -1,0 +1,166 @@
+/** Reads the claims of an 837P transaction set. */
+import { invalid, type Warn } from './errors.ts'
+import type { Claim, ClaimLine, Diagnosis, Party, Patient } from './model.ts'
+import { SYSTEMS } from './systems.ts'
+import {
+  balance,
+  checked,
+  dayOf,
+  limited,
+  parseCharge,
+  parseUnits,
+  serviceDays,
+  sum,
+  unique,
+} from './values.ts'
+import { all, find, forbid, loopsOf, one, type Loop, type Segment } from './x12.ts'
+
+/** What the hierarchical levels above a claim say about it. */
+type Context = Partial<Pick<Claim, 'provider' | 'currency' | 'payer' | 'memberId' | 'patient'>>
+
+/** By CLM05-3. */
+const FREQUENCIES = new Map<string, Claim['use']>([
+  ['7', 'replacement'],
+  ['8', 'void'],
+])
+
+export function read837(set: Loop, warn: Warn): Claim[] {
+  const [header, levels] = loopsOf(set, 'HL')
+  forbid(header, 'CLM')
+  const isReport = find(header, 'BHT')?.text(6) === 'RP'
+  const contexts = new Map<string, Context>()
+  const claims = levels.flatMap((level) => {
+    const [hl] = level
+    const [head, loops] = loopsOf(level, 'CLM')
+    forbid(head, 'LX', 'SV1')
+    const context = contextOf(head, contexts.get(hl.text(2)), warn)
+    contexts.set(hl.text(1), context)
+    return loops.map((loop) => claimOf(loop, context, isReport, warn))
+  })
+  if (claims.length === 0) throw invalid(set[0].place(), 'has no CLM segment')
+  return claims
+}
+
+function contextOf(head: readonly Segment[], parent: Context | undefined, warn: Warn): Context {
+  const hl = head[0]!
+  const level = hl.text(3)
+  if (level === '20')
+    return {
+      provider: partyOf(one(head, 'NM1', '85')),
+      currency: find(head, 'CUR')?.text(2) ?? 'USD',
+    }
+  if (level !== '22' && level !== '23') throw invalid(hl.place(3), 'must be 20, 22 or 23')
+  if (parent?.[level === '22' ? 'provider' : 'payer'] === undefined)
+    throw invalid(hl.place(2), `must name an earlier HL of level ${level === '22' ? 20 : 22}`)
+  const name = one(head, 'NM1', level === '22' ? 'IL' : 'QC')
+  const born = find(head, 'DMG')
+  const birthDate = dayOf(born?.text(2) ?? '') ?? ''
+  if (born !== undefined && birthDate === '') warn(born.place(2), 'is not a valid date')
+  const [family, given] = [name.text(3), name.text(4)]
+  const patient: Patient = { family, given, birthDate, reference: '', dependent: level === '23' }
+  if (level === '23') return { ...parent, patient }
+  if (name.text(9) === '') warn(name.place(9), 'gives no member id')
+  return { ...parent, patient, memberId: name.text(9), payer: partyOf(one(head, 'NM1', 'PR')) }
+}
+
+const partyOf = (name: Segment): Party => ({
+  id: name.text(9),
+  name: `${name.text(4)} ${name.required(3)}`.trim(),
+})
+
+function claimOf(loop: Loop, context: Context, isReport: boolean, warn: Warn): Claim {
+  const [clm] = loop
+  const { provider, currency = '', payer, memberId = '', patient } = context
+  if (!provider || !payer || !patient) throw invalid(clm.place(), 'is outside a subscriber loop')
+  const [head, services] = loopsOf(loop, 'LX')
+  forbid(head, 'SV1')
+  // From the first SBR on, the names and amounts are those of other payers.
+  const [own, otherPayers] = loopsOf(head, 'SBR')
+  const diagnoses = limited(diagnosesOf(own, warn), 'diagnoses', clm.place())
+  const cited = citations(own)
+  const lines = limited(services, 'lines', clm.place()).map((service, index) =>
+    lineOf(service, index + 1, diagnoses.length, cited, warn),
+  )
+  const total = parseCharge(clm.text(2), clm.place(2))
+  balance(
+    total,
+    lines.map(({ charge }) => charge),
+    clm.place(2),
+    'the sum of SV102',
+  )
+  const payments = all(otherPayers.flat(), 'AMT', 'D').map((amt) =>
+    parseCharge(amt.text(2), amt.place(2)),
+  )
+  const isInformation = isReport || clm.text(19) === '08'
+  const claim: Claim = {
+    number: clm.required(1),
+    use: isInformation
+      ? 'information'
+      : (FREQUENCIES.get(clm.components(5, warn)[2] ?? '') ?? 'claim'),
+    currency,
+    provider,
+    payer,
+    memberId,
+    patient,
+    diagnoses,
+    lines,
+    total,
+    paidByOthers: sum(payments, clm.place()),
+    records: citations(loop),
+  }
+  return checked(claim, clm.place())
+}
+
+const citations = (segments: readonly Segment[]): string[] =>
+  unique(all(segments, 'PWK').map((pwk) => pwk.text(6))).filter(Boolean)
+
+/** Other HI segments hold condition and anesthesia codes. */
+function diagnosesOf(segments: readonly Segment[], warn: Warn): Diagnosis[] {
+  return all(segments, 'HI').flatMap((hi) =>
+    hi.elements.flatMap((_, index) => {
+      const [qualifier = '', text = ''] = hi.components(index, warn)
+      if (!/^A?B[KF]$/.test(qualifier)) return []
+      if (text === '') throw invalid(hi.place(index), 'has no diagnosis code')
+      const isIcd10 = qualifier.startsWith('A')
+      const category = isIcd10 ? /^(...)(?=.)/ : /^(E...|[^E]..)(?=.)/
+      const code = text.toUpperCase().replace('.', '').replace(category, '$1.')
+      return [{ system: isIcd10 ? SYSTEMS.icd10 : SYSTEMS.icd9, code }]
+    }),
+  )
+}
+
+function lineOf(
+  loop: Loop,
+  number: number,
+  diagnosisCount: number,
+  cited: readonly string[],
+  warn: Warn,
+): ClaimLine {
+  const service = one(loop, 'SV1')
+  const [qualifier, code = '', ...rest] = service.components(1, warn)
+  if (code === '') throw invalid(service.place(1), 'has no procedure code')
+  const system = /^\d/.test(code) ? SYSTEMS.cpt : SYSTEMS.hcpcs
+  const dtp = one(loop, 'DTP', '472')
+  const [, first = dtp.text(3), last = first] = /^(\d{8})-(\d{8})$/.exec(dtp.text(3)) ?? []
+  const pointers = unique(
+    service
+      .components(7, warn)
+      .filter(Boolean)
+      .map((text) => Number(text) - 1),
+  )
+  const diagnoses = pointers.filter((at) => Number.isInteger(at) && at >= 0 && at < diagnosisCount)
+  if (diagnoses.length < pointers.length) warn(service.place(7), 'points to a missing diagnosis')
+  const records = citations(loop)
+  return {
+    number,
+    system: qualifier === 'HC' ? system : '',
+    code,
+    modifiers: rest.slice(0, 4).filter(Boolean),
+    ...serviceDays(first, last, dtp.place(3)),
+    units: parseUnits(service.text(4) || '1', service.place(4)),
+    charge: parseCharge(service.text(2), service.place(2)),
+    diagnoses,
+    records: records.length > 0 ? records : cited,
+    controlNumber: find(loop, 'REF', '6R')?.text(2) ?? '',
+  }
+}

@@ -1,0 +1,206 @@
+/** Reads a FHIR R4 Claim. */
+import { invalid, type Warn } from './errors.ts'
+import { partyOf, type Field, type Resolve } from './fhir.ts'
+import type { Cents, Claim, ClaimLine, Patient } from './model.ts'
+import { PAID_BY_OTHERS, SYSTEMS } from './systems.ts'
+import {
+  balance,
+  checked,
+  dayOf,
+  limited,
+  parseCharge,
+  parseUnits,
+  serviceDays,
+  share,
+  sum,
+  thousandthsOf,
+  unique,
+} from './values.ts'
+
+export function readFhirClaim(claim: Field, resolve: Resolve, warn: Warn): Claim {
+  const items = limited(claim.list('item'), 'lines', claim.place)
+  if (items.length === 0) throw invalid(claim.at('item').place, 'is missing')
+  for (const { exists, place } of [claim.at('patient'), claim.at('provider')])
+    if (!exists) throw invalid(place, 'is missing')
+  const number = claim.text('identifier.value', 'id')
+  if (number === '') throw invalid(claim.at('identifier').place, 'must give the claim number')
+
+  const diagnoses = limited(claim.list('diagnosis'), 'diagnoses', claim.place).flatMap((each) => {
+    const condition = resolve(each.at('diagnosisReference'))
+    const coding = codingOf(
+      condition.exists ? condition.at('code') : each.at('diagnosisCodeableConcept'),
+    )
+    if (coding.code === '') warn(each.place, 'has no code in this file, and is left out')
+    return coding.code === '' ? [] : [{ sequence: each.text('sequence'), coding }]
+  })
+  const { records, ofItem } = citationsOf(claim, items)
+  const charges = chargesOf(claim, items, warn)
+  const lines = items.map((item, index): ClaimLine => {
+    const coding = codingOf(item.at('productOrService'))
+    if (coding.code === '') throw invalid(item.at('productOrService').place, 'has no code')
+    const sequence = item.text('sequence') || String(index + 1)
+    if (!/^[1-9]\d{0,8}$/.test(sequence))
+      throw invalid(item.at('sequence').place, 'must be a whole number from 1')
+    const pointers = sequencesOf(item, 'diagnosisSequence').map((pointer) =>
+      diagnoses.findIndex((each) => each.sequence === pointer),
+    )
+    return {
+      number: Number(sequence),
+      ...coding,
+      modifiers: item
+        .list('modifier')
+        .map((each) => codingOf(each).code)
+        .filter(Boolean),
+      ...daysOf(item, claim),
+      units: unitsOf(item),
+      charge: charges[index]!,
+      diagnoses: pointers.filter((at) => at >= 0),
+      records: ofItem(item),
+      controlNumber: item.text('id'),
+    }
+  })
+
+  const insurances = claim.list('insurance')
+  const insurance =
+    insurances.find((each) => each.at('focal').value === true) ?? claim.at('insurance')
+  const coverage = resolve(insurance.at('coverage'))
+  const memberId =
+    coverage.text('subscriberId', 'identifier.value') || insurance.text('coverage.identifier.value')
+  if (memberId === '') warn(insurance.at('coverage').place, 'gives no member id')
+  const payments = claim
+    .list('supportingInfo')
+    .filter((info) => info.text('code.text') === PAID_BY_OTHERS)
+  const read: Claim = {
+    number,
+    use: useOf(claim),
+    currency: currencyOf(claim, items),
+    provider: partyOf(claim.at('provider'), resolve),
+    payer: partyOf(
+      claim.at('insurer').exists ? claim.at('insurer') : coverage.at('payor'),
+      resolve,
+    ),
+    memberId,
+    patient: patientOf(claim.at('patient'), coverage, resolve),
+    diagnoses: diagnoses.map(({ coding }) => coding),
+    lines,
+    total: sum(charges, claim.at('total').place),
+    paidByOthers: sum(
+      payments.map((info) => info.at('valueQuantity').amount(parseCharge) ?? 0),
+      claim.place,
+    ),
+    records,
+  }
+  return checked(read, claim.place)
+}
+
+/** Prefers a coding that an 837P could carry, so that both formats give the same code. */
+function codingOf(concept: Field): { system: string; code: string } {
+  const codings = concept
+    .list('coding')
+    .map((each) => ({ system: each.text('system'), code: each.text('code') }))
+  const billed = codings.find(({ system }) => /cpt|hcpcs|icd-/i.test(system))
+  return billed ?? codings.find(({ code }) => code !== '') ?? { system: '', code: '' }
+}
+
+const sequencesOf = (item: Field, name: string): string[] =>
+  unique(item.list(name).map(({ string }) => string))
+
+const unitsOf = (item: Field): number => item.at('quantity').amount(parseUnits) ?? 1
+
+function daysOf(item: Field, claim: Field): { date: string; endDate: string } {
+  const day = item.at('servicedDate')
+  const period = [item.at('servicedPeriod'), claim.at('billablePeriod')].find(
+    ({ exists }) => exists,
+  )
+  if (day.exists || period === undefined) return serviceDays(day.string, day.string, day.place)
+  return serviceDays(period.text('start'), period.text('end', 'start'), period.place)
+}
+
+/** An item without citations takes the claim's encounters, and the information that no item names. */
+function citationsOf(
+  claim: Field,
+  items: readonly Field[],
+): { records: string[]; ofItem: (item: Field) => string[] } {
+  const cite = (references: readonly Field[]): string[] =>
+    unique(references.map((each) => each.text('reference', 'identifier.value'))).filter(Boolean)
+  const infos = claim.list('supportingInfo').filter((info) => info.at('valueReference').exists)
+  limited(infos, 'records', claim.place)
+  const named = (item: Field): Field[] => {
+    const sequences = new Set(sequencesOf(item, 'informationSequence'))
+    return infos.filter((info) => sequences.has(info.text('sequence')))
+  }
+  const citations = (encounters: readonly Field[], information: readonly Field[]): string[] =>
+    cite([...encounters, ...information.map((info) => info.at('valueReference'))])
+  const encounters = items.flatMap((item) => item.list('encounter'))
+  const taken = new Set(items.flatMap(named))
+  const shared = citations(
+    encounters,
+    infos.filter((info) => !taken.has(info)),
+  )
+  const ofItem = (item: Field): string[] => {
+    const own = citations(item.list('encounter'), named(item))
+    return own.length > 0 ? own : shared
+  }
+  return { records: citations(encounters, infos), ofItem }
+}
+
+function priceOf(item: Field): Cents | undefined {
+  const net = item.at('net').amount(parseCharge)
+  if (net !== undefined) return net
+  const unitPrice = item.at('unitPrice').amount(parseCharge)
+  if (unitPrice === undefined) return undefined
+  const factor = parseUnits(item.text('factor') || '1', item.at('factor').place)
+  return Number(share(unitPrice, thousandthsOf(unitsOf(item)) * thousandthsOf(factor), 1_000_000n))
+}
+
+/** Some systems price the visit only in the total. The first item without a price gets that rest. */
+function chargesOf(claim: Field, items: readonly Field[], warn: Warn): Cents[] {
+  const { place } = claim.at('total')
+  const prices = items.map(priceOf)
+  const charges = prices.map((price) => price ?? 0)
+  const unpriced = prices.indexOf(undefined)
+  const [total, priced] = [claim.at('total').amount(parseCharge), sum(charges, place)]
+  if (total === undefined && prices.every((price) => price === undefined))
+    throw invalid(place, 'is missing, and no item has a price')
+  if (total !== undefined && total > priced && unpriced >= 0) {
+    charges[unpriced] = total - priced
+    warn(
+      items[unpriced]!.at('net').place,
+      'is missing; the rest of the total is taken as its charge',
+    )
+  }
+  balance(total ?? priced, charges, place, 'the sum of item.net')
+  return charges
+}
+
+function currencyOf(claim: Field, items: readonly Field[]): string {
+  const stated = items.map((item) => item.text('net.currency', 'unitPrice.currency'))
+  const [currency = 'USD', other] = unique([claim.text('total.currency'), ...stated]).filter(
+    Boolean,
+  )
+  if (other !== undefined)
+    throw invalid(claim.at('item').place, 'has amounts in several currencies')
+  return currency
+}
+
+function useOf(claim: Field): Claim['use'] {
+  const status = claim.text('status')
+  if (status === 'cancelled' || status === 'entered-in-error') return 'void'
+  if (status === 'draft' || (claim.text('use') || 'claim') !== 'claim') return 'information'
+  const replaces = ({ system, code }: ReturnType<typeof codingOf>): boolean =>
+    system === SYSTEMS.relatedClaim && code === 'prior'
+  const related = claim.list('related').map((each) => codingOf(each.at('relationship')))
+  return related.some(replaces) ? 'replacement' : 'claim'
+}
+
+function patientOf(reference: Field, coverage: Field, resolve: Resolve): Patient {
+  const patient = resolve(reference)
+  const [family = '', given = ''] = reference.text('display').split(', ')
+  return {
+    family: patient.text('name.family') || family,
+    given: patient.text('name.given') || given,
+    birthDate: dayOf(patient.text('birthDate')) ?? '',
+    reference: reference.text('reference').replace(/^#.*/, ''),
+    dependent: (coverage.text('relationship.coding.code') || 'self') !== 'self',
+  }
+}

@@ -1,0 +1,24 @@
+/** The FHIR code systems that claims use. */
+const HL7 = 'http://terminology.hl7.org/CodeSystem'
+
+export const SYSTEMS = {
+  cpt: 'http://www.ama-assn.org/go/cpt',
+  hcpcs: 'https://www.cms.gov/Medicare/Coding/HCPCSReleaseCodeSets',
+  icd9: 'http://hl7.org/fhir/sid/icd-9-cm',
+  icd10: 'http://hl7.org/fhir/sid/icd-10-cm',
+  npi: 'http://hl7.org/fhir/sid/us-npi',
+  group: 'https://x12.org/codes/claim-adjustment-group-codes',
+  reason: 'https://x12.org/codes/claim-adjustment-reason-codes',
+  adjudication: `${HL7}/adjudication`,
+  claimType: `${HL7}/claim-type`,
+  priority: `${HL7}/processpriority`,
+  information: `${HL7}/claiminformationcategory`,
+  relatedClaim: `${HL7}/ex-relatedclaimrelationship`,
+  relationship: `${HL7}/subscriber-relationship`,
+  paymentType: `${HL7}/ex-paymenttype`,
+} as const
+
+/** FHIR R4 has no field for this amount, so it is the `code.text` of a `supportingInfo`. */
+export const PAID_BY_OTHERS = 'Paid by other payers'
+
+export const isNpi = (id: string): boolean => /^\d{10}$/.test(id)

@@ -1,0 +1,55 @@
+// Goal: what the writers produce is valid, and reads back as the same claim or payment.
+import t from 'tap'
+import { adjudicate } from '../../../interop/claims/adjudicate.ts'
+import { write835 } from '../../../interop/claims/write-835.ts'
+import { toFhirClaim, writeClaimResponse } from '../../../interop/claims/write-fhir.ts'
+import { loadValidator } from '../../../interop/validation/validate.ts'
+import { FACTS, PAYMENT, PLAN, read, VISIT, WRITER_CASES } from '../../helpers/claim-files.ts'
+
+const validator = await loadValidator()
+const errorsOf = (resource: unknown): unknown[] =>
+  validator.validate(resource).filter(({ severity }) => severity === 'error')
+
+for (const [name, claim] of Object.entries(WRITER_CASES)) {
+  t.test(name, async (t) => {
+    const stored = toFhirClaim(claim, { created: PAYMENT.time })
+    t.strictSame(errorsOf(stored), [])
+    if (name !== 'hostile')
+      t.strictSame(read(stored).claims, [
+        { ...claim, patient: { ...claim.patient, birthDate: '' } },
+      ])
+
+    const result = adjudicate(claim, PLAN, FACTS)
+    const response = writeClaimResponse(claim, result, PLAN.payer, PAYMENT)
+    t.strictSame(errorsOf(response), [])
+    for (const written of [response, write835(claim, result, PLAN.payer, PAYMENT)]) {
+      const { remittances, warnings } = read(written)
+      t.strictSame(warnings, [])
+      const { charge, paid, patientShare } = result
+      t.match(remittances, [{ total: paid, claims: [{ charge, paid, patientShare }] }])
+      const [{ lines, status }] = remittances[0]!.claims
+      t.strictSame(
+        lines.map((line) => line.adjustments),
+        result.lines.map((line) => line.adjustments),
+      )
+      t.equal(status === 'denied', result.outcome === 'denied')
+    }
+  })
+}
+
+t.test('a stored claim keeps its use', async (t) => {
+  for (const use of ['replacement', 'void', 'information'] as const)
+    t.equal(read(toFhirClaim({ ...VISIT, use }, { created: PAYMENT.time })).claims[0]!.use, use)
+})
+
+t.test('a ClaimResponse whose amounts do not add up is refused', async (t) => {
+  const text = JSON.stringify(
+    writeClaimResponse(VISIT, adjudicate(VISIT, PLAN, FACTS), PLAN.payer, PAYMENT),
+  )
+  const code = 'CLAIM_FILE_UNBALANCED'
+  t.throws(() => read(text.replace('75.15', '75.16')), { code, message: /^ClaimResponse.total/ })
+  t.throws(() => read(text.replace('12.15', '12.16')), {
+    code,
+    message: /^ClaimResponse.item\[1\]/,
+  })
+})

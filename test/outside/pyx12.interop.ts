@@ -1,0 +1,31 @@
+// Goal: pyx12, which shares no code with ours, accepts the 835 files that we write.
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import t from 'tap'
+import { adjudicate } from '../../interop/claims/adjudicate.ts'
+import { write835 } from '../../interop/claims/write-835.ts'
+import { example, FACTS, PAYMENT, PLAN, WRITER_CASES } from '../helpers/claim-files.ts'
+import { pythonWithPyx12 } from './python.ts'
+
+/** Maps each file's name to the errors that pyx12 finds in it. */
+const VALIDATE = `
+import io, json, logging, sys
+import pyx12.params, pyx12.x12n_document
+def faults(text):
+    log = io.StringIO()
+    logging.basicConfig(stream=log, level=logging.ERROR, force=True)
+    valid = pyx12.x12n_document.x12n_document(
+        pyx12.params.params(), io.StringIO(text), None, None)
+    return log.getvalue() or ('' if valid else 'invalid')
+print(json.dumps({name: faults(text) for name, text in json.load(sys.stdin).items()}))`
+
+t.test('pyx12 accepts our 835 files and the example 837P', { timeout: 280_000 }, async (t) => {
+  const good: Record<string, string> = { example: example('visit.837') }
+  for (const [name, claim] of Object.entries(WRITER_CASES))
+    good[name] = write835(claim, adjudicate(claim, PLAN, FACTS), PLAN.payer, PAYMENT)
+  const input = JSON.stringify({ ...good, broken: good['paid']!.replace('CAS*CO', 'CAS*XX') })
+  const python = join(await pythonWithPyx12(), 'python')
+  const faults = JSON.parse(execFileSync(python, ['-c', VALIDATE], { input, encoding: 'utf8' }))
+  for (const name of Object.keys(good)) t.equal(faults[name], '', name)
+  t.not(faults.broken, '', 'a wrong code is noticed')
+})
