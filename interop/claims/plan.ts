@@ -70,7 +70,7 @@ export const planFileSchema = Type.Object(
           code: text,
           allowed: text,
           maxUnits: optional,
-          covered: Type.Optional(Type.Enum(['true', 'false'])),
+          covered: Type.Optional(Type.Enum(['true', 'True', 'TRUE', 'false', 'False', 'FALSE'])),
           ...costSharing,
           bundledInto: texts,
           diagnoses: texts,
@@ -120,7 +120,7 @@ function feesOf(file: PlanFile): Map<string, Fee> {
     fees.set(comparable(fee.code), {
       allowed: numberAt(`${at}.allowed`, fee.allowed),
       maxUnits: fee.maxUnits ? numberAt(`${at}.maxUnits`, fee.maxUnits, parseUnits) : undefined,
-      covered: fee.covered !== 'false',
+      covered: fee.covered?.toLowerCase() !== 'false',
       copay: fee.copay ? numberAt(`${at}.copay`, fee.copay) : copay,
       coinsurance: fee.coinsurancePercent
         ? percentAt(`${at}.coinsurancePercent`, fee.coinsurancePercent)

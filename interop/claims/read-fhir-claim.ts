@@ -179,7 +179,7 @@ function currencyOf(claim: Field, items: readonly Field[]): string {
     Boolean,
   )
   if (other !== undefined)
-    throw invalid(claim.at('item').place, 'has amounts in several currencies')
+    throw invalid(claim.at('item').place, 'has amounts whose currency codes differ')
   return currency
 }
 
@@ -195,7 +195,7 @@ function useOf(claim: Field): Claim['use'] {
 
 function patientOf(reference: Field, coverage: Field, resolve: Resolve): Patient {
   const patient = resolve(reference)
-  const [family = '', given = ''] = reference.text('display').split(', ')
+  const [family = '', given = ''] = reference.text('display').split(/,\s+/)
   return {
     family: patient.text('name.family') || family,
     given: patient.text('name.given') || given,

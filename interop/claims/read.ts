@@ -21,6 +21,7 @@ export function readClaimFile(bytes: Uint8Array): ClaimFile {
   if (bytes.length > CLAIM_FILE_BYTES_MAX)
     throw refusal('CLAIM_FILE_TOO_LARGE', FILE, 'is larger than 16 MiB')
   const text = textOf(bytes)
+  if (text === '') throw invalid(FILE, 'is empty')
   const claims: Claim[] = []
   const remittances: Remittance[] = []
   const faults = new Map<string, { first: string; more: number }>()
@@ -45,7 +46,7 @@ export function readClaimFile(bytes: Uint8Array): ClaimFile {
     }
   } else if (/^(?:GS|ST)[^\w\s]/.test(text)) {
     throw refusal('CLAIM_FILE_ENVELOPE', FILE, 'lacks the ISA segment that X12 starts with')
-  } else if (text !== '') {
+  } else {
     const kind = text.startsWith('<') ? 'XML, which is not supported' : 'neither X12 nor JSON'
     throw refusal('CLAIM_FILE_UNSUPPORTED', FILE, `is ${kind}; ${SUPPORTED}`)
   }

@@ -121,6 +121,7 @@ t.test('plans', async (t) => {
   const text = example('plan.yaml')
   t.ok(readPlan(text.replace('15780', '00142')).fees.has('00142'), 'leading zeros stay')
   t.strictSame(readPlan(`\ufeff${text.replaceAll('\n', '\r\n')}`), PLAN)
+  t.strictSame(readPlan(text.replace('false', 'False')), PLAN)
   const json = {
     payer: PLAN.payer,
     fees: [{ code: 99213, allowed: 0.29, covered: true }],

@@ -237,7 +237,7 @@ t.test('a refusal names its place, and no personal data', async (t) => {
     [REMITTANCE, '*100*79', '*100*78', 'UNBALANCED', /^SVC03/],
     [FHIR, '172.5', '172', 'UNBALANCED', /^Claim.total/],
     [FHIR, '35.5', '35.500000000000000001', 'AMOUNT', /^Claim.item\[1\].net.value/],
-    [FHIR, '"USD"', '"EUR"', 'INVALID', /currencies/],
+    [FHIR, '"USD"', '"EUR"', 'INVALID', /currency codes differ/],
     [FHIR, '2026-03-02', '03/02/2026', 'INVALID', /^Claim.item\[0\].servicedDate/],
     [FHIR, '"Sample', 'Sample', 'INVALID', /JSON/],
     [FHIR, '"Claim"', '"Patient"', 'INVALID', /no claim/],
