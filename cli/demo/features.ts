@@ -1,12 +1,15 @@
 /** Switches the optional features on in a development network, with the example settings. */
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { voteOnFeature, getFeature, type Feature } from '../../client/features/index.ts'
+import { webRandom } from '../../client/platform.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { openInstitution } from '../../institution/institution.ts'
 import { readGovernanceKey } from '../../keystore/governance-key.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import type { FeatureRow } from '../../primitives/calls/features.ts'
 import { createSigner } from '../../primitives/signature.ts'
+import { dealOpeningKey } from '../../privacy/credentials/opening.ts'
 import { INSTITUTIONS } from './people.ts'
 
 type Settings = FeatureRow['settings']
@@ -38,6 +41,17 @@ export const SAMPLE_SETTINGS: readonly Settings[] = [
   },
 ]
 
+/** Puts each member's share of the opening key in its folder. */
+async function dealShares(directory: string): Promise<Settings> {
+  const members = INSTITUTIONS.map((_, at) => at + 1)
+  const { settings, shares } = dealOpeningKey(members, 3, webRandom)
+  for (const [member, share] of shares) {
+    const path = join(directory, INSTITUTIONS[member - 1]!.slug, 'opening-share.txt')
+    writeFileSync(path, `${toHex(share)}\n`, { mode: 0o600 })
+  }
+  return { kind: 'credentials', value: settings }
+}
+
 /** Leaves a feature alone once the members have decided on it. */
 export async function switchOnFeatures(
   directory: string,
@@ -54,8 +68,8 @@ export async function switchOnFeatures(
   )
   async function switchOn(feature: Feature): Promise<void> {
     if ((await getFeature(voters[0]!.institution.client, feature)) !== undefined) return
-    const settings = SAMPLE_SETTINGS.find(({ kind }) => kind === feature)
-    if (settings === undefined) return
+    const settings =
+      SAMPLE_SETTINGS.find(({ kind }) => kind === feature) ?? (await dealShares(directory))
     await Promise.all(
       voters.map(({ institution, governanceKey }) =>
         voteOnFeature(institution.client, { on: true, settings }, governanceKey),

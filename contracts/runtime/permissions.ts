@@ -1,6 +1,6 @@
 /** The tables that `policyJudge` reads. */
 export const POLICY_READS = {
-  'membership.members': 'read', 'identity.accounts': 'read', 'identity.attributes': 'read', 'policy.current': 'read', 'policy.certified': 'read',
+  'membership.members': 'read', 'identity.accounts': 'read', 'identity.attributes': 'read', 'policy.current': 'read', 'policy.certified': 'read', 'credentials.requests': 'read',
 } as const
 
 /** The tables that `consentJudge` reads. */
@@ -66,7 +66,9 @@ export const PERMISSIONS = {
     'membership.members': 'read', 'membership.roster': 'read', 'features.features': 'write', 'features.votes': 'write',
   },
   credentials: {
-    'features.features': 'read',
+    'features.features': 'read', 'membership.members': 'read', 'membership.roster': 'read', 'membership.parameters': 'read', 'policy.current': 'read',
+    'identity.accounts': 'write', 'identity.attributes': 'write', 'policy.certified': 'write', 'credentials.issuers': 'write', 'credentials.requests': 'write',
+    'credentials.pseudonyms': 'write', 'credentials.openings': 'write', 'credentials.openingCount': 'write', 'credentials.openingList': 'write',
   },
   coin: {
     ...COIN_WRITES, 'identity.accounts': 'write', 'coin.supply': 'write', 'coin.fees': 'write', 'coin.sold': 'write', 'coin.drawn': 'write', 'coin.rewards': 'write',

@@ -8,6 +8,8 @@ import { builtInRegistry } from '../../contracts/index.ts'
 /** Bytes of variable length that may occur, with the longest they may be and why. */
 const VARIABLE_BYTES: Readonly<Record<string, { readonly max: number, readonly why: string }>> = {
   'records.register.sections[].capsule': { max: 0, why: 'the key capsule of threshold release; empty until that exists, so it carries nothing' },
+  'credentials.present.proof': { max: 1280, why: 'a zero-knowledge proof, whose exact length is checked' },
+  'credentials.open.proof': { max: 256, why: "a member's proof that it used its share, after a vote" },
 }
 
 /** Words of members about institutions, machines and rules, never about a person; each is held to a pattern without spaces. */
@@ -25,7 +27,7 @@ const POLICY_TEXT = 'policy.propose.policy.text'
 const LONG_LISTS = /^(charts\.(registerPack|relabel)\.(slots|originals|labels\.(tags|keys|flags|indexes(\[\])?))|charts\.(withdraw|erase)\.records|consent\.direct\.terms\.rules\[\]\.(labels|filters\[\])\.tags|(access\.requestHit|search\.claim)\.handle|access\.found\.keys|access\.requestChart\.selection\.keys|access\.opened\.packs\[\]\.slots)$/
 
 /** Sizes of fixed bytes that may occur: hashes, ids and X25519 keys, key ids, signatures, tags. */
-const FIXED_SIZES = new Map([[16, 'opaque tag'], [32, 'hash, id or key'], [33, 'key id'], [48, 'curve point'], [64, 'signature']])
+const FIXED_SIZES = new Map([[16, 'opaque tag'], [32, 'hash, id or key'], [33, 'key id'], [48, 'curve point'], [64, 'signature'], [96, 'BBS public key']])
 const WORD = /^[A-Za-z-]{1,24}$/
 
 function faultsIn(path: string, shape: SchemaShape): string[] {
