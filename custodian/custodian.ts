@@ -31,6 +31,7 @@ import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
 import { nodeTransports } from './node-transports.ts'
 import { PackRepair } from './pack-repair.ts'
+import type { FactAnswer, FactRequest } from './facts/messages.ts'
 import type { RowsAnswer, RowsRequest } from './research/messages.ts'
 import { Indexer } from './search/indexer.ts'
 import { TagKeyGiver } from './tag-key-giver.ts'
@@ -93,7 +94,8 @@ export class Custodian {
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
     const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
     const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./research/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member }, asked)
-    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, genomes, indexer, studyRows, logger })
+    const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./facts/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, genomes, indexer, studyRows, readFact, logger })
     this.#repair = new PackRepair({ client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, keys: this.#keys, erasuresApplied, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {

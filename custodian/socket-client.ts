@@ -5,6 +5,7 @@ import { decode, encode } from '../primitives/codec.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { RpcRecordVersion } from '../primitives/rpc-types.ts'
 import type { PackKeys } from '../client/packs/deal-keys.ts'
+import type { FactAnswer, FactRequest } from './facts/messages.ts'
 import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
 import type { PackNotes } from './pack-key-store.ts'
 import type { SectionKeyStore } from '../client/actions/register-record.ts'
@@ -25,6 +26,7 @@ const BACKUP_TIMEOUT_MS = 120_000
 const REVIEWS_TIMEOUT_MS = 600_000
 /** The first question after a start opens the genomes. That goes on after a timeout. */
 const GENOMES_TIMEOUT_MS = 30_000
+const FACT_TIMEOUT_MS = 90_000
 const CONNECTIONS_MAX = 8
 
 /** The importer's side of the custodian's door. Give it to `registerRecord` as the key store. */
@@ -105,6 +107,13 @@ export class CustodianDoorClient implements SectionKeyStore {
   async genomeStatus(subject: Uint8Array): Promise<GenomeStatus> {
     const answer = await this.#ask({ kind: 'genomeStatus', value: { subject } }, GENOMES_TIMEOUT_MS)
     invariant(answer.kind === 'genomeStatus', 'the response fits the request')
+    return answer.value
+  }
+
+  /** One value from a patient's chart, for an attestation that the patient asked for. */
+  async readFact(value: FactRequest): Promise<FactAnswer> {
+    const answer = await this.#ask({ kind: 'readFact', value }, FACT_TIMEOUT_MS)
+    invariant(answer.kind === 'fact', 'the response fits the request')
     return answer.value
   }
 

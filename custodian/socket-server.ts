@@ -10,6 +10,8 @@ import type { Logger } from '../primitives/ports.ts'
 import { TRANSACTION_LIMITS } from '../primitives/transaction.ts'
 import { sectionKeySchema } from '../privacy/section-format.ts'
 import type { Backups } from './backups.ts'
+import { factAnswer, factRequest } from './facts/messages.ts'
+import type { FactAnswer, FactRequest } from './facts/messages.ts'
 import type { Genomes } from './genomics/genomes.ts'
 import { countRequest, genomeCount, genomeStatus } from './genomics/requests.ts'
 import type { CustodianKeys } from './master-key.ts'
@@ -49,6 +51,7 @@ export const doorRequest = variant({
   forgetRecords: struct({ subject: fixedBytes(32), records: array(fixedBytes(32), { max: 1_000_000 }) }),
   backUp: struct({ subject: fixedBytes(32) }),
   studyRows: rowsRequest,
+  readFact: factRequest,
   index: struct({ command: indexCommand }),
   countGenomes: countRequest,
   genomeStatus: struct({ subject: fixedBytes(32) }),
@@ -61,6 +64,7 @@ export const doorAnswer = variant({
   accounts: accountList, identity: identitySchema, claim: claimResult, labels: labelsSchema,
   backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
   studyRows: rowsAnswer,
+  fact: factAnswer,
   index: indexStatus,
   genomeCount, genomeStatus,
 })
@@ -77,6 +81,7 @@ interface DoorParts {
   readonly indexer?: Pick<Indexer, 'carryOut' | 'identityChanged' | 'packKept'>
   readonly genomes?: Pick<Genomes, 'count' | 'packKept' | 'status'>
   readonly studyRows?: (asked: RowsRequest) => Promise<RowsAnswer>
+  readonly readFact?: (asked: FactRequest) => Promise<FactAnswer>
   readonly logger: Logger
 }
 
@@ -94,10 +99,11 @@ export class CustodianDoor {
   readonly #genomes: DoorParts['genomes']
   readonly #erasuresApplied: DoorParts['erasuresApplied']
   readonly #studyRows: DoorParts['studyRows']
+  readonly #readFact: DoorParts['readFact']
   readonly #logger: Logger
   #server: Server | undefined
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -110,6 +116,7 @@ export class CustodianDoor {
     this.#genomes = genomes
     this.#indexer = indexer
     this.#studyRows = studyRows
+    this.#readFact = readFact
     this.#logger = logger
   }
 
@@ -181,6 +188,9 @@ export class CustodianDoor {
       case 'studyRows':
         invariant(this.#studyRows !== undefined, 'a custodian with a ledger builds rows')
         return { kind: 'studyRows', value: await this.#studyRows(asked.value) }
+      case 'readFact':
+        invariant(this.#readFact !== undefined, 'a custodian with a ledger reads facts')
+        return { kind: 'fact', value: await this.#readFact(asked.value) }
       case 'keepKeys':
         await this.#keys.sections.put(asked.value, asked.value.keys.map((entry, section) => ({ section, ...entry, changedMs: asked.value.changedMs })), () => this.#isRegistered(asked.value.record, asked.value.version))
         return { kind: 'kept', value: {} }

@@ -4,6 +4,7 @@ import type { FastifyInstance } from 'fastify'
 import { serveGenomeChoices } from '../beacon/choices.ts'
 import type { GatewayContext } from '../context.ts'
 import { serveDevices } from '../devices/routes.ts'
+import { serveProofs } from '../proofs/routes.ts'
 import { notFound, refusalOf } from '../refusal.ts'
 import { serveStudies } from '../studies/routes.ts'
 import { serveTrials } from '../trials/routes.ts'
@@ -28,6 +29,7 @@ const PARTS: readonly Part[] = [
   serveTrials,
   serveDevices,
   serveGenomeChoices,
+  serveProofs,
   serveWalletCopies,
   //
   serveImports,

@@ -1,0 +1,98 @@
+/** The demo's steps for proofs about records. The patient and the verifier run commands. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { saveContext } from '../../cli/demo/sample-context.ts'
+import type { SampleNetwork } from '../../cli/demo/sample-network.ts'
+import { openSampleInstitution } from '../../cli/demo/volunteers.ts'
+import { labellerOf } from '../../cli/support/import-options.ts'
+import { withImportPlan } from '../../institution/fhir-import-plan.ts'
+import { importFhir } from '../../institution/fhir-import.ts'
+import { SYSTEM } from '../../interop/fhir/codings.ts'
+import { Commands } from '../dataset/commands.ts'
+import { concept } from '../shared/fhir.ts'
+import type { Say } from '../shared/run-demo.ts'
+
+const statement = (limit: number): string[] =>
+  `HbA1c under ${limit} % in the last 90 days`.split(' ')
+
+/** Ben's hospital stores an HbA1c of 6.1 % from ten days ago. */
+export async function addRecentResult({
+  directory,
+}: Pick<SampleNetwork, 'directory'>): Promise<void> {
+  const file = join(directory, 'hba1c.json')
+  const result = {
+    resourceType: 'Observation',
+    id: 'recent-hba1c',
+    status: 'final',
+    code: concept(SYSTEM.loinc, '4548-4', 'Hemoglobin A1c'),
+    effectiveDateTime: new Date(Date.now() - 10 * 86_400_000).toISOString(),
+    valueQuantity: { value: 6.1, unit: '%', system: 'http://unitsofmeasure.org', code: '%' },
+  }
+  writeFileSync(file, JSON.stringify(result))
+  const hospital = await openSampleInstitution(directory, 1)
+  try {
+    const [ben] = await hospital.door.searchPatients('Okafor')
+    const options = {
+      subject: ben!.account,
+      source: { system: 'urn:stele:importer', value: 'lab' },
+    }
+    await withImportPlan([file], { labeller: await labellerOf({}) }, (plan) =>
+      importFhir(hospital, plan, options),
+    )
+  } finally {
+    await hospital.close()
+  }
+}
+
+const commandsOf = ({ directory }: SampleNetwork, say: Say): Commands =>
+  new Commands(directory, (line) => say(`$ ${line}`))
+
+export const PROOF_STEPS: readonly (readonly [
+  string,
+  (network: SampleNetwork, say: Say) => Promise<void>,
+])[] = [
+  [
+    'a patient proves that a result is in a range',
+    async (network, say) => {
+      await addRecentResult(network)
+      say("Ben's hospital stores an HbA1c of 6.1 %, from ten days ago")
+      const contexts = join(network.directory, 'contexts.json')
+      await saveContext(network, contexts)
+      process.env['STELE_CONTEXTS'] = contexts
+      const { run, at } = commandsOf(network, say)
+      writeFileSync(at('challenge.txt'), await run('prove', 'challenge', ...statement(6.5)))
+      await run(
+        'prove',
+        'make',
+        '--challenge',
+        'challenge.txt',
+        '--as',
+        'ben',
+        '--out',
+        'proof.txt',
+      )
+    },
+  ],
+  [
+    'a verifier checks it with the genesis file alone',
+    async (network, say) => {
+      const flags = ['--challenge', 'challenge.txt', '--genesis', network.genesis]
+      const said = await commandsOf(network, say).run('prove', 'verify', 'proof.txt', ...flags)
+      assert.match(said, /HbA1c result under 6\.5 %[^]*challenge +yours/)
+      assert.doesNotMatch(said, /6\.1|Okafor/)
+      for (const line of said.trimEnd().split('\n')) say(line)
+    },
+  ],
+  [
+    'the patient cannot prove a false range',
+    async (network, say) => {
+      await assert.rejects(
+        commandsOf(network, say).run('prove', 'make', ...statement(6), '--as', 'ben'),
+        ({ details }: { details: { said: string } }) =>
+          details.said.includes('FACT_STATEMENT_FALSE'),
+      )
+      say('refused: FACT_STATEMENT_FALSE')
+    },
+  ],
+]

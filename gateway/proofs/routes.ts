@@ -1,0 +1,25 @@
+/** The portal's API through which a patient gets one fact from their chart attested. */
+import { Type } from 'typebox'
+import type { GatewayContext } from '../context.ts'
+import type { PortalApi } from '../portal/api.ts'
+import { forbidden } from '../refusal.ts'
+
+const hex = (maxLength: number) => Type.String({ pattern: '^(?:[0-9a-f]{2})+$', maxLength })
+const params = Type.Object(
+  { topic: Type.Unknown(), commitment: hex(96), proof: hex(1024) },
+  { additionalProperties: false },
+)
+
+export function serveProofs(api: PortalApi, context: GatewayContext): void {
+  api.signed(
+    'proof_attest',
+    params,
+    async (request, { kind, isOwn, account }) => {
+      if (kind !== 'patient' || !isOwn)
+        throw forbidden("only this institution's patients get attestations")
+      const { Attester } = await import('./attester.ts')
+      return context.service(Attester).attest(account, request)
+    },
+    { bodyBytesMax: 16 * 1024, perMinute: 120 },
+  )
+}

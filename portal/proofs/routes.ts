@@ -1,0 +1,13 @@
+/** Proofs about records: the patient makes one, and anyone checks it. */
+import { isPatient, type Route } from '../app/router.ts'
+import { text } from '../text/proof-menu.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/proofs',
+    isFor: isPatient,
+    menu: { label: text.proofs, icon: 'check', order: 48 },
+    load: () => import('./make.tsx'),
+  },
+  { path: '/check', load: () => import('./check.tsx') },
+]

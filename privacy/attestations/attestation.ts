@@ -1,0 +1,101 @@
+/** An attestation is a BBS signature over a holder's secret, a topic and a value. Load `#bbs` first. */
+import { withLibrary } from '#bbs'
+import { concatBytes, utf8Bytes } from '../../primitives/bytes.ts'
+import { encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
+import { ATTESTATION_LABEL, holds, signatureParams } from '../credentials/keys.ts'
+import { topicSchema, type Topic } from './statement.ts'
+
+/** Who attests, and on which day. */
+export interface Issue {
+  readonly chain: Uint8Array
+  readonly member: number
+  readonly day: number
+}
+
+export interface Attestation extends Issue {
+  readonly value: number
+  readonly signature: Uint8Array
+}
+
+/** A commitment to the holder's secret, and a proof that the sender knows the secret. */
+export interface BlindRequest {
+  readonly commitment: Uint8Array
+  readonly proof: Uint8Array
+}
+
+/** The places of the signed messages. */
+export const [SECRET, HEADING, VALUE] = [0, 1, 2]
+export const attestationParams = (): ReturnType<typeof signatureParams> =>
+  signatureParams(ATTESTATION_LABEL, 3)
+
+const heading = struct({ chain: fixedBytes(32), member: u32, day: u32, topic: topicSchema })
+
+const hashToScalar = (label: string, bytes: Uint8Array): Uint8Array =>
+  withLibrary((bbs) => bbs.generateFieldElementFromBytes(concatBytes(utf8Bytes(label), bytes)))
+
+/** The one message that a proof reveals. */
+export const headingOf = ({ chain, member, day }: Issue, topic: Topic): Uint8Array =>
+  hashToScalar('stele/attestation-heading/v1', encode(heading, { chain, member, day, topic }))
+
+/** `accountKey` is the account's secret X25519 key. */
+export const holderSecret = (accountKey: Uint8Array): Uint8Array =>
+  hashToScalar('stele/attestation-holder/v1', accountKey)
+
+export function scalarOf(value: number): Uint8Array {
+  const scalar = new Uint8Array(32)
+  new DataView(scalar.buffer).setBigUint64(0, BigInt(value), true)
+  return scalar
+}
+
+const opening = (commitment: Uint8Array): Uint8Array => {
+  const base = attestationParams().h[SECRET]!
+  return withLibrary((bbs) => bbs.generatePedersenCommitmentG1Statement([base], commitment))
+}
+
+/** `account` binds the request to its sender. */
+export function blindRequest(secret: Uint8Array, account: Uint8Array): BlindRequest {
+  const params = attestationParams()
+  return withLibrary((bbs) => {
+    const commitment = bbs.bbsCommitMsgsConstantTime(new Map([[SECRET, secret]]), params, false)
+    const [statements, witnesses] = [
+      [opening(commitment)],
+      [bbs.generatePedersenCommitmentWitness([secret])],
+    ]
+    const proof = bbs.generateCompositeProofG1WithDeconstructedProofSpec(
+      statements,
+      [],
+      [],
+      witnesses,
+      account,
+    )
+    return { commitment, proof }
+  })
+}
+
+export const knowsSecret = ({ commitment, proof }: BlindRequest, account: Uint8Array): boolean =>
+  holds((bbs) =>
+    bbs.verifyCompositeProofG1WithDeconstructedProofSpec(
+      proof,
+      [opening(commitment)],
+      [],
+      [],
+      account,
+    ),
+  )
+
+/** Check `knowsSecret` first: without it, the commitment could shift the topic or the value. */
+export function attest(
+  secretKey: Uint8Array,
+  { commitment }: BlindRequest,
+  { topic, value, ...issue }: Issue & { readonly topic: Topic; readonly value: number },
+): Attestation {
+  const params = attestationParams()
+  const known = new Map([
+    [HEADING, headingOf(issue, topic)],
+    [VALUE, scalarOf(value)],
+  ])
+  const signature = withLibrary((bbs) =>
+    bbs.bbsBlindSignConstantTime(commitment, known, secretKey, params, false),
+  )
+  return { ...issue, value, signature }
+}

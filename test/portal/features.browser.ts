@@ -1,0 +1,16 @@
+// The optional features through the portal, in Chromium on one network with all of them on.
+import t from 'tap'
+import { switchOnFeatures } from '../../cli/demo/features.ts'
+import { FEATURES } from '../../primitives/calls/features.ts'
+import { startBrowser } from '../helpers/browser.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { proofsSteps } from './features/proofs-steps.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+
+const network = await startSampleNetwork(t)
+await switchOnFeatures(network.network.directory, FEATURES)
+const openDevice = await startBrowser(t)
+
+await t.test('a proof about a record', LONG, (t) => proofsSteps(t, network, openDevice))
