@@ -1,7 +1,9 @@
 import { join as joinPath } from 'node:path'
+import type { Transaction } from '../primitives/transaction.ts'
 import { measureCatchUp } from './catch-up.ts'
 import type { VERIFIED } from './ceiling.ts'
 import type { Cleanup } from './cleanup.ts'
+import { fundPayers, PAYERS } from './coin.ts'
 import { accessRequests, checkPermitted, setScene } from './decisions.ts'
 import type { EtcdFigures } from './etcd-figures.ts'
 import { electionTimeoutMs, measureFailover } from './failover.ts'
@@ -126,6 +128,15 @@ async function decisions({ network, institutions, sizes }: Bench, figure = 'acce
   return [{ figure, unit: '/s', values: runs.map(([, decided]) => decided), goal: { ratioAtLeast: 0.8 }, reference: { name: `${LOAD}, alternating runs`, values: runs.map(([committed]) => committed) } }]
 }
 
+async function coin({ network, institutions, sizes }: Bench): Promise<Row[]> {
+  const transfers = await fundPayers(network, institutions)
+  const rate = async (load: Transaction[]): Promise<number> => (await offerLoad(network, load, BATCHED)).perSecond
+  const both = async () => [await rate(enrolments(institutions, sizes.transactions)), await rate(transfers(sizes.transactions))] as const
+  await both() // Warms the code up.
+  const runs = await repeat(sizes.runs, both)
+  return [{ figure: `coin transfers committed, from ${PAYERS} accounts`, unit: '/s', values: runs.map(([, paid]) => paid), goal: { ratioAtLeast: 0.8 }, reference: { name: `${LOAD}, alternating runs`, values: runs.map(([plain]) => plain) } }]
+}
+
 async function policy(bench: Bench): Promise<Row[]> {
   await votePolicyIn(bench.network, bench.institutions)
   return decisions(bench, `access decisions committed under ${POLICY_RULES} Cedar rules`)
@@ -172,4 +183,4 @@ async function join({ cleanup, sizes, say, note }: Bench): Promise<Row[]> {
 }
 
 /** What takes each figure, in rows of the table. */
-export const MEASURE: Readonly<Record<NodeFigureName, (bench: Bench) => Promise<Row[]>>> = { idle, latency, throughput, decisions, policy, reads, 'catch-up': catchUp, failover, growth, join }
+export const MEASURE: Readonly<Record<NodeFigureName, (bench: Bench) => Promise<Row[]>>> = { idle, latency, throughput, decisions, coin, policy, reads, 'catch-up': catchUp, failover, growth, join }
