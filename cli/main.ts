@@ -9,7 +9,7 @@ import { STELE_VERSION } from '../host/version.ts'
  */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Getting started:': ['up', 'demo', 'dev', 'context'],
-  'Patients:': ['wallet', 'consent', 'audit', 'guardian', 'representative', 'notices', 'claim/claim', 'patient', 'prove/prove', 'device'],
+  'Patients:': ['wallet', 'consent', 'audit', 'guardian', 'representative', 'notices', 'claim/claim', 'patient', 'prove/prove', 'device', 'coin/coin'],
   'Clinicians:': ['patients', 'chart', 'emergency', 'record', 'access'],
   'Hospital staff:': ['invite', 'identity', 'staff', 'custodian', 'custody', 'genome/genome', 'drug/drug', 'gateway'],
   'Researchers and data stewards:': ['study', 'search', 'trial/trial', 'dataset', 'deidentify', 'anonymize'],

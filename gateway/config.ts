@@ -69,6 +69,11 @@ export const gatewayConfigSchema = Type.Object(
       default: [],
       description: "The institution's own sensitive codes and words, as for `--label-list`.",
     }),
+    studyRewardMax: Type.Integer({
+      minimum: 0,
+      default: 0,
+      description: "The most of the institution's coins that a researcher may offer for one table.",
+    }),
     log: Type.Object(
       {
         level: Type.Enum(['debug', 'info', 'warn', 'error'], {

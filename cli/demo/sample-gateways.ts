@@ -77,6 +77,7 @@ export async function configureGateways(
       portal: { port: portal, url: origins[i], samples: '../people' },
       fhir: { port: fhir, url: `http://127.0.0.1:${fhir}` },
       admin: { port: admin },
+      studyRewardMax: 10_000,
       clients: [
         {
           ...client,

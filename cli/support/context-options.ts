@@ -44,7 +44,7 @@ export interface Target {
 
 /** Commands that change nothing. All others say which context they used. */
 const READ_ONLY =
-  /^(?:list|show|status|audit|alerts|log|notices|reviews|explain|keys|history|wait|parameters|receipt|patients|erasures)$/
+  /^(?:list|show|status|audit|alerts|log|notices|reviews|explain|keys|history|wait|parameters|receipt|patients|balance|statement|address|vouchers|erasures)$/
 
 const ACTOR_FLAGS = {
   person: ['wallet'],

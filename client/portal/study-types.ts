@@ -59,6 +59,8 @@ export interface Study {
   readonly series?: { readonly start: string; readonly epsilon: number; readonly budget: number }
   /** How long a site may stay silent or undecided. */
   readonly waitDays: number
+  /** For each table. Its patients share the coins equally, up to the voted cap for each. */
+  readonly reward?: { readonly coins: number }
 }
 
 export interface StudyWait {

@@ -17,6 +17,8 @@ export const STUDY_ERRORS = {
   STUDY_COHORT_LARGE: 'A site has more patients in the cohort than a study can take. Narrow it.',
   STUDY_BUDGET_SPENT:
     'A series has spent its privacy budget, or a table would single out people more often than `privacy.overlaps` allows. A larger budget needs new approvals.',
+  STUDY_REWARD_REFUSED:
+    "The study's reward is above `studyRewardMax` of the researcher's gateway or above the institution's balance, or the coin is off. Nothing was released.",
   STUDY_RECORDS_UNREADABLE:
     'The custodian lacks the key or the ciphertext of a record that it needs, so it built no rows. Run `stele custody status` at that site.',
   STUDY_TERMS_DIFFER:

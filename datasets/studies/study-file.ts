@@ -85,6 +85,7 @@ const schema = closed({
     }),
   ),
   waitDays: Type.Number({ exclusiveMinimum: 0, maximum: 28, default: 14 }),
+  reward: Type.Optional(closed({ coins: Type.Integer({ minimum: 1, maximum: 1e12 }) })),
 })
 type Written = Static<typeof schema>
 
@@ -199,8 +200,12 @@ function checkTable({ columns, sites }: Study): void {
   demand(sites.length === 1 || count <= COMBINATIONS_MAX, 'columns', rule)
 }
 
-function checkSeries({ columns, cohort }: Study, series: NonNullable<Study['series']>): void {
+function checkSeries(
+  { columns, cohort, reward }: Study,
+  series: NonNullable<Study['series']>,
+): void {
   const { axes, cells } = QUERY_LIMITS
+  demand(reward === undefined, 'reward', 'is only for a table, not for a series')
   demand(isDay(series.start), 'series.start', 'is not a day in the form YYYY-MM-DD')
   demand(series.epsilon <= series.budget, 'series.budget', 'must be at least epsilon')
   demand(cohort.has.length > 0, 'cohort.has', 'must say which records make a case')

@@ -2,6 +2,7 @@
 import rateLimit from '@fastify/rate-limit'
 import type { FastifyInstance } from 'fastify'
 import { serveGenomeChoices } from '../beacon/choices.ts'
+import { serveCoin } from '../coin/routes.ts'
 import type { GatewayContext } from '../context.ts'
 import { serveDevices } from '../devices/routes.ts'
 import { serveProofs } from '../proofs/routes.ts'
@@ -26,6 +27,7 @@ type Part = (api: PortalApi, context: GatewayContext) => void | Promise<void>
 const PARTS: readonly Part[] = [
   serveAccessRequests,
   serveInvitations,
+  serveCoin,
   serveTrials,
   serveDevices,
   serveGenomeChoices,

@@ -10,6 +10,7 @@ import { studyError } from '../../datasets/studies/errors.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { unpack } from './files.ts'
 import { awaitLedger } from './ledger.ts'
+import { demandRewardAllowed, lockReward, settleReward } from './rewards.ts'
 import type { Run } from './run.ts'
 import type { Results } from './steps.ts'
 import { fromBase64, studyFiles, type Requested } from './stores.ts'
@@ -21,7 +22,9 @@ export async function makeTable(run: Run, requested: Requested): Promise<StudyTa
   const { sites, privacy } = run.study
   const request = requested.run!.request!
   run.waitFrom(requested.run!.startedMs)
+  demandRewardAllowed(run.context, run.study)
   await run.awaitApprovals(offer)
+  await lockReward(run.context, run.study, request)
 
   run.activity = 'The sites are selecting consenting patients and building their rows.'
   const selected = await run.askAll(sites, 'select', { study, request })
@@ -50,6 +53,7 @@ export async function makeTable(run: Run, requested: Requested): Promise<StudyTa
   if (found.state !== 'accepted')
     throw studyError('STUDY_NOT_ACCEPTED', `the members left the table ${found.state}`)
   await (await studyFiles(run.context, 'document')).put(release, document)
+  if (run.study.reward !== undefined) await settleReward(run.context, request)
   const { rows, classes, smallestClass } = found.figures
   const timeMs = Number(found.timeMs)
   const emptyColumns = readDocument(fromBase64(document))

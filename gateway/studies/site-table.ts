@@ -26,6 +26,7 @@ import type { GatewayContext } from '../context.ts'
 import { buildCohort } from './cohort.ts'
 import { pack, unpack } from './files.ts'
 import { awaitLedger, demandApprovedTerms, sendOnce } from './ledger.ts'
+import { demandRewardLocked } from './rewards.ts'
 import type { ParamsOf, Results } from './steps.ts'
 import { studyFiles, studyOf, studyRows, toBase64, type Offered } from './stores.ts'
 
@@ -58,6 +59,7 @@ export async function select(
 ): Promise<Results['select']> {
   const { client, member } = context.institution
   const asked = await approvedRequest(context, offered, request)
+  await demandRewardLocked(context, studyOf(offered), request)
   const store = await studyFiles(context, 'selection')
   const { file, original, joint } =
     (await store.get(request)) ?? (await buildSelection(context, offered, request, asked))

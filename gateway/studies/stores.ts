@@ -72,6 +72,10 @@ export const studyFiles = <Kind extends keyof Files>(
 export const studyRows = (context: GatewayContext): Promise<Store<Rows>> =>
   context.store('studies-rows', FILE_BYTES_MAX)
 
+/** By request: the rewards that this institution has locked, until they are settled. */
+export const lockedRewards = (context: GatewayContext): Promise<Store<{ untilMs: number }>> =>
+  context.store('studies-rewards')
+
 export async function valuesIn<T>(store: Promise<Store<T>>): Promise<T[]> {
   const values: T[] = []
   for await (const [, value] of (await store).entries()) values.push(value)

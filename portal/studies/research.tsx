@@ -134,6 +134,7 @@ function StudyRow({
   return (
     <Row icon="flask" title={study.title} detail={text.by(researcher, institution)} aside={badge}>
       <p>{study.description}</p>
+      {study.reward && <p>{text.reward}</p>}
       <p>{usesText(times)}</p>
       <ChangeStatus change={change}>{text.saved}</ChangeStatus>
       <div class="actions">

@@ -60,6 +60,7 @@ export function Terms({ study }: { readonly study: Study }): JSX.Element {
           [words.cohort, patients.filter(Boolean).join(', ')],
           [words.columns, columns.map(columnText).join('; ') || text.status.allCases],
           [words.privacy, protection.filter(Boolean).join(', ')],
+          ...(study.reward ? [[words.reward, words.coins(study.reward.coins)] as const] : []),
         ]}
       />
     </Card>

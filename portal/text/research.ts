@@ -17,6 +17,7 @@ export const text = {
   used: (days: string): string => `Your data was used on ${days}.`,
   usedOften: (times: number, last: string): string =>
     `Your data was used ${times} times, last on ${last}.`,
+  reward: 'If this study uses your data, you can get coins. Look under Coins.',
   notUsed: 'Your data has not been used.',
   usedBadge: 'Used',
   outBadge: 'You opted out',

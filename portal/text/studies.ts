@@ -77,6 +77,8 @@ export const text = {
     cohort: 'Patients',
     columns: 'Columns',
     privacy: 'Privacy',
+    reward: 'Reward',
+    coins: (count: number): string => `${count} coins for each table, shared by its patients`,
     everyone: 'Everyone who consents',
     ageMin: (years: number): string => `aged ${years} or more`,
     ageMax: (years: number): string => `aged ${years} or less`,

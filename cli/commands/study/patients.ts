@@ -10,7 +10,7 @@ import { dayText } from './text.ts'
 
 type AtHospital = PatientStudy & { readonly member: number }
 
-function accountsOf({
+export function accountsOf({
   client,
   wallet,
   portals,

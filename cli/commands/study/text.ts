@@ -53,6 +53,7 @@ export function studyText(study: Study): string {
     ['cohort', ['consenting patients', ...conditions].join(', ')],
     ...study.columns.map((column) => [`column ${column.name}`, columnText(column)]),
     ['privacy', `${protection}, records up to level ${privacy.confidentiality}`],
+    ...(study.reward ? [['reward', `${study.reward.coins} coins for each table`]] : []),
   ])
 }
 

@@ -1,0 +1,19 @@
+/** The health coin (docs/coin.md). */
+export { coinAddress, coinClient, parseCoinAddress } from './account.ts'
+export { resultOf as coinResultOf } from './errors.ts'
+export * from './gateway.ts'
+export {
+  burnCoins,
+  confirmFee,
+  confirmPurchase,
+  holdCoins,
+  openCoinAccount,
+  payCoins,
+  payFromPool,
+  refundCoins,
+  releaseCoins,
+  type CoinAmount,
+  type CoinOutcome,
+  type CoinPayment,
+} from './payments.ts'
+export * from './statement.ts'

@@ -1,0 +1,6 @@
+/** All steps of the payments demo, in order. */
+import type { Step } from '../shared/run-demo.ts'
+import { COIN_STEPS } from './coin-steps.ts'
+import type { Scene } from './scene.ts'
+
+export const STEPS: readonly Step<Scene>[] = [...COIN_STEPS]
