@@ -14,7 +14,6 @@ export const COIN_FAULTS = {
 } as const
 
 export const COIN_CODES = {
-  ...COIN_FAULTS,
   COIN_CALLER_INVALID:
     'this account may not make this call; `stele feature list` shows the confirmers and approvers',
   COIN_DONE_ALREADY: 'the very same thing was done before, so nothing changed',
@@ -32,4 +31,4 @@ export const COIN_CODES = {
     'a reward needs a live request for a release of your own data set, with no release claimed yet',
 } as const
 
-export const refuse = refuserOf(COIN_CODES)
+export const refuse = refuserOf({ ...COIN_FAULTS, ...COIN_CODES })

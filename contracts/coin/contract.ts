@@ -1,7 +1,7 @@
 /** The `coin` contract: a unit of account for fees, payments, a shared pool and study rewards. */
 import { POOL } from '../../primitives/calls/coin.ts'
 import { defineContract, type Caller } from '../runtime/contract.ts'
-import { COIN_CODES } from './codes.ts'
+import { COIN_CODES, COIN_FAULTS } from './codes.ts'
 import { confirmFee, confirmPurchase, open } from './minting.ts'
 import { isSame, type Move } from './movements.ts'
 import { burn, hold, refund, release, transfer } from './payments.ts'
@@ -15,7 +15,7 @@ const isParty = (row: Pick<Move, 'from' | 'to'> | undefined, { account }: Caller
 export const coin = defineContract({
   name: 'coin',
   version: 1,
-  codes: COIN_CODES,
+  codes: { ...COIN_FAULTS, ...COIN_CODES },
   calls: {
     open,
     confirmFee,

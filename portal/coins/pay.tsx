@@ -19,7 +19,6 @@ export function Pay(props: { readonly client: Client; readonly onPaid: () => voi
   const [to, setTo] = useState(settings.member)
   const [typed, setTyped] = useState('')
   const [isHeld, setHeld] = useState(false)
-  const [service, setService] = useState('')
   const [step, setStep] = useState<'writing' | 'wrong' | 'asking'>('writing')
   /** Kept until the payment is final, so that a second try cannot pay twice. */
   const attempt = useRef(crypto.randomUUID())
@@ -31,7 +30,7 @@ export function Pay(props: { readonly client: Client; readonly onPaid: () => voi
       setStep('writing')
       const payment = { to, amount: amount!, reference: `${attempt.current} ${to} ${amount}` }
       const paying = isHeld
-        ? holdCoins(props.client, { ...payment, service, days: DAYS })
+        ? holdCoins(props.client, { ...payment, service: 'visit', days: DAYS })
         : payCoins(props.client, payment)
       await paying.catch(inWords)
       attempt.current = crypto.randomUUID()
@@ -55,14 +54,6 @@ export function Pay(props: { readonly client: Client; readonly onPaid: () => voi
           error={step === 'wrong' ? text.amountWrong : undefined}
         />
         <Choice label={text.when} options={times} value={isHeld} onChange={setHeld} />
-        {isHeld && (
-          <Field
-            label={text.service}
-            hint={text.serviceHint}
-            value={service}
-            onInput={setService}
-          />
-        )}
         <div class="actions">
           <Button kind="primary" submit busy={change.isPending}>
             {text.pay}

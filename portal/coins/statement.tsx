@@ -1,7 +1,7 @@
 /** What both coin pages share: the statement, and the coin's refusals in plain words. */
 import type { JSX } from 'preact'
 import { coinResultOf, statementCsv } from 'stele/portal'
-import type { CoinParty, Statement, StatementLine } from 'stele/portal'
+import type { CoinParty, CoinStatement, StatementLine } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
 import { staff, text } from '../text/coins.ts'
 import { Button } from '../ui/button.tsx'
@@ -26,12 +26,13 @@ export function usePartyName(): (party: CoinParty) => string {
   }
 }
 
-export function StatementCard({ statement }: { readonly statement: Statement }): JSX.Element {
+export function StatementCard({ statement }: { readonly statement: CoinStatement }): JSX.Element {
   const { lines, omitted } = statement
   const nameOf = usePartyName()
   const rowOf = (line: StatementLine, at: number): JSX.Element => {
     const { reason, party, change, timeMs, reference } = line
-    const about = reason === 'fee' ? reference : text.receipt(reference.slice(0, 6).toUpperCase())
+    const about =
+      reason === 'fee' ? text.month(reference) : text.receipt(reference.slice(0, 6).toUpperCase())
     return (
       <Row
         key={at}

@@ -15,7 +15,8 @@ export const text = {
     `To get coins, pay the fee at ${places}. Show them your address.`,
   showAddress: 'Show my address',
   address: 'Your coin address',
-  addressHint: 'It is safe to share. It does not open your records or spend your coins.',
+  addressHint:
+    'It cannot open your records or spend your coins. A hospital that knows it can see your payments.',
   vouchers: 'Thanks from studies',
   vouchersHint: 'When you take these coins, that hospital can tell which coin address is yours.',
   unread: (places: string): string => `We could not ask ${places} for your vouchers.`,
@@ -30,8 +31,6 @@ export const text = {
   later: 'After my visit',
   laterHint: (days: number): string =>
     `We hold the coins until you say so. After ${days} days you can take them back.`,
-  service: 'What is the visit for?',
-  serviceHint: 'No one else can read this.',
   ask: (count: number, place: string): string => `Pay ${coins(count)} to ${place}?`,
   askNow: 'You cannot undo this.',
   yes: 'Yes, pay',
@@ -40,7 +39,7 @@ export const text = {
   held: 'Held payments',
   heldFor: (count: number, place: string): string => `${coins(count)} for ${place}`,
   heldUntil: (day: string): string => `You can take them back from ${day}.`,
-  release: 'I had my visit',
+  release: 'I had my visit, pay now',
   refund: 'Take back',
   ended: 'Done. The coins are no longer held.',
   statement: 'Statement',
@@ -50,6 +49,8 @@ export const text = {
   file: 'coins.csv',
   person: 'a person',
   pool: 'the shared pool',
+  month: (month: string): string =>
+    `for ${new Date(month).toLocaleString(LOCALE, { month: 'long', year: 'numeric', timeZone: 'UTC' })}`,
   receipt: (code: string): string => `receipt ${code}`,
   reasons: {
     fee: 'Monthly fee',
@@ -77,7 +78,7 @@ export const text = {
 }
 
 export const staff = {
-  lead: "The institution's coins, and the fees that it has taken.",
+  lead: "The institution's own coins.",
   balance: (count: number): string => `Balance: ${coins(count)}`,
   confirm: 'Confirm a fee',
   confirmHint: 'Confirm only money that has arrived. Keep the address out of the patient record.',

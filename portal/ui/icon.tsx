@@ -37,7 +37,7 @@ const PATHS = {
   flask: 'M9 3h6M10 3v6l-6 12h16L14 9V3M7 15h10',
   genome: 'M7 3c0 9 10 9 10 18M17 3c0 9-10 9-10 18M8 6h8M8 18h8',
   heart: 'M12 20C5 15 3 12 3 9a4.5 4.5 0 0 1 9-1a4.5 4.5 0 0 1 9 1c0 3-2 6-9 11z',
-  coin: `${circle(12, 12, 9)}M14.8 9.5a3.7 3.7 0 1 0 0 5`,
+  coin: 'M4 7a8 3 0 1 0 16 0a8 3 0 1 0-16 0v10a8 3 0 0 0 16 0V7M4 12a8 3 0 0 0 16 0',
   calendar: 'M4 6h16v15H4zM4 11h16M8 3v5M16 3v5',
   phone: 'M7 3h10v18H7zM11 18h2',
   watch: 'M7 7h10v10H7zM9 7l1-4h4l1 4M9 17l1 4h4l1-4',

@@ -4,6 +4,7 @@ import { switchOnFeatures } from '../../cli/demo/features.ts'
 import { FEATURES } from '../../primitives/calls/features.ts'
 import { startBrowser } from '../helpers/browser.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { coinSteps } from './features/coin-steps.ts'
 import { proofsSteps } from './features/proofs-steps.ts'
 
 t.setTimeout(0)
@@ -14,3 +15,4 @@ await switchOnFeatures(network.network.directory, FEATURES)
 const openDevice = await startBrowser(t)
 
 await t.test('a proof about a record', LONG, (t) => proofsSteps(t, network, openDevice))
+await t.test('coins', LONG, (t) => coinSteps(t, network, openDevice))

@@ -2,7 +2,7 @@
 import type { Client } from '../../create-client.ts'
 import { callPortal, callPortalSigned, type PortalAddress } from '../call.ts'
 import type { CoinOutcome } from './payments.ts'
-import type { Statement } from './statement.ts'
+import type { CoinStatement } from './statement.ts'
 
 export interface Voucher {
   /** Anyone who has it can redeem it. */
@@ -32,5 +32,7 @@ export const confirmFeeAsStaff = (
 ): Promise<CoinOutcome> => callPortalSigned(client, at, 'coin_confirmFee', params)
 
 /** For an administrator or clerk: the newest 1,000 lines, as the gateway has proven them. */
-export const getInstitutionStatement = (client: Client, at: PortalAddress): Promise<Statement> =>
-  callPortalSigned(client, at, 'coin_statement', {})
+export const getInstitutionStatement = (
+  client: Client,
+  at: PortalAddress,
+): Promise<CoinStatement> => callPortalSigned(client, at, 'coin_statement', {})

@@ -37,7 +37,7 @@ export interface HeldPayment {
   readonly service: string | null
 }
 
-export interface Statement {
+export interface CoinStatement {
   readonly balance: number
   /** Oldest first. */
   readonly lines: readonly StatementLine[]
@@ -70,7 +70,7 @@ function referenceOf({ reason, reference }: Movement): string {
 export async function getStatement(
   client: Client,
   { account = client.signer().id, last = Infinity }: { account?: Uint8Array; last?: number } = {},
-): Promise<Statement> {
+): Promise<CoinStatement> {
   const row = await whileOpen(client, provenRow(client, coinKeys.balances(account), balanceRow))
   if (row === undefined) return { balance: 0, lines: [], omitted: 0, held: [] }
   const { pageSize } = COIN_LIMITS
@@ -146,7 +146,7 @@ export async function getSupply(
 
 /** A heading, and one row of text for each line. */
 export function statementRows(
-  { lines }: Pick<Statement, 'lines'>,
+  { lines }: Pick<CoinStatement, 'lines'>,
   nameOf: (member: number) => string,
 ): string[][] {
   const cellsOf = ({
