@@ -12,7 +12,7 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Patients:': ['wallet', 'consent', 'audit', 'guardian', 'representative', 'notices', 'claim/claim', 'patient', 'prove/prove', 'device', 'coin/coin'],
   'Clinicians:': ['patients', 'chart', 'emergency', 'record', 'access'],
   'Hospital staff:': ['invite', 'identity', 'staff', 'custodian', 'custody', 'genome/genome', 'drug/drug', 'gateway'],
-  'Researchers and data stewards:': ['study', 'search', 'trial/trial', 'dataset', 'deidentify', 'anonymize'],
+  'Researchers and data stewards:': ['study', 'search', 'credential/credential', 'trial/trial', 'dataset', 'deidentify', 'anonymize'],
   'Node operators:': ['keygen', 'backup/key', 'init', 'start', 'status', 'doctor/doctor', 'member', 'policy', 'feature/feature', 'backup/backup', 'backup/restore', 'vault/vault', 'snapshot', 'archive', 'hold', 'recovery'],
   'Auditors and developers:': ['alerts', 'verify', 'proof', 'tx'],
 }

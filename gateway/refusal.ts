@@ -33,6 +33,7 @@ export const tooLarge = (message: string): Refusal => new Refusal(413, 'GATEWAY_
 export function refusalOf(error: unknown, logger: Logger): Refusal {
   if (error instanceof Refusal) return error
   const code = errorCode(error)
+  if (code === 'FEATURE_OFF') return new Refusal(409, code, (error as Error).message)
   const { statusCode = 500 } = (error ?? {}) as { statusCode?: number }
   if (statusCode === 413) return tooLarge('the request body is too large')
   if (statusCode === 429) return new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many requests')

@@ -14,6 +14,8 @@ import { PURPOSES } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { genesisAccountId } from '../../primitives/genesis.ts'
+import { anonymousDetails, anonymousOptions, goAnonymous } from '../support/anonymous.ts'
+import type { AnonymousFlags } from '../support/anonymous.ts'
 import { detailsOf, detailsOptions } from '../support/audit-details-file.ts'
 import { ownParts, partsOfPatient } from '../support/chart-parts.ts'
 import type { ChartPart } from '../support/chart-parts.ts'
@@ -25,13 +27,12 @@ import {
   openPerson,
   personOptions,
 } from '../support/command-options.ts'
-import type { PersonOptions } from '../support/command-options.ts'
 import { EXIT, print, printJson, say } from '../support/output.ts'
 import { isRelationGiven, openWholeWallet } from '../support/patient-accounts.ts'
 import { patientId, memberNumber, prefixOf } from '../support/references.ts'
 import { forOption, wardParts } from '../support/wards.ts'
 
-interface ChartCommandOptions extends PersonOptions {
+interface ChartCommandOptions extends AnonymousFlags {
   readonly patient?: string
   readonly for?: string
   readonly subject?: Uint8Array | string
@@ -64,7 +65,7 @@ export function register(program: Command): void {
   const chart = program
     .command('chart')
     .description('read everything that you may see of a patient, as a table or a FHIR Bundle')
-  detailsOptions(personOptions(chart))
+  anonymousOptions(detailsOptions(personOptions(chart)), ['details', 'for', 'directory'])
     .argument('[patient...]', 'a name or id from `stele patients`; reads all their hospitals')
     .option('--patient <name>', 'the same as the argument')
     .addOption(
@@ -154,16 +155,25 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
   const isStated = (options.details ?? options.reason) !== undefined
   if (!isStated && (patient ?? options.for) !== undefined)
     throw usage('give --reason TEXT or --details FILE, which tells the patient who reads and why')
-  const details = isStated
-    ? detailsOf(options)
-    : { who: 'the holder of the account', device: '', reason: '' }
+  const isAnonymous = options.anonymous === true
+  if (isAnonymous && !(patient instanceof Uint8Array))
+    throw usage(
+      "--anonymous needs --subject with the account's id, which an anonymous search shows",
+    )
+  const details = isAnonymous
+    ? anonymousDetails(options.reason)
+    : isStated
+      ? detailsOf(options)
+      : { who: 'the holder of the account', device: '', reason: '' }
   const filter: ChartFilter = {
     ...(options.type && { types: options.type }),
     ...(options.code && { codes: options.code }),
     ...(options.since && { since: options.since }),
     ...(options.latest && { latest: true }),
   }
-  const person = await (isRelationGiven(command) ? openPerson : openWholeWallet)(options)
+  const person = await (isAnonymous || isRelationGiven(command) ? openPerson : openWholeWallet)(
+    options,
+  )
   const { client } = person
   try {
     const family =
@@ -177,8 +187,9 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
           : patient !== undefined
             ? await partsOfPatient(person, patient, options)
             : await ownParts(person, isRelationGiven(command)))
+    const asked = { kind: 'read', purpose, subject: patient as Uint8Array } as const
     const chart = await readMergedChart(
-      client,
+      isAnonymous ? await goAnonymous(person, asked, options) : client,
       {
         accounts: parts,
         action,

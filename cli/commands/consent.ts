@@ -29,6 +29,7 @@ import { registerAmend } from './consent-amend.ts'
 import { registerDeny } from './consent-deny.ts'
 import { saveChanges, type SaveOptions } from './consent-directive.ts'
 import { afterSingleGrant, allHospitalsOption, grantEverywhere, revokeEverywhere, warnOfCounterparts, warnOfRefusals } from './consent-everywhere.ts'
+import { registerAnonymous } from './credential/allow.ts'
 import { registerImport } from './consent-import.ts'
 import { printDirectives, type ListOptions } from './consent-list.ts'
 import { explainRevocation, revokeFor } from './consent-revoke.ts'
@@ -76,6 +77,7 @@ With an --except or --data option, --group or --for, the consent is a directive.
 hold against your other consents for the same grantee, purposes and actions.`)
     .action(grant)
   registerDeny(consent)
+  registerAnonymous(consent)
   registerAmend(consent)
   personOptions(forOption(consent.command('revoke')).description('revoke a consent or a refusal; once the revocation is final, no record key is released or delivered again under it').argument('[consent]', 'consent id or its prefix, from `stele consent list`', consentId))
     .addOption(new Option('--account <person>', 'instead of an id: revoke all consents of this person, at all your hospitals; refusals stay').argParser(accountId).conflicts('relation'))

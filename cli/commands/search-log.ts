@@ -3,6 +3,7 @@ import type { Command } from 'commander'
 import { listSearches } from '../../client/actions/list-searches.ts'
 import type { LoggedSearch } from '../../client/actions/list-searches.ts'
 import { requesterWords } from '../../client/audit/sentence.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { gapText, timeText } from '../support/audit-text.ts'
 import { integer, openPerson, personOptions } from '../support/command-options.ts'
@@ -36,7 +37,9 @@ export function registerLog(search: Command): void {
 
 function rowOf({ timeMs, height, requester, person, ...search }: LoggedSearch): string[] {
   const time = timeMs === null ? `block ${height}` : timeText(timeMs)
-  const who = requesterWords(requester, person).replace(/,$/, '')
+  const words = requesterWords(requester, person).replace(/,$/, '')
+  // A vote to open the request names this account.
+  const who = person?.kind === 'anonymous' ? `${words} (${toHex(requester)})` : words
   const { kind, purpose, fields, terms, outcome } = search
   return [time, who, kind, purpose, fields.join(','), String(terms), outcome]
 }

@@ -14,10 +14,11 @@ import { PURPOSES } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { QUESTION_LIMITS } from '../../privacy/search/messages.ts'
+import { anonymousDetails, anonymousOptions, goAnonymous } from '../support/anonymous.ts'
+import type { AnonymousFlags } from '../support/anonymous.ts'
 import { detailsOf, detailsOptions } from '../support/audit-details-file.ts'
 import { counted } from '../support/chart-text.ts'
 import { collect, integer, openPerson, personOptions } from '../support/command-options.ts'
-import type { PersonOptions } from '../support/command-options.ts'
 import { EXIT, print, printJson, say } from '../support/output.ts'
 import { memberNumber } from '../support/references.ts'
 import {
@@ -32,7 +33,7 @@ import { registerLog } from './search-log.ts'
 
 type Conditions = readonly (readonly string[])[]
 
-interface SearchCommandOptions extends PersonOptions {
+interface SearchCommandOptions extends AnonymousFlags {
   readonly code?: Conditions
   readonly type?: Conditions
   readonly category?: Conditions
@@ -58,6 +59,7 @@ Examples:
   stele search --type Condition --code 'E10,E11' --reason 'diabetes registry'
   stele search --category laboratory --hospital city-hospital --limit 50 --fetch
   stele search --type Immunization --fetch --out shots.json
+  stele search --type Observation --purpose HRESCH --anonymous
 
 Only records that a consent lets you find are listed, and each patient who is found sees it in their
 audit trail. If a hospital could not be searched or a hit could not be read, the rest is still
@@ -67,7 +69,7 @@ export function register(program: Command): void {
   const command = program
     .command('search')
     .description('search the encrypted records of all hospitals; no node learns the terms')
-  detailsOptions(personOptions(command))
+  anonymousOptions(detailsOptions(personOptions(command)), ['details', 'fetch', 'out', 'after'])
     .option(
       '--code <codes>',
       'system|code, or a code of any system; E11 also finds E11.9',
@@ -117,9 +119,15 @@ async function run(options: SearchCommandOptions): Promise<void> {
   }
   parseQuery({ where, since, until })
   if (out !== undefined) mustBeWritable(out)
-  const details = detailsOf({ reason: '', ...options })
-  const { client } = await openPerson(options)
+  const isAnonymous = options.anonymous === true
+  const details = isAnonymous
+    ? anonymousDetails(options.reason)
+    : detailsOf({ reason: '', ...options })
+  const person = await openPerson(options)
   try {
+    const client = isAnonymous
+      ? await goAnonymous(person, { kind: 'search', purpose }, options)
+      : person.client
     const result = await search(client, {
       where,
       since,
@@ -140,14 +148,14 @@ async function run(options: SearchCommandOptions): Promise<void> {
       })
     report(result, read, options)
   } finally {
-    await client.transport.close()
+    await person.client.transport.close()
   }
 }
 
 function report(
   result: SearchResult,
   read: ChartContents | undefined,
-  { json, out }: SearchCommandOptions,
+  { json, out, anonymous, purpose }: SearchCommandOptions,
 ): void {
   const complete = result.complete && (read?.missing.length ?? 0) === 0
   const contents = new Map(read?.resources.map((each) => [toHex(each.record), each]))
@@ -162,8 +170,12 @@ function report(
     if (result.hits.length > 0) print(hitTable(result.hits, read && contents))
     print(searchSummary(result))
     if (result.hits.length === 0) say(NO_HITS_NOTE)
+    if (anonymous === true)
+      for (const id of new Set(result.hits.map(({ subject }) => toHex(subject))))
+        say(`to read: stele chart --anonymous --subject ${id} --purpose ${purpose} --reason TEXT`)
     if (out !== undefined) print(`wrote ${counted(contents.size, 'resource')} to ${out}`)
-    if (result.next !== null) say(`there are more hits: see them with --after ${result.next}`)
+    const how = anonymous === true ? 'raise --limit' : `see them with --after ${result.next}`
+    if (result.next !== null) say(`there are more hits: ${how}`)
   }
   for (const line of searchWarnings(result, read)) say(line)
   if (!complete) process.exitCode = EXIT.incomplete

@@ -31,28 +31,33 @@ export function register(program: Command): void {
     .addHelpText('after', HELP)
   const add = (usage: string, description: string): Command =>
     portalOptions(study.command(usage).description(description))
+  const asResearcher = (usage: string, description: string): Command =>
+    add(usage, `as a researcher: ${description}`).option(
+      '--anonymous',
+      'the study is requested with a credential, and not under your account',
+    )
 
   study
     .command('check <file>')
     .description('check a study file and show what it asks for')
     .option('--json', 'print JSON')
     .action(async (file, options) => (await researchers()).check(file, options))
-  add('request <file>', 'as a researcher: send a study to its sites; safe to repeat')
+  asResearcher('request <file>', 'send a study to its sites; safe to repeat')
     .option('--again', 'ask for a new table of a study that has delivered one')
     .option('--wait', 'show progress until it ends; Ctrl-C does not stop the study')
     .action(async (file, options) => (await researchers()).request(file, options))
-  add('status <study>', 'as a researcher: show progress and who is being waited for')
+  asResearcher('status <study>', 'show progress and who is being waited for')
     .option('--wait', 'show progress until it ends, or until a series is up to date')
     .action(async (name, options) => (await researchers()).status(name, options))
-  add('fetch <study>', 'as a researcher: download the table, its report and its manifest')
+  asResearcher('fetch <study>', 'download the table, its report and its manifest')
     .option('--out <dir>', 'folder to write to', '.')
     .addOption(
       new Option('--format <format>', 'of the table').choices(['csv', 'parquet']).default('csv'),
     )
     .option('--table <n>', 'which table of the study (default: the newest)', integer(1, 1_000_000))
     .action(async (name, options) => (await researchers()).fetchResult(name, options))
-  add('cancel <study>', 'as a researcher: stop a study that is under way').action(
-    async (name, options) => (await researchers()).cancel(name, options),
+  asResearcher('cancel <study>', 'stop a study that is under way').action(async (name, options) =>
+    (await researchers()).cancel(name, options),
   )
   add('list', 'list the studies that you requested, may approve, or may be part of').action(
     async (options) => (await import('./study/list.ts')).list(options),

@@ -131,6 +131,7 @@ async function requesterOf(
   if (actor === undefined) return anyone
   if (actor.kind === 'group')
     return { ...unknown, member: actor.value.member, groups: [actor.value.group] }
+  if (actor.kind === 'anonymous') return { ...anyone, role: actor.value }
   if (actor.kind !== 'account') return { ...anyone, [actor.kind]: actor.value }
   const { member, attributes } = await getAccount(client, actor.value, signed)
   const [role, specialty] = ['role', 'specialty'].map(

@@ -100,6 +100,7 @@ export function requesterWords(account: Uint8Array, requester: Requester | null)
   const role = requester.role?.replaceAll('-', ' ')
   if (kind === 'institution') return institution
   if (kind === 'patient') return `A patient of ${institution}`
+  if (kind === 'anonymous') return `An anonymous ${role ?? 'member of staff'} at ${institution}`
   if (name === null) return `An unnamed ${role ?? `${kind} account`} at ${institution}`
   return role === undefined ? `${name} at ${institution}` : `${name}, ${role} at ${institution},`
 }

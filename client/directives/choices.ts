@@ -26,7 +26,8 @@ export type ActorChoice =
   | { readonly account: Uint8Array }
   /** Every account that this institution enrolled, or with `group`, those in one of its groups. */
   | { readonly member: number; readonly group?: string }
-  | { readonly role: Role }
+  /** With `anonymous`, they may ask with a credential instead of their account. */
+  | { readonly role: Role; readonly anonymous?: boolean }
   | { readonly specialty: Specialty }
 
 /** One rule. All its parts must hold, any item of a list is enough, and a missing part is no limit. */
@@ -140,7 +141,7 @@ export function actorOf(choice: ActorChoice, tags?: TagDictionary): Actor {
   }
   const [kind, table, name] =
     'role' in choice
-      ? (['role', ROLES, choice.role] as const)
+      ? ([choice.anonymous === true ? 'anonymous' : 'role', ROLES, choice.role] as const)
       : (['specialty', SPECIALTIES, choice.specialty] as const)
   const found = Object.entries(table).find(([each]) => each === name)
   if (found === undefined) throw invalid(kind, `must be one of ${Object.keys(table).join(', ')}`)

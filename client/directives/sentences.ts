@@ -142,8 +142,10 @@ function actorWords(actor: Actor, wording: Wording): string {
       return `members of ${known?.value ?? `the group ${toHex(group)}`} at ${memberName(member)}`
     }
     default: {
-      const table = actor.kind === 'role' ? ROLES : SPECIALTIES
+      const table = actor.kind === 'specialty' ? SPECIALTIES : ROLES
       const name = Object.entries(table).find(([, value]) => value === actor.value)?.[0]
+      if (actor.kind === 'anonymous')
+        return `staff with the role ${name ?? actor.value}, who need not say who they are,`
       return `staff with the ${actor.kind} ${name ?? actor.value}`
     }
   }

@@ -8,7 +8,7 @@ import { CONSENT_URIS, currentSystem, SYSTEMS } from './vocabulary.ts'
 const ACTORS_MAX = 32
 const ROLE_CODES = ['IRCP', 'PRCP', 'AUT', 'CST'] as const
 const NUMBER = /^(?:0|[1-9]\d{0,8})$/
-const NAMES = { role: ROLES, specialty: SPECIALTIES } as const
+const NAMES = { role: ROLES, specialty: SPECIALTIES, anonymous: ROLES } as const
 
 /** The roles in which an actor must be known on the ledger: two recipients, and the custodian. */
 export type ActorRole = Exclude<(typeof ROLE_CODES)[number], 'AUT'>
@@ -63,8 +63,10 @@ export function identifiedActor(reference: Element): Actor | undefined {
       }
     }
     case CONSENT_URIS.role:
+    case CONSENT_URIS.anonymous:
     case CONSENT_URIS.specialty: {
-      const kind = identifier.system === CONSENT_URIS.role ? 'role' : 'specialty'
+      const kinds = ['role', 'specialty', 'anonymous'] as const
+      const kind = kinds.find((each) => CONSENT_URIS[each] === identifier.system)!
       if (NUMBER.test(identifier.value)) return { kind, value: readNumber(at) }
       const names: Readonly<Record<string, number>> = NAMES[kind]
       return { kind, value: names[at.oneOf(Object.keys(names))]! }
@@ -84,6 +86,7 @@ export function identifierOf(actor: Actor): { system: string; value: string } {
     case 'group':
       return { system, value: `${actor.value.member}:${toHex(actor.value.group)}` }
     case 'role':
+    case 'anonymous':
     case 'specialty': {
       const named = Object.entries(NAMES[actor.kind]).find(([, value]) => value === actor.value)
       return { system, value: named?.[0] ?? `${actor.value}` }

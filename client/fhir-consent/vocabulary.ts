@@ -19,6 +19,7 @@ export const CONSENT_URIS = {
   group: 'urn:stele:group',
   role: 'urn:stele:role',
   specialty: 'urn:stele:specialty',
+  anonymous: 'urn:stele:anonymous-role',
   action: 'urn:stele:action',
   class: 'urn:stele:class',
   consent: 'urn:stele:consent',

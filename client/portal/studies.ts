@@ -21,6 +21,8 @@ export interface StudyRequest {
   readonly text: string
   /** Ask for a further table of a study that has delivered one. */
   readonly again?: boolean
+  /** Of an anonymous study, whose id its proof names. 32 bytes in hex. */
+  readonly salt?: string
 }
 
 /**

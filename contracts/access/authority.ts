@@ -133,6 +133,12 @@ function judgementFor(
   const { reader } = sources
   const { capacity, localPurpose = null } = use
   const asked = { ...use, localPurpose, custodian: custodianMember(reader, subject.member) }
+  if (requester.kind === 'anonymous' && subject.kind === 'patient') {
+    if (capacity !== 'self' && capacity !== 'anonymous') return deny('no-capacity')
+    if (subject.suspended) return deny('subject-suspended')
+    return asClinician(sources, { ...asked, isAnonymous: true }, only)
+  }
+  if (requester.kind === 'anonymous') return deny('no-capacity')
   if (capacity === 'recovery') return inRecovery(sources, asked, requester)
   // A stolen wallet must not keep a clinician out in an emergency.
   if (capacity === 'emergency') return inEmergency(sources, asked, subject.suspended, only)

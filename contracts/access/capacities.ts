@@ -28,7 +28,10 @@ export interface Judgement extends ConsentJudge {
   readonly policyVersion: number | null
 }
 
-interface Use extends Pick<ConsentUse, 'subject' | 'requester' | 'action' | 'purpose'> {
+interface Use extends Pick<
+  ConsentUse,
+  'subject' | 'requester' | 'action' | 'purpose' | 'isAnonymous'
+> {
   readonly localPurpose: Uint8Array | null
   readonly custodian: number
 }

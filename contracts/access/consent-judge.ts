@@ -31,6 +31,8 @@ const CLINICAL_ROLES: readonly (number | undefined)[] = (
 ).map((role) => ROLES[role])
 
 export interface ConsentUse extends Pick<RuleUse, 'purpose' | 'localPurpose' | 'scope'> {
+  /** Only a directive that allows anonymous requests is a ground for one. */
+  readonly isAnonymous?: boolean
   readonly subject: Uint8Array
   readonly requester: Uint8Array
   readonly action: Action
@@ -69,7 +71,7 @@ export function consentJudge(
   const directives = liveDirectives(reader, use.subject).filter(({ terms }) =>
     isInForce(terms, timeMs),
   )
-  const isOverridden = directives.some(({ terms }) => terms.exclusive)
+  const isOverridden = use.isAnonymous === true || directives.some(({ terms }) => terms.exclusive)
   const judges = [
     grantsJudge(sources, use, mayRestOn),
     directivesJudge(sources, use, directives, mayRestOn),
@@ -90,7 +92,7 @@ function grantsJudge(
   use: ConsentUse,
   mayRestOn: (id: Uint8Array) => boolean,
 ): ConsentJudge | undefined {
-  if (use.scope !== 'all' || use.localPurpose !== null) return undefined
+  if (use.scope !== 'all' || use.localPurpose !== null || use.isAnonymous) return undefined
   const { member } = reader.get(accounts, use.requester)!
   const grants = liveConsents(reader, use.subject, use.requester, member)
     .filter(({ id, terms }) => coversUse(terms, { ...use, timeMs }) && mayRestOn(id))

@@ -22,6 +22,7 @@ const BLOCK_COST = 60
 export const requestHit = call({
   args: accessCalls.requestHit,
   fixedCost: () => HIT_COST,
+  openTo: 'anonymous',
   check(context, args) {
     const sources = sourcesOf(context)
     const requester = context.caller.account

@@ -10,8 +10,10 @@ import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
 import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import { readChart } from '../charts/read.ts'
+import { isNotPresented } from '../credentials/anonymous.ts'
+import { NOT_PRESENTED } from '../credentials/codes.ts'
 import { call, defineContract, pass, refuserOf, sourcesOf } from '../runtime/contract.ts'
-import type { IndexedEvent, IndexRow } from '../runtime/contract.ts'
+import type { CheckContext, IndexedEvent, IndexRow } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { activityRows } from './activity.ts'
 import { capacityShown, decideUse, isAuthority } from './authority.ts'
@@ -28,7 +30,12 @@ import { decideRecord } from './record-decision.ts'
 import { requestHit } from './request-hit.ts'
 import type { Verdict } from './verdict.ts'
 
-const refuse = refuserOf(ACCESS_CODES)
+const CODES = { ...ACCESS_CODES, ...HIT_CODES, NOT_PRESENTED }
+const refuse = refuserOf(CODES)
+
+/** An anonymous account reads only the patient that its proof was made for. */
+const isOtherRead = (context: CheckContext, args: Pick<ChartRequest, 'subject' | 'purpose'>) =>
+  isNotPresented(context, { kind: 'read', purpose: args.purpose, target: args.subject })
 
 /** The receipt shows this cost whatever the chart holds. The block is charged the real cost. */
 const CHART_REQUEST_COST = 20_000
@@ -44,7 +51,9 @@ const alone = (verdict: Verdict, entries: number): Reasons['counts'] =>
 const request = call<AccessRequest, Decided>({
   args: accessCalls.request,
   fixedCost: ({ sections }) => REQUEST_COST.base + REQUEST_COST.perSection * sections.length,
+  openTo: 'anonymous',
   check(context, args) {
+    if (isOtherRead(context, args)) return refuse('NOT_PRESENTED')
     if (args.sections.some((number, i) => i > 0 && number <= args.sections[i - 1]!)) {
       return refuse('SECTIONS_UNORDERED')
     }
@@ -73,7 +82,9 @@ const request = call<AccessRequest, Decided>({
 const requestChart = call<ChartRequest, Decided>({
   args: accessCalls.requestChart,
   fixedCost: () => CHART_REQUEST_COST,
+  openTo: 'anonymous',
   check(context, args) {
+    if (isOtherRead(context, args)) return refuse('NOT_PRESENTED')
     const sources = sourcesOf(context)
     const authority = decideUse(sources, { ...args, requester: context.caller.account })
     const { overall, policyVersion } = authority
@@ -113,6 +124,6 @@ export const accessV2 = defineContract({
   ...access,
   version: 2,
   calls: { request, requestChart, requestHit },
-  codes: { ...ACCESS_CODES, ...HIT_CODES },
+  codes: CODES,
   indexRows,
 })

@@ -1,4 +1,7 @@
+import { NOT_PRESENTED } from '../credentials/codes.ts'
+
 export const ANONYMIZATION_CODES = {
+  NOT_PRESENTED,
   INSTITUTION_NEEDED: 'only an institution\'s own account can define data sets, select, release and attest',
   DATASET_TERMS_INVALID: 'the terms are invalid: k below 2, a share above one million, no contributors, fewer invited than required, an unknown member, a list not strictly ascending, openings outside mode owner, or a site floor too low for the mode',
   DATASET_NOT_OWNED: 'the data set was defined by another institution',

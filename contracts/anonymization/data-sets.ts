@@ -1,5 +1,6 @@
 import { anonymizationCalls, anonymizationEvents, OPENINGS_MAX, PPM } from '../../primitives/calls/anonymization.ts'
 import type { DatasetTerms } from '../../primitives/calls/anonymization.ts'
+import { isNotPresented } from '../credentials/anonymous.ts'
 import { members } from '../membership/tables.ts'
 import { call, pass, refuserOf } from '../runtime/contract.ts'
 import type { CheckContext } from '../runtime/contract.ts'
@@ -49,7 +50,9 @@ export const define = call({
 /** Asks for a release, and announces the decision: `OK` for permits and denials alike. */
 export const request = call({
   args: anonymizationCalls.request,
+  openTo: 'anonymous',
   check(context, { dataset, version, purpose }) {
+    if (isNotPresented(context, { kind: 'study', purpose, target: dataset })) return refuse('NOT_PRESENTED')
     if (context.get(datasets, dataset)?.latest !== version) return refuse('DATASET_UNKNOWN')
     const terms = context.get(datasetVersions, dataset, version)
     return pass(terms !== undefined && isAdmitted(context, context.caller, dataset, terms, purpose))

@@ -65,7 +65,8 @@ export function mayBeReleased(reader: Reader, person: SelectedPerson, use: Relea
   const times = use.isPlanned === true ? [timeMs, timeMs + MAKING_MS] : [timeMs]
   const isRefused = (party: Party): boolean => directives.some(({ terms }) => times.some((at) => refusesExport(terms, { party, purpose, level, timeMs: at })))
   const asking = { account: requester, member: requesterMember }
-  if (isRefused(use.isForAnyone === true ? {} : asking)) return false
+  const couldBeAnyone = use.isForAnyone === true || (directives.length > 0 && readAccount(reader, requester)?.kind === 'anonymous')
+  if (isRefused(couldBeAnyone ? {} : asking)) return false
   const cited = directives.find(({ id, version, sinceHeight }) => equalBytes(id, person.consent) && version === person.consentVersion && sinceHeight <= readAtHeight)
   const terms = cited === undefined ? termsAt(reader, person, readAtHeight, timeMs) : undefined
   const serves = (party: Party): boolean => (cited === undefined ? terms !== undefined && grantCarries(terms, party, use) : permitsExport(cited.terms, { party, purpose, level, timeMs }))

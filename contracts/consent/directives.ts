@@ -87,10 +87,11 @@ export function actorFacts(
   account: Uint8Array,
   timeMs: bigint,
 ): RuleUse['requester'] {
-  const { member } = reader.get(accounts, account)!
+  const { member, kind } = reader.get(accounts, account)!
   return {
     account,
     member,
+    ...(kind === 'anonymous' && { isAnonymous: true }),
     role: certifiedValue(reader, account, 'role', member, timeMs),
     specialty: certifiedValue(reader, account, 'specialty', member, timeMs),
     groups: groupsOf(reader, account, timeMs),

@@ -64,7 +64,8 @@ function proofsOf(reader: Reader, chain: Uint8Array, args: Presentation): Signat
 /** Any member may relay it. The account belongs to the issuer. */
 export const present = call({
   args: credentialsCalls.present,
-  proofs: (reader, { chainId }, args) => proofsOf(reader, chainId, args),
+  proofs: (reader, { chainId, kind }, args) =>
+    kind === 'institution' ? proofsOf(reader, chainId, args) : [],
   check(context, args) {
     if (context.caller.kind !== 'institution') return refuse('CREDENTIAL_CALLER_INVALID')
     const fault = claimFault(context, args.claim, context.block.timeMs)

@@ -2,10 +2,12 @@
 import { LICENCES, ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
 import type { DeclaredAttribute } from '../../primitives/calls/policy.ts'
 import { NONE } from '../../primitives/policy-schema.ts'
+import { hidesUsed, liveRequest } from '../credentials/anonymous.ts'
 import { accounts, attributes, certifiedValue } from '../identity/accounts.ts'
 import { takesPart } from '../membership/members.ts'
 import type { Reader } from '../runtime/table.ts'
 import type { PolicyFacts } from './compiled.ts'
+import { versionInForce } from './in-force.ts'
 import { certified } from './tables.ts'
 
 export interface PrincipalSources {
@@ -20,16 +22,26 @@ function wordOf(table: Readonly<Record<string, number>>, value: number | undefin
   return Object.keys(table).find((word) => table[word] === value) ?? NONE
 }
 
+/** Slots count by the policy at the time of the proof, so a later one finds none of its own. */
+function hasDisclosed({ reader, timeMs, declared, uses }: PrincipalSources, account: Uint8Array) {
+  const request = liveRequest(reader, account, timeMs)
+  if (request === undefined || hidesUsed(request, declared, uses)) return false
+  return request.policy === versionInForce(reader) || !declared.some(({ name }) => uses(name))
+}
+
 /**
  * Only the requester's own institution counts as an issuer. Undefined for an unknown account, and
- * for one whose institution has left the network.
+ * for one whose institution has left the network. Also for an anonymous account that has ended, or
+ * that hides an attribute in use.
  */
 export function principalOf(
   { reader, timeMs, declared, uses }: PrincipalSources,
   requester: Uint8Array,
 ): PolicyFacts['principal'] | undefined {
-  const member = reader.get(accounts, requester)?.member
+  const { kind, member } = reader.get(accounts, requester) ?? {}
   if (member === undefined) return undefined
+  if (kind === 'anonymous' && !hasDisclosed({ reader, timeMs, declared, uses }, requester))
+    return undefined
   const facts: Record<string, string | number> = { institution: member }
   const value = (name: 'role' | 'specialty' | 'organisation'): number | undefined =>
     certifiedValue(reader, requester, name, member, timeMs)

@@ -52,7 +52,7 @@ export interface Call<A, P> {
   /** Writes; must not fail once its check has passed. */
   apply(context: ApplyContext, args: A, prepared: P): void
   /** Signatures inside the arguments that `check` asks about, so that a node can verify them in batches before execution. All must be good for the call to take effect. */
-  proofs?(reader: Reader, from: Pick<BlockContext, 'chainId'> & Pick<Caller, 'member'>, args: A): readonly SignatureItem[]
+  proofs?(reader: Reader, from: Pick<BlockContext, 'chainId'> & Pick<Caller, 'member' | 'kind'>, args: A): readonly SignatureItem[]
   /** Cost that depends on the arguments alone. Set where what was read must not show in the receipt; replaces metering. */
   fixedCost?(args: A): number
   /** The call stays open to a suspended account. */

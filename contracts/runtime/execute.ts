@@ -210,7 +210,7 @@ export function proposeBlock(ports: ExecutionPorts, block: ExecutionBlock, candi
 export function proofsOf(reader: Reader, registry: Registry, block: Pick<ExecutionBlock, 'height' | 'chainId'>, transaction: Transaction): readonly SignatureItem[] {
   const call = registry.call(transaction.body.contract, transaction.body.call, block.height)
   if (call?.proofs === undefined) return []
-  const member = reader.get(accounts, transaction.body.account)?.member
-  const args = member === undefined ? undefined : maybeDecodeArgs(call, transaction.body.args)
-  return member === undefined || args === undefined ? [] : call.proofs(reader, { chainId: block.chainId, member }, args.value)
+  const sender = reader.get(accounts, transaction.body.account)
+  const args = sender === undefined ? undefined : maybeDecodeArgs(call, transaction.body.args)
+  return sender === undefined || args === undefined ? [] : call.proofs(reader, { chainId: block.chainId, member: sender.member, kind: sender.kind }, args.value)
 }

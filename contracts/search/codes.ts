@@ -1,6 +1,8 @@
+import { NOT_PRESENTED } from '../credentials/codes.ts'
 import { refuserOf } from '../runtime/contract.ts'
 
 export const SEARCH_CODES = {
+  NOT_PRESENTED,
   INDEXER_INVALID: "only a member institution's own account can keep a search index",
   KEY_DEALING_INVALID:
     'the index keys need the next number, the threshold of the present voters, and valid receipts from that many of them',

@@ -1,5 +1,6 @@
 /** Decides whether an account may search, and counts the search against its budget. */
 import { bytesToText } from '../../primitives/bytes.ts'
+import { ANONYMOUS_TERMS } from '../../primitives/calls/credentials.ts'
 import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import {
   SEARCH_BUDGETS,
@@ -8,6 +9,8 @@ import {
   searchEvents,
 } from '../../primitives/calls/search.ts'
 import type { SearchedEvent, SearchRequest } from '../../primitives/calls/search.ts'
+import { isNotPresented, NO_TARGET, pseudonymId } from '../credentials/anonymous.ts'
+import { requests } from '../credentials/tables.ts'
 import { breakGlassFault } from '../emergency/eligibility.ts'
 import { policyJudge } from '../policy/judge.ts'
 import { call, pass, sourcesOf } from '../runtime/contract.ts'
@@ -65,11 +68,24 @@ function isAllowed(context: CheckContext, args: SearchRequest): boolean {
   )
 }
 
+/** Whose budget pays. Undefined if an anonymous account asks for another search, or a second one. */
+function spenderOf(context: CheckContext, { kind, purpose }: SearchRequest) {
+  const { account } = context.caller
+  if (context.caller.kind !== 'anonymous')
+    return { id: account, budget: SEARCH_BUDGETS[kind].account }
+  const isOther = isNotPresented(context, { kind: 'search', purpose, target: NO_TARGET })
+  if (isOther || kind !== 'records' || context.get(openSearches, account)) return undefined
+  return { id: pseudonymId(context.get(requests, account)!), budget: ANONYMOUS_TERMS }
+}
+
 /** A refusal is `OK` too, because it is an audit entry. It uses no budget. */
 export const request = call({
   args: searchCalls.request,
+  openTo: 'anonymous',
   check(context, args) {
     if (!isWellFormed(args)) return refuse('SEARCH_INVALID')
+    const spender = spenderOf(context, args)
+    if (spender === undefined) return refuse('NOT_PRESENTED')
     const { timeMs } = context.block
     const isCurrent = args.targets.every(
       ({ member, dealing, segments: ids }) =>
@@ -80,17 +96,21 @@ export const request = call({
     const dayMs = timeMs - (timeMs % DAY_MS)
     const today = (row?: { dayMs: bigint; terms: number }): number =>
       row?.dayMs === dayMs ? row.terms : 0
+    const spent = context.get(accountSpending, spender.id, args.kind)
     const used = {
-      account: today(context.get(accountSpending, context.caller.account, args.kind)),
+      // A pseudonym stands for one day, also where its last request comes after midnight.
+      account: context.caller.kind === 'anonymous' ? (spent?.terms ?? 0) : today(spent),
       member: today(context.get(memberSpending, context.caller.member, args.kind)),
     }
-    const budget = SEARCH_BUDGETS[args.kind]
-    const left = Math.min(budget.account - used.account, budget.member - used.member)
+    const left = Math.min(
+      spender.budget - used.account,
+      SEARCH_BUDGETS[args.kind].member - used.member,
+    )
     let outcome: SearchedEvent['outcome'] = args.fields.length > left ? 'budget-spent' : 'permit'
     if (!isAllowed(context, args)) outcome = 'forbidden'
-    return pass({ outcome, dayMs, used, left })
+    return pass({ outcome, dayMs, used, left, spender: spender.id })
   },
-  apply(context, args, { outcome, dayMs, used, left }) {
+  apply(context, args, { outcome, dayMs, used, left, spender }) {
     const { account: requester, member } = context.caller
     const { timeMs, parameters } = context.block
     const { kind, purpose } = args
@@ -103,7 +123,7 @@ export const request = call({
       const open = (context.get(openSearches, requester) ?? []).filter((s) => timeMs < s.until)
       open.push({ id: search, kind, purpose, members, fields: fieldsOf(args), until })
       context.put(openSearches, [requester], open.slice(-SEARCH_LIMITS.openMax))
-      context.put(accountSpending, [requester, kind], { dayMs, terms: used.account + terms })
+      context.put(accountSpending, [spender, kind], { dayMs, terms: used.account + terms })
       context.put(memberSpending, [member, kind], { dayMs, terms: used.member + terms })
     }
     const event = { ...args, search, requester, outcome, until, remaining: left - terms }

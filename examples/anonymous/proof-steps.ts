@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { saveContext } from '../../cli/demo/sample-context.ts'
 import type { SampleNetwork } from '../../cli/demo/sample-network.ts'
 import { openSampleInstitution } from '../../cli/demo/volunteers.ts'
 import { labellerOf } from '../../cli/support/import-options.ts'
@@ -57,9 +56,6 @@ export const PROOF_STEPS: readonly (readonly [
     async (network, say) => {
       await addRecentResult(network)
       say("Ben's hospital stores an HbA1c of 6.1 %, from ten days ago")
-      const contexts = join(network.directory, 'contexts.json')
-      await saveContext(network, contexts)
-      process.env['STELE_CONTEXTS'] = contexts
       const { run, at } = commandsOf(network, say)
       writeFileSync(at('challenge.txt'), await run('prove', 'challenge', ...statement(6.5)))
       await run(

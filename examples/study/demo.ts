@@ -1,49 +1,13 @@
 /** `npm run demo:study`: one request, three approvals and a k-anonymous table, on a real network. */
-import { once } from 'node:events'
-import { Progress } from '../../cli/demo/progress.ts'
-import { SampleNetwork } from '../../cli/demo/sample-network.ts'
-import { explain } from '../../cli/support/output.ts'
-import { setScene, STEPS, VOLUNTEERS, type Scene } from './steps.ts'
+import { runNetworkDemo } from '../shared/network-demo.ts'
+import { setScene, STEPS, VOLUNTEERS } from './steps.ts'
 
-const HELP = `Imports FHIR bundles at three hospitals, and runs a study on them from the request to the table.
+await runNetworkDemo({
+  help: `Imports FHIR bundles at three hospitals, and runs a study on them from the request to the table.
 It checks each step, and exits with 1 if a check fails. It takes no options.
 
   npm run demo:study
-`
-
-if (process.argv.length > 2) {
-  process.stderr.write(HELP)
-  process.exit(process.argv[2] === '--help' ? 0 : 2)
-}
-
-const progress = new Progress(process.stdout)
-const say = (line: string): void => progress.say(line)
-const network = new SampleNetwork(undefined)
-const interruption = new AbortController()
-const { signal } = interruption
-for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => interruption.abort())
-process.stdout.on('error', () => interruption.abort())
-let scene: Scene | undefined
-
-async function tell(): Promise<void> {
-  const importing = `importing ${VOLUNTEERS} consenting patients at each of three hospitals`
-  const ready = (scene = await progress.step(importing, () => setScene(network, say)))
-  for (const [title, step] of STEPS)
-    await progress.step(title, () => step(ready, (line) => say(`    ${line}`)))
-  say(`\n${progress.summary()}`)
-}
-
-try {
-  await progress.step('starting four institutions', () =>
-    network.start({ signal, onProgress: () => {}, onWarning: say }),
-  )
-  await Promise.race([tell(), once(signal, 'abort')])
-} catch (error) {
-  if (!signal.aborted) process.stderr.write(`\nthe demo failed: ${explain(error)}\n`)
-  process.exitCode = 1
-} finally {
-  scene?.stele.stop()
-  await network.stop()
-  network.removeFolder()
-}
-process.exit(signal.aborted ? 130 : process.exitCode)
+`,
+  setUp: [`importing ${VOLUNTEERS} consenting patients at each of three hospitals`, setScene],
+  steps: STEPS,
+})

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
-import { saveContext } from '../../cli/demo/sample-context.ts'
 import type { SampleNetwork } from '../../cli/demo/sample-network.ts'
 import {
   addVolunteers,
@@ -16,7 +15,7 @@ import { listConsents, revokeConsent } from '../../client/actions/consent.ts'
 import type { Client } from '../../client/create-client.ts'
 import { listPatientStudies, type StudyStatus } from '../../client/portal/index.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { Commands } from '../dataset/commands.ts'
+import { commandsOn, type NetworkScene } from '../shared/network-demo.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
 
 export const VOLUNTEERS = 9
@@ -25,18 +24,11 @@ const STEWARDS = ['weber', 'moreau', 'novak']
 const RESEARCHER = ['--as', 'lindqvist']
 const K = 5
 
-export interface Scene {
-  readonly network: SampleNetwork
-  readonly stele: Commands
-}
+export type Scene = NetworkScene
 
 export async function setScene(network: SampleNetwork, say: Say): Promise<Scene> {
   await addVolunteers(network.directory, VOLUNTEERS)
-  const contexts = join(network.directory, 'contexts.json')
-  await saveContext(network, contexts)
-  process.env['STELE_CONTEXTS'] = contexts
-  const show = (line: string): void => say(`    $ ${line.replace(`${import.meta.dirname}/`, '')}`)
-  return { network, stele: new Commands(network.directory, show) }
+  return { network, stele: await commandsOn(network, import.meta.dirname, say) }
 }
 
 const diabetic = volunteersOf(VOLUNTEERS).filter(({ hasDiabetes }) => hasDiabetes)

@@ -4,6 +4,7 @@ import type { FastifyInstance } from 'fastify'
 import { serveGenomeChoices } from '../beacon/choices.ts'
 import { serveCoin } from '../coin/routes.ts'
 import type { GatewayContext } from '../context.ts'
+import { serveCredentials } from '../credentials/routes.ts'
 import { serveDevices } from '../devices/routes.ts'
 import { serveProofs } from '../proofs/routes.ts'
 import { notFound, refusalOf } from '../refusal.ts'
@@ -36,6 +37,7 @@ const PARTS: readonly Part[] = [
   //
   serveImports,
   serveStudies,
+  serveCredentials,
   serveStaff,
   serveVotes,
   serveClusterStatus,

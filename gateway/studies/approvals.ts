@@ -1,13 +1,14 @@
 /** A site receives a study, and its steward looks at the risk and decides. */
 import { EventEmitter, once } from 'node:events'
 import { getDirectories } from '../../client/actions/get-directories.ts'
+import { provenStanding } from '../../client/portal/standing.ts'
 import type { OfferedStudy, StudyRisk } from '../../client/portal/study-types.ts'
 import { studyId, type Offer } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { riskOf } from '../../datasets/studies/risk.ts'
 import { dayOf } from '../../datasets/studies/series.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../context.ts'
 import { forbidden, Refusal } from '../refusal.ts'
 import { buildCohort } from './cohort.ts'
@@ -58,11 +59,16 @@ async function describe(context: GatewayContext, id: string, offer: Offer): Prom
     filter: ({ account }) => toHex(account) === offer.requester,
     signal: context.signal,
   })
+  const requester = await provenStanding(client, fromHex(offer.requester))
+  const unnamed =
+    requester?.kind === 'anonymous'
+      ? 'An anonymous researcher'
+      : 'A researcher who is not in the staff directory'
   return {
     id,
     offer,
     receivedMs: Date.now(),
-    researcher: directory?.staff[0]?.name ?? 'A researcher who is not in the staff directory',
+    researcher: directory?.staff[0]?.name ?? unnamed,
     institution: directory?.name ?? `Member ${offer.owner}`,
     decision: 'waiting',
     releases: [],

@@ -3,6 +3,6 @@ export { assessRisk, decide, listOffers, pickOffer, viewOf } from './approvals.t
 export { Coordinator } from './coordinator.ts'
 export { exportTables } from './earlier-tables.ts'
 export { setOptOut, studiesOfPatient } from './patients.ts'
-export { cancel, ownStudies, ownStudy, prepare, start } from './requests.ts'
+export { cancel, checkAnonymous, ownStudies, ownStudy, prepare, start } from './requests.ts'
 export { resultFiles } from './results.ts'
 export { asRefusal, carryOut } from './site.ts'

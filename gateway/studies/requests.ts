@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import type { StudyRequest } from '../../client/portal/studies.ts'
 import type { Study, StudyStatus } from '../../client/portal/study-types.ts'
 import { releaseRequests } from '../../contracts/anonymization/tables.ts'
+import { requests } from '../../contracts/credentials/tables.ts'
 import { studyId } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { demandLevelFits } from '../../datasets/studies/level.ts'
@@ -45,13 +46,11 @@ export async function ownStudy(
 export function prepare(
   context: GatewayContext,
   signer: Signer,
-  { text, again = false }: StudyRequest,
+  { text, again = false, salt }: StudyRequest,
 ): Promise<{ readonly status: StudyStatus; readonly needsRequest: boolean }> {
-  const study = parseStudy(text)
-  demandLevelFits(study, labellerOf(context))
-  demandReachable(context, study)
+  const study = checked(context, text, signer.kind === 'anonymous')
   return context.locks.run(LOCK, async () => {
-    let requested = await findOrCreate(context, signer, study)
+    let requested = await findOrCreate(context, signer, study, salt)
     const isOver = requested.end?.state === 'done' && !again
     const needsRun = !isRunning(requested) && !isOver
     if (needsRun) await defineVersion(context, requested, 1)
@@ -59,6 +58,28 @@ export function prepare(
     const status = context.service(Coordinator).statusOf(requested)
     return { status, needsRequest: needsRun && study.series === undefined }
   })
+}
+
+function checked(context: GatewayContext, text: string, isAnonymous: boolean): Study {
+  const study = parseStudy(text)
+  demandLevelFits(study, labellerOf(context))
+  demandReachable(context, study)
+  // A series outlasts a credential, and a reward spends the institution's coins.
+  if (isAnonymous && (study.series !== undefined || 'reward' in study))
+    throw studyError('STUDY_INVALID', 'an anonymous study can have neither a series nor a reward')
+  return study
+}
+
+/** What the proof for an anonymous study must name. */
+export function checkAnonymous(context: GatewayContext, text: string): object {
+  const study = checked(context, text, true)
+  return { text: JSON.stringify(study), name: study.name, purpose: study.purpose }
+}
+
+async function demandPresented(context: GatewayContext, { account }: Signer, id: string) {
+  const { use } = await awaitLedger(context, (reader) => reader.get(requests, account))
+  if (use.kind !== 'study' || toHex(use.target) !== id)
+    throw studyError('STUDY_NAME_TAKEN', 'an anonymous study cannot change; give it a new name')
 }
 
 function demandReachable({ config }: GatewayContext, { sites }: Study): void {
@@ -74,6 +95,7 @@ async function findOrCreate(
   context: GatewayContext,
   signer: Signer,
   study: Study,
+  wantedSalt: string | undefined,
 ): Promise<Requested> {
   const requester = toHex(signer.account)
   const text = JSON.stringify(study)
@@ -87,8 +109,11 @@ async function findOrCreate(
       'an earlier version of this study is under way; cancel it first',
     )
   const { member: owner } = context.institution
-  const offer = { salt: randomBytes(32).toString('hex'), owner, requester, text }
+  const isAnonymous = signer.kind === 'anonymous'
+  const salt = (isAnonymous && wantedSalt) || randomBytes(32).toString('hex')
+  const offer = { salt, owner, requester, text }
   const id = studyId(offer)
+  if (isAnonymous) await demandPresented(context, signer, id)
   const created = { id, offer, role: signer.role!, requestedMs: Date.now(), tables: [], weeks: [] }
   await (await requestedStudies(context)).put(id, created)
   return created

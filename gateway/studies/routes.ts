@@ -4,7 +4,7 @@ import { STUDY_FILE_CHARACTERS_MAX } from '../../client/portal/studies.ts'
 import type { StudyFile } from '../../client/portal/study-types.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../context.ts'
-import type { PortalApi } from '../portal/api.ts'
+import type { MethodOptions, PortalApi } from '../portal/api.ts'
 import { requireRole, type Signer } from '../portal/signatures.ts'
 import { readSignedBody, signedParamsOf } from '../portal/signed-body.ts'
 import { CLOSED, hex } from '../portal/staff-methods.ts'
@@ -42,21 +42,26 @@ const encoded = (files: readonly StudyFile[]): object => ({
 })
 
 const methodsOf =
-  (api: PortalApi, admit: (signer: Signer) => void) =>
+  (api: PortalApi, admit: (signer: Signer) => void, options?: MethodOptions) =>
   <S extends TSchema>(
     method: string,
     schema: S,
     answer: (methods: Methods, params: Static<S>, signer: Signer) => Promise<object>,
   ): void =>
-    api.signed(method, schema, async (params, signer) => {
-      admit(signer)
-      const methods = await load()
-      try {
-        return await answer(methods, params, signer)
-      } catch (error) {
-        throw methods.asRefusal(error)
-      }
-    })
+    api.signed(
+      method,
+      schema,
+      async (params, signer) => {
+        admit(signer)
+        const methods = await load()
+        try {
+          return await answer(methods, params, signer)
+        } catch (error) {
+          throw methods.asRefusal(error)
+        }
+      },
+      options,
+    )
 
 export async function serveStudies(api: PortalApi, context: GatewayContext): Promise<void> {
   serveResearchers(api, context)
@@ -80,9 +85,21 @@ export async function serveStudies(api: PortalApi, context: GatewayContext): Pro
 }
 
 function serveResearchers(api: PortalApi, context: GatewayContext): void {
-  const method = methodsOf(api, requireResearcher)
+  const method = methodsOf(api, requireResearcher, { openTo: 'anonymous' })
   const text = Type.String({ maxLength: STUDY_FILE_CHARACTERS_MAX })
-  const asked = Type.Object({ text, again: Type.Optional(Type.Boolean()) }, CLOSED)
+  const asked = Type.Object(
+    { text, again: Type.Optional(Type.Boolean()), salt: Type.Optional(hex(32)) },
+    CLOSED,
+  )
+  const check = async (params: { readonly text: string }): Promise<object> => {
+    const methods = await load()
+    try {
+      return methods.checkAnonymous(context, params.text)
+    } catch (error) {
+      throw methods.asRefusal(error)
+    }
+  }
+  api.open('study_check', Type.Object({ text }, CLOSED), check, { perMinute: 60 })
   method('study_prepare', asked, (m, params, signer) => m.prepare(context, signer, params))
   const started = Type.Object({ study: hex(32), request: hex(32) }, CLOSED)
   method('study_start', started, (m, params, signer) => m.start(context, signer, params))

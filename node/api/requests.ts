@@ -3,6 +3,8 @@ import { SteleError } from '../../primitives/error.ts'
 import { decodeRequestAuth, requestSigningBytes, REQUEST_TOLERANCE_MS } from '../../primitives/request.ts'
 import { keyIdToPublicKey } from '../../primitives/signature.ts'
 import { readAccount, readerOf } from '../../contracts/index.ts'
+import { liveRequest } from '../../contracts/credentials/anonymous.ts'
+import { LIMITED_KINDS } from '../../primitives/ids.ts'
 import { isActiveSignKey } from '../../contracts/identity/accounts.ts'
 import type { Caller, RequestVerifier } from '../../rpc/ports.ts'
 import { UsedNonces } from './used-nonces.ts'
@@ -12,6 +14,9 @@ type RequestsNode = NodeView<'clock' | 'executor' | 'rules' | 'verifier' | 'worl
 
 /** Reads that stay open to a suspended patient, since revoking does: they tell the consents, and with them the sequence number that the next revocation needs. Notices stay open because a veto does. `mayProveAll` proves nothing to them but these and their own account. */
 const OPEN_WHILE_SUSPENDED: ReadonlySet<string> = new Set(['consent_list', 'family_petitions', 'consent_directives', 'chain_proof', 'notice_list'])
+
+/** These tell an institution's staff about its patients without a request on the ledger. */
+const CLOSED_TO_LIMITED: ReadonlySet<string> = new Set(['access_patients', 'chart_changes', 'chart_access'])
 
 /** Checks signed private reads: key of the account, fresh, used once. */
 export class NodeRequests implements RequestVerifier {
@@ -29,14 +34,17 @@ export class NodeRequests implements RequestVerifier {
     if (Math.abs(Number(request.timeMs) - clock.nowMs()) > REQUEST_TOLERANCE_MS) refuse('REQUEST_TIME_OFF', 'the request was signed too long ago, or the clocks differ too much')
     const publicKey = keyIdToPublicKey(request.signer)
     // The newest executed state, so that an account can read as soon as its enrolment stands in a block here.
-    const account = readAccount(readerOf(executor.tip.layer ?? world.view()), request.account)
-    const isShut = account?.suspended === true && !(account.kind === 'patient' && OPEN_WHILE_SUSPENDED.has(method))
+    const reader = readerOf(executor.tip.layer ?? world.view())
+    const account = readAccount(reader, request.account)
+    const hasEnded = account?.kind === 'anonymous' && liveRequest(reader, request.account, BigInt(clock.nowMs())) === undefined
+    const isShut = hasEnded || (account?.suspended === true && !(account.kind === 'patient' && OPEN_WHILE_SUSPENDED.has(method)))
     if (publicKey === undefined || account === undefined || isShut || !isActiveSignKey(account, request.signer, BigInt(executor.tip.height + 1))) {
       return refuse('RPC_UNAUTHENTICATED', 'the signer is no active key of an account in good standing')
     }
     const message = requestSigningBytes(rules.chain, method, params, request)
     const [valid] = await verifier.verifyBatch([{ publicKey, message, signature: request.signature }])
     if (valid !== true) refuse('RPC_UNAUTHENTICATED', 'the signature of the request does not verify')
+    if (CLOSED_TO_LIMITED.has(method) && LIMITED_KINDS.some((kind) => kind === account.kind)) refuse('RPC_FORBIDDEN', 'a coin account or an anonymous account cannot do that')
     const caller = { account: toHex(request.account), kind: account.kind, member: account.member }
     // Only after the signature was found valid, so that garbage takes no room; until the request is too old anyway.
     this.#nonces.use(caller, toHex(request.nonce), clock.nowMs(), clock.nowMs() + 2 * REQUEST_TOLERANCE_MS)

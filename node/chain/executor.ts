@@ -32,6 +32,7 @@ import type { TracedWrite } from './trace.ts'
 import type { NextRules } from './chain-rules.ts'
 import type { ExecutedBlock, Tip } from './executed-block.ts'
 import type { Described } from './log-store.ts'
+import { isPresentationItem, verifyPresentation } from '../../privacy/credentials/presentation.ts'
 import { verifyNow } from '../signatures/batch.ts'
 import type { TransactionReader } from '../signatures/transaction-reader.ts'
 
@@ -51,6 +52,9 @@ export interface LogEntry { readonly index: number; readonly term: number; reado
 
 /** Why this node will not vouch for an entry. `root`: the state root it got itself, or zeros when it never came so far. */
 export interface Refused { readonly code: string; readonly root: Uint8Array; readonly error: SteleError }
+
+/** Presentations of one block that are verified before it is executed. More than its cost limit lets succeed. */
+const PRESENTATIONS_AHEAD = 16
 
 /** What executing a block came to. `set` and `changes` for activations and recoveries only. */
 interface Outcome { readonly receipts: readonly Receipt[]; readonly set?: MemberSet; readonly changes?: readonly VoterChange[] }
@@ -112,6 +116,8 @@ export class Executor {
     const examined = this.#examine(entry.data)
     const [[isSigned]] = await Promise.all([this.#ports.verifyBatch(key === undefined ? [] : [proposalItem(read, key)]), this.#ports.reader.verify(transactions)])
     if (isSigned === true) examined.signedBy = key
+    const presenting = transactions.filter(({ body }) => body.contract === 'credentials' && body.call === 'present')
+    if (presenting.length > 0) await this.#ports.verifyBatch(presenting.slice(0, PRESENTATIONS_AHEAD).flatMap((each) => this.proofs(each)))
     return header
   }
 
@@ -374,7 +380,7 @@ export class Executor {
   }
 
   #verified(item: SignatureItem): boolean {
-    return this.#ports.knows(item) || verifyNow(item)
+    return this.#ports.knows(item) || (isPresentationItem(item) ? verifyPresentation(item) : verifyNow(item))
   }
 
   #executed(index: number, term: number, header: BlockHeader, headerBytes: Uint8Array, transactions: readonly Transaction[], receipts: readonly Receipt[], receiptBytes: readonly Uint8Array[], layer: Layer, window: WindowLayer, changes: readonly VoterChange[] = []): ExecutedBlock {

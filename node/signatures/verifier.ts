@@ -5,9 +5,11 @@ import { borrowJoined } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
+import { isPresentationItem } from '../../privacy/credentials/presentation.ts'
 import { RecentCache } from '../../state/db/recent-cache.ts'
 import { verifyNow } from './batch.ts'
 import { packItems } from './packing.ts'
+import { PresentationVerifier } from './presentations.ts'
 
 /** Threads that verify, signatures per message to a thread, and positive verdicts remembered. */
 export interface VerifierOptions { readonly threads: number; readonly batchMax: number; readonly verdictsMax: number }
@@ -33,6 +35,7 @@ export class VerifierPool {
   /** Asked in this turn of the event loop: for blocks, votes and requests, and for transactions at the door. Under a flood of these no block may wait, or nothing is committed until the flood is over. */
   #urgent: Asked[] = []
   #atDoor: Asked[] = []
+  readonly #presentations = new PresentationVerifier()
   #next = 0
   #stopped = false
 
@@ -63,7 +66,7 @@ export class VerifierPool {
     const stopping = new SteleError({ code: 'NODE_STOPPING', message: 'the node is stopping', retryable: true })
     for (const { reject } of [...this.#urgent.splice(0), ...this.#atDoor.splice(0)]) reject(stopping)
     this.#fail(stopping)
-    await Promise.all(this.#workers.map(({ worker }) => worker.terminate()))
+    await Promise.all([this.#presentations.stop(stopping), ...this.#workers.map(({ worker }) => worker.terminate())])
   }
 
   /** True when this very signature was found valid before. Synchronous: execution asks this first. */
@@ -90,6 +93,7 @@ export class VerifierPool {
   verifyUnseen(items: readonly SignatureItem[], atDoor = false): Promise<boolean[]> {
     if (items.length === 0) return Promise.resolve([])
     if (this.#stopped) return Promise.reject(new SteleError({ code: 'NODE_STOPPING', message: 'the node is stopping', retryable: true }))
+    if (items.some(isPresentationItem)) return Promise.all(items.map((item) => this.#verifyPresentation(item, atDoor)))
     return new Promise((resolve, reject) => {
       if (this.#urgent.length + this.#atDoor.length === 0) setImmediate(() => this.#dispatch())
       const queue = atDoor ? this.#atDoor : this.#urgent
@@ -106,6 +110,14 @@ export class VerifierPool {
       }
       items.forEach((item, i) => queue.push({ item, resolve: (valid) => settle(i, valid), reject }))
     })
+  }
+
+  /** A valid one is always remembered, so that execution never verifies it on the event loop. */
+  async #verifyPresentation(item: SignatureItem, atDoor: boolean): Promise<boolean> {
+    if (!isPresentationItem(item)) return verifyNow(item)
+    const valid = this.knows(item) || await this.#presentations.verify(item, atDoor)
+    if (valid) this.#verdicts.set(verdictKey(item), true)
+    return valid
   }
 
   #dispatch(): void {

@@ -5,6 +5,8 @@ import { SteleError } from '../../primitives/error.ts'
 import type { Clock } from '../../primitives/ports.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { AUTHORISATION_CODES } from '../../contracts/index.ts'
+import { isPresentationItem } from '../../privacy/credentials/presentation.ts'
+import { PresentationQuota } from './presentation-quota.ts'
 import type { Cancellations } from './cancellations.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
 import type { Executor } from '../chain/executor.ts'
@@ -33,10 +35,12 @@ export type Admitted = { readonly transaction: Transaction; readonly known: bool
 export class Admission {
   readonly #options: AdmissionOptions
   readonly #ports: AdmissionPorts
+  readonly #presentations: PresentationQuota
 
   constructor(options: AdmissionOptions, ports: AdmissionPorts) {
     this.#options = options
     this.#ports = ports
+    this.#presentations = new PresentationQuota(ports.clock)
   }
 
   /** Throws CODEC_*, TX_*, `TX_SIGNATURE_INVALID`, a code of authorisation or `CONSENSUS_BUSY`. Nothing is kept of what is refused. */
@@ -49,7 +53,7 @@ export class Admission {
     if (isKnown) return { transaction, known: true }
     let member = this.#authorise(transaction)
     // Only now: whoever may not act could otherwise have any number of signatures looked at.
-    if (await this.#verifyProofs(transaction)) member = this.#authorise(transaction)
+    if (await this.#verifyProofs(transaction, member)) member = this.#authorise(transaction)
     if (member !== 'included' && this.#ports.cancellations.has(transaction)) throw new SteleError({ code: 'TX_CANCELLED', message: 'its account has cancelled this transaction', details: { path: 'body' } })
     // Meanwhile it may have come by another way, into the mempool or already into a block.
     const known = member === 'included' || !this.#ports.mempool.add(transaction, member)
@@ -60,9 +64,13 @@ export class Admission {
    * Verifies the signatures inside the arguments, in a batch, which leaves only a look-up to the contract; false when there are none. One that is wrong could only take up room in a block. That holds for the keys that
    * this node knows: where it is behind a change of keys it refuses for the moment, as it does an account that is new.
    */
-  async #verifyProofs(transaction: Transaction): Promise<boolean> {
+  async #verifyProofs(transaction: Transaction, member: number | 'included'): Promise<boolean> {
     const proofs = this.#ports.executor.proofs(transaction)
     if (proofs.length === 0) return false
+    if (proofs.some(isPresentationItem)) {
+      if (member === 'included') return false
+      this.#presentations.take(member)
+    }
     const position = (await this.#ports.verifyBatch(proofs, true)).indexOf(false)
     if (position !== -1) throw new SteleError({ code: 'TX_PROOF_INVALID', message: 'a signature inside the arguments does not verify', details: { path: 'body.args', position } })
     return true

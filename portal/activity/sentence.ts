@@ -42,6 +42,8 @@ function whoOf(entry: Entry): string {
   if (kind === 'patient') return text.patient
   if (name !== null) return text.named(name, institution)
   if (kind === 'service' || kind === 'device') return text.unnamed(text.system, institution)
+  if (kind === 'anonymous')
+    return text.anonymous(role ? roleName(role).toLowerCase() : text.staff, institution)
   return text.unnamed(role ? text.staffAs(roleName(role).toLowerCase()) : text.staff, institution)
 }
 

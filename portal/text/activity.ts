@@ -41,6 +41,7 @@ export const text = {
   you: 'You',
   someone: 'Someone we could not name',
   patient: 'Someone with a patient account',
+  anonymous: (role: string, place: string): string => `An anonymous ${role} at ${place}`,
   unnamed: (role: string, place: string): string => `A ${role} at ${place}`,
   staff: 'member of staff',
   staffAs: (role: string): string => `member of staff (${role})`,

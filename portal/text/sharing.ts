@@ -112,6 +112,7 @@ export const text = {
     person: (name: string, place: string): string => `${name} (${place})`,
     group: (place: string): string => `a team at ${place}`,
     role: (role: string): string => `any ${role}`,
+    anonymous: (role: string): string => `any ${role} (you will not see their name)`,
     specialty: (field: string): string => `staff who work in ${field}`,
     actions: {
       query: 'list',

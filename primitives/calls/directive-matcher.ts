@@ -35,6 +35,8 @@ export interface RuleUse {
     readonly role: number | undefined
     readonly specialty: number | undefined
     readonly groups: readonly Uint8Array[]
+    /** It could be any account of its institution, in any group, and of any hidden specialty. */
+    readonly isAnonymous?: boolean
   }
 }
 
@@ -114,9 +116,16 @@ function treeOf(rules: readonly Rule[], use: RuleUse): Node | undefined {
     const isForEmergencies = path.some(({ purposes }) =>
       purposes.some((each) => purposeCovers('ETREAT', each)),
     )
+    const mayOpen =
+      use.requester.isAnonymous !== true ||
+      path.some(
+        ({ effect, actors }) =>
+          effect === 'permit' &&
+          actors.some((each) => each.kind === 'anonymous' && isActor(each, use.requester)),
+      )
     const counts =
       rule.effect === 'permit'
-        ? use.scope === 'all' || (use.scope === 'emergency' && isForEmergencies)
+        ? mayOpen && (use.scope === 'all' || (use.scope === 'emergency' && isForEmergencies))
         : use.action === 'collect'
           ? path.some(({ actions }) => actions.includes('collect'))
           : isInScope || isPersonal
@@ -139,6 +148,7 @@ function isActor(actor: Actor, requester: RuleUse['requester']): boolean {
     case 'member':
       return actor.value === requester.member
     case 'role':
+    case 'anonymous':
       return actor.value === requester.role
     case 'specialty':
       return actor.value === requester.specialty
@@ -150,11 +160,23 @@ function isActor(actor: Actor, requester: RuleUse['requester']): boolean {
   }
 }
 
+function mayBeActor({ kind, value }: Actor, requester: RuleUse['requester']): boolean {
+  if (requester.isAnonymous !== true) return false
+  if (kind === 'group') return value.member === requester.member
+  return kind === 'account' || (kind === 'specialty' && requester.specialty === undefined)
+}
+
 function matchUse(rule: Rule, use: RuleUse): number {
-  const { from, until, actors, actions, purposes, localPurposes } = rule
+  const { from, until, actors, actions } = rule
   if (use.timeMs < from || use.timeMs >= until) return NO
   if (actions.length > 0 && !actions.includes(use.action)) return NO
-  if (actors.length > 0 && !actors.some((each) => isActor(each, use.requester))) return NO
+  if (actors.length === 0 || actors.some((each) => isActor(each, use.requester)))
+    return matchPurpose(rule, use)
+  const isPossible = actors.some((each) => mayBeActor(each, use.requester))
+  return isPossible ? Math.min(MAYBE, matchPurpose(rule, use)) : NO
+}
+
+function matchPurpose({ purposes, localPurposes }: Rule, use: RuleUse): number {
   if (purposes.length + localPurposes.length === 0) return YES
   const { localPurpose } = use
   if (localPurpose !== null && localPurposes.some((each) => equalBytes(each, localPurpose)))

@@ -47,13 +47,17 @@ export const groupId = (reference: string): Uint8Array =>
 /** Accounts in this group read back the charts that their own institution keeps, without a consent. */
 export const READ_BACK_GROUP = 'urn:stele:read-back'
 
-/** `role` and `specialty` are numbers from `ROLES` and `SPECIALTIES`. */
+/**
+ * `role` and `specialty` are numbers from `ROLES` and `SPECIALTIES`. `anonymous` is a role too, whose
+ * holders need not say who they are. No other permit counts for an anonymous request.
+ */
 export const actor = variant({
   account: accountId,
   member: memberId,
   group: struct({ member: memberId, group: codeHash }),
   role: u32,
   specialty: u32,
+  anonymous: u32,
 })
 export type Actor = Infer<typeof actor>
 

@@ -3,7 +3,7 @@
  * id is encrypted to the opening key (docs/spec/credentials.md).
  */
 import { withLibrary, type Library } from '#bbs'
-import { u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
+import { toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { presentedClaim, SLOTS } from '../../primitives/calls/credentials.ts'
 import type { Presentation, PresentedClaim } from '../../primitives/calls/credentials.ts'
 import { g1Point } from '../../primitives/calls/feature-settings.ts'
@@ -45,9 +45,22 @@ const statementOf = (
   claim,
 })
 
+const remembered = new Map<string, Uint8Array>()
+
+/** For points and statements that all holders of one role share, and that take milliseconds to make. */
+function shared(parts: readonly Uint8Array[], make: () => Uint8Array): Uint8Array {
+  const key = parts.map(toHex).join()
+  if (remembered.size >= 256) remembered.clear()
+  if (!remembered.has(key)) remembered.set(key, make())
+  return remembered.get(key)!
+}
+
+const pointFrom = (bbs: Library, seed: Uint8Array): Uint8Array =>
+  shared([seed], () => bbs.generateRandomG1Element(seed))
+
 /** The base of ElGamal encryption. */
 export const openingBase = (bbs: Library): Uint8Array =>
-  bbs.generateRandomG1Element(utf8Bytes('stele/opening/v1'))
+  pointFrom(bbs, utf8Bytes('stele/opening/v1'))
 
 /** A scope is a kind of request and a day, and for a read also the patient. */
 function scopeBase(
@@ -57,7 +70,7 @@ function scopeBase(
 ): Uint8Array {
   const patient = use.kind === 'read' ? use.target : new Uint8Array(32)
   const scope = hash('credential-scope', chain, u32Bytes(day), patient, utf8Bytes(use.kind))
-  return bbs.generateRandomG1Element(scope)
+  return pointFrom(bbs, scope)
 }
 
 /** The library's form of all but the signature, which is statement 0. */
@@ -157,10 +170,14 @@ export function verifyPresentation({ publicKey, message, signature }: SignatureI
   if (signature.length !== proofLength(all)) return false
   return holds((bbs) => {
     const { revealed, statements, equalities, context } = relations(bbs, all)
-    const signed = bbs.generatePoKBBSSignatureVerifierStatementConstantTime
+    const make = bbs.generatePoKBBSSignatureVerifierStatementConstantTime
+    const shown = [...revealed].flatMap(([at, scalar]) => [u32Bytes(at), scalar])
+    const signed = shared([publicKey, ...shown], () =>
+      make(credentialParams(), publicKey, revealed, false),
+    )
     return bbs.verifyCompositeProofG1WithDeconstructedProofSpec(
       signature,
-      [signed(credentialParams(), publicKey, revealed, false), ...statements],
+      [signed, ...statements],
       equalities,
       [],
       context,

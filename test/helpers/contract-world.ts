@@ -13,6 +13,7 @@ import { createTransaction } from '../../primitives/transaction.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { builtInRegistry, executeBlock, genesisState, ReplayWindow } from '../../contracts/index.ts'
 import type { BlockOutcome, Registry } from '../../contracts/index.ts'
+import { isPresentationItem, verifyPresentation } from '../../privacy/credentials/presentation.ts'
 import { MemoryState } from './memory-state.ts'
 
 /** 32 bytes that depend on the label alone. */
@@ -72,7 +73,7 @@ export class ContractWorld {
     this.timeMs += stepMs
     const layer = this.window.layer()
     const outcome = executeBlock(
-      { state: this.state, window: layer, registry: this.registry, verified: ({ publicKey, message, signature }) => verify(publicKey, message, signature) },
+      { state: this.state, window: layer, registry: this.registry, verified: (item) => (isPresentationItem(item) ? verifyPresentation(item) : verify(item.publicKey, item.message, item.signature)) },
       { height: this.height, timeMs: this.timeMs, parentTimeMs, chainId: this.chain }, transactions,
     )
     if ('receipts' in outcome) layer.flush(this.timeMs)

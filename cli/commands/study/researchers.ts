@@ -2,6 +2,10 @@
 import { statSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
+  anonymousStudyClient,
+  requestStudyAnonymously,
+} from '../../../client/portal/credentials/index.ts'
+import {
   cancelStudy,
   fetchStudy,
   getStudyStatus,
@@ -13,7 +17,8 @@ import { studyError } from '../../../datasets/studies/errors.ts'
 import { weekOf, weeksPaid } from '../../../datasets/studies/series.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
 import { readText } from '../../../host/yaml.ts'
-import { SteleError } from '../../../primitives/error.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
+import { anonymousOptionsOf } from '../../support/anonymous.ts'
 import { withPortal, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import { progressText, statusText, studyText } from './text.ts'
@@ -22,6 +27,7 @@ import { writeFiles } from './write-files.ts'
 interface Options extends PortalOptions {
   readonly wait?: boolean
   readonly again?: boolean
+  readonly anonymous?: boolean
 }
 
 const POLL_MS = 1_000
@@ -44,22 +50,40 @@ export async function check(path: string, { json }: { readonly json?: boolean })
   else print(studyText(study))
 }
 
+/** `portal` signs as the study's requester, and `own` as the person. */
+const withStudy = (
+  name: string,
+  options: Options,
+  work: (portal: OpenPortal, own: OpenPortal) => Promise<void>,
+): Promise<void> =>
+  withPortal(options, async (own) => {
+    if (options.anonymous !== true) return work(own, own)
+    await work({ ...own, client: anonymousStudyClient(own.client, name) }, own).catch((error) => {
+      if (errorCode(error) !== 'GATEWAY_UNAUTHENTICATED') throw error
+      throw studyError('STUDY_UNKNOWN', 'you have no anonymous study of this name')
+    })
+  })
+
 export function request(path: string, options: Options): Promise<void> {
-  const asked = { text: JSON.stringify(readStudy(path)), again: options.again === true }
-  return withPortal(options, async (portal) => {
-    const started = await requestStudy(portal.client, portal.at, asked)
+  const study = readStudy(path)
+  const asked = { text: JSON.stringify(study), again: options.again === true }
+  return withStudy(study.name, options, async (portal, own) => {
+    const started =
+      options.anonymous === true
+        ? await requestStudyAnonymously(own.client, asked, await anonymousOptionsOf(own, options))
+        : await requestStudy(portal.client, portal.at, asked)
     if (started.state === 'done') say('This study is done. Add --again for a new table.')
     await report(portal, started, options)
   })
 }
 
 export const status = (name: string, options: Options): Promise<void> =>
-  withPortal(options, async (portal) =>
+  withStudy(name, options, async (portal) =>
     report(portal, await getStudyStatus(portal.client, portal.at, name), options),
   )
 
 export const cancel = (name: string, options: Options): Promise<void> =>
-  withPortal(options, async (portal) =>
+  withStudy(name, options, async (portal) =>
     report(portal, await cancelStudy(portal.client, portal.at, name), options),
   )
 
@@ -103,7 +127,7 @@ export function fetchResult(
   },
 ): Promise<void> {
   const { format, table } = options
-  return withPortal(options, async ({ client, at }) =>
+  return withStudy(study, options, async ({ client, at }) =>
     writeFiles(await fetchStudy(client, at, { study, format, ...(table && { table }) }), options),
   )
 }

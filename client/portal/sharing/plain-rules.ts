@@ -69,7 +69,7 @@ function plainActor({ kind, value }: Actor): PlainActor {
   if (kind === 'account') return { kind, id: toHex(value) }
   if (kind === 'member') return { kind, id: '', member: value }
   if (kind === 'group') return { kind, id: toHex(value.group), member: value.member }
-  const names = Object.entries(kind === 'role' ? ROLES : SPECIALTIES)
+  const names = Object.entries(kind === 'specialty' ? SPECIALTIES : ROLES)
   return { kind, id: names.find(([, number]) => number === value)?.[0] ?? String(value) }
 }
 

@@ -45,9 +45,14 @@ const PROGRAMS = [
   'cli/demo/actor-desk.ts',
   'cli/demo/actor-person.ts',
   'node/signatures/worker.ts',
+  'node/signatures/presentation-worker.ts',
 ]
 /** These start a program that is beside them, and it is in the bundle too. */
-const STARTERS = ['cli/demo/actor-process.ts', 'node/signatures/verifier.ts']
+const STARTERS = [
+  'cli/demo/actor-process.ts',
+  'node/signatures/verifier.ts',
+  'node/signatures/presentations.ts',
+]
 
 /** Any other source file still finds the files beside it. */
 const keepLocations = {

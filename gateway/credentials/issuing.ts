@@ -1,0 +1,84 @@
+/** Issues credentials to the institution's staff, for today and tomorrow. */
+import { getDirectories } from '../../client/actions/get-directories.ts'
+import { readParameters } from '../../contracts/membership/members.ts'
+import { policyInForce } from '../../contracts/policy/in-force.ts'
+import { principalOf } from '../../contracts/policy/principal.ts'
+import type { Reader } from '../../contracts/index.ts'
+import { remoteState } from '../../datasets/federated/remote-state.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { ATTRIBUTES, attributeValues } from '../../primitives/calls/attributes.ts'
+import { SLOTS } from '../../primitives/calls/credentials.ts'
+import { knowsSecret, signCredential } from '../../privacy/credentials/credential.ts'
+import type { Certified, SecretCommitment } from '../../privacy/credentials/credential.ts'
+import type { GatewayContext } from '../context.ts'
+import type { Signer } from '../portal/signatures.ts'
+import { badRequest, Refusal } from '../refusal.ts'
+import { Issuer } from './issuer.ts'
+
+const DAY_MS = 86_400_000
+
+export interface Issued {
+  readonly day: number
+  readonly values: readonly number[]
+  readonly signature: string
+}
+
+interface Holder {
+  readonly commitment: string
+  readonly lastDay: number
+}
+
+const refused = (message: string): Refusal => new Refusal(403, 'CREDENTIAL_REFUSED', message)
+
+/** Only what stays certified until the day ends. */
+function certifiedOn(reader: Reader, account: Uint8Array, day: number): Certified {
+  const declared = policyInForce(reader, readParameters(reader)).policy.attributes
+  const timeMs = BigInt((day + 1) * DAY_MS - 1)
+  const facts = principalOf({ reader, timeMs, declared, uses: () => true }, account) ?? {}
+  const values = [
+    ...ATTRIBUTES.map((name) => {
+      const table = attributeValues(name)
+      return (table === undefined ? Number(facts[name] ?? 0) : table[facts[name]!]) ?? 0
+    }),
+    ...declared.map(({ name, values: words }) => words.indexOf(String(facts[name])) + 1),
+  ]
+  return { account, day, declared, values: Array.from({ length: SLOTS }, (_, i) => values[i] ?? 0) }
+}
+
+export async function issue(
+  context: GatewayContext,
+  { account, isOwn, kind }: Signer,
+  secret: SecretCommitment,
+): Promise<Issued[]> {
+  const { client, member } = context.institution
+  const { credential: key } = await context.service(Issuer).keys()
+  if (!isOwn || !['clinician', 'researcher', 'auditor'].includes(kind))
+    throw refused("only this institution's staff get a credential")
+  const filter = (entry: { account: Uint8Array }): boolean => equalBytes(entry.account, account)
+  const [directory] = await getDirectories(client, { members: [member], filter })
+  if (directory?.staff[0]?.left !== false)
+    throw refused('you must be in the staff directory, so that a vote could name you')
+  if (!knowsSecret(secret, account)) throw badRequest('the proof of the secret does not hold')
+
+  const today = Math.floor(Date.now() / DAY_MS)
+  const days = await remoteState(client).read((reader) =>
+    [today, today + 1].map((day) => certifiedOn(reader, account, day)),
+  )
+  const withRole = days.filter(({ values }) => values[ATTRIBUTES.indexOf('role')]! > 0)
+  if (withRole.length === 0) throw refused('you have no role that is certified until the day ends')
+
+  // A second secret for the same day would give a second pseudonym, and so a second budget.
+  const holders = await context.store<Holder>('credential-holders')
+  const [id, commitment] = [toHex(account), toHex(secret.commitment)]
+  await holders.exclusive(id, async () => {
+    const before = await holders.get(id)
+    if (before !== undefined && before.commitment !== commitment && before.lastDay >= today)
+      throw refused('your keys have changed; wait until your last credential has expired')
+    await holders.put(id, { commitment, lastDay: today + 1 })
+  })
+  return withRole.map((certified) => ({
+    day: certified.day,
+    values: certified.values,
+    signature: toHex(signCredential(key, secret.commitment, certified)),
+  }))
+}

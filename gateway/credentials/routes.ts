@@ -1,0 +1,36 @@
+/** The API of anonymous credentials. The proof library loads on first use. */
+import { Type } from 'typebox'
+import { fromHex } from '../../primitives/bytes.ts'
+import type { GatewayContext } from '../context.ts'
+import type { PortalApi } from '../portal/api.ts'
+import { requireRole } from '../portal/signatures.ts'
+import { CLOSED, hex } from '../portal/staff-methods.ts'
+
+const hexUpTo = (bytes: number) => Type.String({ pattern: `^(?:[0-9a-f]{2}){1,${bytes}}$` })
+
+export function serveCredentials(api: PortalApi, context: GatewayContext): void {
+  api.signed(
+    'credential_issue',
+    Type.Object({ commitment: hex(48), proof: hexUpTo(256) }, CLOSED),
+    async ({ commitment, proof }, signer) => {
+      const { issue } = await import('./issuing.ts')
+      const secret = { commitment: fromHex(commitment), proof: fromHex(proof) }
+      return { issued: await issue(context, signer, secret) }
+    },
+    { perMinute: 240 },
+  )
+  api.open(
+    'credential_present',
+    Type.Object({ presentation: hexUpTo(2048) }, CLOSED),
+    async ({ presentation }) => {
+      const { relay } = await import('./relay.ts')
+      return { transaction: await relay(context, fromHex(presentation)) }
+    },
+    { perMinute: 60 },
+  )
+  api.signed('credential_replaceKeys', Type.Object({}, CLOSED), async (_params, signer) => {
+    requireRole(signer, ['administrator'])
+    await context.service((await import('./issuer.ts')).Issuer).replaceKeys()
+    return {}
+  })
+}

@@ -1,0 +1,76 @@
+// Three of four members open one request to its holder, and two cannot.
+import t from 'tap'
+import { openingList, openings } from '../../../contracts/credentials/tables.ts'
+import { openingId } from '../../../primitives/calls/credentials.ts'
+import { combineParts, dealOpeningKey, holderPoint } from '../../../privacy/credentials/opening.ts'
+import { isOpeningPart, openingPart } from '../../../privacy/credentials/opening.ts'
+import { bytes32 } from '../../helpers/contract-world.ts'
+import { CredentialWorld, DEALT } from '../../helpers/credential-world.ts'
+import { ballotBy, setFeature } from '../../helpers/features.ts'
+import { seededBytes } from '../../helpers/search-world.ts'
+
+const world = new CredentialWorld()
+const held = world.issue('lee')
+const [first, second] = [world.anonymous(held), world.anonymous(held)]
+const sealed = first.args.claim.holder
+const parts = [...DEALT.shares].map(([member, share]) => ({
+  member,
+  ...openingPart(share, sealed),
+}))
+
+t.test('any three parts name the holder, and no two do', async (t) => {
+  const holder = holderPoint(held.account)
+  for (let set = 1; set < 16; set++) {
+    const some = parts.filter((_, at) => set & (1 << at))
+    const isOpened = String(combineParts(sealed, some)) === String(holder)
+    t.equal(isOpened, some.length >= 3, `members ${some.map(({ member }) => member)}`)
+  }
+  t.notSame(combineParts(second.args.claim.holder, parts), holder, 'they open no other request')
+})
+
+t.test('a wrong part is recognised', async (t) => {
+  const [own, other] = DEALT.settings.openers.map(({ key }) => key)
+  t.ok(isOpeningPart(own, sealed, parts[0]))
+  t.notOk(isOpeningPart(other, sealed, parts[0]))
+  t.notOk(isOpeningPart(own, sealed, { ...parts[0], point: parts[1].point }))
+  t.notOk(isOpeningPart(own, second.args.claim.holder, parts[0]))
+})
+
+function vote(member, { account = first.account, signer = member } = {}) {
+  const args = { account, reason: 'abuse', signature: ballotBy(world, signer, openingId(account)) }
+  return world.call(world.institution(member), 'credentials', 'voteToOpen', args).code
+}
+
+function give(member, actor = world.institution(member)) {
+  const { point, proof } = parts[member - 1]
+  return world.call(actor, 'credentials', 'open', { account: first.account, point, proof }).code
+}
+
+t.test('the ledger takes parts only after the vote, and keeps both', async (t) => {
+  t.equal(vote(1, { account: bytes32('nobody') }), 'ANONYMOUS_REQUEST_UNKNOWN')
+  t.equal(vote(1, { signer: 2 }), 'OPENER_INVALID')
+  t.same(
+    [1, 1, 2].map((member) => vote(member)),
+    ['OK', 'OK', 'OK'],
+  )
+  t.equal(give(1), 'OPENING_NOT_PASSED')
+  vote(4)
+  t.equal(give(2, world.doctor), 'OPENER_INVALID')
+  t.same(
+    [1, 2, 4].map((member) => give(member)),
+    ['OK', 'OK', 'OK'],
+  )
+  const row = world.reader.get(openings, first.account)
+  t.same(
+    row.votes.map(({ member }) => member),
+    [1, 2, 4],
+  )
+  t.same(combineParts(sealed, row.parts), holderPoint(held.account))
+  t.same(world.reader.get(openingList, 1), first.account)
+  t.equal(world.reader.get(openingList, 2), undefined)
+})
+
+t.test("a new ceremony's members cannot vote on earlier requests", async (t) => {
+  setFeature(world, 'credentials', dealOpeningKey([1, 2], 2, seededBytes('next')).settings)
+  t.equal(vote(1, { account: second.account }), 'OPENER_INVALID')
+})
