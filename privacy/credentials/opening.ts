@@ -6,6 +6,7 @@ import type { SettingsOf } from '../../primitives/calls/features.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { holderScalar } from './credential.ts'
 import { holds } from './keys.ts'
+import { borrowedScalars, hasLayout, NEW_SCALAR } from './layout.ts'
 import { openingBase } from './presentation.ts'
 
 /** The scalars of BLS12-381, little-endian as the library has them. */
@@ -63,6 +64,7 @@ export const openingPart = (share: Uint8Array, holder: SealedHolder): Omit<Part,
   })
 
 export const isOpeningPart = (key: Uint8Array, holder: SealedHolder, { point, proof }: Part) =>
+  hasLayout(proof, [NEW_SCALAR, borrowedScalars(1)]) &&
   holds((bbs) =>
     bbs.verifyCompositeProofG1WithDeconstructedProofSpec(
       proof,

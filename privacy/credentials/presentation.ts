@@ -16,6 +16,7 @@ import type { SignatureItem } from '../../primitives/signature.ts'
 import { certifiedScalars, credentialParams, DAY, dayScalar } from './credential.ts'
 import { FIRST_SLOT, HOLDER, SECRET, slotScalar, type Certified } from './credential.ts'
 import { holds } from './keys.ts'
+import { borrowedScalars, hasLayout, NEW_SCALAR, signatureProof } from './layout.ts'
 
 /** What the ledger holds, and a presentation is checked against. */
 export interface Anchors {
@@ -160,14 +161,12 @@ export const presentationItem = (
 
 export const isPresentationItem = ({ publicKey }: SignatureItem): boolean => publicKey.length === 96
 
-/** The library ignores bytes after a proof, which could then carry anything onto the ledger. */
-const proofLength = ({ slots }: Statement): number =>
-  PROOF_BYTES.fixed + PROOF_BYTES.perHidden * slots.filter((each) => each === null).length
-const PROOF_BYTES = { fixed: 648, perHidden: 32 }
-
 export function verifyPresentation({ publicKey, message, signature }: SignatureItem): boolean {
   const all = decode(statement, message)
-  if (signature.length !== proofLength(all)) return false
+  // The secret and the holder are always hidden.
+  const hidden = 2 + all.slots.filter((each) => each === null).length
+  const layout = [signatureProof(hidden), borrowedScalars(1), NEW_SCALAR, borrowedScalars(2)]
+  if (!hasLayout(signature, layout)) return false
   return holds((bbs) => {
     const { revealed, statements, equalities, context } = relations(bbs, all)
     const make = bbs.generatePoKBBSSignatureVerifierStatementConstantTime

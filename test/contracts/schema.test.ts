@@ -8,7 +8,7 @@ import { builtInRegistry } from '../../contracts/index.ts'
 /** Bytes of variable length that may occur, with the longest they may be and why. */
 const VARIABLE_BYTES: Readonly<Record<string, { readonly max: number, readonly why: string }>> = {
   'records.register.sections[].capsule': { max: 0, why: 'the key capsule of threshold release; empty until that exists, so it carries nothing' },
-  'credentials.present.proof': { max: 1280, why: 'a zero-knowledge proof, whose exact length is checked' },
+  'credentials.present.proof': { max: 1280, why: 'a zero-knowledge proof, whose exact layout is checked' },
   'credentials.open.proof': { max: 256, why: "a member's proof that it used its share, after a vote" },
 }
 

@@ -94,7 +94,7 @@ await t.test('an anonymous account cannot use what staff can', LONG, async (t) =
   await t.rejects(anonymous.callSigned('access_patients', {}), { code: 'RPC_FORBIDDEN' })
   await t.rejects(credentials.renewCredentials(anonymous, at(2)), { code: 'GATEWAY_FORBIDDEN' })
   const key = credentialKeys.requests(anonymous.signer().id)
-  await t.rejects(getStateProof(doctor, { key }), { code: 'RPC_FORBIDDEN' })
+  await t.rejects(getStateProof(doctor, { key }), { code: 'RPC_NOT_FOUND' })
 })
 
 await t.test('the issuer gives one secret a day, to its own staff with a role', LONG, async (t) => {

@@ -1,9 +1,11 @@
 // Three of four members open one request to its holder, and two cannot.
 import t from 'tap'
+import { withLibrary } from '#bbs'
 import { openingList, openings } from '../../../contracts/credentials/tables.ts'
 import { openingId } from '../../../primitives/calls/credentials.ts'
 import { combineParts, dealOpeningKey, holderPoint } from '../../../privacy/credentials/opening.ts'
 import { isOpeningPart, openingPart } from '../../../privacy/credentials/opening.ts'
+import { openingBase } from '../../../privacy/credentials/presentation.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
 import { CredentialWorld, DEALT } from '../../helpers/credential-world.ts'
 import { ballotBy, setFeature } from '../../helpers/features.ts'
@@ -34,6 +36,18 @@ t.test('a wrong part is recognised', async (t) => {
   t.notOk(isOpeningPart(other, sealed, parts[0]))
   t.notOk(isOpeningPart(own, sealed, { ...parts[0], point: parts[1].point }))
   t.notOk(isOpeningPart(own, second.args.claim.holder, parts[0]))
+  // The library alone accepts this one, with which a member could frame someone.
+  const unequal = withLibrary((bbs) => {
+    const statements = [
+      bbs.generatePedersenCommitmentG1Statement([openingBase(bbs)], own),
+      bbs.generatePedersenCommitmentG1Statement([sealed.ephemeral], parts[1].point),
+    ]
+    const witnesses = [1, 2].map((m) =>
+      bbs.generatePedersenCommitmentWitness([DEALT.shares.get(m)]),
+    )
+    return bbs.generateCompositeProofG1WithDeconstructedProofSpec(statements, [], [], witnesses)
+  })
+  t.notOk(isOpeningPart(own, sealed, { ...parts[1], proof: unequal }))
 })
 
 function vote(member, { account = first.account, signer = member } = {}) {

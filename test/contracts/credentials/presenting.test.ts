@@ -1,13 +1,18 @@
 // A proof of a credential gives an account for one request, and nothing else does.
 import fc from 'fast-check'
 import t from 'tap'
+import { withLibrary } from '#bbs'
 import * as tables from '../../../contracts/credentials/tables.ts'
-import { concatBytes } from '../../../primitives/bytes.ts'
+import { concatBytes, equalBytes } from '../../../primitives/bytes.ts'
 import { ROLES, SPECIALTIES } from '../../../primitives/calls/attributes.ts'
 import { ANONYMOUS_LIMITS, credentialKeys } from '../../../primitives/calls/credentials.ts'
 import { pseudonymId } from '../../../contracts/credentials/anonymous.ts'
 import { writerOf } from '../../../contracts/runtime/table.ts'
-import { commitToSecret, knowsSecret } from '../../../privacy/credentials/credential.ts'
+import {
+  commitToSecret,
+  holderScalar,
+  knowsSecret,
+} from '../../../privacy/credentials/credential.ts'
 import { issuerKeys } from '../../../privacy/credentials/keys.ts'
 import { presentationItem, verifyPresentation } from '../../../privacy/credentials/presentation.ts'
 import { DAY_MS } from '../../helpers/chart-world.ts'
@@ -20,6 +25,7 @@ import { enactIn } from '../../helpers/policy.ts'
 
 t.setTimeout(290_000)
 const INVALID = 'PRESENTATION_INVALID'
+const FALSE_SCALAR = new Uint8Array(32).fill(1)
 const RESEARCH = { purpose: 'HRESCH' }
 
 t.test('a proof holds only for what was signed, and for the request that it names', async (t) => {
@@ -47,6 +53,34 @@ t.test('a proof holds only for what was signed, and for the request that it name
   t.equal(byStaff.code, 'CREDENTIAL_CALLER_INVALID')
   t.equal(world.relayed(args), 'OK')
   t.equal(world.relayed(args), 'PRESENTATION_REPLAYED')
+})
+
+t.test('a prover who leaves out the equalities gets no other pseudonym or sealed id', async (t) => {
+  const world = new CredentialWorld()
+  const held = world.issue('lee')
+  /** Runs the honest prover on a library that swaps one scalar outside the signature's proof. */
+  function cheat(own, keepsEqualities) {
+    const swap = (scalars) => scalars.map((each) => (equalBytes(each, own) ? FALSE_SCALAR : each))
+    return withLibrary((bbs) => {
+      const honest = { ...bbs }
+      const prove = honest.generateCompositeProofG1WithDeconstructedProofSpec
+      Object.assign(bbs, {
+        pedersenCommitmentG1: (bases, scalars) => honest.pedersenCommitmentG1(bases, swap(scalars)),
+        generatePedersenCommitmentWitness: (scalars) =>
+          honest.generatePedersenCommitmentWitness(swap(scalars)),
+        generateCompositeProofG1WithDeconstructedProofSpec: (statements, equalities, ...rest) =>
+          prove(statements, keepsEqualities ? equalities : [], ...rest),
+      })
+      try {
+        return world.prove(held).args
+      } finally {
+        Object.assign(bbs, honest)
+      }
+    })
+  }
+  t.equal(world.relayed(cheat(bytes32('unused'), true)), 'OK', 'without a swap it is honest')
+  for (const own of [held.secret, holderScalar(held.account)])
+    for (const keeps of [true, false]) t.equal(world.relayed(cheat(own, keeps)), INVALID)
 })
 
 t.test('a credential ends with its day, its key, or the feature', async (t) => {
@@ -126,7 +160,7 @@ t.test('an attribute that the policy uses cannot be hidden', async (t) => {
 t.test('a damaged proof never throws, and does not change later verdicts', async (t) => {
   const world = new CredentialWorld()
   const item = presentationItem(world.anchors, world.prove(world.issue('lee')).args)
-  const damage = fc.tuple(fc.nat(700), fc.constantFrom(1, 8, 64), fc.constantFrom(0x7f, 0xff))
+  const damage = fc.tuple(fc.nat(967), fc.constantFrom(1, 8, 64), fc.constantFrom(0x7f, 0xff))
   fc.assert(
     fc.property(damage, ([at, length, byte]) => {
       const signature = item.signature.slice().fill(byte, at, at + length)
