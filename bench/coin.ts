@@ -14,17 +14,21 @@ import type { CallArgs, CallName } from '../primitives/calls/index.ts'
 import { encode, type Schema } from '../primitives/codec.ts'
 import { createSigner, ed25519KeyId } from '../primitives/signature.ts'
 import { createTransaction, type Transaction } from '../primitives/transaction.ts'
+import { measureLatency } from './latency.ts'
 import type { BenchNetwork } from './network.ts'
 import { BATCHED, offerLoad } from './throughput.ts'
-import { random, validUntil, type Institutions } from './transactions.ts'
+import { enrolments, random, validUntil, type Institutions } from './transactions.ts'
 
 export const PAYERS = 1000
 
 /** Returns a function that signs so many transfers. */
 export async function fundPayers(
   network: BenchNetwork,
-  { genesis, chain, accounts }: Institutions,
+  institutions: Institutions,
 ): Promise<(count: number) => Transaction[]> {
+  const { genesis, chain, accounts } = institutions
+  // A vote reads the state, and a chain with no final block can prove nothing.
+  await measureLatency(network, enrolments(institutions, 3), 'final')
   const settings = SAMPLE_SETTINGS.find(({ kind }) => kind === 'coin')!
   for (const [i, { name }] of genesis.members.entries()) {
     const folder = join(network.directory, name)
@@ -36,7 +40,8 @@ export async function fundPayers(
       chain: chainFromGenesis(genesis),
       account: accounts[i]!,
     })
-    await voteOnFeature(client, { on: true, settings }, createSigner(governance))
+    const vote = await voteOnFeature(client, { on: true, settings }, createSigner(governance))
+    if (vote.inForce) break
   }
   function sign<N extends CallName<'coin'>>(
     from: Account,
