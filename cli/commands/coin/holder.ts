@@ -6,7 +6,10 @@ import * as coins from '../../../client/portal/coin/index.ts'
 import { provenMember } from '../../../client/portal/coin/payments.ts'
 import { COIN_LIMITS, POOL } from '../../../primitives/calls/coin.ts'
 import { integer } from '../../support/command-options.ts'
-import { print, printJson, table } from '../../support/output.ts'
+import { print, printJson, say, table } from '../../support/output.ts'
+
+/** For held payments, so that a busy account's balance comes quickly. */
+const LINES_SEARCHED = 2_000
 
 export interface Holder {
   usage(line: string): string
@@ -87,7 +90,8 @@ export function addHolderCommands(parent: Command, holder: Holder): void {
   const add = commandsOf(parent, holder)
   add('balance', "show the balance, held payments and the pool's balance", 'balance').run(
     async (client) => {
-      const { balance, held } = await coins.getStatement(client)
+      const { balance, held, omitted } = await coins.getStatement(client, { last: LINES_SEARCHED })
+      if (omitted > 0) say('note: older held payments are listed only by `statement --json`')
       const [supply, nameOf] = await Promise.all([coins.getSupply(client), namer(client)])
       const rows = held.map(({ escrow, party, isPayer, amount, untilMs }) => [
         `held ${short(escrow)}`,

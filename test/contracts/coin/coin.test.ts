@@ -36,6 +36,16 @@ t.test('a fee earns coins once for each month, whichever confirmer sends it', as
   t.throws(() => fee(ana, 202505), /ACCOUNT_LIMITED/)
 })
 
+t.test('the confirmer that opened an account cannot take it over', async (t) => {
+  const world = new CoinWorld()
+  const [{ account, keys }, other] = [world.join('ana'), world.open('other').keys]
+  const send = (call, args) =>
+    world.call(world.hospital, 'identity', call, { account, ...args }).code
+  t.equal(send('suspend'), 'OK')
+  t.equal(send('resume', { without: [{ kind: 'sign', value: keys.signKey }] }), 'KEY_LAST')
+  t.equal(send('claim', other), 'ACCOUNT_CLAIMED')
+})
+
 t.test('months agree with the calendar', async (t) => {
   const monthOf = (date) => date.getUTCFullYear() * 100 + date.getUTCMonth() + 1
   for (let ms = 0; ms < Date.UTC(2402, 0); ms += 86_400_000)
