@@ -33,10 +33,13 @@ export const SAMPLE_SETTINGS: readonly Settings[] = [
   {
     kind: 'drugs',
     value: {
-      manufacturers: [{ member: 4, prefixes: ['0952123'] }],
-      wholesalers: [3],
-      pharmacies: [1, 2],
-      regulators: [],
+      manufacturers: [{ member: 4, prefixes: ['9521004'] }],
+      wholesalers: [{ member: 3, prefixes: ['9521003'] }],
+      pharmacies: [
+        { member: 1, prefixes: ['9521001'] },
+        { member: 2, prefixes: ['9521002'] },
+      ],
+      regulators: [3],
     },
   },
 ]

@@ -78,7 +78,9 @@ export const PERMISSIONS = {
     'features.features': 'read',
   },
   drugs: {
-    'features.features': 'read',
+    ...COIN_WRITES,
+    'drugs.products': 'write', 'drugs.lots': 'write', 'drugs.items': 'write', 'drugs.history': 'write', 'drugs.events': 'write', 'drugs.holdings': 'write',
+    'drugs.stock': 'write', 'drugs.stockCounts': 'write', 'drugs.stockLists': 'write', 'drugs.recallCount': 'write', 'drugs.recalls': 'write', 'drugs.orders': 'write',
   },
   anonymization: {
     ...POLICY_READS, 'membership.roster': 'read',

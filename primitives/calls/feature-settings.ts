@@ -33,17 +33,19 @@ const coin = struct({
 
 const claims = struct({ payers: members })
 
+/** A partner's GS1 company prefixes tell which GTINs, SSCCs and GLNs are its own. */
+const partners = array(
+  struct({
+    member: memberId,
+    prefixes: array(text({ max: 12, pattern: /^\d{4,12}$/ }), { max: 16 }),
+  }),
+  { max: 64 },
+)
+
 const drugs = struct({
-  manufacturers: array(
-    struct({
-      member: memberId,
-      /** Its GS1 company prefixes. */
-      prefixes: array(text({ max: 12, pattern: /^\d{4,12}$/ }), { max: 16 }),
-    }),
-    { max: 64 },
-  ),
-  wholesalers: members,
-  pharmacies: members,
+  manufacturers: partners,
+  wholesalers: partners,
+  pharmacies: partners,
   regulators: members,
 })
 

@@ -17,6 +17,7 @@ const MACHINE_TEXT: ReadonlySet<string> = new Set([
   'membership.propose.change|add.name', 'membership.propose.change|add.node.addresses[]', 'membership.propose.change|replace.node.addresses[]', 'membership.propose.change|rotateNode.addresses[]',
   'membership.propose.change|parameters.policy[].purpose', 'membership.propose.change|parameters.policy[].roles[]', 'membership.propose.change|activate.contract', 'membership.propose.change|deactivate.contract',
   'features.vote.change.settings|drugs.manufacturers[].prefixes[]',
+  'features.vote.change.settings|drugs.wholesalers[].prefixes[]', 'features.vote.change.settings|drugs.pharmacies[].prefixes[]',
   'policy.propose.policy.attributes[].name', 'policy.propose.policy.attributes[].values[]',
 ])
 
@@ -26,6 +27,9 @@ const POLICY_TEXT = 'policy.propose.policy.text'
 /** Lists of more than 64 items: the slots, keys and labels of a pack's entries, the records or entries that a call names, and the tags of a rule. */
 const LONG_LISTS = /^(charts\.(registerPack|relabel)\.(slots|originals|labels\.(tags|keys|flags|indexes(\[\])?))|charts\.(withdraw|erase)\.records|consent\.direct\.terms\.rules\[\]\.(labels|filters\[\])\.tags|(access\.requestHit|search\.claim)\.handle|access\.found\.keys|access\.requestChart\.selection\.keys|access\.opened\.packs\[\]\.slots)$/
 
+/** The hashes of the packs and containers in a step of drug tracing. */
+const DRUG_ITEMS = /^drugs\.record\.steps\[\]\.action\|\w+\.(items|serials)$/
+
 /** Sizes of fixed bytes that may occur: hashes, ids and X25519 keys, key ids, signatures, tags. */
 const FIXED_SIZES = new Map([[16, 'opaque tag'], [32, 'hash, id or key'], [33, 'key id'], [48, 'curve point'], [64, 'signature'], [96, 'BBS public key']])
 const WORD = /^[A-Za-z-]{1,24}$/
@@ -34,7 +38,7 @@ function faultsIn(path: string, shape: SchemaShape): string[] {
   switch (shape.kind) {
     case 'struct': return Object.entries(shape.fields).flatMap(([name, field]) => faultsIn(`${path}.${name}`, field))
     case 'variant': return Object.entries(shape.options).flatMap(([name, option]) => faultsIn(`${path}|${name}`, option))
-    case 'array': return shape.max <= 64 || LONG_LISTS.test(path) ? faultsIn(`${path}[]`, shape.of) : [`${path}: a list of up to ${shape.max} items`]
+    case 'array': return shape.max <= 64 || LONG_LISTS.test(path) || DRUG_ITEMS.test(path) ? faultsIn(`${path}[]`, shape.of) : [`${path}: a list of up to ${shape.max} items`]
     case 'optional': return faultsIn(path, shape.of)
     case 'oneOf': return shape.values.length <= 64 && shape.values.every((value) => WORD.test(value)) ? [] : [`${path}: words that are not a closed list of codes`]
     case 'fixedBytes': return FIXED_SIZES.has(shape.length) ? [] : [`${path}: ${shape.length} bytes, a size with no meaning here`]

@@ -1,0 +1,40 @@
+/** Keeps the units for each lot, member and site in step with the outermost items. */
+import { DRUG_LIMITS } from '../../primitives/calls/drugs.ts'
+import type { Draft } from './draft.ts'
+import { holdings, lots, stock, stockCounts, stockLists, type ItemRow } from './tables.ts'
+
+const NONE = { held: 0, outgoing: 0, incoming: 0 }
+
+/**
+ * Adds the item's contents to the counts of the place where it is, or takes them away. Returns
+ * false if a lot would have too many holders.
+ */
+export function count(draft: Draft, item: ItemRow, sign: 1 | -1): boolean {
+  let fits = true
+  const { state, holder, site, shipment } = item
+  for (const { lot, count: units } of item.contents) {
+    const add = (member: number, field: keyof typeof NONE): void => {
+      const before = draft.get(holdings, lot, member)
+      if (before === undefined) {
+        const row = draft.get(lots, lot)!
+        fits &&= row.holders.length < DRUG_LIMITS.holdersMax
+        draft.put(lots, [lot], { ...row, holders: [...row.holders, member] })
+      }
+      const value = (before ?? NONE)[field] + sign * units
+      draft.put(holdings, [lot, member], { ...(before ?? NONE), [field]: value })
+    }
+    if (state === 'shipped') {
+      add(holder, 'outgoing')
+      add(shipment!.to, 'incoming')
+    }
+    if (state !== 'held') continue
+    add(holder, 'held')
+    const before = draft.get(stock, holder, site, lot)
+    draft.put(stock, [holder, site, lot], (before ?? 0) + sign * units)
+    if (before !== undefined) continue
+    const number = (draft.get(stockCounts, holder) ?? 0) + 1
+    draft.put(stockCounts, [holder], number)
+    draft.put(stockLists, [holder, number], { site, lot })
+  }
+  return fits
+}

@@ -1,0 +1,309 @@
+/** The rules of the supply chain. A gateway runs them too, before it sends anything. */
+import { equalBytes } from '../../primitives/bytes.ts'
+import { DRUG_LIMITS, itemCount, itemId, lotId } from '../../primitives/calls/drugs.ts'
+import { NO_SERIAL, orderId } from '../../primitives/calls/drugs.ts'
+import type { DrugAction, DrugStep } from '../../primitives/calls/drugs.ts'
+import { isHeld } from '../coin/ledger.ts'
+import type { DrugCode } from './codes.ts'
+import { flaggedNow, merged, within } from './contents.ts'
+import { count } from './counts.ts'
+import type { Draft } from './draft.ts'
+import { isAmong, lotFault, ownerOf, partnersOf, type DrugSettings } from './partners.ts'
+import { events, history, items, lots, orders, products } from './tables.ts'
+import type { HistoryRow, ItemRow } from './tables.ts'
+
+export interface Sender {
+  readonly settings: DrugSettings
+  readonly member: number
+  readonly nowMs: bigint
+}
+
+/** `at` is the index of the item at fault. `fulfilled` is an order that the caller must pay. */
+export type StepOutcome =
+  | { readonly code: DrugCode; readonly at?: number | 'container' | undefined }
+  | { readonly fulfilled: Uint8Array | undefined }
+
+type Args<K> = Extract<DrugAction, { kind: K }>['value']
+
+class Fault extends Error {
+  readonly code: DrugCode
+
+  constructor(code: DrugCode) {
+    super(code)
+    this.code = code
+  }
+}
+
+function demand(holds: unknown, code: DrugCode): asserts holds {
+  if (!holds) throw new Fault(code)
+}
+
+/** After a refusal, the caller must drop the draft. A step that is recorded already does nothing. */
+export function runStep(draft: Draft, sender: Sender, step: DrugStep): StepOutcome {
+  const run = new StepRun(draft, sender, step)
+  try {
+    run.all()
+    return { fulfilled: run.fulfilled }
+  } catch (error) {
+    if (!(error instanceof Fault)) throw error
+    return { code: error.code, at: run.at }
+  }
+}
+
+class StepRun {
+  at: number | 'container' | undefined
+  fulfilled: Uint8Array | undefined
+  readonly #partners = new Set<number>()
+  readonly #draft: Draft
+  readonly #sender: Sender
+  readonly #step: DrugStep
+
+  constructor(draft: Draft, sender: Sender, step: DrugStep) {
+    this.#draft = draft
+    this.#sender = sender
+    this.#step = step
+  }
+
+  all(): void {
+    const { event, offset, isLast, timeMs, action } = this.#step
+    const { settings, member: by, nowMs } = this.#sender
+    const before = this.#draft.get(events, event)
+    if (before !== undefined && (before.isComplete || offset < before.done)) return
+    demand(isAmong(partnersOf(settings), by), 'DRUG_ROLE_INVALID')
+    demand(offset === (before?.done ?? 0) && (before?.by ?? by) === by, 'DRUG_PART_INVALID')
+    demand(timeMs <= nowMs + BigInt(DRUG_LIMITS.aheadMsMax), 'DRUG_TIME_INVALID')
+    for (const partner of before?.partners ?? []) this.#partners.add(partner)
+    this.#act(action)
+    this.#partners.delete(by)
+    demand(this.#partners.size <= DRUG_LIMITS.holdersMax, 'DRUG_TOO_LARGE')
+    const step = action.kind === 'label' ? 'commission' : action.kind
+    const [partners, done] = [[...this.#partners], offset + itemCount(action)]
+    this.#draft.put(events, [event], { step, by, partners, timeMs, done, isComplete: isLast })
+    demand(this.#draft.size <= DRUG_LIMITS.rowsMax, 'DRUG_TOO_LARGE')
+  }
+
+  #act({ kind, value }: DrugAction): void {
+    if (kind === 'commission') return this.#commission(value)
+    if (kind === 'label') return this.#label(value)
+    if (kind === 'pack') return this.#pack(value)
+    if (kind === 'unpack') return this.#unpack(value)
+    if (kind === 'ship') return this.#ship(value)
+    if (kind === 'receive') return this.#receive(value)
+    if (kind === 'dispense') return this.#dispense(value)
+    if (kind === 'observe') return this.#each(value.items, (id) => this.#observe(id))
+    this.#each(value.items, (id) => this.#move(id, this.#held(id), { state: 'destroyed' }))
+  }
+
+  #commission({ gtin, lot: number, expiryDay, site, serials }: Args<'commission'>): void {
+    const { settings, member: manufacturer } = this.#sender
+    demand(isAmong(settings.manufacturers, manufacturer), 'DRUG_ROLE_INVALID')
+    this.at = 0
+    demand(ownerOf(partnersOf(settings), 'gtin', gtin) === manufacturer, 'DRUG_NOT_OWNER')
+    const lot = lotId(gtin, number)
+    const row = this.#draft.get(lots, lot)
+    const fresh = { gtin, number, manufacturer, expiryDay, holders: [], recall: null }
+    if (row === undefined) this.#draft.put(lots, [lot], fresh)
+    demand((row ?? fresh).expiryDay === expiryDay, 'DRUG_LOT_MISMATCH')
+    demand((row ?? fresh).recall === null, 'DRUG_RECALLED')
+    const content = { lot, count: 1, flagged: 0, flaggedAt: 0 }
+    const unit = this.#measured({ ...this.#container(site), lot, level: 0, contents: [content] })
+    this.#each(serials, (serial) => this.#create(itemId(gtin, serial), unit))
+    this.#count({ ...unit, contents: [{ ...content, count: serials.length }] }, 1)
+  }
+
+  #label({ sscc, site }: Args<'label'>): void {
+    this.at = 0
+    this.#create(this.#ownSscc(sscc), this.#container(site))
+  }
+
+  #pack({ container: id, sscc, items: children }: Args<'pack'>): void {
+    this.at = 'container'
+    const isNew = sscc !== null && this.#draft.get(items, id) === undefined
+    if (isNew) demand(equalBytes(this.#ownSscc(sscc), id), 'DRUG_CONTAINER_INVALID')
+    let box = isNew
+      ? this.#container(this.#draft.get(items, children[0]!)?.site ?? 0n)
+      : this.#held(id)
+    if (box.level === 0) {
+      // A case with a serialised GTIN is commissioned like a unit, and counted as one until now.
+      const { manufacturer } = this.#draft.get(lots, box.lot!)!
+      demand(manufacturer === this.#sender.member, 'DRUG_CONTAINER_INVALID')
+      this.#count(box, -1)
+      box = { ...box, level: 1, contents: [] }
+    }
+    const packing = { container: id, position: box.steps + 1 }
+    this.#each(children, (childId) => {
+      demand(!equalBytes(childId, id), 'DRUG_CONTAINER_INVALID')
+      const child = this.#held(childId)
+      this.#count(child, -1)
+      this.#count({ ...child, site: box.site }, 1)
+      const level = Math.max(box.level, child.level + 1)
+      box = { ...box, level, contents: merged(box.contents, child.contents, 1) }
+      demand(level <= DRUG_LIMITS.levelsMax, 'DRUG_TOO_LARGE')
+      demand(box.contents.length <= DRUG_LIMITS.lotsMax, 'DRUG_TOO_LARGE')
+      this.#save(childId, { ...child, parent: packing }, { packing })
+    })
+    this.#save(id, box, { children })
+  }
+
+  #unpack({ container: id, items: children }: Args<'unpack'>): void {
+    this.at = 'container'
+    let box = this.#held(id)
+    demand(box.level > 0, 'DRUG_CONTAINER_INVALID')
+    const packing = { container: id, position: box.steps + 1 }
+    this.#each(children, (childId) => {
+      const row = this.#draft.get(items, childId)
+      demand(row, 'DRUG_UNKNOWN')
+      demand(row.parent && equalBytes(row.parent.container, id), 'DRUG_CONTAINER_INVALID')
+      const child = within(row, box)
+      box = { ...box, contents: merged(box.contents, child.contents, -1) }
+      this.#save(childId, { ...child, parent: null }, { packing })
+    })
+    this.#save(id, box, { children })
+  }
+
+  #ship({ to: site, order, items: ids }: Args<'ship'>): void {
+    const to = ownerOf(partnersOf(this.#sender.settings), 'gln', site)
+    demand(to !== undefined, 'DRUG_PARTNER_UNKNOWN')
+    this.#partners.add(to)
+    this.#each(ids, (id) => {
+      const item = this.#held(id)
+      this.#requireUsable(item, to)
+      this.#move(id, item, { state: 'shipped', shipment: { to, order } })
+    })
+  }
+
+  /** The shipper can take back a shipment that was not delivered, at a site of its own. */
+  #receive({ site, order, items: ids }: Args<'receive'>): void {
+    const { settings, member } = this.#sender
+    const owner = ownerOf(partnersOf(settings), 'gln', site)
+    demand((owner ?? member) === member, 'DRUG_NOT_OWNER')
+    this.#each(ids, (id) => {
+      const item = this.#outermost(id)
+      const { holder, shipment } = item
+      demand(shipment, 'DRUG_OUT_OF_ORDER')
+      demand(shipment.to === member || holder === owner, 'DRUG_NOT_HOLDER')
+      this.#partners.add(holder).add(shipment.to)
+      const number = shipment.order ?? order
+      if (number !== null) this.#deliver(orderId(member, number), item)
+      this.#move(id, item, { state: 'held', holder: member, site, shipment: null })
+    })
+  }
+
+  #deliver(id: Uint8Array, { holder, contents }: ItemRow): void {
+    const order = this.#draft.get(orders, id)
+    if (order?.seller !== holder || !isHeld(this.#draft, id)) return
+    let { received, spoiled } = order
+    for (const content of contents) {
+      const lot = this.#draft.get(lots, content.lot)!
+      if (lot.gtin !== order.gtin) continue
+      const bad = lotFault(lot, this.#sender.nowMs) ? content.count : content.flagged
+      received += content.count - bad
+      spoiled += bad
+    }
+    this.#draft.put(orders, [id], { ...order, received, spoiled })
+    if (received < order.quantity) return
+    // One payment for each step bounds the cost of a call.
+    demand(equalBytes((this.fulfilled ??= id), id), 'DRUG_TOO_LARGE')
+  }
+
+  #dispense({ items: ids }: Args<'dispense'>): void {
+    demand(isAmong(this.#sender.settings.pharmacies, this.#sender.member), 'DRUG_ROLE_INVALID')
+    this.#each(ids, (id) => {
+      const item = this.#held(id)
+      demand(item.level === 0, 'DRUG_CONTAINER_INVALID')
+      this.#requireUsable(item)
+      this.#move(id, item, { state: 'dispensed' })
+    })
+  }
+
+  #observe(id: Uint8Array): void {
+    const item = this.#outermost(id)
+    const parties = item.shipment ? [item.holder, item.shipment.to] : [item.holder]
+    demand(parties.includes(this.#sender.member), 'DRUG_NOT_HOLDER')
+    for (const party of parties) this.#partners.add(party)
+    this.#save(id, item)
+  }
+
+  /** Recalled and expired goods may only go back to their manufacturer. */
+  #requireUsable({ contents }: ItemRow, to?: number): void {
+    for (const content of contents) {
+      const lot = this.#draft.get(lots, content.lot)!
+      const fault = lotFault(lot, this.#sender.nowMs)
+      if (fault !== undefined) demand(lot.manufacturer === to, fault)
+    }
+  }
+
+  #each(ids: readonly Uint8Array[], work: (id: Uint8Array) => void): void {
+    for (const [at, id] of ids.entries()) {
+      this.at = at
+      work(id)
+      demand(this.#draft.size <= DRUG_LIMITS.rowsMax, 'DRUG_TOO_LARGE')
+    }
+    this.at = undefined
+  }
+
+  #outermost(id: Uint8Array): ItemRow {
+    const item = this.#draft.get(items, id)
+    demand(item, 'DRUG_UNKNOWN')
+    demand(item.parent === null, 'DRUG_PACKED')
+    demand(item.state === 'held' || item.state === 'shipped', 'DRUG_OUT_OF_ORDER')
+    // A temperature logger is often read after the receipt, so its event may be older.
+    if (this.#step.action.kind !== 'observe')
+      demand(this.#step.timeMs >= item.timeMs, 'DRUG_TIME_INVALID')
+    return this.#measured(item)
+  }
+
+  #held(id: Uint8Array): ItemRow {
+    const item = this.#outermost(id)
+    const { member } = this.#sender
+    demand(item.holder === member || item.shipment?.to === member, 'DRUG_NOT_HOLDER')
+    demand(item.state === 'held', 'DRUG_OUT_OF_ORDER')
+    return item
+  }
+
+  /** Flags the lots whose product does not allow the event's temperatures. */
+  #measured(item: ItemRow): ItemRow {
+    const { temperature } = this.#step
+    if (temperature === null) return item
+    const contents = item.contents.map((content) => {
+      const range = this.#draft.get(products, this.#draft.get(lots, content.lot)!.gtin)?.range
+      const isOutside = range && (temperature.min < range.min || temperature.max > range.max)
+      return isOutside ? flaggedNow(item, content) : content
+    })
+    return { ...item, contents }
+  }
+
+  #ownSscc(sscc: bigint): Uint8Array {
+    const { settings, member } = this.#sender
+    demand(ownerOf(partnersOf(settings), 'sscc', sscc) === member, 'DRUG_NOT_OWNER')
+    return itemId(sscc, NO_SERIAL)
+  }
+
+  #container(site: bigint): ItemRow {
+    const empty = { shipment: null, parent: null, lot: null, reportedBy: null, contents: [] }
+    const holder = this.#sender.member
+    return { ...empty, state: 'held', holder, site, level: 1, steps: 0, timeMs: 0n }
+  }
+
+  #create(id: Uint8Array, item: ItemRow): void {
+    demand(this.#draft.get(items, id) === undefined, 'DRUG_EXISTS')
+    this.#save(id, item)
+  }
+
+  #move(id: Uint8Array, item: ItemRow, change: Partial<ItemRow>): void {
+    this.#count(item, -1)
+    this.#count({ ...item, ...change }, 1)
+    this.#save(id, { ...item, ...change })
+  }
+
+  #count(item: ItemRow, sign: 1 | -1): void {
+    demand(count(this.#draft, item, sign), 'DRUG_TOO_LARGE')
+  }
+
+  #save(id: Uint8Array, item: ItemRow, entry: Partial<HistoryRow> = {}): void {
+    const { event, timeMs, action } = this.#step
+    const steps = item.steps + 1
+    this.#draft.put(items, [id], { ...item, steps, ...(action.kind !== 'observe' && { timeMs }) })
+    this.#draft.put(history, [id, steps], { event, packing: null, children: [], ...entry })
+  }
+}
