@@ -51,3 +51,4 @@ export {
 } from './wallet-copies.ts'
 export * from './studies.ts'
 export type * from './study-types.ts'
+export * from './drugs/index.ts'

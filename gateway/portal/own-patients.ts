@@ -1,8 +1,9 @@
 /** Finds the institution's patients by name or identifier, and says who has joined. */
 import type { OwnPatient } from '../../client/portal/imports.ts'
+import { provenAccounts } from '../../client/proven-rows.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { isUnclaimed } from '../../institution/unclaimed.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 
 export async function findOwnPatients(
   { client, door }: Institution,
@@ -17,4 +18,23 @@ export async function findOwnPatients(
       hasJoined: !(await isUnclaimed(client, account)),
     })),
   )
+}
+
+/** The one own patient that has this account in hex, record number, or SYSTEM|VALUE. */
+export async function findPatientAccount(
+  { client, door: custodian, member }: Institution,
+  text: string,
+): Promise<{ patient: string; hasWallet: boolean } | undefined> {
+  const isAccount = /^[0-9a-f]{64}$/.test(text)
+  const accounts = isAccount ? [fromHex(text)] : []
+  for (const { account } of isAccount ? [] : await custodian.searchPatients(text)) {
+    const { identifiers } = await custodian.identity(account)
+    const known = identifiers.flatMap(({ system, value }) => [value, `${system}|${value}`])
+    if (known.some((each) => each.toLowerCase() === text.toLowerCase())) accounts.push(account)
+  }
+  if (accounts.length !== 1) return undefined
+  const patient = toHex(accounts[0]!)
+  const row = (await provenAccounts(client, accounts, {})).get(patient)
+  if (row?.kind !== 'patient' || row.member !== member) return undefined
+  return { patient, hasWallet: row.signKeys.length > 0 }
 }

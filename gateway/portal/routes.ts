@@ -7,6 +7,7 @@ import type { GatewayContext } from '../context.ts'
 import { serveCredentials } from '../credentials/routes.ts'
 import { serveDevices } from '../devices/routes.ts'
 import { serveProofs } from '../proofs/routes.ts'
+import { serveDrugs } from '../drugs/routes.ts'
 import { notFound, refusalOf } from '../refusal.ts'
 import { serveStudies } from '../studies/routes.ts'
 import { serveTrials } from '../trials/routes.ts'
@@ -33,6 +34,7 @@ const PARTS: readonly Part[] = [
   serveDevices,
   serveGenomeChoices,
   serveProofs,
+  serveDrugs,
   serveWalletCopies,
   //
   serveImports,

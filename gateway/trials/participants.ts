@@ -1,11 +1,11 @@
 /** A site's invitations, and its patients' consents and withdrawals. */
 import { randomBytes } from 'node:crypto'
 import type { OwnTrial, Participation, TrialDetails } from '../../client/portal/trials/types.ts'
-import { provenAccounts } from '../../client/proven-rows.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { participantRow, trialKeys, type ParticipantRow } from '../../primitives/calls/trials.ts'
 import { saltedHash } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../context.ts'
+import { findPatientAccount } from '../portal/own-patients.ts'
 import { forbidden } from '../refusal.ts'
 import { Catalogue, newestDocument, type ProvenTrial, type Trial } from './catalogue.ts'
 import { refusal, refused } from './errors.ts'
@@ -176,19 +176,9 @@ export class Participants {
 
   /** By exact identifier or account id. A name finds nobody, so staff cannot browse patients. */
   async #findPatient(text: string): Promise<string> {
-    const { client, door: custodian, member } = this.#context.institution
-    const isAccount = /^[0-9a-f]{64}$/.test(text)
-    const accounts = isAccount ? [fromHex(text)] : []
-    for (const { account } of isAccount ? [] : await custodian.searchPatients(text)) {
-      const { identifiers } = await custodian.identity(account)
-      const known = identifiers.flatMap(({ system, value }) => [value, `${system}|${value}`])
-      if (known.some((each) => each.toLowerCase() === text.toLowerCase())) accounts.push(account)
-    }
-    if (accounts.length !== 1) throw noPatient()
-    const patient = toHex(accounts[0]!)
-    const row = (await provenAccounts(client, accounts, {})).get(patient)
-    if (row?.kind !== 'patient' || row.member !== member) throw noPatient()
-    if (row.signKeys.length > 0) return patient
+    const found = await findPatientAccount(this.#context.institution, text)
+    if (found === undefined) throw noPatient()
+    if (found.hasWallet) return found.patient
     const message =
       'the patient has no wallet; invite them to the portal first, with `stele invite`'
     throw refusal('TRIAL_PATIENT_NOT_FOUND', message)

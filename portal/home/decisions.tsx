@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { describeNotices, listNotices, watchNotices, type DescribedNotice } from 'stele/emergency'
 import { useSession } from '../app/session.ts'
+import { useOwnRecalls } from '../drugs/recalls.ts'
 import { useInbox } from '../requests/inbox.ts'
 import { namedPerson } from '../sharing/names.ts'
 import { usePlaces } from '../sharing/sharer.ts'
@@ -68,23 +69,27 @@ function useNotices(): Load<{ newest: Map<Topic, number>; isPartial: boolean }> 
 export function Decisions(): JSX.Element {
   const inbox = useInbox()
   const notices = useNotices()
+  const medicines = useOwnRecalls()
   const places = usePlaces()
   const { patientAccounts } = useSession()
   const requests = inbox.value?.requests ?? []
   const topics = [...(notices.value?.newest ?? [])]
-  const isPartial = notices.value?.isPartial === true
+  const isRecalled = Boolean(medicines.value?.recalls.length)
+  const isPartial = notices.value?.isPartial === true || Boolean(medicines.value?.unread.length)
   const unread = inbox.error
     ? patientAccounts.map(({ member }) => member)
     : (inbox.value?.unread ?? [])
   const retry = (): void => {
     inbox.reload()
     notices.reload()
+    medicines.reload()
   }
   return (
     <>
-      {requests.length + topics.length > 0 && (
+      {(isRecalled || requests.length + topics.length > 0) && (
         <Card title={text.decisions} tone="warning">
           <List>
+            {isRecalled && <Row icon="pill" tone="danger" title={text.recalled} to="/medicines" />}
             {topics.map(([topic, timeMs]) => (
               <Row
                 key={topic}

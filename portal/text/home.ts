@@ -10,6 +10,7 @@ export const text = {
     changed: 'Someone who acts for you changed your sharing',
     family: 'Someone you look after needs your help',
   },
+  recalled: 'One of your medicines is recalled',
   noticesUnread: 'We could not check for all notices, such as emergencies.',
   requestsUnread: (places: string): string => `We could not check for requests at ${places}.`,
   access: 'Who can see your records',

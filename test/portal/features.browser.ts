@@ -5,6 +5,7 @@ import { FEATURES } from '../../primitives/calls/features.ts'
 import { startBrowser } from '../helpers/browser.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { coinSteps } from './features/coin-steps.ts'
+import { drugSteps } from './features/drugs-steps.ts'
 import { proofsSteps } from './features/proofs-steps.ts'
 
 t.setTimeout(0)
@@ -16,3 +17,4 @@ const openDevice = await startBrowser(t)
 
 await t.test('a proof about a record', LONG, (t) => proofsSteps(t, network, openDevice))
 await t.test('coins', LONG, (t) => coinSteps(t, network, openDevice))
+await t.test('drug tracing', LONG, (t) => drugSteps(t, network, openDevice))

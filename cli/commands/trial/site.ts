@@ -15,7 +15,7 @@ interface EntryOptions extends PortalOptions {
   readonly reason?: string
 }
 
-const PATIENT = "record number, SYSTEM|VALUE, or a person's short name in the context"
+export const PATIENT = "record number, SYSTEM|VALUE, or a person's short name in the context"
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
 
 export function registerSite(trial: Command): void {
@@ -43,7 +43,11 @@ export function registerSite(trial: Command): void {
 }
 
 /** The account of a person of the context, or else the text, which the gateway looks up. */
-function patientOf(text: string, { client, at }: OpenPortal, options: PortalOptions): string {
+export function patientOf(
+  text: string,
+  { client, at }: OpenPortal,
+  options: PortalOptions,
+): string {
   const context = selectedContext(options)
   const people = context && equalBytes(context.chain, client.chain.id) ? context.people : []
   const person = people.find(({ name }) => name === text.toLowerCase())

@@ -1,0 +1,64 @@
+/** Follows an item from its commission on, through the containers that it was in. */
+import type { Trace, TracedEvent } from '../../client/portal/drugs/types.ts'
+import { events, history, items } from '../../contracts/drugs/tables.ts'
+import type { Reader } from '../../contracts/runtime/table.ts'
+import { eventId } from '../../interop/epcis/hash.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import type { GatewayContext } from '../context.ts'
+import { oneTo } from '../trials/ledger.ts'
+import { idOf, scanItem } from './codes.ts'
+import { Details, mayRead } from './details.ts'
+import { openLedger, refusal } from './ledger.ts'
+import { currentItem } from './verify.ts'
+
+interface Link {
+  readonly event: Uint8Array
+  readonly depth: number
+}
+
+/** The item's events between two positions of its history, with those of its containers. */
+export function eventsOf(
+  reader: Reader,
+  id: Uint8Array,
+  { after = 0, before = reader.get(items, id)!.steps + 1, depth = 0 } = {},
+): Link[] {
+  const entries = oneTo(before - after - 1).map((at) => reader.get(history, id, after + at)!)
+  let isPacked = false
+  const links = entries.flatMap(({ event, packing, children }, at): Link[] => {
+    // Other goods that went into the container, or out of it, are not part of this item's way.
+    if (depth > 0 && children.length > 0) return []
+    // A packed item's next entry is always its unpacking.
+    if (packing !== null) isPacked = !isPacked
+    if (packing === null || !isPacked) return [{ event, depth }]
+    const until = entries[at + 1]?.packing!.position
+    const window = { after: packing.position, ...(until && { before: until }), depth: depth + 1 }
+    return [{ event, depth }, ...eventsOf(reader, packing.container, window)]
+  })
+  return [...new Map(links.map((link) => [toHex(link.event), link])).values()]
+}
+
+export async function trace(context: GatewayContext, code: string): Promise<Trace> {
+  const id = idOf(scanItem(code))
+  const ledger = await openLedger(context)
+  const item = await ledger.rows.read((reader) => currentItem(reader, id))
+  if (item === undefined) throw refusal('DRUG_UNKNOWN')
+  const links = await ledger.rows.read((reader) =>
+    eventsOf(reader, id).map((link) => ({ ...link, row: reader.get(events, link.event)! })),
+  )
+  const details = new Details(context, ledger)
+  const traced: TracedEvent[] = []
+  for (const { event, depth, row } of links) {
+    const known = { id: eventId(event), step: row.step, timeMs: Number(row.timeMs), depth }
+    if (!mayRead(row, ledger.member, ledger.settings)) {
+      traced.push({ ...known, access: 'withheld' })
+      continue
+    }
+    const read = await details.event(event, row.by)
+    const more = read && { epcis: read.source, ...(read.site && { site: read.site }) }
+    const parties = [row.by, ...row.partners]
+    traced.push({ ...known, access: read ? 'read' : 'unavailable', parties, ...more })
+  }
+  const sum = (field: 'count' | 'flagged'): number =>
+    item.contents.reduce((total, content) => total + content[field], 0)
+  return { state: item.state, units: sum('count'), flaggedUnits: sum('flagged'), events: traced }
+}

@@ -1,0 +1,78 @@
+/** Judges a scanned code against the ledger. */
+import type { Verification } from '../../client/portal/drugs/types.ts'
+import { within } from '../../contracts/drugs/contents.ts'
+import { lotFault } from '../../contracts/drugs/partners.ts'
+import { items, lots, type ItemRow } from '../../contracts/drugs/tables.ts'
+import type { Reader } from '../../contracts/runtime/table.ts'
+import type { Gs1Code } from '../../interop/gs1/code.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
+import { textHash } from '../../primitives/calls/drugs.ts'
+import type { GatewayContext } from '../context.ts'
+import { dateOf, dayOf, idOf, scan } from './codes.ts'
+import { Details } from './details.ts'
+import { openLedger } from './ledger.ts'
+import { isConfirmed, Patients } from './patients.ts'
+
+/** The item with the state, place and excursions that it has through its containers. */
+export function currentItem(reader: Reader, id: Uint8Array): ItemRow | undefined {
+  const item = reader.get(items, id)
+  return item?.parent ? within(item, currentItem(reader, item.parent.container)!) : item
+}
+
+interface Asker {
+  readonly nowMs: bigint
+  /** The member that has the pack in hand. */
+  readonly heldBy?: number | undefined
+  readonly isYours?: boolean
+}
+
+/** The first rule that applies decides. */
+export function judge(
+  reader: Reader,
+  item: ItemRow,
+  code: Gs1Code,
+  { nowMs, heldBy, isYours }: Asker,
+): Pick<Verification, 'verdict' | 'reason'> {
+  const verdict = 'duplicate'
+  const own = item.lot && reader.get(lots, item.lot)!
+  if (own && code.lot !== undefined && !equalBytes(textHash(code.lot), own.number))
+    return { verdict, reason: 'other lot' }
+  if (own && code.expiry !== undefined && dayOf(code.expiry) !== own.expiryDay)
+    return { verdict, reason: 'other expiry' }
+  const faults = item.contents.map(({ lot }) => lotFault(reader.get(lots, lot)!, nowMs))
+  if (faults.includes('DRUG_RECALLED')) return { verdict: 'recalled' }
+  if (item.reportedBy !== null) return { verdict, reason: 'reported' }
+  if (item.state === 'destroyed') return { verdict, reason: 'destroyed' }
+  if (item.state === 'dispensed' && !isYours) return { verdict: 'already dispensed' }
+  if (faults.includes('DRUG_EXPIRED')) return { verdict: 'expired' }
+  if (heldBy !== undefined && heldBy !== item.holder && heldBy !== item.shipment?.to)
+    return { verdict, reason: 'elsewhere' }
+  return { verdict: 'genuine' }
+}
+
+export async function verify(
+  context: GatewayContext,
+  text: string,
+  { patient, inHand }: { readonly patient?: string; readonly inHand?: boolean },
+): Promise<Verification> {
+  const code = scan(text)
+  const ledger = await openLedger(context)
+  const unknown = { name: null, expiry: null, isFlagged: false, isYours: false }
+  if (code.item === undefined) return { verdict: 'unknown', reason: 'no serial', ...unknown }
+  const id = idOf(code.item)
+  const packs = patient === undefined ? [] : await context.service(Patients).packsOf(patient)
+  const same = packs.filter(({ gtin, serial }) => gtin === code.gtin && serial === code.serial)
+  const found = await ledger.rows.read((reader) => {
+    const item = currentItem(reader, id)
+    if (item === undefined) return undefined
+    const isYours = same.some((pack) => isConfirmed(reader, pack))
+    const asker = { nowMs: ledger.nowMs, heldBy: inHand ? ledger.member : undefined, isYours }
+    const isFlagged = item.contents.some(({ flagged }) => flagged > 0)
+    const lot = item.lot && reader.get(lots, item.lot)!
+    return { ...judge(reader, item, code, asker), isFlagged, isYours, lot }
+  })
+  if (found === undefined) return { verdict: 'unknown', ...unknown }
+  const { lot, ...answer } = found
+  const name = lot && (await new Details(context, ledger).productName(lot.gtin))
+  return { ...answer, name, expiry: lot && dateOf(lot.expiryDay) }
+}

@@ -1,0 +1,19 @@
+/** Drug tracing: a patient's medicines, and the staff's packs, stock and recalls. */
+import { hasDrugRole } from 'stele/portal'
+import { isPatient, type Route } from '../app/router.ts'
+import { text } from '../text/drug-menu.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/medicines',
+    isFor: isPatient,
+    menu: { label: text.medicines, icon: 'pill', order: 56 },
+    load: () => import('./own.tsx'),
+  },
+  {
+    path: '/drugs',
+    isFor: ({ staff }) => hasDrugRole('handle', staff?.role),
+    menu: { label: text.drugs, icon: 'pill', order: 280 },
+    load: () => import('./staff.tsx'),
+  },
+]

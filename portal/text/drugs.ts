@@ -1,0 +1,86 @@
+/** The patient's page on medicines, and the staff's page on drug tracing. */
+import type { Trace, Verdict, Verification } from 'stele/portal'
+
+export const text = {
+  title: 'Medicines',
+  lead: 'Check that a medicine is real, and see if the maker has called one back.',
+  off: 'Your hospitals do not track medicines here yet.',
+  check: 'Check a box',
+  code: 'Code on the box',
+  codeHint:
+    'Type what is printed beside the square code, like this: (01)0952…(21)A7… You can also paste its link.',
+  submit: 'Check',
+  checking: 'Checking…',
+  badCode: 'We could not read that code. Check it and try again.',
+  verdicts: {
+    genuine: 'This medicine is real.',
+    unknown: 'We do not know this code. Ask your pharmacy before you take it.',
+    duplicate: 'This may be a fake. Ask your pharmacy before you take it.',
+    'already dispensed':
+      'A box with this code was already given out. If it was not for you or your family, ask your pharmacy.',
+    expired: 'This medicine is too old. Ask your pharmacy for a new box.',
+    recalled: 'This medicine is recalled. Call your pharmacy before your next dose.',
+  } satisfies Record<Verdict, string>,
+  noSerial: 'That code is the same on every box. Use the square code, which has a part (21).',
+  yours: 'Your pharmacy gave this box to you.',
+  flagged: 'It got too warm or too cold on its way. Ask your pharmacy before you take it.',
+  recalls: 'Your recalled medicines',
+  noRecalls: 'None of the medicines that your pharmacy gave you here is recalled.',
+  unread: (places: string): string => `We could not check for recalls at ${places}.`,
+  unnamed: 'A medicine',
+  call: (place: string): string => `Call the pharmacy at ${place} before your next dose.`,
+  why: 'Why',
+  lot: 'Lot',
+  serial: 'Serial number',
+  given: 'You got it on',
+  missing: 'Not known right now',
+}
+
+export const staff = {
+  title: 'Drugs',
+  lead: 'Verify and trace packs, and see stock and recalls.',
+  off: 'The members have not switched on drug tracing.',
+  check: 'Verify and trace',
+  code: 'DataMatrix or Digital Link',
+  remote: 'I do not have the pack in hand',
+  verdicts: {
+    genuine: 'Genuine.',
+    unknown: 'Unknown.',
+    duplicate: 'Duplicate.',
+    'already dispensed': 'Already dispensed.',
+    expired: 'Expired.',
+    recalled: 'Recalled.',
+  } satisfies Record<Verdict, string>,
+  reasons: {
+    'no serial': 'The code has no serial number.',
+    'other lot': 'This serial number belongs to another lot.',
+    'other expiry': 'This serial number has another expiry date.',
+    reported: 'A copy of this code has been reported.',
+    destroyed: 'The pack with this code was destroyed.',
+    elsewhere: 'Another institution has the pack with this code.',
+  } satisfies Record<NonNullable<Verification['reason']>, string>,
+  flagged: 'It was stored or shipped outside its temperature range.',
+  states: {
+    held: 'It is in stock.',
+    shipped: 'It is in transit.',
+    dispensed: 'It was dispensed.',
+    destroyed: 'It was destroyed.',
+  } satisfies Record<Trace['state'], string>,
+  trace: 'Events of the pack',
+  traceColumns: ['Time', 'Step', 'Parties'],
+  step: (step: string, isContainer: boolean): string =>
+    `${step[0]!.toUpperCase()}${step.slice(1)}${isContainer ? ' (container)' : ''}`,
+  withheld: 'Only for its trading partners',
+  unavailable: '(details not available now)',
+  recalls: 'Recalls',
+  noRecalls: 'No lot is recalled.',
+  recall: (product: string, lot: string | null): string =>
+    `${product}, lot ${lot ?? 'not known right now'}`,
+  holderColumns: ['Holder', 'Held', 'Outgoing', 'Incoming'],
+  patientColumns: ['Patient to call', 'Identifiers'],
+  nothingHeld: 'There is no stock of this lot.',
+  stock: 'Stock',
+  noStock: 'There is no stock. It follows from the events that you capture.',
+  stockColumns: ['Product', 'Site', 'Usable', 'Recalled or expired', 'Reorder level'],
+  reorder: 'Reorder',
+}

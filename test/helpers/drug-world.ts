@@ -1,0 +1,116 @@
+// A contract world with drug tracing on, which captures events as a gateway does.
+import { SAMPLE_SETTINGS } from '../../cli/demo/features.ts'
+import { readerOf } from '../../contracts/index.ts'
+import { idOf } from '../../gateway/drugs/codes.ts'
+import { ProvenRows } from '../../gateway/drugs/ledger.ts'
+import { plan } from '../../gateway/drugs/plan.ts'
+import { currentItem, judge } from '../../gateway/drugs/verify.ts'
+import { checkDigit } from '../../interop/gs1/elements.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { lotId, textHash } from '../../primitives/calls/drugs.ts'
+import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
+import { bytes32, ContractWorld } from './contract-world.ts'
+import { setFeature } from './features.ts'
+
+export const [PHARMACY, CLINIC, WHOLESALER, MAKER] = [1, 2, 3, 4]
+export const DAY_MS = 86_400_000n
+
+const checked = (digits) => digits + checkDigit(digits)
+export const GTIN = checked('0952100400001')
+export const gln = (member, site = 0) => checked(`952100${member}0000${site}`)
+export const unit = (serial, gtin = GTIN) => ({ gtin, serial: String(serial) })
+export const box = (number, member = MAKER) => ({
+  sscc: checked(`0952100${member}${String(number).padStart(9, '0')}`),
+})
+export const lotOf = (lot, gtin = GTIN) => lotId(BigInt(gtin), textHash(lot))
+export const sampleSettings = (feature) =>
+  SAMPLE_SETTINGS.find(({ kind }) => kind === feature).value
+
+export const commission = (items, lot = 'L', expiry = '2030-12-31') => ({
+  step: 'commission',
+  items,
+  lot,
+  expiry,
+  site: gln(MAKER),
+})
+export const pack = (container, items) => ({ step: 'pack', container, items })
+export const unpack = (container, items = []) => ({ step: 'unpack', container, items })
+export const ship = (items, to) => ({ step: 'ship', items, from: {}, to: { possessor: gln(to) } })
+export const receive = (items, site) => ({ step: 'receive', items, from: {}, to: {}, site })
+export const [dispense, destroy] = ['dispense', 'destroy'].map((step) => (items) => ({
+  step,
+  items,
+}))
+export const observe = (items, max) => ({
+  step: 'observe',
+  items,
+  temperatures: [{ min: 40, max, timeMs: 0 }],
+})
+
+export class DrugWorld extends ContractWorld {
+  settings = sampleSettings('drugs')
+  reader = readerOf(this.state)
+  #events = 0
+
+  /** The cost limit is the lowest that a network can have. */
+  constructor() {
+    super(4, { ...DEFAULT_PARAMETERS, blockCostMax: 2_500_000 }, 2)
+    setFeature(this, 'drugs', this.settings)
+  }
+
+  send(member, call, args) {
+    return this.call(this.institution(member), 'drugs', call, args).code
+  }
+
+  /** Gives each event a new hash and the present time, unless it has its own. */
+  events(...events) {
+    return events.map((event, at) => ({
+      hash: bytes32(`event ${++this.#events}`),
+      timeMs: Number(this.timeMs),
+      transactions: [],
+      temperatures: [],
+      ...event,
+      position: at + 1,
+    }))
+  }
+
+  plan(member, events) {
+    const rows = new ProvenRows(async () => (key) => this.state.get(key))
+    return plan({ rows, settings: this.settings, member, nowMs: this.timeMs }, events)
+  }
+
+  /** Throws the check's refusal. The contract must accept whatever passed the check. */
+  async capture(member, ...events) {
+    const batches = await this.plan(member, this.events(...events))
+    for (const { steps } of batches) {
+      const code = this.send(member, 'record', { steps })
+      if (code !== 'OK') throw new Error(`the contract refused a checked call: ${code}`)
+    }
+    return batches
+  }
+
+  async move(items, from, to, more = {}) {
+    await this.capture(from, { ...ship(items, to), ...more })
+    await this.capture(to, receive(items, gln(to)))
+  }
+
+  recall(lot, member = MAKER) {
+    return this.send(member, 'recall', { lot: lotOf(lot), reason: bytes32('reason') })
+  }
+
+  item(item) {
+    return currentItem(this.reader, idOf(item))
+  }
+
+  verdict(code, asker = {}) {
+    const answer = judge(this.reader, this.item(code), code, { nowMs: this.timeMs, ...asker })
+    return Object.values(answer).join(': ')
+  }
+
+  /** Without the replay window, which every transaction changes. */
+  rows() {
+    return [...this.state.entries].flatMap(([key, value]) =>
+      key.startsWith('11') ? [key + toHex(value)] : [],
+    )
+  }
+}
