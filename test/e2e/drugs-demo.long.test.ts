@@ -1,0 +1,27 @@
+// `npm run demo:drugs` passes its own checks, and leaves no process or folder behind.
+import { spawnSync } from 'node:child_process'
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { shortFolder } from '../helpers/custodian-door.ts'
+import { processesOf } from '../helpers/up.ts'
+
+t.setTimeout(590_000)
+
+const folder = shortFolder(t)
+const { NODE_OPTIONS: _preloads, ...env } = process.env
+const { status, stdout, stderr } = spawnSync(process.execPath, ['examples/drugs/demo.ts'], {
+  cwd: join(import.meta.dirname, '../..'),
+  env: { ...env, TMPDIR: folder },
+  encoding: 'utf8',
+  timeout: 560_000,
+})
+
+t.equal(status, 0, 'every check holds', { stdout, stderr })
+t.equal(stdout.match(/^✓ /gm)?.length, 10)
+t.match(stdout, /duplicate: another institution has the pack/)
+t.same(processesOf(`${folder}/`), [])
+t.same(
+  readdirSync(folder).filter((name) => name.startsWith('stele-demo')),
+  [],
+)
