@@ -19,6 +19,7 @@ export const DOMAINS = [
   'coin-account', 'coin-keys', 'coin-address', 'coin-payment', 'coin-movement', 'coin-reference', 'coin-service', 'coin-reward', 'coin-voucher',
   'anonymous-account', 'anonymous-key', 'credential-secret', 'credential-holder', 'credential-attribute', 'credential-scope', 'credential-pseudonym', 'credential-presentation', 'credential-opening',
   'drug-text', 'drug-item', 'drug-lot', 'drug-order',
+  'claim-id', 'claim-seed', 'claim-fingerprint', 'claim-document', 'claim-decision',
   'device-batch', 'device-salt', 'device-seed',
   'local-purpose', 'staff-group', 'implicit-basis', 'consent-document',
   'search-date', 'search-list', 'search-handle', 'search-segment', 'search-receipt', 'search-blinded', 'search-answer', 'search-query', 'search-cursor',

@@ -75,7 +75,7 @@ export const PERMISSIONS = {
     'anonymization.datasets': 'read', 'anonymization.requests': 'read', 'anonymization.selections': 'read', 'anonymization.releases': 'read',
   },
   claims: {
-    'features.features': 'read',
+    ...COIN_WRITES, 'claims.claims': 'write', 'claims.fingerprints': 'write', 'claims.memberCounts': 'write', 'claims.memberClaims': 'write',
   },
   drugs: {
     ...COIN_WRITES,
