@@ -10,6 +10,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import type { FeatureRow } from '../../primitives/calls/features.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { dealOpeningKey } from '../../privacy/credentials/opening.ts'
+import { allowPayers } from './payer-policy.ts'
 import { INSTITUTIONS } from './people.ts'
 
 type Settings = FeatureRow['settings']
@@ -71,6 +72,7 @@ export async function switchOnFeatures(
   )
   async function switchOn(feature: Feature): Promise<void> {
     if ((await getFeature(voters[0]!.institution.client, feature)) !== undefined) return
+    if (feature === 'claims') await allowPayers(voters)
     const settings =
       SAMPLE_SETTINGS.find(({ kind }) => kind === feature) ?? (await dealShares(directory))
     await Promise.all(

@@ -74,6 +74,13 @@ export const SAMPLE_PEOPLE: readonly SamplePerson[] = [
     members: [1],
     attributes: [['role', 'administrator']],
   },
+  {
+    name: 'diaz',
+    fullName: 'Lou Diaz',
+    kind: 'clinician',
+    members: [4],
+    attributes: [['role', 'payer']],
+  },
 ]
 
 /** A generated FHIR bundle about this patient, as the member of `relation` holds it. */

@@ -3,6 +3,7 @@ import rateLimit from '@fastify/rate-limit'
 import type { FastifyInstance } from 'fastify'
 import { serveGenomeChoices } from '../beacon/choices.ts'
 import { serveCoin } from '../coin/routes.ts'
+import { serveClaims } from '../claims/routes.ts'
 import type { GatewayContext } from '../context.ts'
 import { serveCredentials } from '../credentials/routes.ts'
 import { serveDevices } from '../devices/routes.ts'
@@ -31,6 +32,7 @@ const PARTS: readonly Part[] = [
   serveInvitations,
   serveCoin,
   serveTrials,
+  serveClaims,
   serveDevices,
   serveGenomeChoices,
   serveProofs,

@@ -13,7 +13,7 @@ export const routes: readonly Route[] = [
     path: '/device-alerts',
     isFor: ({ staff }) =>
       staff?.kind === 'clinician' &&
-      !['administrator', 'clerk', 'privacy-officer'].includes(staff.role ?? 'clerk'),
+      !['administrator', 'clerk', 'payer', 'privacy-officer'].includes(staff.role ?? 'clerk'),
     menu: { label: text.alerts, icon: 'pulse', order: 125 },
     load: () => import('./alerts.tsx'),
   },

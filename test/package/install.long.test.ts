@@ -69,6 +69,7 @@ t.test('installed from a tarball', async (t) => {
     'LICENSE',
     'README.md',
     'docs/policy.cedarschema',
+    'examples/claims/ana.837',
     'examples/claims/plan.yaml',
     'examples/claims/visit.837',
     'examples/claims/visit.json',

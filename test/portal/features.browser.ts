@@ -6,6 +6,8 @@ import { startBrowser } from '../helpers/browser.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { coinSteps } from './features/coin-steps.ts'
 import { drugSteps } from './features/drugs-steps.ts'
+import { claimRules } from './features/claims-rules.ts'
+import { claimSteps } from './features/claims-steps.ts'
 import { proofsSteps } from './features/proofs-steps.ts'
 
 t.setTimeout(0)
@@ -18,3 +20,5 @@ const openDevice = await startBrowser(t)
 await t.test('a proof about a record', LONG, (t) => proofsSteps(t, network, openDevice))
 await t.test('coins', LONG, (t) => coinSteps(t, network, openDevice))
 await t.test('drug tracing', LONG, (t) => drugSteps(t, network, openDevice))
+await t.test('an insurance claim', LONG, (t) => claimSteps(t, network, openDevice))
+await t.test('refused and denied claims', LONG, (t) => claimRules(t, network))

@@ -49,7 +49,7 @@ async function run(path: string, options: Options): Promise<void> {
   if (adjudications?.length) say(ASSUMPTION)
 }
 
-async function bytesOf(path: string, bytesMax: number): Promise<Uint8Array> {
+export async function bytesOf(path: string, bytesMax: number): Promise<Uint8Array> {
   const input = await readInput(path, bytesMax)
   if ('bytes' in input) return input.bytes
   const details = { file: path, rule: input.rule }

@@ -1,0 +1,71 @@
+/** The provider's use of a patient's chart: it finds the patient and the services, and stores. */
+import { SERVICE_TYPES } from '../../client/portal/claims/types.ts'
+import { toIdentity } from '../../custodian/patient-identity.ts'
+import { isContradiction } from '../../custodian/patient-store.ts'
+import type { Claim } from '../../interop/claims/model.ts'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import type { GatewayContext } from '../context.ts'
+import { OpenChart } from '../fhir/write/chart.ts'
+import { importFile } from '../portal/import-run.ts'
+import { refusal } from './errors.ts'
+
+const RECORD_ID = /^[0-9a-f]{64}$/
+
+/** The id in `Type/ID`, a full URL, `urn:uuid:ID` or a bare id, and the types that it may have. */
+export function citationOf(reference: string): { id: string; types: string[] } {
+  const parts = reference.replace(/^urn:uuid:|\/_history\/.*/g, '').split('/')
+  const types = SERVICE_TYPES.filter((type) => (parts.at(-2) ?? type) === type)
+  return { id: parts.at(-1)!, types }
+}
+
+/** A FHIR id of 64 hex digits would be taken for a record id. */
+export const resourceIdOf = (claim: string): string => claim.slice(0, 32)
+
+/** `given` is a record number or an account id. The claim must not contradict the patient. */
+export async function chartOf(
+  { institution }: GatewayContext,
+  { patient }: Claim,
+  given: string | undefined,
+): Promise<OpenChart> {
+  const { door: custodian } = institution
+  const name = `${patient.given} ${patient.family}`.trim()
+  const identity = toIdentity({ names: [name], birthDates: [patient.birthDate] })
+  const [account] = /(?<=^|Patient\/)[0-9a-f]{64}$/.exec(given ?? patient.reference) ?? []
+  const text = (given ?? name).slice(0, 200).toWellFormed()
+  const found = account === undefined && text !== '' ? await custodian.searchPatients(text) : []
+  const charts: OpenChart[] = []
+  for (const each of account === undefined ? found.map((one) => toHex(one.account)) : [account]) {
+    const chart = await OpenChart.open(institution, each)
+    if (chart.isDirectory) continue
+    const result = await custodian.claimIdentity(chart.scope.subject, identity, 'check')
+    if (!isContradiction(result)) charts.push(chart)
+  }
+  if (charts.length === 1) return charts[0]!
+  const message = `${charts.length === 0 ? 'no patient matches' : 'several patients match'} the claim; check its name and date of birth, or give the record number`
+  throw refusal('CLAIM_PATIENT_UNKNOWN', message)
+}
+
+/** The record ids, in hex, of the cited services that the chart has. By reference. */
+export async function servicesIn(chart: OpenChart, claim: Claim): Promise<Map<string, string>> {
+  const records = new Map<string, string>()
+  for (const reference of claim.records) {
+    const { id, types } = citationOf(reference)
+    for (const type of types) {
+      const byId = RECORD_ID.test(id) ? await chart.ofType(type, id) : undefined
+      const found = byId ?? chart.tagged(`${type}/${id}`)
+      if (found?.packed.at(-1)?.state === 'live') records.set(reference, toHex(found.record))
+    }
+  }
+  return records
+}
+
+/** Returns false if the patient has erased the record, or forbids its collection. */
+export async function storeIn(
+  context: GatewayContext,
+  account: string,
+  json: string,
+): Promise<boolean> {
+  const file = { name: 'claim.json', bytes: utf8Bytes(json) }
+  const store = () => importFile(context, file, { account }, () => {})
+  return (await context.locks.run(`billing records of ${account}`, store)).leftOut === 0
+}
