@@ -1,26 +1,19 @@
 /** The claim steps of the payments demo: City Hospital bills North University for Ana's visit. */
 import assert from 'node:assert/strict'
-import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { SampleNetwork } from '../../cli/demo/sample-network.ts'
-import { openSampleInstitution } from '../../cli/demo/volunteers.ts'
-import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
-import { provenRow, type Bill, type Submission } from '../../client/portal/index.ts'
+import type { Bill, Submission } from '../../client/portal/index.ts'
 import { readClaimFile } from '../../interop/claims/read.ts'
-import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { balanceRow, coinKeys } from '../../primitives/calls/coin.ts'
-import type { Commands } from '../dataset/commands.ts'
+import { utf8Bytes } from '../../primitives/bytes.ts'
 import type { Step } from '../shared/run-demo.ts'
-
-interface Scene {
-  readonly network: Pick<SampleNetwork, 'directory'>
-  readonly stele: Commands
-}
+import { expectBalance } from './coin-steps.ts'
+import type { Scene } from './scene.ts'
 
 const FILES = join(import.meta.dirname, '../claims')
 /** The visit: 90.00 less the copay of 20.00, less 10%. The test: 13.50 less 10%. */
 const PAYABLE = 63_00 + 12_15
+/** What the hospital has after the coin's steps. */
+const LEFT_FROM_REWARD = 300
 
 let claim = ''
 
@@ -71,26 +64,12 @@ export const CLAIM_STEPS: readonly Step<Scene>[] = [
   [
     'the payer buys coins and pays, and the hospital gets an 835',
     async (scene, say) => {
-      const institution = await openSampleInstitution(scene.network.directory, 1)
-      const { client } = institution
-      const key = coinKeys.balances(client.signer().id)
-      const balance = async (): Promise<number> => {
-        await client.callSigned('identity_account', {
-          account: toHex(client.signer().id),
-          consistency: 'linearizable',
-        })
-        return Number((await provenRow(client, key, balanceRow))?.balance ?? 0)
-      }
-      try {
-        const args = { buyer: 4, amount: BigInt(PAYABLE), reference: randomBytes(32) }
-        await sendAndWait(client, { contract: 'coin', call: 'confirmPurchase', args })
-        const before = await balance()
-        assert.equal((await run(scene, 'diaz', 'pay', claim)).state, 'paid')
-        assert.equal((await run(scene, 'diaz', 'pay', claim)).state, 'paid')
-        assert.equal((await balance()) - before, PAYABLE, 'a repeated payment moves nothing')
-      } finally {
-        await institution.close()
-      }
+      const purchase = `coin institution confirm-purchase north-university ${PAYABLE} --reference claims-1`
+      await scene.stele.json(...purchase.split(' '), '--as', 'city-hospital')
+      assert.equal((await run(scene, 'diaz', 'pay', claim)).state, 'paid')
+      // The second time must move nothing.
+      assert.equal((await run(scene, 'diaz', 'pay', claim)).state, 'paid')
+      await expectBalance(scene, 'city-hospital', LEFT_FROM_REWARD + PAYABLE)
       const text = await scene.stele.run(
         'claim',
         'remittance',

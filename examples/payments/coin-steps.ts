@@ -35,7 +35,7 @@ interface Balance {
   readonly supply: { readonly pool: number }
 }
 
-async function expectBalance(scene: Scene, who: string, coins: number): Promise<Balance> {
+export async function expectBalance(scene: Scene, who: string, coins: number): Promise<Balance> {
   const line = who === 'ana' ? 'coin balance' : 'coin institution balance'
   const ask = async (): Promise<Balance> => (await stele(scene, who, line)) as unknown as Balance
   return until(ask, ({ balance }) => assert.equal(balance, coins))
