@@ -22,6 +22,8 @@ export type StudyColumn = { readonly name: string } & (
   /** Cities, districts, states, countries, or beginnings of postal codes. */
   | { readonly kind: 'region'; readonly values: readonly string[] }
   | ({ readonly kind: 'presence' } & StudyCriterion)
+  /** Whether the patient's genome has it. Such as `GRCh38:17:43071077:T:C`. */
+  | { readonly kind: 'variant'; readonly variant: string }
   | {
       readonly kind: 'category'
       readonly categories: readonly { readonly name: string; readonly codes: readonly string[] }[]

@@ -6,7 +6,7 @@ import { getChartLog } from '../../client/actions/store-entries.ts'
 import type { Client } from '../../client/create-client.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import type { PackKeys } from '../../client/packs/deal-keys.ts'
-import { allowsUse } from '../../interop/genomics/data-use.ts'
+import { allowsUse, type DataUse } from '../../interop/genomics/data-use.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { newestOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
@@ -20,7 +20,7 @@ import { download } from '../read-entries.ts'
 import { GenomeIndex } from './genome-index.ts'
 import { decodeGenomicNote, decodeLimits } from './notes.ts'
 import { Refusals } from './refusals.ts'
-import type { CountRequest, GenomeCount, GenomeStatus } from './requests.ts'
+import type { CountRequest, GenomeCount, GenomeStatus, VariantQuery } from './requests.ts'
 
 const CHARTS_AT_ONCE = 8
 const IS_OF_RECORD = /^(PACK_|CODEC_|SECTION_|VCF_|GENOME_|CLIENT_CHUNK_UNAVAILABLE)/
@@ -105,22 +105,47 @@ export class Genomes {
     const result = { carriers: 0, alleles: 0, people: [] as Uint8Array[] }
     const cohort = createHash('sha256')
     for (const subject of allowed.filter((each) => !refused.has(each))) {
-      const found: number[] = []
-      for (const entry of people.get(subject)!.genomes) {
-        const index = await this.#indexOf(subject, entry)
-        if (index?.assembly !== query.assembly) continue
-        found.push(index.copies(query))
-        cohort.update(`${nameOf(entry)} `)
-      }
-      if (found.length === 0) continue
+      const found = await this.#copies(subject, people.get(subject)!, query)
+      if (found.size === 0) continue
+      for (const entry of found.keys()) cohort.update(`${nameOf(entry)} `)
       // The noise assumes that one person adds at most two.
-      const copies = Math.min(2, Math.max(...found))
+      const copies = Math.min(2, Math.max(...found.values()))
       result.alleles += copies
       if (copies > 0) result.carriers++
       result.people.push(fromHex(subject))
       await setImmediate(undefined, { signal: this.#stopping.signal })
     }
     return { ...result, cohort: new Uint8Array(cohort.digest()) }
+  }
+
+  /**
+   * For a study, which checks consents itself. Undefined if the patient's limits do not allow the
+   * use, or the patient has no genome of a variant's assembly.
+   */
+  carries(account: Uint8Array, queries: readonly VariantQuery[], use: DataUse) {
+    return this.#lock.run('count', async (): Promise<boolean[] | undefined> => {
+      await this.#listPacks()
+      const subject = toHex(account)
+      const person = (await this.#current([subject])).get(subject)
+      if (!person || !allowsUse(person.limits, use, this.#parts.client.nowMs())) return undefined
+      const answers: boolean[] = []
+      for (const query of queries) {
+        const found = await this.#copies(subject, person, query)
+        if (found.size === 0) return undefined
+        answers.push(Math.max(...found.values()) > 0)
+      }
+      return answers
+    })
+  }
+
+  /** For each of the person's genomes of the query's assembly. */
+  async #copies(subject: string, { genomes }: Person, query: VariantQuery) {
+    const found = new Map<ChartEntry, number>()
+    for (const entry of genomes) {
+      const index = await this.#indexOf(subject, entry)
+      if (index?.assembly === query.assembly) found.set(entry, index.copies(query))
+    }
+    return found
   }
 
   #listPacks(): Promise<void> {

@@ -10,9 +10,11 @@ import { studyError } from '../../datasets/studies/errors.ts'
 import { FACT_TYPES, factsOf, type StoredResource } from '../../datasets/studies/facts.ts'
 import { rowOf } from '../../datasets/studies/row.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
+import { parseVariant } from '../../datasets/studies/variant.ts'
 import { flagsOf } from '../../primitives/calls/chart-log.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import type { Genomes } from '../genomics/genomes.ts'
 import { readEntries, type ReadParts } from '../read-entries.ts'
 import { resourceIn } from '../search/item-terms.ts'
 import { currentEntries } from '../search/read-items.ts'
@@ -20,9 +22,29 @@ import type { RowsAnswer, RowsRequest } from './messages.ts'
 
 interface Parts extends Omit<ReadParts, 'signal'> {
   readonly member: number
+  readonly genomes: Pick<Genomes, 'carries'>
 }
 
 const CHART_TIMEOUT_MS = 120_000
+
+/** Nobody has checked that a study meets any condition on a genome, so it meets none. */
+const GENOME_USE = {
+  purpose: 'HMB',
+  disease: '',
+  client: '',
+  commercial: true,
+  meets: [],
+  regions: [],
+} as const
+
+/** Undefined if the study asks about variants, and may not or cannot read this patient's genome. */
+async function variantsOf({ genomes }: Parts, account: Uint8Array, { columns }: Study) {
+  const variants = columns.flatMap((column) => (column.kind === 'variant' ? [column.variant] : []))
+  if (variants.length === 0) return []
+  const queries = variants.map((each) => ({ ...parseVariant(each)!, end: null, type: null }))
+  const answers = await genomes.carries(account, queries, GENOME_USE)
+  return answers && variants.filter((_, at) => answers[at])
+}
 
 export async function studyRows(parts: Parts, asked: RowsRequest): Promise<RowsAnswer> {
   const study = parseStudy(asked.study)
@@ -33,10 +55,12 @@ export async function studyRows(parts: Parts, asked: RowsRequest): Promise<RowsA
   const period = { since: asked.since ?? undefined, until: asked.until }
   const answer = { consenting: willing.length, unreadable: 0, cohort: [] as RowsAnswer['cohort'] }
   for (const { person } of willing) {
+    const carried = await variantsOf(parts, person.account, study)
+    if (carried === undefined) continue
     const resources = await readChart(parts, person.account, study)
     if (resources === undefined) answer.unreadable++
     // An account without records, such as an erased one, is no patient to report on.
-    const row = resources?.length ? rowOf(study, factsOf(resources), period) : undefined
+    const row = resources?.length ? rowOf(study, factsOf(resources), period, carried) : undefined
     if (row !== undefined) answer.cohort.push({ person, row })
   }
   return answer

@@ -63,6 +63,7 @@ export function valuesOf(column: StudyColumn): string[] {
     case 'region':
       return [...column.values, OTHER]
     case 'presence':
+    case 'variant':
       return ['no', 'yes']
     case 'category':
       return [...column.categories.map(({ name }) => name), NO_CATEGORY]

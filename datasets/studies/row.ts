@@ -14,11 +14,13 @@ export interface Period {
 /**
  * Undefined if the patient is not in the cohort, or has no birth date although the study needs the
  * age. With `period.since`, only `cohort.lacks` and columns of kind `presence` look further back.
+ * `carried` are those of the study's variants that the patient has.
  */
 export function rowOf(
   { cohort, columns }: Study,
   { patient, facts }: PatientFacts,
   period: Period,
+  carried: readonly string[] = [],
 ): string[] | undefined {
   const years = ageOf(patient, period.until)
   const { ageMin = 0, ageMax = Infinity } = cohort
@@ -40,6 +42,8 @@ export function rowOf(
         return regionOf(patient, column.values)
       case 'presence':
         return matching(known, column).length > 0 ? 'yes' : 'no'
+      case 'variant':
+        return carried.includes(column.variant) ? 'yes' : 'no'
       case 'category':
         return column.categories.find((each) => matching(recent, each)[0])?.name ?? NO_CATEGORY
       case 'measurement': {

@@ -10,6 +10,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { parseTerm } from '../../privacy/search/terms.ts'
 import { isQuasiIdentifier, NO_CATEGORY, OTHER, placesOf, valueCount } from './columns.ts'
 import { studyError } from './errors.ts'
+import { parseVariant } from './variant.ts'
 
 /** Sites add up one count for each class and each combination of published values. */
 export const COMBINATIONS_MAX = 50_000
@@ -31,6 +32,7 @@ const FIELDS: Readonly<Record<StudyColumn['kind'], readonly string[]>> = {
   sex: [],
   region: ['values'],
   presence: ['codes'],
+  variant: ['variant'],
   category: ['categories'],
   measurement: ['codes', 'unit', 'min', 'max', 'step'],
 }
@@ -44,6 +46,7 @@ const column = closed({
   ),
   codes: Type.Optional(codes),
   unit: Type.Optional(line(40)),
+  variant: Type.Optional(line(500)),
   min: number,
   max: number,
   step: number,
@@ -118,6 +121,9 @@ export function parseStudy(text: string): Study {
     demand(isPlain(value.replaceAll('\n', ' ')), field, 'must be plain text')
   for (const list of ['has', 'lacks'] as const)
     cohort[list].forEach((each, at) => checkCriterion(each, `cohort.${list}.${at}`))
+  const readsGenomes = columns.some(({ kind }) => kind === 'variant')
+  const isLow = readsGenomes && study.privacy.confidentiality === 'N'
+  demand(!isLow, 'privacy.confidentiality', 'must be R, because genomes are sensitive')
   if (study.series === undefined) checkTable(study)
   else checkSeries(study, study.series)
   return study
@@ -152,6 +158,10 @@ function checkColumn(written: Written['columns'][number], path: string): void {
   const each = written as StudyColumn
   if ('codes' in each) checkCriterion(each, path)
   if (each.kind === 'region') checkLabels(each.values, OTHER, `${path}.values`)
+  if (each.kind === 'variant') {
+    const rule = 'must have the form ASSEMBLY:CHROM:POS:REF:ALT, such as GRCh38:17:43071077:T:C'
+    demand(parseVariant(each.variant) !== undefined, `${path}.variant`, rule)
+  }
   if (each.kind === 'category') {
     const names = each.categories.map(({ name }) => name)
     checkLabels(names, NO_CATEGORY, `${path}.categories`)
@@ -211,9 +221,9 @@ function checkSeries(
   demand(cohort.has.length > 0, 'cohort.has', 'must say which records make a case')
   demand(columns.length <= axes, 'columns', `may be at most ${axes} in a series`)
   demand(
-    !columns.some(({ kind }) => kind === 'measurement'),
+    !columns.some(({ kind }) => kind === 'measurement' || kind === 'variant'),
     'columns',
-    'of a series cannot be measurements',
+    'of a series cannot be measurements or variants',
   )
   demand(combinations(columns) <= cells, 'columns', `may have at most ${cells} combinations`)
 }

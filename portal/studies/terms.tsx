@@ -27,6 +27,8 @@ function columnText(column: StudyColumn): string {
       return words.region(column.values.join(', '))
     case 'presence':
       return words.presence(criterionText(column))
+    case 'variant':
+      return words.presence(words.variant(column.variant))
     case 'category':
       return column.categories.map(criterionText).join(words.or)
     case 'measurement':

@@ -3,7 +3,7 @@ import { formatDate } from '../ui/format.ts'
 
 export const text = {
   title: 'Your genes',
-  lead: 'Researchers can ask how many people have a gene change. They get a rough number. They never get your name or your test.',
+  lead: 'Researchers can ask how many people have a gene change. They get a rough number. If you share sensitive records for research, a study can also use your yes or no. They never get your name or your test.',
   none: 'No gene test',
   noneHint: 'If a hospital keeps a gene test of yours, you can choose here how it is used.',
   questions: (count: number) =>

@@ -91,6 +91,7 @@ export const text = {
     sex: 'Sex',
     region: (values: string): string => `Region (${values})`,
     presence: (what: string): string => `Has ${what}: yes or no`,
+    variant: (name: string): string => `the gene change ${name}`,
     measurement: (what: string, unit: string): string => `Newest ${what}, in ${unit}`,
     groups: (k: number): string => `Groups of at least ${k} rows`,
     diverse: (l: number): string => `with at least ${l} different values`,

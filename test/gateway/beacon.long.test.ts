@@ -8,6 +8,7 @@ import Ajv from 'ajv/dist/2020.js'
 import addFormats from 'ajv-formats'
 import t from 'tap'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { labellerOf } from '../../cli/support/import-options.ts'
 import * as actions from '../../client/actions/all.ts'
 import * as stele from '../../client/index.ts'
 import { getGenomeUse, setGenomeLimits } from '../../client/portal/genomics.ts'
@@ -19,6 +20,8 @@ import { loadGatewayConfig } from '../../gateway/config.ts'
 import { gatewayKeyOf, startGateway } from '../../gateway/gateway.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { buildPortalIfChanged } from '../../host/portal-build.ts'
+import { withImportPlan } from '../../institution/fhir-import-plan.ts'
+import { importFhir } from '../../institution/fhir-import.ts'
 import { openInstitution } from '../../institution/institution.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
@@ -316,6 +319,38 @@ t.test('ranges, structural variants, filters and assemblies', WAIT, async (t) =>
   t.equal(await on2({ start: 1999, alternateBases: 'C' }), 0, 'the call failed a filter')
   t.equal(await on2({ start: 9999 + 7 * 29_999, alternateBases: 'T' }), 1)
   t.equal(await on2({ ...allele('open'), assemblyId: 'GRCh37' }), 0)
+})
+
+t.test('a study reads a genome only with the limits and the consent for it', WAIT, async (t) => {
+  const levels = { open: 'R', refuser: 'R', noProfit: 'R', unsigned: 'R', withdrawn: 'N' }
+  const labeller = await labellerOf({})
+  for (const [name, confidentialityMax] of Object.entries(levels)) {
+    const { account, client, tags } = people[name]
+    const patient = JSON.stringify({ resourceType: 'Patient', id: name, gender: 'female' })
+    const files = [join(scene.directory, fileWith(`${name}.json`, patient))]
+    const into = { subject: account, source: { system: 'urn:stele:importer', value: 'test' } }
+    await withImportPlan(files, { labeller }, (plan) => importFhir(hospital, plan, into))
+    const research = { purposes: ['HRESCH'], actions: ['export'], confidentialityMax, days: 1 }
+    await stele.grantConsent(client, { grantee: { member: 1 }, ...research }, tags)
+  }
+  async function rowsFor(variant) {
+    const columns = [
+      { name: 'sex', kind: 'sex' },
+      { name: 'carrier', kind: 'variant', variant },
+    ]
+    const about = { name: 'genes', title: 'Genes', description: 'Genes', sites: [1] }
+    const { cohort } = await hospital.door.studyRows({
+      study: JSON.stringify({ ...about, columns, privacy: { confidentiality: 'R' } }),
+      request: null,
+      since: null,
+      until: '2100-01-01',
+      accounts: NAMES.map((name) => people[name].account),
+    })
+    const nameOf = ({ account }) => NAMES.find((name) => `${people[name].account}` === `${account}`)
+    return Object.fromEntries(cohort.map(({ person, row }) => [nameOf(person), row[1]]))
+  }
+  t.same(await rowsFor('GRCh38:chr2:1000:G:C'), { open: 'yes', refuser: 'no' })
+  t.same(await rowsFor('GRCh37:2:1000:G:C'), {}, 'another assembly is no "no"')
 })
 
 t.test("the patient's choice wins over a later import", WAIT, async (t) => {

@@ -25,6 +25,8 @@ function columnText(column: StudyColumn): string {
       return `region: ${column.values.join(', ')}`
     case 'presence':
       return `whether there is a record of ${criterionText(column)}`
+    case 'variant':
+      return `whether the genome has ${column.variant}`
     case 'category':
       return column.categories.map((each) => `${each.name} (${criterionText(each)})`).join(', ')
     case 'measurement':

@@ -24,6 +24,7 @@ t.test('defaults are filled in, and the result reads as itself', async (t) => {
 
 t.test('a mistake is refused with its field', async (t) => {
   const column = (change) => ({ columns: [AGE, { ...HBA1C, ...change }] })
+  const gene = (variant) => ({ columns: [AGE, { name: 'gene', kind: 'variant', variant }] })
   const cases = [
     [TABLE, { colums: [] }, /colums is not a known field.*did you mean columns/],
     [TABLE, { sites: [1, 1] }, /sites must name each member once/],
@@ -31,6 +32,9 @@ t.test('a mistake is refused with its field', async (t) => {
     [TABLE, { privacy: { k: 1 } }, /privacy.k must be >= 2/],
     [TABLE, { columns: [HBA1C] }, /need one of the kinds age, sex and region/],
     [TABLE, { columns: [AGE, AGE] }, /different names/],
+    [TABLE, gene('GRCh38:17:43071077:T:C'), /confidentiality must be R/],
+    [TABLE, gene('rs80357906'), /ASSEMBLY:CHROM:POS:REF:ALT/],
+    [TABLE, gene('GRCh38:17:43071077:T:T'), /ASSEMBLY:CHROM:POS:REF:ALT/],
     [TABLE, column({ unit: undefined }), /columns.1.unit is needed/],
     [TABLE, column({ values: ['a'] }), /columns.1.values has no meaning/],
     [TABLE, column({ step: 0 }), /step above 0/],
