@@ -20,6 +20,7 @@ import { syncMs } from './measure.ts'
 import { BenchNetwork, NODES } from './network.ts'
 import { readOptions, USAGE } from './options.ts'
 import type { Options } from './options.ts'
+import { measurePresentations } from './presentations.ts'
 import { measureRecall } from './recall.ts'
 import { measureRecoding } from './recoding.ts'
 import { formatMarkdown, formatTable, isMet, ratioOf, replaceFigures } from './report.ts'
@@ -65,11 +66,15 @@ async function run({ figures, quick, sizes, etcd: wanted }: Options, cleanup: Cl
     rows.push(...await measureCapacity(sizes, cleanup, say))
     await cleanup.run()
   }
+  if (figures.includes('presentation')) {
+    say('presentation')
+    rows.push(...await measurePresentations(sizes))
+  }
   if (figures.includes('recall')) {
     say('recall')
     rows.push(...measureRecall(sizes))
   }
-  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'capacity' && name !== 'recall')
+  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'capacity' && name !== 'recall' && name !== 'presentation')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
   const version = wanted ? etcdVersion() : undefined
   let etcd: EtcdFigures | undefined

@@ -1,10 +1,11 @@
 import { parseArgs } from 'node:util'
 
-/** Names that `--only` takes, in the order in which they run. `coin`, `chart`, `search`, `gateway`, `capacity`, `recall`, `growth` and `join` run only when named. */
-export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'coin', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'capacity', 'recall'] as const
+/** Names that `--only` takes, in the order in which they run. `chart` and the others in `ONLY_WHEN_NAMED` are not in the default run. */
+export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'coin', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'capacity', 'recall', 'presentation'] as const
+const ONLY_WHEN_NAMED: readonly string[] = ['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'capacity', 'recall', 'presentation']
 export type FigureName = typeof FIGURES[number]
 /** The figures that share three nodes. The ceiling, anonymization, the chart, the search, the gateway and capacity are taken while nothing else runs. */
-export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway' | 'capacity' | 'recall'>
+export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway' | 'capacity' | 'recall' | 'presentation'>
 
 /** How much is done for each figure. Counts are per run; the value reported is the median of the runs. */
 export interface Sizes {
@@ -38,7 +39,7 @@ export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --ma
                  [--transactions N] [--runs N] [--growth N]
 
   --quick          a one-minute smoke test; its figures are not meaningful
-  --only NAME      one of ${FIGURES.join(', ')}; repeatable (coin, growth, join, chart, search, gateway, capacity and recall run only when named)
+  --only NAME      one of ${FIGURES.join(', ')}; repeatable (${ONLY_WHEN_NAMED.join(', ')} run only when named)
   --no-etcd        skip etcd even if it is installed
   --json           one JSON document on standard output instead of the table
   --markdown       the table as in docs/performance.md
@@ -54,7 +55,7 @@ export function readOptions(args: readonly string[]): Options {
       only: { type: 'string', multiple: true }, transactions: { type: 'string' }, runs: { type: 'string' }, growth: { type: 'string' },
     },
   })
-  const figures = (values.only ?? FIGURES.filter((name) => name !== 'coin' && name !== 'growth' && name !== 'join' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'capacity' && name !== 'recall')).map((name) => {
+  const figures = (values.only ?? FIGURES.filter((name) => !ONLY_WHEN_NAMED.includes(name))).map((name) => {
     const known = FIGURES.find((figure) => figure === name)
     if (known === undefined) throw new RangeError(`--only ${name}: must be one of ${FIGURES.join(', ')}`)
     return known

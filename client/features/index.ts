@@ -15,6 +15,7 @@ import type { Signer } from '../../primitives/signature.ts'
 import { getStateProof } from '../actions/index.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
+import { provenPolicyRows } from '../policy-rows.ts'
 
 export { FEATURES } from '../../primitives/calls/features.ts'
 export type { Feature, FeatureRow, SettingsOf }
@@ -30,13 +31,15 @@ export async function provenRow<T>(
   return value && decode(schema, value)
 }
 
-/** Undefined if the members have never voted on it. */
-export const getFeature = (
+/** Undefined if the members have never voted on it. Throws `UPGRADE_VOTE_MISSING`. */
+export async function getFeature(
   client: Client,
   feature: Feature,
-  options?: SignedOptions,
-): Promise<FeatureRow | undefined> =>
-  provenRow(client, featureKeys.features(feature), featureRow, options)
+  options: SignedOptions = {},
+): Promise<FeatureRow | undefined> {
+  const key = featureKeys.features(feature)
+  return (await provenPolicyRows(client, [key], options))(featureRow, key)
+}
 
 /** Throws `FEATURE_OFF`. */
 export async function getSettings<F extends Feature>(
@@ -44,7 +47,8 @@ export async function getSettings<F extends Feature>(
   feature: F,
   options?: SignedOptions,
 ): Promise<SettingsOf<F>> {
-  const row = await getFeature(client, feature, options)
+  // Most calls ask this first, so it is one proof, and not a read of the newest state.
+  const row = await provenRow(client, featureKeys.features(feature), featureRow, options)
   if (row?.on === true) return row.settings.value as SettingsOf<F>
   const message = `the members have not switched on the feature "${feature}"`
   throw new SteleError({ code: 'FEATURE_OFF', message, details: { feature } })
@@ -58,8 +62,10 @@ export async function listFeatureVotes(
 ): Promise<{ readonly change: Uint8Array; readonly members: number[] }[]> {
   const next = ((await getFeature(client, feature))?.revision ?? 0) + 1
   const changes: { change: Uint8Array; members: number[] }[] = []
+  const keyOf = (member: number): Uint8Array => featureKeys.votes(feature, member)
+  const read = await provenPolicyRows(client, members.map(keyOf), {})
   for (const member of members) {
-    const vote = await provenRow(client, featureKeys.votes(feature, member), featureVoteRow)
+    const vote = read(featureVoteRow, keyOf(member))
     if (vote?.revision !== next || vote.untilMs <= client.nowMs()) continue
     const same = changes.find(({ change }) => equalBytes(change, vote.change))
     if (same) same.members.push(member)
@@ -71,7 +77,7 @@ export async function listFeatureVotes(
 export interface FeatureVote {
   readonly change: Uint8Array
   readonly inForce: boolean
-  /** Absent if the change was in force already, so that no vote was sent. */
+  /** Absent if the change was in force already, so that this vote was not needed. */
   readonly tally?: { readonly votes: number; readonly needed: number }
 }
 
@@ -87,7 +93,15 @@ export async function voteOnFeature(
   const change = { ...wanted, revision: (now?.revision ?? 0) + 1 }
   const id = changeId(change)
   const args = { change, signature: governanceKey.sign(yesBallot(client.chain.id, id)) }
-  const { events } = await sendAndWait(client, { contract: 'features', call: 'vote', args })
-  const { votes, needed } = events[0]!.data as { votes: number; needed: number }
-  return { change: id, inForce: votes >= needed, tally: { votes, needed } }
+  try {
+    const { events } = await sendAndWait(client, { contract: 'features', call: 'vote', args })
+    const { votes, needed } = events[0]!.data as { votes: number; needed: number }
+    return { change: id, inForce: votes >= needed, tally: { votes, needed } }
+  } catch (error) {
+    // The others may have passed this very change meanwhile.
+    const isLate = error instanceof SteleError && error.details['result'] === 'FEATURE_CHANGED'
+    const passed = isLate ? await getFeature(client, wanted.settings.kind) : undefined
+    if (passed && equalBytes(changeId(passed), id)) return { change: id, inForce: true }
+    throw error
+  }
 }

@@ -35,7 +35,7 @@ function patientFault(context: CheckContext, seq: bigint): GuardiansCode | undef
 /** The members can replace an institution's keys by vote, so an institution never acts for a patient. */
 function isAnotherPerson(context: CheckContext, id: Uint8Array): boolean {
   const kind = context.get(accounts, id)?.kind
-  const isPerson = kind !== undefined && !['institution', 'service', 'device'].includes(kind)
+  const isPerson = ['patient', 'clinician', 'researcher', 'auditor'].includes(kind ?? '')
   return isPerson && !equalBytes(id, context.caller.account)
 }
 
