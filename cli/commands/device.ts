@@ -1,9 +1,9 @@
 /** `stele device`: data from wearables and home devices. */
 import type { Command } from 'commander'
-import { registerDeviceCheck } from './device-check.ts'
-import { registerDeviceRead } from './device-read.ts'
-import { registerDeviceSend } from './device-send.ts'
-import { registerDeviceSettings } from './device-settings.ts'
+import { registerDeviceCheck } from './device/check.ts'
+import { registerDeviceRead } from './device/read.ts'
+import { registerDeviceSend } from './device/send.ts'
+import { registerDeviceSettings } from './device/settings.ts'
 
 export function register(program: Command): void {
   const device = program

@@ -1,10 +1,10 @@
 /** `stele emergency`: break-glass, its review, and the patient's choices and card. */
 import type { Command } from 'commander'
-import { registerEmergencyCard } from './emergency-card.ts'
-import { registerEmergencyChoices } from './emergency-choices.ts'
-import { registerEmergencyOpen } from './emergency-open.ts'
-import { registerEmergencyReview } from './emergency-review.ts'
-import { registerEmergencyStatus } from './emergency-status.ts'
+import { registerEmergencyCard } from './emergency/card.ts'
+import { registerEmergencyChoices } from './emergency/choices.ts'
+import { registerEmergencyOpen } from './emergency/open.ts'
+import { registerEmergencyReview } from './emergency/review.ts'
+import { registerEmergencyStatus } from './emergency/status.ts'
 
 const HELP = `
 Examples, on the network of \`stele up\`:

@@ -21,8 +21,8 @@ import {
   registerAsk,
   registerComplete,
   registerNewKeys,
-} from './guardian-requests.ts'
-import { registerWards } from './guardian-wards.ts'
+} from './guardian/requests.ts'
+import { registerWards } from './guardian/wards.ts'
 
 interface NameOptions extends PersonOptions {
   readonly threshold?: number

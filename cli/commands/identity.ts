@@ -25,12 +25,12 @@ import { print, printJson, say, suggest, table } from '../support/output.ts'
 import { identityText, patientOptions, statedIdentity } from '../support/patient-options.ts'
 import type { PatientOptions } from '../support/patient-options.ts'
 import { nameToPublish } from '../support/staff-options.ts'
-import { registerGroup } from './identity-group.ts'
+import { registerGroup } from './identity/group.ts'
 import { accountId } from '../support/references.ts'
 import { checkElsewhere } from '../../institution/identity-elsewhere.ts'
 import { sayCheck } from '../support/identity-checks.ts'
-import { registerCheck } from './identity-check.ts'
-import { registerReview } from './identity-review.ts'
+import { registerCheck } from './identity/check.ts'
+import { registerReview } from './identity/review.ts'
 
 const DAY_MS = 86_400_000
 interface DeskOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean }

@@ -19,8 +19,8 @@ import { shortId } from '../support/family-text.ts'
 import { say } from '../support/output.ts'
 import { prefixOf } from '../support/references.ts'
 import { findWards, forOption } from '../support/wards.ts'
-import { registerComplete, registerNewKeys } from './guardian-requests.ts'
-import { registerWards } from './guardian-wards.ts'
+import { registerComplete, registerNewKeys } from './guardian/requests.ts'
+import { registerWards } from './guardian/wards.ts'
 
 const HELP = `
 Examples:

@@ -28,8 +28,8 @@ import {
   searchSummary,
   searchWarnings,
 } from '../support/search-text.ts'
-import { registerSearchIndex } from './search-index.ts'
-import { registerLog } from './search-log.ts'
+import { registerSearchIndex } from './search/index.ts'
+import { registerLog } from './search/log.ts'
 
 type Conditions = readonly (readonly string[])[]
 

@@ -13,8 +13,8 @@ import type { NodeOptions, OptionalNodeOptions } from '../support/command-option
 import { print, printJson, say, suggest, table } from '../support/output.ts'
 import { changeWallet, openWallet, saveWallet } from '../../keystore/wallet-store.ts'
 import { memberNumber } from '../support/references.ts'
-import { registerName } from './wallet-name.ts'
-import { registerRecover } from './wallet-recover.ts'
+import { registerName } from './wallet/name.ts'
+import { registerRecover } from './wallet/recover.ts'
 
 interface WalletOptions { readonly wallet: string; readonly passphraseFile?: string; readonly json?: boolean }
 

@@ -1,0 +1,54 @@
+/** The directives in `stele consent list`, each in sentences. */
+import { storedDirectives } from '../../../client/directives/stored.ts'
+import { describeConsent } from '../../../client/directives/sentences.ts'
+import type { Client } from '../../../client/create-client.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
+import { counted } from '../../support/chart-text.ts'
+import type { AccountsOptions, ConsentAccount } from '../../support/consent-accounts.ts'
+import { namesIn, statusOf } from '../../support/consent-text.ts'
+import { print, printJson, say } from '../../support/output.ts'
+import { hospitalName } from '../../support/patient-accounts.ts'
+
+export interface ListOptions extends AccountsOptions {
+  readonly directives?: boolean
+}
+
+/**
+ * Scripts take each item of `--json` for a permission, and some revoke them all. So directives,
+ * which may be refusals, are in it only with `--directives`.
+ */
+export async function printDirectives(
+  client: Client,
+  accounts: readonly ConsentAccount[],
+  { json, directives: isAlone, allHospitals }: ListOptions,
+): Promise<void> {
+  const lists = await Promise.all(accounts.map((at) => storedDirectives(client, at)))
+  if (json === true && isAlone !== true) {
+    const count = lists.flat().filter(({ status }) => status === 'active').length
+    if (count > 0) say(`note: ${counted(count, 'directive')} not shown; add --directives`)
+    return
+  }
+  const nameOf = await namesIn(
+    client,
+    lists.flat().map(({ terms }) => terms),
+  )
+  const hospitals = await Promise.all(accounts.map(({ member }) => hospitalName(client, member)))
+  const rows = accounts.flatMap(({ tags, patient, relation }, i) =>
+    lists[i]!.map((each) => ({
+      ...each,
+      state: statusOf(each, client.nowMs()),
+      byRepresentative: !equalBytes(each.author, patient),
+      meaning: describeConsent(each.terms, { tags, nameOf }),
+      ...(allHospitals === true && { relation, hospital: hospitals[i]! }),
+    })),
+  )
+  if (json === true) return printJson(rows)
+  if (rows.length === 0 && isAlone === true) print('no directives')
+  for (const [i, { id, state, hospital, byRepresentative, meaning }] of rows.entries()) {
+    const facts = [state, hospital, byRepresentative && 'signed by a representative'].filter(
+      Boolean,
+    )
+    const gap = i > 0 || isAlone !== true ? '\n' : ''
+    print(gap + [`directive ${toHex(id)} (${facts.join(', ')})`, ...meaning].join('\n  '))
+  }
+}

@@ -1,0 +1,63 @@
+/** `stele identity check`: looks up at other institutions the identifiers that are still due. */
+import type { Command } from 'commander'
+import { checkElsewhere } from '../../../institution/identity-elsewhere.ts'
+import type { Institution } from '../../../institution/institution.ts'
+import { counted } from '../../support/chart-text.ts'
+import { institutionOptions, openDesk } from '../../support/command-options.ts'
+import { causeText, collectDisputesOrWarn } from '../../support/identity-checks.ts'
+import { EXIT, print, printJson, say } from '../../support/output.ts'
+
+interface Options {
+  readonly config: string
+  readonly rpc: readonly string[]
+  readonly json?: boolean
+}
+
+const HELP = `
+Examples:
+  stele identity check --config city-hospital/custodian.yaml
+
+It covers identifiers that came with an import, and enrolments whose check could not run. A living
+patient who has one of them at another institution is asked to confirm. A dead one opens a review,
+as does a dispute. Run it daily. It continues where it stopped, and exits with 5 if work is left.`
+
+const PROGRESS_STEP = 50
+/** These concern one account. Any other cause would fail for the next ones too. */
+const OF_ONE_ACCOUNT = new Set(['CLAIM_PENDING', 'HANDLE_INVALID', 'CLIENT_SEARCH_TOO_LARGE'])
+
+export function registerCheck(identity: Command): void {
+  institutionOptions(identity.command('check'))
+    .description("look up patients' unchecked identifiers at the other institutions")
+    .addHelpText('after', HELP)
+    .action(async (options: Options) => {
+      const institution = await openDesk(options)
+      await run(institution, options).finally(() => institution.close())
+    })
+}
+
+async function run(institution: Institution, { json }: Options): Promise<void> {
+  const due = await institution.door.reviews('unchecked', {})
+  const causes = new Set<string>()
+  let [checked, claims] = [0, 0]
+  for (const account of due) {
+    const result = await checkElsewhere(institution, account)
+    claims += result.claims
+    if (result.deferred !== undefined) {
+      causes.add(result.deferred)
+      if (!OF_ONE_ACCOUNT.has(result.deferred)) break
+    } else if (++checked % PROGRESS_STEP === 0) say(`checked ${checked} of ${due.length}`)
+  }
+  const hasDisputes = await collectDisputesOrWarn(institution)
+  const all = await institution.door.reviews('list', {})
+  const reviews = all.filter(({ status }) => status === 'pending').length
+  const left = due.length - checked
+  if (json === true) printJson({ checked, left, claims, reviews, causes: [...causes] })
+  else {
+    print(
+      `${counted(checked, 'account')} checked, ${counted(claims, 'patient')} asked to confirm, ${counted(reviews, 'review')} waiting`,
+    )
+  }
+  if (left > 0)
+    say(`incomplete: ${counted(left, 'account')} left (${[...causes].map(causeText).join('; ')})`)
+  if (left > 0 || !hasDisputes) process.exitCode = EXIT.incomplete
+}

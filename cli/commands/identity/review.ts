@@ -1,0 +1,116 @@
+/** `stele identity review`: the queue of enrolments and identifiers that were stopped. */
+import type { Command } from 'commander'
+import { REVIEW_ID_BYTES } from '../../../custodian/review-store.ts'
+import type { Review, ReviewDecision } from '../../../custodian/review-store.ts'
+import { REASON_TEXT } from '../../../institution/identity-review.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { hexBytes, institutionOptions, openDesk } from '../../support/command-options.ts'
+import { collectDisputesOrWarn } from '../../support/identity-checks.ts'
+import { EXIT, print, printJson } from '../../support/output.ts'
+import { identityText } from '../../support/patient-options.ts'
+
+interface Options {
+  readonly config: string
+  readonly rpc: readonly string[]
+  readonly json?: boolean
+}
+
+const LIST_HELP = `
+Examples:
+  stele identity review list --config city-hospital/custodian.yaml
+  stele identity review list --all --json
+
+Compare each case with the person's documents, and with \`stele identity patient --account ID\`.`
+
+const APPROVE_HELP = `
+Examples:
+  stele identity review approve 3fa85c01d2e7 --config city-hospital/custodian.yaml
+
+Then repeat the command that was stopped. An approval covers one card or account, with exactly the
+identifiers listed. It merges no accounts.`
+
+const REJECT_HELP = `
+Examples:
+  stele identity review reject 3fa85c01d2e7 --config city-hospital/custodian.yaml
+
+The command that was stopped stays refused. An account that exists already is not changed: suspend
+it with \`stele identity suspend\`.`
+
+export function registerReview(identity: Command): void {
+  const review = identity
+    .command('review')
+    .description('list and decide enrolments that were stopped as possible identity fraud')
+    .addHelpText('after', LIST_HELP)
+  institutionOptions(review.command('list'))
+    .description('list the reviews that wait for a decision')
+    .option('--all', 'also list those that are decided')
+    .addHelpText('after', LIST_HELP)
+    .action(list)
+  const decision = (name: string, status: ReviewDecision): Command =>
+    institutionOptions(review.command(name))
+      .argument('<review>', 'its id, from `stele identity review list`', hexBytes(REVIEW_ID_BYTES))
+      .action((id: Uint8Array, options: Options) => decide(id, status, options))
+  decision('approve', 'approved')
+    .description('accept that the person is who they say')
+    .addHelpText('after', APPROVE_HELP)
+  decision('reject', 'rejected')
+    .description('refuse the identity')
+    .addHelpText('after', REJECT_HELP)
+}
+
+async function list(options: Options & { readonly all?: boolean }): Promise<void> {
+  const institution = await openDesk(options)
+  try {
+    if (!(await collectDisputesOrWarn(institution))) process.exitCode = EXIT.incomplete
+    const all = await institution.door.reviews('list', {})
+    const reviews = all.filter(({ status }) => options.all === true || status === 'pending')
+    if (options.json === true) printJson({ reviews: reviews.map(reviewJson) })
+    else print(reviews.map(reviewText).join('\n\n') || 'nothing to review')
+  } finally {
+    await institution.close()
+  }
+}
+
+async function decide(id: Uint8Array, status: ReviewDecision, options: Options): Promise<void> {
+  const institution = await openDesk(options)
+  const review = await institution.door
+    .reviews('decide', { id, status })
+    .finally(() => institution.close())
+  if (review === null) {
+    const details = { review: toHex(id) }
+    throw new SteleError({ code: 'REVIEW_UNKNOWN', message: 'there is no such review', details })
+  }
+  if (options.json === true) printJson(reviewJson(review))
+  else print(`review ${toHex(id)} ${status}${nextStepAfter(review)}`)
+}
+
+function nextStepAfter({ status, reason, account }: Review): string {
+  if (status === 'approved')
+    return reason === 'disputed' || (reason === 'deceased-elsewhere' && account !== null)
+      ? ''
+      : '; repeat the command that was stopped'
+  return account === null || reason === 'duplicate' || reason === 'deceased'
+    ? ''
+    : `; the account still works until you run \`stele identity suspend --account ${toHex(account)}\``
+}
+
+function reviewJson(review: Review): object {
+  const { id, status, reason, account, others, identity, openedMs, decidedMs } = review
+  const times = {
+    openedMs: Number(openedMs),
+    decidedMs: decidedMs === null ? null : Number(decidedMs),
+  }
+  return { id, status, reason, account, otherAccounts: others, identity, ...times }
+}
+
+function reviewText({ id, status, reason, account, others, identity, openedMs }: Review): string {
+  const lines = [
+    REASON_TEXT[reason],
+    account === null ? 'not enrolled' : `account ${toHex(account)}`,
+    ...others.map((other) => `other account ${toHex(other)}`),
+    ...identityText(identity).split('\n'),
+  ]
+  const opened = new Date(Number(openedMs)).toISOString().slice(0, 16).replace('T', ' ')
+  return [`${toHex(id)}  ${status}  ${opened} UTC`, ...lines.map((line) => `  ${line}`)].join('\n')
+}

@@ -1,0 +1,172 @@
+/** `stele record put --fhir`: runs the import and reports on it. */
+import type { OpenRecord } from '../../../institution/earlier-labels.ts'
+import { importFhir } from '../../../institution/fhir-import.ts'
+import type { FhirImportOptions, FhirImportResult } from '../../../institution/fhir-import.ts'
+import type { UnroutedPatient } from '../../../institution/import-routing.ts'
+import type { Institution } from '../../../institution/institution.ts'
+import type { ImportPlan } from '../../../interop/fhir/plan.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { ImportSummary } from '../../support/import-summary.ts'
+import { print, printJson, say, table } from '../../support/output.ts'
+
+const PROGRESS_STEP = 100
+/** Open records listed as text. */
+const LISTED = 50
+
+interface Counts {
+  stored: number
+  newVersions: number
+  inDirectory: number
+  resources: number
+}
+
+export async function putFhir(
+  institution: Institution,
+  plan: ImportPlan,
+  { json, ...routing }: FhirImportOptions & { readonly json: boolean },
+): Promise<void> {
+  const summary = new ImportSummary(plan)
+  const counts: Counts = { stored: 0, newVersions: 0, inDirectory: 0, resources: 0 }
+  const directory = institution.client.signer().id
+  const sentTo = new Map<string, number>()
+  let sentInAll = 0
+  const result = await importFhir(institution, plan, {
+    ...routing,
+    onAccount(_subject, resources) {
+      counts.resources += resources.length
+      for (const resource of resources) summary.add(resource)
+    },
+    onProgress(subject, sent, total) {
+      sentInAll += sent - (sentTo.get(toHex(subject)) ?? 0)
+      sentTo.set(toHex(subject), sent)
+      if (json || sentInAll < PROGRESS_STEP || equalBytes(subject, directory)) return
+      // With several patients, the total depends on who has an account.
+      say(plan.patients.length > 1 ? `${sentInAll} stored` : `${sent} of ${total}`)
+    },
+    onStored(subject, { resourceType: type, confidentiality }, { record, version, height }) {
+      counts.stored++
+      if (version > 1) counts.newVersions++
+      const isInDirectory = equalBytes(subject, directory)
+      if (isInDirectory) counts.inDirectory++
+      if (json) {
+        const routed = (routing.subject === undefined || isInDirectory) && { subject }
+        printJson({ record, version, height, type, confidentiality, ...routed })
+      } else if (sentTo.size === 0 && counts.stored % PROGRESS_STEP === 0) {
+        // Format 1 has no packs to report.
+        say(`${counts.stored} ${plan.patients.length > 1 ? 'stored' : `of ${counts.resources}`}`)
+      }
+    },
+  }).catch((error: unknown) => {
+    if (counts.stored > 0) {
+      say(
+        `${counts.stored} records stored before the failure; run the same command again to store the rest`,
+      )
+    }
+    throw error
+  })
+
+  const { unrouted, stillOpen } = result
+  const hasNoAccount = unrouted.length > 0 && unrouted.length === plan.patients.length
+  if (json) {
+    // Programs read standard output as one line for each record.
+    say(JSON.stringify(resultJson(plan, counts, result, summary.warnings())))
+  } else {
+    if (!hasNoAccount) print(`${countText(counts, result)}\n\n${summary.text()}`)
+    for (const warning of result.warnings) say(`warning: ${warning}`)
+    if (unrouted.length > 0) say(unroutedText(plan, unrouted))
+    if (stillOpen.length > 0) say(stillOpenText(stillOpen))
+  }
+  if (hasNoAccount) {
+    throw new SteleError({
+      code: 'PATIENT_NO_ACCOUNT',
+      message: 'no patient of the input could be matched to an account',
+      details: { patients: unrouted.length },
+    })
+  }
+}
+
+function alreadyStored({ stored, resources }: Counts, { skipped }: FhirImportResult): number {
+  return resources - stored - skipped.withdrawn - skipped.erased - skipped.directory
+}
+
+function countText(counts: Counts, result: FhirImportResult): string {
+  const { stored, newVersions, inDirectory } = counts
+  const { skipped, relabelled } = result
+  const part = (before: string, count: number, text: string): string =>
+    count > 0 ? `${before}${count} ${text}` : ''
+  return [
+    `${stored} record${stored === 1 ? '' : 's'} stored`,
+    part(', ', newVersions, 'as new versions of existing records'),
+    part(', ', inDirectory, "in the institution's directory"),
+    part('; ', alreadyStored(counts, result), 'already stored'),
+    part('; ', skipped.withdrawn, 'withdrawn earlier and not stored again'),
+    part('; ', skipped.erased, 'erased earlier and not stored again'),
+    part('; ', result.refused, 'left out, because the patient forbids their collection'),
+    part('; ', relabelled, 'of earlier imports closed, because they cite sensitive data'),
+  ].join('')
+}
+
+function unroutedText(plan: ImportPlan, unrouted: readonly UnroutedPatient[]): string {
+  const rows = unrouted.map(({ patient, accounts }) => {
+    const identifier = patient.identifiers[0]
+    return [
+      patient.reference,
+      patient.names[0] ?? '',
+      identifier === undefined ? '' : `${identifier.system}|${identifier.value}`,
+      String(plan.countOf(patient)),
+      accounts.length === 0 ? 'none' : accounts.map(toHex).join(' '),
+    ]
+  })
+  return [
+    'warning: these patients have no account, or several, so their resources were not stored.',
+    'State their identifiers with `stele identity patient`, and run this command again.',
+    table([['PATIENT', 'NAME', 'IDENTIFIER', 'RESOURCES', 'ACCOUNTS'], ...rows]),
+  ].join('\n')
+}
+
+function stillOpenText(open: readonly OpenRecord[]): string {
+  const rows = open
+    .slice(0, LISTED)
+    .map(({ record, resource, source, confidentiality, needed }) => [
+      record ?? 'not found',
+      confidentiality ?? '-',
+      needed,
+      resource.trim(),
+      source,
+    ])
+  return [
+    'warning: these earlier records belong with sensitive data, but are still stored at a lower level.',
+    'To close them, import the files that hold them again, with the same --source, or run `stele record repack`.',
+    table([['RECORD', 'LEVEL', 'NEEDED', 'RESOURCE', 'SOURCE'], ...rows]),
+    ...(open.length > LISTED ? [`… and ${open.length - LISTED} more; --json lists them all`] : []),
+  ].join('\n')
+}
+
+function resultJson(
+  plan: ImportPlan,
+  counts: Counts,
+  result: FhirImportResult,
+  planWarnings: readonly string[],
+): object {
+  const { stored, newVersions, inDirectory } = counts
+  const { unrouted, stillOpen, relabelled, skipped, warnings } = result
+  return {
+    stored,
+    newVersions,
+    alreadyStored: alreadyStored(counts, result),
+    inDirectory,
+    withdrawn: skipped.withdrawn,
+    erased: skipped.erased,
+    refused: result.refused,
+    relabelled,
+    unrouted: unrouted.map(({ patient, accounts }) => ({
+      reference: patient.reference,
+      identifiers: patient.identifiers,
+      resources: plan.countOf(patient),
+      accounts: accounts.map(toHex),
+    })),
+    stillOpen: stillOpen.map((open) => ({ ...open, subject: toHex(open.subject) })),
+    warnings: [...planWarnings, ...warnings],
+  }
+}
