@@ -6,7 +6,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { certificateQuorum, commitQuorum } from '../../primitives/member-set.ts'
 import type { ConsortiumPolicy } from '../../primitives/policy.ts'
-import { print, printJson, table } from '../support/output.ts'
+import { print, printJson, say, table } from '../support/output.ts'
 
 interface Options { readonly network: string; readonly member: readonly string[]; readonly members?: number; readonly out: string; readonly host: string; readonly portBase: number; readonly policy?: string; readonly json?: boolean }
 
@@ -65,6 +65,7 @@ async function compose({ network, member: files, out, json }: Options, policy: C
   const { genesis, chain } = composeGenesis(network, 'production', Date.now(), files.map(readMemberFile), policy)
   writeGenesis(out, genesis)
   const voters = genesis.members.length
+  if (voters < 4) say("warning: with fewer than four members, an institution that loses its node's and its custodian's folders loses its records, even with `stele backup`: see docs/backup.md#fewer-than-four-members")
   if (json === true) return printJson({ genesis: resolve(out), chain: toHex(chain), network, members: genesis.members.map(({ member, name: own, nodes }) => ({ member, name: own, nodes: nodes.map(({ node }) => node) })) })
   print(table([['MEMBER', 'NAME', 'NODE', 'ADDRESSES'], ...genesis.members.flatMap(({ member, name: own, nodes }) => nodes.map(({ node, addresses }) => [String(member), own, String(node), addresses.join(' ')]))]))
   print(`

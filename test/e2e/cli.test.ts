@@ -45,6 +45,7 @@ t.test('three institutions make keys, compose genesis, and refuse to overwrite a
   const composed = await stele(['init', '--network', 'north', '--member', ...files, '--out', genesis, '--json'])
   t.equal(composed.code, 0)
   t.match(json(composed), { chain: /^[0-9a-f]{64}$/, members: [{ name: 'clinic-1' }, { name: 'clinic-2' }, { name: 'clinic-3' }] })
+  t.match(composed.err, /warning: with fewer than four members/)
   const before = readFileSync(join(keys(1), 'governance.json'), 'utf8')
   t.match(await keygen(1), { code: 1, err: /OUTPUT_EXISTS.*\n→ / })
   t.equal(readFileSync(join(keys(1), 'governance.json'), 'utf8'), before)

@@ -35,11 +35,23 @@ export function remainingSteps(
   const recover = ['custody', 'recover', ...custodian, '--rpc', rpc, ...governance]
   const delay = isDevelopment ? '' : ' This run announces it, and exits with 3.'
   const isOnS3 = (manifest.configs.node['vault'] as { driver?: string } | null)?.driver === 's3'
+  const { masterPassphraseFile, masterPassphraseCommand } = manifest.configs.custodian
   const steps = [
+    replacement.membership.voters.length < 4 &&
+      step(
+        'no-spare',
+        "With fewer than four nodes, records need every node's key shares, and a backup holds none. Only the custodian's own folder and master key file, or a copy of them, bring its records back. Keep the old disk, and see docs/backup.md#fewer-than-four-members",
+      ),
     missing.length > 0 &&
       step(
         'files',
         `A backup holds no passphrases, tokens or TLS files. Provide: ${missing.join(', ')}`,
+      ),
+    !isDevelopment &&
+      (masterPassphraseFile ?? masterPassphraseCommand) === undefined &&
+      step(
+        'master',
+        "The next step creates a master key. If the custodian gets its passphrase as a credential, set CREDENTIALS_DIRECTORY to the folder that holds master-passphrase, for both runs of `custody recover`. Otherwise the key takes the operator's passphrase, which importers know, and that custodian does not start.",
       ),
     step(
       'recover',

@@ -1,0 +1,33 @@
+// What `stele restore` tells an operator before the steps that could lose or expose keys.
+import t from 'tap'
+import { remainingSteps } from '../../cli/commands/backup/steps.ts'
+
+function stepIds({ voters = [1, 2, 3, 4], custodian = {}, isDevelopment = false }) {
+  const manifest = { member: 1, formatOne: 0, configs: { node: {}, custodian } }
+  const membership = {
+    needed: voters.length - 1,
+    voters,
+    members: voters.map((member) => ({ member, name: `member-${member}`, active: true })),
+    nodes: voters.map((node) => ({ node, member: node })),
+  }
+  const replacement = {
+    node: 5,
+    rpc: 'http://127.0.0.1',
+    governance: [],
+    membership,
+    isDevelopment,
+  }
+  return remainingSteps('/srv', manifest, replacement, []).map(({ id }) => id)
+}
+
+t.test('three nodes cannot recover the keys, and the first step says so', async (t) => {
+  t.equal(stepIds({ voters: [1, 2, 3] })[0], 'no-spare')
+  t.equal(stepIds({}).includes('no-spare'), false)
+})
+
+t.test('the master passphrase comes before the recovery, unless it is configured', async (t) => {
+  t.same(stepIds({}).slice(0, 2), ['master', 'recover'])
+  t.equal(stepIds({ custodian: { masterPassphraseFile: 'master.pass' } })[0], 'recover')
+  t.equal(stepIds({ custodian: { masterPassphraseCommand: ['get'] } })[0], 'recover')
+  t.equal(stepIds({ isDevelopment: true })[0], 'recover')
+})
