@@ -15,6 +15,7 @@ import { onlyMatch, Reference } from './references.ts'
 
 export interface LookupOptions extends Target {
   readonly subject?: Uint8Array
+  readonly anonymous?: boolean
   readonly relation?: number | Reference
 }
 

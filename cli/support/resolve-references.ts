@@ -57,6 +57,12 @@ async function idOf(reference: Reference, lookup: Lookup): Promise<Uint8Array | 
     const matches = candidates.filter(({ id }) => id.startsWith(prefixOf(reference.text)!))
     return fromHex(onlyMatch(reference, matches, `\`${list}\` shows the ids`).id)
   }
+  // The lookup would be signed with the person's own account, just before the anonymous request.
+  if (reference.kind === 'patient account' && lookup.options.anonymous === true) {
+    const message =
+      '--anonymous needs the whole id, which an anonymous search prints after "to read"'
+    throw new SteleError({ code: 'USAGE_CHOICE', message })
+  }
   switch (reference.kind) {
     case 'relation':
       return relationOf(reference, lookup)
