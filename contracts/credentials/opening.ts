@@ -16,24 +16,23 @@ import type { CheckContext, Checked } from '../runtime/contract.ts'
 import { refuse } from './codes.ts'
 import { openingCount, openingList, openings, requests } from './tables.ts'
 
-const UNOPENED: OpeningRow = { votes: [], passedMs: null, parts: [] }
+const UNOPENED = { votes: [], passedMs: null, parts: [] }
 
 /** It stays possible while the feature is off. */
 function asOpener(
   context: CheckContext,
   account: Uint8Array,
-): Checked<{ readonly row: OpeningRow; readonly needed: number }> {
+): Checked<{ readonly row: OpeningRow; readonly key: Uint8Array }> {
   const request = context.get(requests, account)
   if (request === undefined) return refuse('ANONYMOUS_REQUEST_UNKNOWN')
   const { settings } = context.get(features, 'credentials')!
   const { kind, member } = context.caller
-  const isOpener =
-    kind === 'institution' &&
-    settings.kind === 'credentials' &&
-    equalBytes(settings.value.openingKey, request.openingKey) &&
-    settings.value.openers.some((each) => each.member === member)
-  if (!isOpener) return refuse('OPENER_INVALID')
-  return pass({ row: context.get(openings, account) ?? UNOPENED, needed: settings.value.threshold })
+  if (kind !== 'institution' || settings.kind !== 'credentials') return refuse('OPENER_INVALID')
+  const { openingKey, openers, threshold } = settings.value
+  const key = openers.find((each) => each.member === member)?.key
+  if (key === undefined || !equalBytes(openingKey, request.openingKey))
+    return refuse('OPENER_INVALID')
+  return pass({ row: { ...(context.get(openings, account) ?? UNOPENED), needed: threshold }, key })
 }
 
 const withoutOwn = <T extends { readonly member: number }>(
@@ -50,7 +49,8 @@ export const voteToOpen = call({
     isBallot(context, openingId(account), signature)
       ? asOpener(context, account)
       : refuse('OPENER_INVALID'),
-  apply(context, { account, reason }, { row, needed }) {
+  apply(context, { account, reason }, { row }) {
+    const { needed } = row
     const [{ member }, { timeMs }] = [context.caller, context.block]
     if (row.votes.length === 0) {
       const number = (context.get(openingCount) ?? 0) + 1
@@ -73,9 +73,9 @@ export const open = call({
     const isEarly = 'prepared' in found && found.prepared.row.passedMs === null
     return isEarly ? refuse('OPENING_NOT_PASSED') : found
   },
-  apply(context, { account, point, proof }, { row }) {
+  apply(context, { account, point, proof }, { row, key }) {
     const { member } = context.caller
-    const parts = [...withoutOwn(context, row.parts), { member, point, proof }]
+    const parts = [...withoutOwn(context, row.parts), { member, key, point, proof }]
     context.put(openings, [account], { ...row, parts })
     context.emit('partGiven', credentialsEvents.partGiven, { account, member })
   },

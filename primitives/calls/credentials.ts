@@ -68,10 +68,12 @@ const reason = oneOf(...OPENING_REASONS)
 /** A member's part of the decryption, and the proof that it used its share. */
 const part = { point: g1Point, proof: bytes({ max: 256 }) }
 
+/** `needed` and each `key` are copies of the settings, which a later ceremony replaces. */
 export const openingRow = struct({
+  needed: u32,
   votes: array(struct({ member: memberId, reason, timeMs: u64 }), { max: 64 }),
   passedMs: optional(u64),
-  parts: array(struct({ member: memberId, ...part }), { max: 64 }),
+  parts: array(struct({ member: memberId, key: g1Point, ...part }), { max: 64 }),
 })
 export type OpeningRow = Infer<typeof openingRow>
 

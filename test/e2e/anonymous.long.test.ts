@@ -123,3 +123,25 @@ await t.test('new keys end old credentials, and only a kept role is renewed', LO
   await api.certifyStaff(administrator, at(1), change)
   await t.rejects(ask(), { code: 'CREDENTIAL_REFUSED' })
 })
+
+await t.test('part of an id is not looked up under the own account', LONG, async (t) => {
+  const part = toHex((await scene.person('ben')).signer().id).slice(0, 12)
+  const asked = ['--subject', part, '--purpose', 'HRESCH', '--reason', 'x', '--as', 'lindqvist']
+  await t.rejects(stele.run('chart', '--anonymous', ...asked), {
+    details: { said: /needs the whole id/ },
+  })
+})
+
+await t.test('an opened request keeps its result after a new ceremony', LONG, async (t) => {
+  const out = stele.at('ceremony')
+  await stele.run('credential', 'ceremony', '--members', '1', '2', '--threshold', '2', '--out', out)
+  const config = (slug) => ['--config', stele.at(`${slug}/custodian.yaml`)]
+  for (const slug of ['city-hospital', 'lakeside-clinic', 'st-brigid']) {
+    const key = ['--governance', stele.at(`${slug}/governance.json`)]
+    await stele.run('feature', 'vote', join(out, 'credentials.yaml'), ...config(slug), ...key)
+  }
+  const { features } = await stele.json('feature', 'list', ...config('st-brigid'))
+  t.match(features[0], { feature: 'credentials', settings: { threshold: 2 } })
+  const { openings } = await stele.json('credential', 'openings', ...config('st-brigid'))
+  t.match(openings, [{ needed: 3, holder: { name: 'Prof Lindqvist' } }])
+})

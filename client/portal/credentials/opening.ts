@@ -41,27 +41,26 @@ async function readOpening(client: Client, account: Uint8Array) {
   const read = await provenPolicyRows(client, keys, {})
   const request = read(requestRow, keys[0]!)
   if (request === undefined) throw refused('no anonymous request has this account')
-  const settings = (await getFeature(client, 'credentials'))!.settings
-  const row = read(openingRow, keys[1]!) ?? { votes: [], passedMs: null, parts: [] }
-  return { request, row, settings: settings.value as SettingsOf<'credentials'> }
+  const feature = (await getFeature(client, 'credentials'))!
+  const settings = feature.settings.value as SettingsOf<'credentials'>
+  const unopened = { needed: settings.threshold, votes: [], passedMs: null, parts: [] }
+  const row: OpeningRow = read(openingRow, keys[1]!) ?? unopened
+  return { request, row, settings }
 }
 
 /** For an institution's own account. `account` is the requester that an audit trail shows. */
 export async function getOpening(client: Client, account: Uint8Array): Promise<Opening> {
-  const { request, row, settings } = await readOpening(client, account)
+  const { request, row } = await readOpening(client, account)
   const { issuer, day, use, holder: sealed } = request
-  const parts = row.parts.filter((part) => {
-    const key = settings.openers.find(({ member }) => member === part.member)?.key
-    return key !== undefined && isOpeningPart(key, sealed, part)
-  })
+  const parts = row.parts.filter((part) => isOpeningPart(part.key, sealed, part))
   let holder: Opening['holder'] = null
-  if (parts.length >= settings.threshold) {
+  if (parts.length >= row.needed) {
     const point = combineParts(sealed, parts)
     const [directory] = await getDirectories(client, { members: [issuer] })
     const found = directory?.staff.find((each) => equalBytes(holderPoint(each.account), point))
     if (found !== undefined) holder = { account: found.account, name: found.name }
   }
-  const tally = { needed: settings.threshold, votes: row.votes, passed: row.passedMs !== null }
+  const tally = { needed: row.needed, votes: row.votes, passed: row.passedMs !== null }
   const members = parts.map(({ member }) => member)
   return { request: account, issuer, day, use, ...tally, parts: members, holder }
 }

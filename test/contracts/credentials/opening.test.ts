@@ -87,4 +87,8 @@ t.test('the ledger takes parts only after the vote, and keeps both', async (t) =
 t.test("a new ceremony's members cannot vote on earlier requests", async (t) => {
   setFeature(world, 'credentials', dealOpeningKey([1, 2], 2, seededBytes('next')).settings)
   t.equal(vote(1, { account: second.account }), 'OPENER_INVALID')
+  const row = world.reader.get(openings, first.account)
+  t.equal(row.needed, 3)
+  const checked = row.parts.filter((part) => isOpeningPart(part.key, sealed, part))
+  t.same(combineParts(sealed, checked), holderPoint(held.account), 'an opened one stays readable')
 })
