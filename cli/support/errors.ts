@@ -35,7 +35,7 @@ export const COMMAND_ERRORS = {
   PREFLIGHT_UNSAFE: 'The change could not become final, would leave too few reachable voters, or overlaps another change; the details say which. Start the missing nodes or wait, then try again.',
   UPGRADE_NODES_NOT_READY: 'A node that lacks the protocol would stop at its first block, so no vote was sent. Update or start the nodes named, then run the command again. `stele status --cluster` lists them.',
   PROPOSAL_NOT_OPEN: 'The proposal is unknown, decided, withdrawn or expired, or this member has already voted. Nothing was sent. Check `stele member list`.',
-  FEATURE_FILE_INVALID: 'No vote was sent. Correct the file; `examples/features/` has one for each feature.',
+  FEATURE_FILE_INVALID: 'No vote was sent. Correct the file; it needs every setting, even with `on: false`. `stele feature list` shows those in force, `examples/features/` has examples, and `stele credential ceremony` writes the file for `credentials`.',
   POLICY_VOTE_REFUSED: 'Nothing was sent. `stele policy list` shows the proposals and their votes, and `stele policy withdraw` ends your own.',
   PROPOSAL_NOT_ACCEPTED: 'The proposal was rejected, withdrawn or has expired. `stele member list` shows the votes.',
   RECOVERY_UNREADABLE: 'The file is not a recovery statement or export that this version can read. Ask its sender for a complete copy, made with this version of Stele.',
