@@ -34,7 +34,7 @@ type Table = Readonly<Record<string, string>>
 const HINTS: Table = {
   CLIENT_UNREACHABLE: 'Give the URL of a running node with --rpc, or check the saved one with `stele context show`. `stele up` starts a network to try.',
   CLIENT_WALLET_INVALID: 'If the account is not enrolled yet, have the institution enrol your card, then save the account id with `stele wallet enrolled`. `stele wallet show` lists your accounts.',
-  CLIENT_ACCESS_DENIED: 'Check the patient and record ids, that a consent covers this record and purpose and was not revoked, and that your institution has certified your role (`stele identity certify`).',
+  CLIENT_ACCESS_DENIED: 'Check the patient and record ids, that a consent covers this record and purpose and was not revoked, and that your institution has certified your role (`stele identity certify`). An anonymous request also needs the patient\'s `stele consent anonymous`.',
   CLIENT_SEARCH_FORBIDDEN: 'Check --purpose: the default is TREAT, and research is HRESCH. Otherwise ask your institution whether it has certified your role.',
   RPC_UNAUTHENTICATED: 'The node did not accept the signature. Check that the account id belongs to this wallet (`stele wallet show`, `stele wallet enrolled`), that the account is not suspended or recovered to another wallet, and that your clock is correct.',
 }

@@ -104,6 +104,13 @@ t.test('statements in words', async (t) => {
   t.throws(() => parseStatement('over 151'), /years must be from 1 to 150/)
 })
 
+t.test('a challenge is read after a mail program has wrapped it', async (t) => {
+  const challenge = newChallenge(parseStatement('HbA1c under 6.5 % in the last 90 days'))
+  const wrapped = challenge.replaceAll(/.{30}(?=.)/g, '$&\r\n')
+  for (const text of [wrapped, `Please answer:\n${wrapped}\nThank you`, `${challenge}\nThanks`])
+    t.same(readChallenge(text), readChallenge(challenge))
+})
+
 t.test('text that is no proof gets a typed refusal', async (t) => {
   t.throws(() => readProof('a'.repeat(600_000)), { code: 'PROOF_FACT_TOO_LARGE' })
   t.throws(() => readChallenge(newChallenge(parseStatement('over 18')).slice(0, -4)), {

@@ -28,24 +28,30 @@ function write<T>(prefix: string, schema: Schema<T>, value: T): string {
   return prefix + btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
 }
 
-/** Finds the word anywhere in `text`. */
+/** Finds the word anywhere in `text`, also if a mail program has wrapped it over lines. */
 function read<T>(
   prefix: string,
   schema: Schema<T>,
   text: string,
   refuse: (cause?: unknown) => Error,
 ): T {
-  const [word] = /^[\w-]+/.exec(text.split(prefix, 2)[1] ?? '') ?? []
+  const [word] = /^[\w-]+(?:\r?\n[\w-]+)*/.exec(text.split(prefix, 2)[1] ?? '') ?? []
   if (word === undefined) throw refuse()
-  try {
-    const binary = atob(word.replaceAll('-', '+').replaceAll('_', '/'))
-    return decode(
-      schema,
-      Uint8Array.from(binary, (letter) => letter.charCodeAt(0)),
-    )
-  } catch (cause) {
-    throw refuse(cause)
+  const lines = word.split(/\r?\n/)
+  let fault: unknown
+  // The last line may be the start of other text.
+  for (const count of [lines.length, lines.length - 1]) {
+    try {
+      const binary = atob(lines.slice(0, count).join('').replaceAll('-', '+').replaceAll('_', '/'))
+      return decode(
+        schema,
+        Uint8Array.from(binary, (letter) => letter.charCodeAt(0)),
+      )
+    } catch (cause) {
+      fault ??= cause
+    }
   }
+  throw refuse(fault)
 }
 
 /** The verifier keeps the result, gives it to the patient, and accepts one proof for it. */
