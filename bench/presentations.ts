@@ -17,7 +17,7 @@ import type { Sizes } from './options.ts'
 import type { Row } from './report.ts'
 
 type Arguments = Parameters<Library['verifyCompositeProofG1WithDeconstructedProofSpec']>
-const PER_RUN = 8
+const PER_RUN = 16
 
 /** Searches of different researchers of one institution, each with role and licence disclosed. */
 function presentations(count: number): SignatureItem[] {
@@ -54,31 +54,33 @@ const argumentsFor = (item: SignatureItem): Arguments =>
     return passed!
   })
 
-/** Of all threads. */
-async function cpuMsEach<T>(items: readonly T[], verify: (item: T) => Promise<boolean> | boolean) {
-  const before = process.cpuUsage()
-  for (const item of items) invariant(await verify(item), 'an honest presentation holds')
-  const { user, system } = process.cpuUsage(before)
-  return (user + system) / 1000 / items.length
+async function msOf(verify: () => Promise<boolean> | boolean): Promise<number> {
+  const startMs = performance.now()
+  invariant(await verify(), 'an honest presentation holds')
+  return performance.now() - startMs
 }
 
 export async function measurePresentations({ runs }: Sizes): Promise<Row[]> {
   const pool = new VerifierPool()
   const [values, library]: [number[], number[]] = [[], []]
   for (let run = 0; run <= runs; run++) {
-    const items = presentations(PER_RUN)
-    values.push(await cpuMsEach(items, async (item) => (await pool.verifyBatch([item], true))[0]!))
-    library.push(
-      await cpuMsEach(items.map(argumentsFor), (args) =>
+    let [own, alone] = [0, 0]
+    // In turn, so that a change in the machine's speed hits both alike.
+    for (const item of presentations(PER_RUN)) {
+      const args = argumentsFor(item)
+      own += await msOf(async () => (await pool.verifyBatch([item], true))[0]!)
+      alone += await msOf(() =>
         withLibrary(
           (bbs) => bbs.verifyCompositeProofG1WithDeconstructedProofSpec(...args).verified,
         ),
-      ),
-    )
+      )
+    }
+    values.push(own / PER_RUN)
+    library.push(alone / PER_RUN)
   }
   await pool.stop()
   // The first run starts the thread and compiles the library.
   const reference = { name: "the library's call alone", values: library.slice(1) }
-  const figure = 'verifying a presentation, CPU time'
+  const figure = "verifying a presentation on a node's thread"
   return [{ figure, unit: 'ms', values: values.slice(1), reference, goal: { ratioAtMost: 1.2 } }]
 }

@@ -1,4 +1,9 @@
 import { CEDAR_ERRORS } from '../../cedar/errors.ts'
+import { FEATURE_ERRORS } from '../../client/features/errors.ts'
+import { COIN_ERRORS } from '../../client/portal/coin/errors.ts'
+import { OPENING_ERRORS } from '../../client/portal/credentials/errors.ts'
+import { ISSUER_ERRORS } from '../../gateway/credentials/errors.ts'
+import { FACT_ERRORS } from '../../privacy/attestations/errors.ts'
 import { ANONYMIZATION_ERRORS } from '../../contracts/anonymization/errors.ts'
 import { AUTHORISATION_CODES, builtInRegistry, RUNTIME_CODES } from '../../contracts/index.ts'
 import { CCDA_ERRORS } from '../../interop/ccda/errors.ts'
@@ -40,6 +45,7 @@ const HINTS: Table = {
 }
 
 const ERRORS: readonly Table[] = [
+  FEATURE_ERRORS, COIN_ERRORS, OPENING_ERRORS, ISSUER_ERRORS, FACT_ERRORS,
   HINTS, COMMAND_ERRORS, STEWARD_ERRORS, INTEROP_ERRORS, HL7V2_ERRORS, WEARABLE_ERRORS, ANONYMIZATION_ERRORS, VERIFY_ERRORS, NODE_ERRORS, HOLD_ERRORS, KEYSTORE_ERRORS, CUSTODIAN_ERRORS, CHART_NODE_ERRORS, ARCHIVE_ERRORS, SNAPSHOT_ERRORS, REPAIR_ERRORS,
   BACKUP_ERRORS,
   CCDA_ERRORS,

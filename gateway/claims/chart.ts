@@ -41,7 +41,7 @@ export async function chartOf(
     if (!isContradiction(result)) charts.push(chart)
   }
   if (charts.length === 1) return charts[0]!
-  const message = `${charts.length === 0 ? 'no patient matches' : 'several patients match'} the claim; check its name and date of birth, or give the record number`
+  const message = `${charts.length === 0 ? 'no patient matches' : 'several patients match'} the claim; check its name and date of birth${given === undefined ? ', or give the record number' : ''}`
   throw refusal('CLAIM_PATIENT_UNKNOWN', message)
 }
 

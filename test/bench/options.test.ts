@@ -9,8 +9,8 @@ t.test('a flag that means nothing is refused by name', (t) => {
   t.end()
 })
 
-t.test('figures run in their own order, coin, growth, join, chart, search, gateway and capacity only when named', (t) => {
-  t.same(readOptions([]).figures, FIGURES.filter((name) => name !== 'coin' && name !== 'growth' && name !== 'join' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'capacity'))
+t.test('figures run in their own order, and the slow or optional ones only when named', (t) => {
+  t.same(readOptions([]).figures, FIGURES.filter((name) => !['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'capacity', 'recall', 'presentation'].includes(name)))
   t.same(readOptions(['--only', 'reads', '--only', 'ceiling', '--only', 'growth']).figures, ['ceiling', 'reads', 'growth'])
   t.end()
 })

@@ -255,5 +255,5 @@ t.test('a damaged value in the store is named as that, and is no fault of the bl
 })
 
 t.test('a proposer can tell what a later block may heal from what none will', async (t) => {
-  t.same((Object.keys(AUTHORISATION_CODES) as AuthorisationCode[]).filter((code) => !isPassing(code)), ['TX_WRONG_CHAIN', 'TX_EXPIRED', 'TX_REPLAYED', 'TX_COST_TOO_HIGH'])
+  t.same((Object.keys(AUTHORISATION_CODES) as AuthorisationCode[]).filter((code) => !isPassing(code)), ['TX_WRONG_CHAIN', 'TX_EXPIRED', 'TX_REPLAYED', 'TX_COST_TOO_HIGH', 'ACCOUNT_LIMITED'])
 })

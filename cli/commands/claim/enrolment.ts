@@ -45,7 +45,7 @@ async function run(
         ? [{ ...event, account, id: toHex(event.claim), label: `member ${event.claimant}` }]
         : [],
     )
-    const hint = '`stele notices` lists yours'
+    const hint = '`stele notices` lists yours; to dispute a bill, use `stele claim contest`'
     const { claim, claimant, account } = onlyMatch(new Reference('claim', text), matches, hint)
     const { index } = wallet.relations.find(
       (each) => each.account !== undefined && equalBytes(wallet.account(each.index).id, account),
