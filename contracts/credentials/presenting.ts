@@ -24,7 +24,7 @@ import { issuers, pseudonyms, requests } from './tables.ts'
 const DAY_MS = 86_400_000n
 /** Around midnight the holder's clock and block time may be on different days. */
 const GRACE_MS = 300_000n
-/** Cost units of one verification, so that a block of the default size holds three. */
+/** A verification runs off the event loop. Its cost limits a block of the default size to three. */
 const VERIFICATION_COST = 1_000_000
 
 const policyOf = (reader: Reader) => policyInForce(reader, readParameters(reader))
