@@ -9,14 +9,14 @@ import { takeLock } from '../host/lock.ts'
 import { openInstitution } from '../institution/institution.ts'
 import type { KdfParameters } from '../keystore/format.ts'
 import { noMetrics, type Logger, type MetricsRegister } from '../primitives/ports.ts'
-import type { GatewayConfig } from './config.ts'
-import { GatewayContext } from './context.ts'
-import { serveFhir } from './fhir/routes.ts'
+import type { GatewayConfig } from './config/config.ts'
+import { GatewayContext } from './core/context.ts'
+import { serveFhir } from './fhir-routes.ts'
 import { gatewayHealth } from './health.ts'
-import { createListener, listen } from './listener.ts'
+import { createListener, listen } from './core/listener.ts'
 import { createGatewayMetrics } from './metrics.ts'
 import { serveMllp } from './mllp/listener.ts'
-import { servePortal } from './portal/routes.ts'
+import { servePortal } from './portal-routes.ts'
 
 export interface Gateway {
   readonly context: GatewayContext
@@ -62,7 +62,7 @@ export async function startGateway(
     const context = new GatewayContext(config, parts)
     undo.push(() => context.stop())
     // A broken list must stop the start. Without lists, the labeller loads on first use.
-    if (config.labelLists.length > 0) (await import('./labeller.ts')).labellerOf(context)
+    if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)
 
     const services = [
       ['portal', config.portal, servePortal],

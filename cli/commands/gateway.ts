@@ -21,7 +21,7 @@ the operator key, so protect it as you do the custodian. See docs/gateway.md.`,
 }
 
 async function run({ config: path, json }: { config: string; json?: boolean }): Promise<void> {
-  const { loadGatewayConfig } = await import('../../gateway/config.ts')
+  const { loadGatewayConfig } = await import('../../gateway/config/config.ts')
   const config = loadGatewayConfig(path)
   const [{ startGateway }, { loadCustodianConfig }, { keyPassphrase }, { createLogger }, life] =
     await Promise.all([

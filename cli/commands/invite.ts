@@ -61,7 +61,7 @@ export function register(program: Command): void {
 const usage = (message: string): SteleError => new SteleError({ code: 'USAGE_CHOICE', message })
 
 async function run(options: InviteOptions): Promise<void> {
-  const { loadGatewayConfig } = await import('../../gateway/config.ts')
+  const { loadGatewayConfig } = await import('../../gateway/config/config.ts')
   const { qrText } = await import('../../client/portal/qr.ts')
   const path = options.gateway ?? join(dirname(options.config), 'gateway.yaml')
   const portal = loadGatewayConfig(path).portal?.url

@@ -78,7 +78,7 @@ export async function portalsOf(
     .map(({ config }) => join(dirname(config), 'gateway.yaml'))
     .find((path) => existsSync(path))
   if (file === undefined) throw usage("give the address of your hospital's portal with --portal")
-  return (await import('../../gateway/config.ts')).loadGatewayConfig(file).institutions
+  return (await import('../../gateway/config/config.ts')).loadGatewayConfig(file).institutions
 }
 
 /** Runs `work` as the patient, with the portal of the account's hospital. */

@@ -9,7 +9,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 
 /** What the institution says about a caller. */
 export interface Profile {

@@ -1,8 +1,8 @@
 /** Who makes a FHIR request, under which ledger account, and for what purpose. */
 import type { Client } from '../../client/create-client.ts'
 import { isPurpose, type Purpose } from '../../primitives/calls/purposes.ts'
-import type { GatewayContext } from '../context.ts'
-import { badRequest, forbidden } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { badRequest, forbidden } from '../core/refusal.ts'
 import { CallerAccounts, type Profile } from './accounts.ts'
 import { Scopes, type Permission } from './scopes.ts'
 

@@ -3,9 +3,9 @@ import { createLocalJWKSet, createRemoteJWKSet, errors, jwtVerify } from 'jose'
 import type { JSONWebKeySet, JWTPayload, JWTVerifyGetKey, JWTVerifyOptions } from 'jose'
 import { readText } from '../../host/yaml.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { invalidConfig, type GatewayConfig } from '../config.ts'
-import { isLoopback } from '../listener.ts'
-import { unauthenticated } from '../refusal.ts'
+import { invalidConfig, type GatewayConfig } from '../config/config.ts'
+import { isLoopback } from '../core/listener.ts'
+import { unauthenticated } from '../core/refusal.ts'
 
 /** Never a shared secret, which a public key could be passed off as. */
 export const ALGORITHMS = ['RS384', 'ES384', 'RS256', 'ES256', 'PS256', 'EdDSA']

@@ -1,8 +1,8 @@
 /** SMART Backend Services: discovery, and access tokens for a system's signed assertion. */
 import type { FastifyInstance } from 'fastify'
 import type { JWTVerifyGetKey } from 'jose'
-import type { GatewayContext } from '../context.ts'
-import { Refusal, unauthenticated } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal, unauthenticated } from '../core/refusal.ts'
 import { ALGORITHMS, CLOCK_TOLERANCE_S, issuerOf, keySetOf, verifyJwt } from './jwt.ts'
 import { purposeOf } from './open-id.ts'
 import { Scopes } from './scopes.ts'

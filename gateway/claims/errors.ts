@@ -1,6 +1,6 @@
 /** Codes of the gateway's methods for insurance claims. Code → what it means; what to do next. */
 import { SteleError } from '../../primitives/error.ts'
-import { Refusal } from '../refusal.ts'
+import { Refusal } from '../core/refusal.ts'
 
 export const CLAIM_ERRORS = {
   CLAIM_PATIENT_UNKNOWN:

@@ -12,8 +12,8 @@ import { u32 } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { hash } from '../../primitives/hash.ts'
 import { hash32 } from '../../primitives/ids.ts'
-import type { GatewayContext } from '../context.ts'
-import { badRequest, Refusal } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { badRequest, Refusal } from '../core/refusal.ts'
 import { catchUp, prove, proveAll } from '../trials/ledger.ts'
 
 const PAGE_SIZE = 100

@@ -4,10 +4,10 @@ import { resultOf } from '../../client/portal/coin/errors.ts'
 import { confirmFee } from '../../client/portal/coin/payments.ts'
 import { getStatement } from '../../client/portal/coin/statement.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
-import type { PortalApi } from '../portal/api.ts'
-import { CLOSED, hex, methodsFor, RECORDS_OFFICE } from '../portal/staff-methods.ts'
-import { forbidden, Refusal } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { PortalApi } from '../core/api.ts'
+import { CLOSED, hex, methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
+import { forbidden, Refusal } from '../core/refusal.ts'
 import { lockedRewards } from '../studies/stores.ts'
 
 const LINES_MAX = 1_000
@@ -27,7 +27,7 @@ function explain(error: unknown): never {
 
 export function serveCoin(api: PortalApi, context: GatewayContext): void {
   const { client } = context.institution
-  const vouchers = () => import('./vouchers.ts')
+  const vouchers = () => import('../studies/vouchers.ts')
   api.signed('coin_vouchers', nothing, async (_params, { kind, isOwn, account }) => {
     if (kind !== 'patient' || !isOwn)
       throw forbidden("only this institution's patients may do that")

@@ -4,7 +4,7 @@ import { getSettings, provenRow } from '../../client/features/index.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { credentialKeys, issuerRow } from '../../primitives/calls/credentials.ts'
 import { issuerKeys, type IssuerKeys } from '../../privacy/credentials/keys.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 
 const LOCK = 'issuer keys'
 const GENERATION = 'generation'

@@ -10,9 +10,9 @@ import { ATTRIBUTES, attributeValues } from '../../primitives/calls/attributes.t
 import { SLOTS } from '../../primitives/calls/credentials.ts'
 import { knowsSecret, signCredential } from '../../privacy/credentials/credential.ts'
 import type { Certified, SecretCommitment } from '../../privacy/credentials/credential.ts'
-import type { GatewayContext } from '../context.ts'
-import type { Signer } from '../portal/signatures.ts'
-import { badRequest, Refusal } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { Signer } from '../core/signatures.ts'
+import { badRequest, Refusal } from '../core/refusal.ts'
 import { Issuer } from './issuer.ts'
 
 const DAY_MS = 86_400_000

@@ -7,8 +7,8 @@ import { toHex } from '../../primitives/bytes.ts'
 import { presentation, type Presentation } from '../../primitives/calls/credentials.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
-import { Refusal } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
 
 const refusal = (code: CredentialsCode): Refusal => new Refusal(422, code, CREDENTIALS_CODES[code])
 

@@ -1,10 +1,10 @@
 /** The API of anonymous credentials. The proof library loads on first use. */
 import { Type } from 'typebox'
 import { fromHex } from '../../primitives/bytes.ts'
-import type { GatewayContext } from '../context.ts'
-import type { PortalApi } from '../portal/api.ts'
-import { requireRole } from '../portal/signatures.ts'
-import { CLOSED, hex } from '../portal/staff-methods.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { PortalApi } from '../core/api.ts'
+import { requireRole } from '../core/signatures.ts'
+import { CLOSED, hex } from '../core/staff-methods.ts'
 
 const hexUpTo = (bytes: number) => Type.String({ pattern: `^(?:[0-9a-f]{2}){1,${bytes}}$` })
 

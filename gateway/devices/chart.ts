@@ -12,7 +12,7 @@ import { chartHead } from '../../primitives/calls/chart-log.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
-import { forbidden, Refusal } from '../refusal.ts'
+import { forbidden, Refusal } from '../core/refusal.ts'
 import { DEVICE_KINDS, DEVICE_SOURCE, deviceEntry } from './observations.ts'
 
 export const refuse = (

@@ -2,7 +2,7 @@
 import type { AlertRule } from '../../client/devices/api.ts'
 import type { AlertFacts, ReceivedBatch, StolenFacts } from '../../client/devices/entries.ts'
 import type { Measure } from '../../primitives/measures.ts'
-import type { Store } from '../store.ts'
+import type { Store } from '../core/store.ts'
 
 export interface KeptDevice {
   readonly key: string

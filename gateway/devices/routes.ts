@@ -6,9 +6,9 @@ import { DEVICE_LABEL_CHARS_MAX } from '../../client/devices/api.ts'
 import { BATCH_LIMITS, type Reading } from '../../client/devices/batch.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { MEASURES, type Measure } from '../../primitives/measures.ts'
-import type { GatewayContext } from '../context.ts'
-import type { PortalApi } from '../portal/api.ts'
-import { badRequest, forbidden } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { PortalApi } from '../core/api.ts'
+import { badRequest, forbidden } from '../core/refusal.ts'
 import type { DeviceSettings } from './settings.ts'
 
 const CLOSED = { additionalProperties: false } as const

@@ -2,7 +2,7 @@
 import type { ReceivedBatch } from '../../client/devices/entries.ts'
 import type { FhirResource } from '../../interop/fhir/bundle.ts'
 import { errorCode } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { collectableOf, headOf, refuse, storeResources } from './chart.ts'
 import { noticeObservation, seriesObservation, type About } from './observations.ts'
 import { Owners, type KeptDevice, type Owner, type OwnerState, type Spooled } from './owners.ts'

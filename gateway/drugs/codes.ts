@@ -4,7 +4,7 @@ import { parseGs1Code, type Gs1Code } from '../../interop/gs1/code.ts'
 import { checkElement } from '../../interop/gs1/elements.ts'
 import { itemId, NO_SERIAL, textHash } from '../../primitives/calls/drugs.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { badRequest, Refusal } from '../refusal.ts'
+import { badRequest, Refusal } from '../core/refusal.ts'
 
 const DAY_MS = 86_400_000
 

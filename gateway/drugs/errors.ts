@@ -1,5 +1,5 @@
 /** The code that the gateway adds to those of the `drugs` contract. */
-import { Refusal } from '../refusal.ts'
+import { Refusal } from '../core/refusal.ts'
 
 export const DRUG_ERRORS = {
   DRUG_NOT_GENUINE:

@@ -8,8 +8,8 @@ import { readerOf, type Reader } from '../../contracts/runtime/table.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { CallArgs, CallName } from '../../primitives/calls/index.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
-import { Refusal } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
 import { catchUp } from '../trials/ledger.ts'
 
 export const refusal = (code: DrugCode, message: string = DRUGS_CODES[code]): Refusal =>

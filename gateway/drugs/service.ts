@@ -1,5 +1,5 @@
 /** Everything that the routes call. It loads on the first request for drug tracing. */
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { idOf, parseKey, scanItem } from './codes.ts'
 import { keepText } from './details.ts'
 import { send } from './ledger.ts'

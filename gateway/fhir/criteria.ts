@@ -1,5 +1,5 @@
 /** A search as text, such as `Observation?code=2339-0`, that filters resources already in hand. */
-import { badRequest } from '../refusal.ts'
+import { badRequest } from '../core/refusal.ts'
 import type { Reading } from './read/reading.ts'
 import type { Served } from './read/served.ts'
 import { keepMatches } from './search/find.ts'

@@ -2,8 +2,8 @@
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { callerOf, type Caller } from '../auth/caller.ts'
 import { Tokens } from '../auth/tokens.ts'
-import type { GatewayContext } from '../context.ts'
-import type { Refusal } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { Refusal } from '../core/refusal.ts'
 
 export interface OutcomeIssue {
   readonly severity: 'error' | 'warning' | 'information'

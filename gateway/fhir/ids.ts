@@ -2,8 +2,8 @@
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
-import type { GatewayContext } from '../context.ts'
-import type { Store } from '../store.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { Store } from '../core/store.ts'
 import { chartHeadOf, subjectOfPrefix, subjectOfRecord } from './read/ledger.ts'
 
 /** An account id or a record id in hex. */

@@ -1,7 +1,7 @@
 /** Parses FHIR JSON so that decimals keep their text: `1.50` is more precise than `1.5`. */
 import { checkDepth } from '../../interop/fhir/json-spans.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { badRequest, Refusal } from '../refusal.ts'
+import { badRequest, Refusal } from '../core/refusal.ts'
 
 /** A number that JavaScript would print differently is a `JSON.rawJSON` object here. */
 export type FhirJson = Record<string, unknown>

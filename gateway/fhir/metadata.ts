@@ -1,7 +1,7 @@
 /** `GET /fhir/metadata`: the CapabilityStatement, built from the tables that the routes use. */
 import type { FastifyInstance } from 'fastify'
 import { tokenUrlOf } from '../auth/smart.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { baseUrlOf, sendFhir } from './http.ts'
 import { INTERACTIONS } from './read/interactions.ts'
 import { DIRECTORY_TYPES } from './read/reading.ts'

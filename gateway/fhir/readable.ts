@@ -2,7 +2,7 @@
 import { toHex } from '../../primitives/bytes.ts'
 import type { RpcReadableCharts } from '../../primitives/rpc-types.ts'
 import type { Caller } from '../auth/caller.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 
 export type ReadableChart = RpcReadableCharts['items'][number]
 

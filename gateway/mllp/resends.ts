@@ -3,8 +3,8 @@
  * late resend would undo a later message that has the same time.
  */
 import { createHash } from 'node:crypto'
-import type { GatewayContext } from '../context.ts'
-import type { Store } from '../store.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { Store } from '../core/store.ts'
 
 const DAY_MS = 86_400_000
 const KEPT_MS = 7 * DAY_MS

@@ -7,11 +7,11 @@ import {
 } from '../../client/portal/access-request-terms.ts'
 import { SHARING_PURPOSES } from '../../client/portal/sharing/choices.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import type { GatewayContext } from '../context.ts'
-import { forbidden } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { forbidden } from '../core/refusal.ts'
 import { AccessRequestStore } from './access-requests-store.ts'
-import type { PortalApi } from './api.ts'
-import type { Signer } from './signatures.ts'
+import type { PortalApi } from '../core/api.ts'
+import type { Signer } from '../core/signatures.ts'
 
 const SWEEP_PAUSE_MS = 5 * 60_000
 const STRICT = { additionalProperties: false }

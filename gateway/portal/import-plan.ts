@@ -8,11 +8,11 @@ import { identityOf } from '../../institution/import-routing.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
 import { planImport, type ImportPlan, type PlannedPatient } from '../../interop/fhir/plan.ts'
-import type { GatewayContext } from '../context.ts'
-import { labellerOf } from '../labeller.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { labellerOf } from '../core/labeller.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { Refusal } from '../refusal.ts'
+import { Refusal } from '../core/refusal.ts'
 
 const CHUNK_BYTES = 64 * 1024
 const PATIENTS_AT_ONCE = 8

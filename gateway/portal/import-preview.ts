@@ -6,9 +6,9 @@ import { IMPORTER } from '../../institution/record-lookup.ts'
 import { isUnclaimed } from '../../institution/unclaimed.ts'
 import type { ImportPlan, ResourceSummary } from '../../interop/fhir/plan.ts'
 import { ImportTally, isClosed, reasonText, UNJUDGED } from '../../interop/fhir/tally.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { matchPatients, withUploadPlan, type Matched } from './import-plan.ts'
-import { findOwnPatients } from './own-patients.ts'
+import { findOwnPatients } from '../core/own-patients.ts'
 
 const LISTED = 20
 const CAUSES_MAX = 1_000

@@ -11,8 +11,8 @@ import { findOrEnrolPatient } from '../../institution/unclaimed.ts'
 import type { ImportPlan } from '../../interop/fhir/plan.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
-import { Refusal } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
 import { asRefusal, matchPatients, withUploadPlan } from './import-plan.ts'
 
 /** The errors that the file or the chosen account causes. */

@@ -5,12 +5,12 @@ import type { FastifyRequest } from 'fastify'
 import { Type } from 'typebox'
 import { UPLOAD_BYTES_MAX, type ImportStatus, type Upload } from '../../client/portal/imports.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import type { GatewayContext } from '../context.ts'
-import { notFound, Refusal, refusalOf, tooLarge } from '../refusal.ts'
-import type { PortalApi } from './api.ts'
-import { requireRole } from './signatures.ts'
-import { readSignedBody, signedParamsOf } from './signed-body.ts'
-import { admit, CLOSED, hex, methodsFor, RECORDS_OFFICE } from './staff-methods.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { notFound, Refusal, refusalOf, tooLarge } from '../core/refusal.ts'
+import type { PortalApi } from '../core/api.ts'
+import { requireRole } from '../core/signatures.ts'
+import { readSignedBody, signedParamsOf } from '../core/signed-body.ts'
+import { admit, CLOSED, hex, methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
 
 /** Each holds a file and its plan in memory. */
 const UPLOADS_AT_ONCE = 2
@@ -107,7 +107,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
 
   const search = Type.Object({ text: Type.String({ minLength: 1, maxLength: 200 }) }, CLOSED)
   methodsFor(RECORDS_OFFICE, api, context)('findOwnPatients', search, async ({ text }) => {
-    const { findOwnPatients } = await import('./own-patients.ts')
+    const { findOwnPatients } = await import('../core/own-patients.ts')
     return { patients: await findOwnPatients(context.institution, text) }
   })
 }

@@ -10,8 +10,8 @@ import { claimAccount, findOrEnrolPatient } from '../../institution/unclaimed.ts
 import { equalBytes, fromHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
-import { Refusal } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
 
 export type PublicKeys = Readonly<Record<'signKey' | 'sealKey', Uint8Array>>
 

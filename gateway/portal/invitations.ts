@@ -9,11 +9,11 @@ import { ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
 import type { Role, Specialty } from '../../primitives/calls/attributes.ts'
 import { keyIdToPublicKey, verify } from '../../primitives/signature.ts'
 import { DIRECTORY_LIMITS, displayText } from '../../primitives/staff-directory.ts'
-import type { GatewayContext } from '../context.ts'
-import { badRequest, unauthenticated } from '../refusal.ts'
-import type { PortalApi } from './api.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { badRequest, unauthenticated } from '../core/refusal.ts'
+import type { PortalApi } from '../core/api.ts'
 import { Invitations } from './invitations-store.ts'
-import { requireRole, type Signer } from './signatures.ts'
+import { requireRole, type Signer } from '../core/signatures.ts'
 
 const INVITERS = { patient: ['administrator', 'clerk'], staff: ['administrator'] } as const
 const SWEEP_PAUSE_MS = 3_600_000

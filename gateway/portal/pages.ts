@@ -4,8 +4,8 @@ import { extname, join, relative } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import type { FastifyInstance } from 'fastify'
 import { PORTAL_FOLDER } from '../../host/portal-build.ts'
-import { invalidConfig, type GatewayConfig } from '../config.ts'
-import type { GatewayContext } from '../context.ts'
+import { invalidConfig, type GatewayConfig } from '../config/config.ts'
+import type { GatewayContext } from '../core/context.ts'
 
 const TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',

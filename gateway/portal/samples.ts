@@ -5,10 +5,10 @@ import type { FastifyInstance } from 'fastify'
 import type { SamplePerson } from '../../client/portal/settings.ts'
 import { exportWallet } from '../../client/wallet-file.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
-import { invalidConfig } from '../config.ts'
-import type { GatewayContext } from '../context.ts'
-import { isLoopback } from '../listener.ts'
-import { notFound } from '../refusal.ts'
+import { invalidConfig } from '../config/config.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { isLoopback } from '../core/listener.ts'
+import { notFound } from '../core/refusal.ts'
 
 export function serveSamples(
   app: FastifyInstance,

@@ -3,8 +3,8 @@ import type { FastifyInstance } from 'fastify'
 import { getDirectories } from '../../client/actions/get-directories.ts'
 import type { PortalSettings } from '../../client/portal/settings.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { invalidConfig } from '../config.ts'
-import type { GatewayContext } from '../context.ts'
+import { invalidConfig } from '../config/config.ts'
+import type { GatewayContext } from '../core/context.ts'
 
 const NAMES_PAUSE_MS = 60_000
 

@@ -13,10 +13,10 @@ import { errorCode } from '../../primitives/error.ts'
 import { PROTOCOL_CONTRACT } from '../../primitives/protocol.ts'
 import type { RpcMembership } from '../../primitives/rpc-types.ts'
 import { verify } from '../../primitives/signature.ts'
-import type { GatewayContext } from '../context.ts'
-import { Refusal } from '../refusal.ts'
-import type { PortalApi } from './api.ts'
-import { CLOSED, hex, methodsFor } from './staff-methods.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
+import type { PortalApi } from '../core/api.ts'
+import { CLOSED, hex, methodsFor } from '../core/staff-methods.ts'
 
 const ballotParams = Type.Object(
   {

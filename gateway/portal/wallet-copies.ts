@@ -3,10 +3,10 @@ import { Type } from 'typebox'
 import { listErasures } from '../../client/actions/erase.ts'
 import { COPY_LIMITS } from '../../client/portal/wallet-copies.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import type { GatewayContext } from '../context.ts'
-import { forbidden, Refusal } from '../refusal.ts'
-import type { PortalApi } from './api.ts'
-import type { Signer } from './signatures.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { forbidden, Refusal } from '../core/refusal.ts'
+import type { PortalApi } from '../core/api.ts'
+import type { Signer } from '../core/signatures.ts'
 
 interface Copy {
   readonly id: string

@@ -5,7 +5,7 @@ import type { Period } from '../../datasets/studies/row.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { optOutKey, studyFiles, type Offered } from './stores.ts'
 
 /** Keeps the document of a release within what gateways send each other. */

@@ -13,7 +13,7 @@ import { keptFile } from '../../datasets/federated/selection.ts'
 import { equalBytes, fromHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { toJson } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { awaitLedger } from './ledger.ts'
 import { fromBase64, offeredStudies, studyFiles, toBase64, valuesIn } from './stores.ts'
 

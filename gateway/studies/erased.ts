@@ -1,7 +1,7 @@
 /** Forgets that erased patients were cases of a series, or opted out of a study. */
 import { listErasures } from '../../client/actions/erase.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { studyFiles } from './stores.ts'
 
 /** Asking the custodian is cheap, but it also lacks a tag key after a restore. */

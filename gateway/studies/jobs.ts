@@ -1,6 +1,6 @@
 /** Work that can outlast the request that began it. Asking again joins the work. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { STEP_WAIT_MS } from './steps.ts'
 
 /** How long a result waits for a caller that went away. */

@@ -10,7 +10,7 @@ import { equalBytes, fromHex } from '../../primitives/bytes.ts'
 import { datasetTerms } from '../../primitives/calls/anonymization.ts'
 import { encode } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { studyOf } from './stores.ts'
 
 interface Identified {

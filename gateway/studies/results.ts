@@ -6,7 +6,7 @@ import { studyError } from '../../datasets/studies/errors.ts'
 import { seriesCsv } from '../../datasets/studies/series.ts'
 import { tableFiles, type TableFormat } from '../../datasets/studies/table-files.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { fromBase64, studyFiles } from './stores.ts'
 
 export async function resultFiles(

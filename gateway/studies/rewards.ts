@@ -6,7 +6,7 @@ import { rewards } from '../../contracts/coin/tables.ts'
 import { releaseRequests } from '../../contracts/anonymization/tables.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { awaitLedger, readLedger } from './ledger.ts'
 import { lockedRewards } from './stores.ts'
 

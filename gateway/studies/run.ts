@@ -6,7 +6,7 @@ import type { Study, StudyWait } from '../../client/portal/study-types.ts'
 import type { Offer } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { STEP_BYTES_MAX, STEP_METHOD, type ParamsOf, type Results, type Step } from './steps.ts'
 
 const DAY_MS = 86_400_000

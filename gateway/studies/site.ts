@@ -1,8 +1,8 @@
 /** Carries out one step of a study for the institution that coordinates it. */
 import { SteleError } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
-import { checked } from '../portal/api.ts'
-import { badRequest, forbidden, Refusal } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { checked } from '../core/api.ts'
+import { badRequest, forbidden, Refusal } from '../core/refusal.ts'
 import { approvedStudy, receiveOffer } from './approvals.ts'
 import { causeOf } from './ledger.ts'
 import { attest, compare, overlap } from './site-checks.ts'

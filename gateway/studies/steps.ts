@@ -1,7 +1,7 @@
 /** The steps that the researcher's institution asks of the others. Each is safe to repeat. */
 import { Type, type Static } from 'typebox'
 import type { OfferedStudy } from '../../client/portal/study-types.ts'
-import { CLOSED, hex } from '../portal/staff-methods.ts'
+import { CLOSED, hex } from '../core/staff-methods.ts'
 
 export const STEP_METHOD = 'study_step'
 export const STEP_BYTES_MAX = 128 * 1024 * 1024

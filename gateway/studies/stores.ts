@@ -8,8 +8,8 @@ import type {
   StudyTable,
 } from '../../client/portal/study-types.ts'
 import type { Offer } from '../../datasets/studies/definition.ts'
-import type { GatewayContext } from '../context.ts'
-import type { Store } from '../store.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { Store } from '../core/store.ts'
 
 export const FILE_BYTES_MAX = 256 * 1024 * 1024
 

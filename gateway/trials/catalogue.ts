@@ -11,12 +11,12 @@ import { u32 } from '../../primitives/codec.ts'
 import { hash32 } from '../../primitives/ids.ts'
 import { protocolHashes, saltedHash, trialName } from '../../primitives/trial-protocol.ts'
 import type { ProtocolDocument, ResultsDocument } from '../../primitives/trial-protocol.ts'
-import type { GatewayContext } from '../context.ts'
-import { badRequest, notFound } from '../refusal.ts'
-import type { Store } from '../store.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { badRequest, notFound } from '../core/refusal.ts'
+import type { Store } from '../core/store.ts'
 import { refusal } from './errors.ts'
 import { catchUp, oneTo, prove, proveAll } from './ledger.ts'
-import { askMember } from './peers.ts'
+import { askMember } from '../core/peers.ts'
 
 const STORED_BYTES_MAX = 2 * DOCUMENT_BYTES_MAX
 

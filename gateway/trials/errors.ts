@@ -1,5 +1,5 @@
 /** Codes of the gateway's methods for clinical trials. Code → what it means; what to do next. */
-import { Refusal } from '../refusal.ts'
+import { Refusal } from '../core/refusal.ts'
 
 export const TRIAL_ERRORS = {
   TRIAL_NOT_FOUND:

@@ -6,7 +6,7 @@ import { chartHead } from '../../primitives/calls/chart-log.ts'
 import type { CallArgs, CallName } from '../../primitives/calls/index.ts'
 import { decode, type Schema } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { refused } from './errors.ts'
 
 /** The table `heads` of the `charts` contract. */

@@ -2,8 +2,8 @@
 import { Type, type Static } from 'typebox'
 import { toHex } from '../../primitives/bytes.ts'
 import { saltedHash } from '../../primitives/trial-protocol.ts'
-import type { GatewayContext } from '../context.ts'
-import type { Store } from '../store.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { Store } from '../core/store.ts'
 import { CLOSED, hex32, reasonSchema } from './catalogue.ts'
 import { erasedAmong } from './ledger.ts'
 

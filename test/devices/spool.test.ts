@@ -4,7 +4,7 @@ import t from 'tap'
 import { Owners } from '../../gateway/devices/owners.ts'
 import { applyRule, DEVICE_LIMITS, divideSpool } from '../../gateway/devices/rules.ts'
 import { isFlushDue, isFull, pointsIn } from '../../gateway/devices/rules.ts'
-import { Store } from '../../gateway/store.ts'
+import { Store } from '../../gateway/core/store.ts'
 
 const MINUTE = 60_000
 const DAY = 1440 * MINUTE

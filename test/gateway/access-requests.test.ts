@@ -2,7 +2,7 @@
 import t from 'tap'
 import { toIdentity } from '../../custodian/patient-identity.ts'
 import { PatientStore } from '../../custodian/patient-store.ts'
-import { GatewayContext } from '../../gateway/context.ts'
+import { GatewayContext } from '../../gateway/core/context.ts'
 import { AccessRequestStore } from '../../gateway/portal/access-requests-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
 

@@ -6,7 +6,7 @@ import { lockBox, mergeWallets, newRecoveryCode, openBox } from '../../client/po
 import { parsePortalLink, parseRecoveryCode, portalLink } from '../../client/portal/index.ts'
 import { newLinkToken } from '../../client/portal/links.ts'
 import { Invitations } from '../../gateway/portal/invitations-store.ts'
-import { Store } from '../../gateway/store.ts'
+import { Store } from '../../gateway/core/store.ts'
 
 t.setTimeout(600_000)
 const SEEDED = { seed: 25, numRuns: 100 }

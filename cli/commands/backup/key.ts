@@ -98,7 +98,9 @@ async function targetOf(key: Key, path: string, options: Options): Promise<Targe
   if (!hasOwn && exists(master.path)) files.push({ ...master, mayDiffer: true })
   const gatewayPath = options.gateway ?? join(dirname(path), 'gateway.yaml')
   if (options.gateway !== undefined || exists(gatewayPath)) {
-    const gateway = (await import('../../../gateway/config.ts')).loadGatewayConfig(gatewayPath)
+    const gateway = (await import('../../../gateway/config/config.ts')).loadGatewayConfig(
+      gatewayPath,
+    )
     if (gateway.file(gateway.custodian) !== resolve(path)) {
       const message =
         'the gateway uses another custodian configuration; name the right one with --gateway'

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { loadCustodianConfig } from '../../../custodian/config.ts'
-import { loadGatewayConfig } from '../../../gateway/config.ts'
+import { loadGatewayConfig } from '../../../gateway/config/config.ts'
 import { exists } from '../../../host/files.ts'
 import { readGenesis } from '../../../host/genesis-file.ts'
 import { plainYaml } from '../../../host/yaml-writer.ts'

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { loadCustodianConfig, type CustodianConfig } from '../../../custodian/config.ts'
-import { loadGatewayConfig, type GatewayConfig } from '../../../gateway/config.ts'
+import { loadGatewayConfig, type GatewayConfig } from '../../../gateway/config/config.ts'
 import { readGenesis } from '../../../host/genesis-file.ts'
 import { readText } from '../../../host/yaml.ts'
 import { loadConfig, type Config } from '../../../node/config/config.ts'

@@ -1,7 +1,7 @@
 /** Checks the parameters of a request that starts an export. */
 import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
-import { badRequest, forbidden, Refusal } from '../../refusal.ts'
+import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
 import { isChartType, parseCriteria } from '../criteria.ts'
 import { isFhirId } from '../ids.ts'
 import { parseFhirJson } from '../json.ts'

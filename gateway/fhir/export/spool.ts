@@ -1,8 +1,8 @@
 /** The encrypted parts in which an export waits, and their download under today's permissions. */
 import type { Caller } from '../../auth/caller.ts'
-import type { GatewayContext } from '../../context.ts'
-import { Refusal } from '../../refusal.ts'
-import type { Store } from '../../store.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { Refusal } from '../../core/refusal.ts'
+import type { Store } from '../../core/store.ts'
 import { permittedVersions } from '../readable.ts'
 
 const PART_CHARACTERS = 1024 * 1024

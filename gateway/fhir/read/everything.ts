@@ -1,6 +1,6 @@
 /** `Patient/ID/$everything`: a chart, with the directory resources that it cites. */
 import { requireScope } from '../../auth/caller.ts'
-import { badRequest, notFound } from '../../refusal.ts'
+import { badRequest, notFound } from '../../core/refusal.ts'
 import { locate } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
 import { entryOf, MATCH, PageRequest } from '../search/bundle.ts'

@@ -1,7 +1,7 @@
 /** Reads one resource: its newest version, an earlier one, or all of them. */
 import { fromHex } from '../../../primitives/bytes.ts'
 import { requireScope } from '../../auth/caller.ts'
-import { badRequest, notFound } from '../../refusal.ts'
+import { badRequest, notFound } from '../../core/refusal.ts'
 import { locate } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
 import { PageRequest, urlOf } from '../search/bundle.ts'

@@ -1,7 +1,7 @@
 /** The reading interactions, for HTTP routes, batches, conditional writes and exports alike. */
 import { requireScope, type Caller } from '../../auth/caller.ts'
-import type { GatewayContext } from '../../context.ts'
-import { badRequest, notFound, refusalOf, type Refusal } from '../../refusal.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { badRequest, notFound, refusalOf, type Refusal } from '../../core/refusal.ts'
 import { outcomeOfRefusal } from '../http.ts'
 import { isFhirId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'

@@ -16,7 +16,7 @@ import { directiveRow } from '../../../primitives/calls/directives.ts'
 import { secondHalf } from '../../../primitives/calls/pack-labels.ts'
 import { decode, fixedBytes, oneOf, struct, u32, u64 } from '../../../primitives/codec.ts'
 import { stateKeyOf } from '../../../primitives/state-key.ts'
-import type { GatewayContext } from '../../context.ts'
+import type { GatewayContext } from '../../core/context.ts'
 
 /** Tables of the `charts` contract (contracts/charts/README.md). */
 const HEADS = Uint8Array.of(7, 1)

@@ -1,8 +1,8 @@
 /** The HTTP routes of the reading interactions. */
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
-import type { GatewayContext } from '../../context.ts'
-import { badRequest, Refusal } from '../../refusal.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { badRequest, Refusal } from '../../core/refusal.ts'
 import { authenticate, sendFhir } from '../http.ts'
 import { Aliases } from '../ids.ts'
 import { parseFhirJson } from '../json.ts'

@@ -3,7 +3,7 @@ import { documentOf } from '../../../client/charts/document.ts'
 import type { ChartResource } from '../../../client/charts/types.ts'
 import { asObject, asText } from '../../../interop/fhir/json.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { Refusal } from '../../refusal.ts'
+import { Refusal } from '../../core/refusal.ts'
 import { parseFhirJson, type FhirJson } from '../json.ts'
 import type { Target } from './references.ts'
 

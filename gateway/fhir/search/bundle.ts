@@ -1,7 +1,7 @@
 /** Builds the Bundles of searches, with their links and what they lack. */
 import { createHash } from 'node:crypto'
 import { asList, asObject } from '../../../interop/fhir/json.ts'
-import { badRequest } from '../../refusal.ts'
+import { badRequest } from '../../core/refusal.ts'
 import { baseUrlOf, outcomeOf } from '../http.ts'
 import type { FhirJson } from '../json.ts'
 import type { Reading } from '../read/reading.ts'

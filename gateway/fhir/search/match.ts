@@ -2,7 +2,7 @@
 import { asList, asObject } from '../../../interop/fhir/json.ts'
 import { comparePersons, contradictions, personOf } from '../../../interop/fhir/person.ts'
 import { requireScope } from '../../auth/caller.ts'
-import { badRequest } from '../../refusal.ts'
+import { badRequest } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
 import type { Reading } from '../read/reading.ts'
 import { entryOf, PageRequest } from './bundle.ts'

@@ -1,6 +1,6 @@
 /** Orders results and cuts them into pages. A cursor holds the query and a position, encrypted. */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
-import { badRequest } from '../../refusal.ts'
+import { badRequest } from '../../core/refusal.ts'
 
 /** Null is a missing value, and comes last in both directions. The last part is unique. */
 export type SortKey = readonly (string | number | null)[]

@@ -1,5 +1,5 @@
 /** Checks the parameters of a search before anything is read. */
-import { badRequest, Refusal } from '../../refusal.ts'
+import { badRequest, Refusal } from '../../core/refusal.ts'
 import { DATE_PREFIXES, dateTest, parseToken, splitAt, unescaped, type Token } from './matching.ts'
 import { PATIENT_PARAMETERS, type SearchParameter, type TypeParameters } from './parameters.ts'
 

@@ -1,7 +1,7 @@
 /** Follows the ledger for the charts that change. Subscriptions at the same block share one poll. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RpcChangedCharts } from '../../../primitives/rpc-types.ts'
-import type { GatewayContext } from '../../context.ts'
+import type { GatewayContext } from '../../core/context.ts'
 
 const POLL_MS = 100
 

@@ -1,8 +1,8 @@
 /** Checks a subscription's endpoint against its client's allow-list, and the headers for it. */
-import { invalidConfig } from '../../config.ts'
-import type { GatewayContext } from '../../context.ts'
-import { isLoopback } from '../../listener.ts'
-import { Refusal } from '../../refusal.ts'
+import { invalidConfig } from '../../config/config.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { isLoopback } from '../../core/listener.ts'
+import { Refusal } from '../../core/refusal.ts'
 
 const ANY_LOOPBACK = 'loopback'
 const URL_LENGTH_MAX = 2048

@@ -2,7 +2,7 @@
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { RpcChangedCharts } from '../../../primitives/rpc-types.ts'
 import type { Caller } from '../../auth/caller.ts'
-import type { GatewayContext } from '../../context.ts'
+import type { GatewayContext } from '../../core/context.ts'
 import { matching } from '../criteria.ts'
 import { locate } from '../ids.ts'
 import { Reading } from '../read/reading.ts'

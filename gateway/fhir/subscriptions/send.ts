@@ -1,6 +1,6 @@
 /** Sends one rest-hook notification (FHIR R4, Subscription, "REST Hook"). */
 import { errorCode } from '../../../primitives/error.ts'
-import { Refusal } from '../../refusal.ts'
+import { Refusal } from '../../core/refusal.ts'
 import type { Served } from '../read/served.ts'
 import { headersOf } from './endpoints.ts'
 import type { Terms } from './subscription.ts'

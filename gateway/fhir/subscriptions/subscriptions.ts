@@ -1,9 +1,9 @@
 /** The subscriptions of this gateway: their owners, their storage, and one delivery for each. */
 import { randomUUID } from 'node:crypto'
 import type { Caller } from '../../auth/caller.ts'
-import type { GatewayContext } from '../../context.ts'
-import { notFound, Refusal } from '../../refusal.ts'
-import type { Store } from '../../store.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { notFound, Refusal } from '../../core/refusal.ts'
+import type { Store } from '../../core/store.ts'
 import { ChartChanges } from './changes.ts'
 import { Delivery } from './delivery.ts'
 import { authorize, type Subscription, type Terms } from './subscription.ts'

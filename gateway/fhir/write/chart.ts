@@ -15,7 +15,7 @@ import type { ChartEntry } from '../../../primitives/calls/chart-log.ts'
 import { idInChart } from '../../../primitives/calls/pack-labels.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
-import { Refusal } from '../../refusal.ts'
+import { Refusal } from '../../core/refusal.ts'
 import { unknownPatient } from './refusals.ts'
 
 export const SOURCE = { ...IMPORTER, value: 'FHIR gateway' } as const

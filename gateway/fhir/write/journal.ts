@@ -1,8 +1,8 @@
 /** Remembers a transaction that changes several charts until all of them have changed. */
 import { randomUUID } from 'node:crypto'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
-import type { GatewayContext } from '../../context.ts'
-import type { Store } from '../../store.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import type { Store } from '../../core/store.ts'
 
 export interface ChartChange {
   /** In hex. */

@@ -1,6 +1,6 @@
 /** The parts of a response to a write, for HTTP headers and bundle entries alike. */
 import type { Caller } from '../../auth/caller.ts'
-import type { GatewayContext } from '../../context.ts'
+import type { GatewayContext } from '../../core/context.ts'
 import { outcomeOf, type OutcomeIssue } from '../http.ts'
 import { readResource } from '../read/interactions.ts'
 import type { Written } from './results.ts'

@@ -1,7 +1,7 @@
 /** The HTTP routes of the writing interactions. Their modules load on first use. */
 import type { FastifyInstance, FastifyRequest, RouteHandlerMethod } from 'fastify'
-import type { GatewayContext } from '../../context.ts'
-import { Refusal, tooLarge } from '../../refusal.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate } from '../http.ts'
 import { Journal } from './journal.ts'
 import { notDeleted } from './refusals.ts'

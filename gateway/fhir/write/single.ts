@@ -1,7 +1,7 @@
 /** Create and update of one resource. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { loadValidator } from '../../../interop/validation/validate.ts'
-import type { GatewayContext } from '../../context.ts'
+import type { GatewayContext } from '../../core/context.ts'
 import { authenticate, baseUrlOf, sendFhir } from '../http.ts'
 import { parseBody } from './body.ts'
 import { etagOf, locationOf, outcomeOfWritten } from './responses.ts'

@@ -4,7 +4,7 @@ import { UUID_URN } from '../../../interop/fhir/names.ts'
 import type { Issue } from '../../../interop/validation/validate.ts'
 import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
-import { badRequest, notFound, Refusal } from '../../refusal.ts'
+import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
 import { isFhirId, isLedgerId } from '../ids.ts'
 import { asRefusal, notDeleted } from './refusals.ts'
 

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { FastifyRequest } from 'fastify'
 import type { Static, TSchema } from 'typebox'
-import { badRequest, type Refusal } from '../refusal.ts'
+import { badRequest, type Refusal } from './refusal.ts'
 import { checked } from './api.ts'
 
 export function signedParamsOf<S extends TSchema>(

@@ -1,16 +1,16 @@
 /** The FHIR listener: its content types, its errors, and the list of its parts. */
 import type { FastifyInstance } from 'fastify'
-import { serveSmart } from '../auth/smart.ts'
-import { Tokens } from '../auth/tokens.ts'
-import { serveBeacon } from '../beacon/routes.ts'
-import type { GatewayContext } from '../context.ts'
-import { notFound, refusalOf } from '../refusal.ts'
-import { serveExport } from './export/routes.ts'
-import { sendRefusal } from './http.ts'
-import { serveMetadata } from './metadata.ts'
-import { serveReads } from './read/routes.ts'
-import { serveWrites } from './write/routes.ts'
-import { serveSubscriptions } from './subscriptions/routes.ts'
+import { serveSmart } from './auth/smart.ts'
+import { Tokens } from './auth/tokens.ts'
+import { serveBeacon } from './genomics/routes.ts'
+import type { GatewayContext } from './core/context.ts'
+import { notFound, refusalOf } from './core/refusal.ts'
+import { serveExport } from './fhir/export/routes.ts'
+import { sendRefusal } from './fhir/http.ts'
+import { serveMetadata } from './fhir/metadata.ts'
+import { serveReads } from './fhir/read/routes.ts'
+import { serveWrites } from './fhir/write/routes.ts'
+import { serveSubscriptions } from './fhir/subscriptions/routes.ts'
 
 type Part = (app: FastifyInstance, context: GatewayContext) => void | Promise<void>
 

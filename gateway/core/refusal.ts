@@ -1,7 +1,7 @@
 /** Errors whose message is meant for the caller, and what a caller is told of any other error. */
 import { randomBytes } from 'node:crypto'
-import { errorCode, SteleError } from '../primitives/error.ts'
-import type { Logger } from '../primitives/ports.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
 
 /** Its message goes to the caller and never to the log, so it may quote the caller's own input. */
 export class Refusal extends SteleError {

@@ -3,7 +3,7 @@ import type { Static, TSchema } from 'typebox'
 import { Value } from 'typebox/value'
 import { callPortalSigned } from '../../client/portal/call.ts'
 import { errorCode } from '../../primitives/error.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from './context.ts'
 
 const WAIT_MS = 20_000
 

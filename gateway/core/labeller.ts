@@ -1,7 +1,7 @@
 /** The labeller of everything that the gateway stores, with the institution's own lists. */
 import { readFileSync } from 'node:fs'
-import { labelListOf } from '../institution/label-list.ts'
-import { createLabeller, type Labeller } from '../interop/labels/labeller.ts'
+import { labelListOf } from '../../institution/label-list.ts'
+import { createLabeller, type Labeller } from '../../interop/labels/labeller.ts'
 import type { GatewayContext } from './context.ts'
 
 class Labels {

@@ -1,8 +1,8 @@
 /** The portal's API through which a patient gets one fact from their chart attested. */
 import { Type } from 'typebox'
-import type { GatewayContext } from '../context.ts'
-import type { PortalApi } from '../portal/api.ts'
-import { forbidden } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { PortalApi } from '../core/api.ts'
+import { forbidden } from '../core/refusal.ts'
 
 const hex = (maxLength: number) => Type.String({ pattern: '^(?:[0-9a-f]{2})+$', maxLength })
 const params = Type.Object(

@@ -1,8 +1,8 @@
 /** A durable table of JSON values, with keys and values encrypted on disk. */
-import { utf8Bytes } from '../primitives/bytes.ts'
-import { sha256 } from '../primitives/hash.ts'
-import { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
-import { KeyedLock } from '../vault/disk/keyed-lock.ts'
+import { utf8Bytes } from '../../primitives/bytes.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 
 /** Each value is one file, and each write syncs the disk. */
 export class Store<T> {

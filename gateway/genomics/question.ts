@@ -4,7 +4,7 @@ import { assemblyNamed, contigOf, trimAllele } from '../../interop/genomics/alle
 import { VARIANT_TYPES } from '../../interop/genomics/alleles.ts'
 import { DISEASE, duoTermOf, RESEARCH_USES, type DataUse } from '../../interop/genomics/data-use.ts'
 import { quote } from '../../interop/genomics/errors.ts'
-import { badRequest } from '../refusal.ts'
+import { badRequest } from '../core/refusal.ts'
 
 const RANGE_MAX = 1_000_000
 const PARAMETERS = `assemblyId referenceName start end referenceBases alternateBases variantType

@@ -3,8 +3,8 @@ import { createHmac } from 'node:crypto'
 import { toHex } from '../../primitives/bytes.ts'
 import { addNoise } from '../../privacy/dp/noise.ts'
 import { seededBytes, uniformFromBytes } from '../../privacy/dp/uniform.ts'
-import type { GatewayContext } from '../context.ts'
-import { Refusal } from '../refusal.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
 
 const PPM = 1_000_000
 const STATE = 'state'

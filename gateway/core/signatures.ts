@@ -11,8 +11,8 @@ import {
 } from '../../primitives/request.ts'
 import { ed25519KeyId, keyIdToPublicKey, verify } from '../../primitives/signature.ts'
 import { provenStanding } from '../../client/portal/standing.ts'
-import type { GatewayContext } from '../context.ts'
-import { forbidden, Refusal, unauthenticated } from '../refusal.ts'
+import type { GatewayContext } from './context.ts'
+import { forbidden, Refusal, unauthenticated } from './refusal.ts'
 
 export interface Signer {
   readonly account: Uint8Array

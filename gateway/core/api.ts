@@ -4,8 +4,8 @@ import type { Static, TSchema } from 'typebox'
 import { Value } from 'typebox/value'
 import { signedMethod } from '../../client/portal/call.ts'
 import type { LimitedKind } from '../../primitives/ids.ts'
-import type { GatewayContext } from '../context.ts'
-import { badRequest } from '../refusal.ts'
+import type { GatewayContext } from './context.ts'
+import { badRequest } from './refusal.ts'
 import { Signatures, type Signer } from './signatures.ts'
 
 export interface MethodOptions {

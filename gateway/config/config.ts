@@ -2,13 +2,13 @@
 import { dirname, resolve } from 'node:path'
 import { Type, type Static } from 'typebox'
 import { Compile } from 'typebox/compile'
-import { adminSchema } from '../host/admin-config.ts'
-import { serverTlsSchema, trustedProxiesSchema } from '../host/tls-config.ts'
-import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
-import { SteleError } from '../primitives/error.ts'
-import { clientsSchema, openIdSchema } from './auth/config.ts'
-import { beaconSchema } from './beacon/config.ts'
-import { mllpSchema } from './mllp/config.ts'
+import { adminSchema } from '../../host/admin-config.ts'
+import { serverTlsSchema, trustedProxiesSchema } from '../../host/tls-config.ts'
+import { deepFreeze, parseYaml, readText } from '../../host/yaml.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { clientsSchema, openIdSchema } from './auth.ts'
+import { beaconSchema } from './genomics.ts'
+import { mllpSchema } from './mllp.ts'
 
 const CLOSED = { additionalProperties: false } as const
 const path = (description: string) => Type.String({ minLength: 1, description })

@@ -2,7 +2,7 @@
 import { Type, type Static, type TSchema, type TString } from 'typebox'
 import { toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from './context.ts'
 import type { PortalApi } from './api.ts'
 import { requireRole, type Signer } from './signatures.ts'
 

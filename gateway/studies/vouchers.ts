@@ -14,11 +14,11 @@ import { rewards } from '../../contracts/coin/tables.ts'
 import { concatBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { coinKeys, movementRow, paymentId } from '../../primitives/calls/coin.ts'
 import { hash } from '../../primitives/hash.ts'
-import type { GatewayContext } from '../context.ts'
-import { isErased } from '../studies/erased.ts'
-import { awaitLedger, readLedger } from '../studies/ledger.ts'
-import { settleReward } from '../studies/rewards.ts'
-import { offeredStudies, studyFiles, studyOf, valuesIn } from '../studies/stores.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { isErased } from './erased.ts'
+import { awaitLedger, readLedger } from './ledger.ts'
+import { settleReward } from './rewards.ts'
+import { offeredStudies, studyFiles, studyOf, valuesIn } from './stores.ts'
 
 /** A code is the table's request, a serial number, and a MAC of both. */
 const [REQUEST_BYTES, BODY_BYTES, MAC_BYTES] = [32, 48, 16]

@@ -1,9 +1,9 @@
 /** An HTTP listener of the gateway: TLS, the host check and the headers of every response. */
 import Fastify, { type FastifyInstance } from 'fastify'
-import { resolveFiles } from '../host/tls-config.ts'
-import { ServerTls } from '../host/tls.ts'
-import { errorCode, SteleError } from '../primitives/error.ts'
-import type { GatewayConfig, ListenerConfig } from './config.ts'
+import { resolveFiles } from '../../host/tls-config.ts'
+import { ServerTls } from '../../host/tls.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import type { GatewayConfig, ListenerConfig } from '../config/config.ts'
 import { Refusal } from './refusal.ts'
 
 /** Routes that take files set their own limit. */

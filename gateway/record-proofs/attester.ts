@@ -14,9 +14,9 @@ import {
   type Topic,
 } from '../../privacy/attestations/statement.ts'
 import type { IssuerKeys } from '../../privacy/credentials/keys.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { Issuer } from '../credentials/issuer.ts'
-import { badRequest, Refusal } from '../refusal.ts'
+import { badRequest, Refusal } from '../core/refusal.ts'
 
 interface Params {
   readonly topic: unknown

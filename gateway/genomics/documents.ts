@@ -2,7 +2,7 @@
 import { STELE_VERSION } from '../../host/version.ts'
 import { duoId } from '../../interop/genomics/data-use.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import type { GatewayContext } from '../context.ts'
+import type { GatewayContext } from '../core/context.ts'
 
 export const API_VERSION = 'v2.0.0'
 export const VARIANT_SCHEMA = {
