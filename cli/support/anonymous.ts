@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { Option, type Command } from 'commander'
 import type { Client } from '../../client/create-client.ts'
-import type { AnonymousOptions, AnonymousRequest } from '../../client/portal/credentials/index.ts'
-import type { Credentials } from '../../client/portal/credentials/index.ts'
+import type { AnonymousOptions, AnonymousRequest } from '../../client/credentials/index.ts'
+import type { Credentials } from '../../client/credentials/index.ts'
 import { replaceFile } from '../../host/durable-file.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -88,6 +88,6 @@ export async function goAnonymous(
   request: AnonymousRequest,
   options: AnonymousFlags,
 ): Promise<Client> {
-  const { anonymousClient } = await import('../../client/portal/credentials/index.ts')
+  const { anonymousClient } = await import('../../client/credentials/index.ts')
   return anonymousClient(person.client, request, await anonymousOptionsOf(person, options))
 }

@@ -1,6 +1,6 @@
 /** Opens a person's wallet and finds their institution's portal, for commands that call its API. */
 import type { Command } from 'commander'
-import { callPortalSigned, type PortalAddress } from '../../client/portal/call.ts'
+import { callPortalSigned, type PortalAddress } from '../../client/gateway/call.ts'
 import { openPerson, personOptions, type Person, type PersonOptions } from './command-options.ts'
 import { portalsOf, usage } from './device-options.ts'
 import { urlOf } from './rpc-connection.ts'

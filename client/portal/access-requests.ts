@@ -9,7 +9,7 @@ import { loadRequesters, type Requester } from '../audit/requesters.ts'
 import type { Client } from '../create-client.ts'
 import { provenAccounts } from '../proven-rows.ts'
 import type { AccessRequestTerms, SignedAccessRequest } from './access-request-terms.ts'
-import { callPortalSigned, signedMethod, type PortalAddress } from './call.ts'
+import { callPortalSigned, signedMethod, type PortalAddress } from '../gateway/call.ts'
 
 export interface AccessRequest extends AccessRequestTerms {
   readonly id: string

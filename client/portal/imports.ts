@@ -3,7 +3,12 @@ import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { plainBytes } from '../../privacy/web-crypto.ts'
 import type { Client } from '../create-client.ts'
-import { callPortalSigned, postToPortal, signedMethod, type PortalAddress } from './call.ts'
+import {
+  callPortalSigned,
+  postToPortal,
+  signedMethod,
+  type PortalAddress,
+} from '../gateway/call.ts'
 
 export const UPLOAD_BYTES_MAX: number = 64 * 1024 * 1024
 

@@ -5,7 +5,7 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import type { AccountKeys } from '../account.ts'
 import type { Client } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'
-import { callPortal, callPortalSigned, type PortalAddress } from './call.ts'
+import { callPortal, callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 
 export type Invitee =
   | {

@@ -3,7 +3,7 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { RpcBlockSummary, RpcClusterStatus } from '../../primitives/rpc-types.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'
 import { withTransport, type Client } from '../create-client.ts'
-import { callPortalSigned, type PortalAddress } from './call.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 
 export const MONITOR = { spanMs: 300_000, stepMs: 10_000, blocksAtOnce: 40 } as const
 const BLOCKS_LISTED = 10

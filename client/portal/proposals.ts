@@ -11,7 +11,7 @@ import type { RpcMembership, RpcProposal } from '../../primitives/rpc-types.ts'
 import type { Signer } from '../../primitives/signature.ts'
 import { getPolicy, listPolicyProposals } from '../actions/policy.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { callPortalSigned, type PortalAddress } from './call.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 
 interface Voted {
   /** In hex. */

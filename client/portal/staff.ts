@@ -1,6 +1,6 @@
 /** Lists and certifies an institution's own staff through its gateway, as an administrator. */
 import type { Client } from '../create-client.ts'
-import { callPortalSigned, type PortalAddress } from './call.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 
 export const STAFF_ATTRIBUTES = ['role', 'specialty', 'licence'] as const
 export type StaffAttribute = (typeof STAFF_ATTRIBUTES)[number]

@@ -6,7 +6,7 @@ import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { exportBackup, importWallet, type WalletFile } from '../wallet-file.ts'
 import { lockBox, openBox } from './box.ts'
-import { callPortal, callPortalSigned, type PortalAddress } from './call.ts'
+import { callPortal, callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import { newLinkToken } from './links.ts'
 
 /** The content is padded to whole blocks, so that its size does not count the hospitals. */

@@ -1,5 +1,5 @@
 /** The values that each kind of column can take. They are fixed before any record is read. */
-import type { StudyColumn } from '../../client/portal/study-types.ts'
+import type { StudyColumn } from '../../client/studies/study-types.ts'
 
 export type Measurement = Extract<StudyColumn, { kind: 'measurement' }>
 

@@ -1,5 +1,5 @@
 /** Derives a study's data set. Every site derives it again, and compares it with the ledger. */
-import type { Study } from '../../client/portal/study-types.ts'
+import type { Study } from '../../client/studies/study-types.ts'
 import { hierarchyFromPaths } from '../../contracts/anonymization/kernel/index.ts'
 import type { AttributeDefinition } from '../../contracts/anonymization/kernel/index.ts'
 import { levelMember, type LabelledDefinition } from '../../contracts/anonymization/level.ts'

@@ -1,5 +1,5 @@
 /** Refuses a study that asks about records above its confidentiality level. */
-import type { Study } from '../../client/portal/study-types.ts'
+import type { Study } from '../../client/studies/study-types.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { compareConfidentiality } from '../../interop/labels/verdict.ts'
 import { codeSystemUri } from '../../primitives/code-systems.ts'

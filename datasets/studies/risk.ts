@@ -1,5 +1,5 @@
 /** Tells a steward how exposed the institution's patients would be, and what deserves a look. */
-import type { Study, StudyRisk } from '../../client/portal/study-types.ts'
+import type { Study, StudyRisk } from '../../client/studies/study-types.ts'
 import { isQuasiIdentifier, NO_MEASUREMENT } from './columns.ts'
 
 /** Above this, one week's noise no longer hides a person well. */

@@ -1,5 +1,5 @@
 /** Decides whether a patient is in a study's cohort, and builds the patient's row. */
-import type { Study, StudyColumn, StudyCriterion } from '../../client/portal/study-types.ts'
+import type { Study, StudyColumn, StudyCriterion } from '../../client/studies/study-types.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { parseTerm } from '../../privacy/search/terms.ts'
 import { ageBand, measurementText, NO_CATEGORY, NO_MEASUREMENT, OTHER } from './columns.ts'

@@ -1,5 +1,5 @@
 /** The weeks, the query and the error band of a weekly count. */
-import type { Study, StudySeries } from '../../client/portal/study-types.ts'
+import type { Study, StudySeries } from '../../client/studies/study-types.ts'
 import type { AggregateQuery } from '../../primitives/calls/aggregate-query.ts'
 import { formatCsvRecord } from '../../primitives/csv-writer.ts'
 import { valuesOf } from './columns.ts'

@@ -1,8 +1,8 @@
 /** Reads and checks a study file (docs/studies.md). */
 import { Type, type Static, type TObject, type TProperties } from 'typebox'
 import { Value } from 'typebox/value'
-import { STUDY_FILE_CHARACTERS_MAX } from '../../client/portal/studies.ts'
-import type { Study, StudyColumn, StudyCriterion } from '../../client/portal/study-types.ts'
+import { STUDY_FILE_CHARACTERS_MAX } from '../../client/studies/studies.ts'
+import type { Study, StudyColumn, StudyCriterion } from '../../client/studies/study-types.ts'
 import { parseYaml } from '../../host/yaml.ts'
 import { maybeDayNumber } from '../../primitives/calendar.ts'
 import { QUERY_LIMITS } from '../../primitives/calls/aggregate-query.ts'

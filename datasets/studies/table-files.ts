@@ -1,5 +1,5 @@
 /** Writes a study's table with its report and manifest. */
-import type { Study, StudyFile, StudyTable } from '../../client/portal/study-types.ts'
+import type { Study, StudyFile, StudyTable } from '../../client/studies/study-types.ts'
 import {
   releaseHash,
   releaseHeader,

@@ -1,5 +1,5 @@
 /** The provider's use of a patient's chart: it finds the patient and the services, and stores. */
-import { SERVICE_TYPES } from '../../client/portal/claims/types.ts'
+import { SERVICE_TYPES } from '../../client/claims/types.ts'
 import { toIdentity } from '../../custodian/patient-identity.ts'
 import { isContradiction } from '../../custodian/patient-store.ts'
 import type { Claim } from '../../interop/claims/model.ts'

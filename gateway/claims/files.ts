@@ -1,7 +1,7 @@
 /** A gateway's copies of claims and decisions. They are deleted when the patient is erased. */
 import { Type } from 'typebox'
 import { Value } from 'typebox/value'
-import type { Bill } from '../../client/portal/claims/types.ts'
+import type { Bill } from '../../client/claims/types.ts'
 import type { Adjudication, Claim, Payer } from '../../interop/claims/model.ts'
 import { comparable } from '../../interop/claims/plan.ts'
 import { equalBytes } from '../../primitives/bytes.ts'

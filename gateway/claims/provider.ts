@@ -2,7 +2,7 @@
 import { createHmac, randomBytes } from 'node:crypto'
 import { Type } from 'typebox'
 import { getFeature } from '../../client/features/index.ts'
-import type { Bill, Submission } from '../../client/portal/claims/types.ts'
+import type { Bill, Submission } from '../../client/claims/types.ts'
 import { claimFingerprint } from '../../interop/claims/adjudicate.ts'
 import type { Claim } from '../../interop/claims/model.ts'
 import { readClaimFile } from '../../interop/claims/read.ts'

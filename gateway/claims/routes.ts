@@ -1,7 +1,7 @@
 /** The portal API's methods for insurance claims, and who may call each. */
 import { Type, type TProperties, type TObject } from 'typebox'
-import { CLAIM_UPLOAD_BYTES_MAX, DISPUTE_REASONS } from '../../client/portal/claims/types.ts'
-import type { Bill, BillPage } from '../../client/portal/claims/types.ts'
+import { CLAIM_UPLOAD_BYTES_MAX, DISPUTE_REASONS } from '../../client/claims/types.ts'
+import type { Bill, BillPage } from '../../client/claims/types.ts'
 import { equalBytes, fromHex, maybeFromHex, toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import type { GatewayContext } from '../core/context.ts'

@@ -1,8 +1,8 @@
 /** The coin's API: vouchers for patients, and fees and the statement for staff. */
 import { Type } from 'typebox'
-import { resultOf } from '../../client/portal/coin/errors.ts'
-import { confirmFee } from '../../client/portal/coin/payments.ts'
-import { getStatement } from '../../client/portal/coin/statement.ts'
+import { resultOf } from '../../client/coin/errors.ts'
+import { confirmFee } from '../../client/coin/payments.ts'
+import { getStatement } from '../../client/coin/statement.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { PortalApi } from '../core/api.ts'

@@ -2,7 +2,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { Static, TSchema } from 'typebox'
 import { Value } from 'typebox/value'
-import { signedMethod } from '../../client/portal/call.ts'
+import { signedMethod } from '../../client/gateway/call.ts'
 import type { LimitedKind } from '../../primitives/ids.ts'
 import type { GatewayContext } from './context.ts'
 import { badRequest } from './refusal.ts'

@@ -1,7 +1,7 @@
 /** Calls the gateways of other members as this institution. */
 import type { Static, TSchema } from 'typebox'
 import { Value } from 'typebox/value'
-import { callPortalSigned } from '../../client/portal/call.ts'
+import { callPortalSigned } from '../../client/gateway/call.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'
 

@@ -1,5 +1,5 @@
 /** Captures EPCIS events: checks them all, stores their details, and then records them. */
-import type { Captured } from '../../client/portal/drugs/types.ts'
+import type { Captured } from '../../client/drugs/types.ts'
 import { items } from '../../contracts/drugs/tables.ts'
 import type { Unit } from '../../interop/epcis/model.ts'
 import { readEpcis } from '../../interop/epcis/read.ts'

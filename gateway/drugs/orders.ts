@@ -1,5 +1,5 @@
 /** Purchase orders, whose price waits in escrow until the goods are received. */
-import type { DrugOrder } from '../../client/portal/drugs/types.ts'
+import type { DrugOrder } from '../../client/drugs/types.ts'
 import { escrows } from '../../contracts/coin/tables.ts'
 import { orders } from '../../contracts/drugs/tables.ts'
 import { canonicalLink } from '../../interop/epcis/links.ts'

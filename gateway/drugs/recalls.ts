@@ -1,5 +1,5 @@
 /** Recalls a lot, and finds its holders and the institution's own patients who got it. */
-import type { OwnRecall, Recall, RecallNotice } from '../../client/portal/drugs/types.ts'
+import type { OwnRecall, Recall, RecallNotice } from '../../client/drugs/types.ts'
 import { holdings, items, lots, recallCount, recalls } from '../../contracts/drugs/tables.ts'
 import type { LotRow } from '../../contracts/drugs/tables.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'

@@ -1,6 +1,6 @@
 /** The portal API's methods for drug tracing, and who may call each. */
 import { Type, type Static, type TObject, type TProperties } from 'typebox'
-import { DRUG_ROLES, hasDrugRole } from '../../client/portal/drugs/types.ts'
+import { DRUG_ROLES, hasDrugRole } from '../../client/drugs/types.ts'
 import { EPCIS_LIMITS } from '../../interop/epcis/errors.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'

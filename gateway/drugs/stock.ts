@@ -1,5 +1,5 @@
 /** The institution's stock for each site and product. Only its gateway has the reorder levels. */
-import type { StockLine } from '../../client/portal/drugs/types.ts'
+import type { StockLine } from '../../client/drugs/types.ts'
 import { lotFault } from '../../contracts/drugs/partners.ts'
 import { lots, stock, stockCounts, stockLists } from '../../contracts/drugs/tables.ts'
 import type { GatewayContext } from '../core/context.ts'

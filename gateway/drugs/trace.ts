@@ -1,5 +1,5 @@
 /** Follows an item from its commission on, through the containers that it was in. */
-import type { Trace, TracedEvent } from '../../client/portal/drugs/types.ts'
+import type { Trace, TracedEvent } from '../../client/drugs/types.ts'
 import { events, history, items } from '../../contracts/drugs/tables.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import { eventId } from '../../interop/epcis/hash.ts'

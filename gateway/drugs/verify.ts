@@ -1,5 +1,5 @@
 /** Judges a scanned code against the ledger. */
-import type { Verification } from '../../client/portal/drugs/types.ts'
+import type { Verification } from '../../client/drugs/types.ts'
 import { within } from '../../contracts/drugs/contents.ts'
 import { lotFault } from '../../contracts/drugs/partners.ts'
 import { items, lots, type ItemRow } from '../../contracts/drugs/tables.ts'

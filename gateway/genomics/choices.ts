@@ -1,6 +1,6 @@
 /** The portal's API through which a patient sees and changes the limits on their genome. */
 import { Type } from 'typebox'
-import type { GenomeUse } from '../../client/portal/genomics.ts'
+import type { GenomeUse } from '../../client/genomics/genomics.ts'
 import { parseLimits, TERMS_MAX } from '../../interop/genomics/data-use.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'

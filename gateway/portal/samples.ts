@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FastifyInstance } from 'fastify'
-import type { SamplePerson } from '../../client/portal/settings.ts'
+import type { SamplePerson } from '../../client/gateway/settings.ts'
 import { exportWallet } from '../../client/wallet-file.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
 import { invalidConfig } from '../config/config.ts'

@@ -1,7 +1,7 @@
 /** Serves `settings.json`, which tells the page its network. */
 import type { FastifyInstance } from 'fastify'
 import { getDirectories } from '../../client/actions/get-directories.ts'
-import type { PortalSettings } from '../../client/portal/settings.ts'
+import type { PortalSettings } from '../../client/gateway/settings.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { invalidConfig } from '../config/config.ts'
 import type { GatewayContext } from '../core/context.ts'

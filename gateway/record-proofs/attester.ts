@@ -1,7 +1,7 @@
 /** Signs what the custodian finds in a patient's chart. It stores and logs nothing of it. */
 import { getProof } from '../../client/actions/get-proof.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
-import type { AttestAnswer } from '../../client/portal/proofs/make.ts'
+import type { AttestAnswer } from '../../client/record-proofs/make.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { credentialKeys, issuerRow } from '../../primitives/calls/credentials.ts'
 import { encode, fromJson } from '../../primitives/codec.ts'

@@ -2,7 +2,7 @@
 import { EventEmitter, once } from 'node:events'
 import { getDirectories } from '../../client/actions/get-directories.ts'
 import { provenStanding } from '../../client/portal/standing.ts'
-import type { OfferedStudy, StudyRisk } from '../../client/portal/study-types.ts'
+import type { OfferedStudy, StudyRisk } from '../../client/studies/study-types.ts'
 import { studyId, type Offer } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { riskOf } from '../../datasets/studies/risk.ts'

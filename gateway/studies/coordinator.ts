@@ -1,6 +1,6 @@
 /** Runs the studies of this institution's researchers in the background, and records how they end. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { StudyStatus } from '../../client/portal/study-types.ts'
+import type { StudyStatus } from '../../client/studies/study-types.ts'
 import { linesOf, marginOf } from '../../datasets/studies/series.ts'
 import { millionths } from '../../datasets/studies/definition.ts'
 import { PPM } from '../../primitives/calls/anonymization.ts'

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { StudyFile } from '../../client/portal/study-types.ts'
+import type { StudyFile } from '../../client/studies/study-types.ts'
 import type { PlacedPerson } from '../../contracts/anonymization/overlap-part.ts'
 import { documentHash } from '../../contracts/anonymization/document.ts'
 import { releases } from '../../contracts/anonymization/tables.ts'

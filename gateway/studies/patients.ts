@@ -1,5 +1,5 @@
 /** Shows a patient the approved studies and the use of their data, and takes their opt-outs. */
-import type { PatientStudy } from '../../client/portal/study-types.ts'
+import type { PatientStudy } from '../../client/studies/study-types.ts'
 import { releases } from '../../contracts/anonymization/tables.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { fromHex } from '../../primitives/bytes.ts'

@@ -1,7 +1,7 @@
 /** What a researcher does with a study: request it, follow it and cancel it. */
 import { randomBytes } from 'node:crypto'
-import type { StudyRequest } from '../../client/portal/studies.ts'
-import type { Study, StudyStatus } from '../../client/portal/study-types.ts'
+import type { StudyRequest } from '../../client/studies/studies.ts'
+import type { Study, StudyStatus } from '../../client/studies/study-types.ts'
 import { releaseRequests } from '../../contracts/anonymization/tables.ts'
 import { requests } from '../../contracts/credentials/tables.ts'
 import { studyId } from '../../datasets/studies/definition.ts'

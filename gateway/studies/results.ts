@@ -1,5 +1,5 @@
 /** The files that a researcher downloads. They name no patient and no account. */
-import type { StudyFile, StudyStatus } from '../../client/portal/study-types.ts'
+import type { StudyFile, StudyStatus } from '../../client/studies/study-types.ts'
 import { readDocument } from '../../contracts/anonymization/document.ts'
 import { releaseOfForm } from '../../contracts/anonymization/release-forms.ts'
 import { studyError } from '../../datasets/studies/errors.ts'

@@ -1,7 +1,7 @@
 /** A study's reward on the ledger: the sponsor locks it, sites check it, and anyone settles it. */
-import { resultOf } from '../../client/portal/coin/errors.ts'
-import { sendCoinCall } from '../../client/portal/coin/payments.ts'
-import type { Study } from '../../client/portal/study-types.ts'
+import { resultOf } from '../../client/coin/errors.ts'
+import { sendCoinCall } from '../../client/coin/payments.ts'
+import type { Study } from '../../client/studies/study-types.ts'
 import { rewards } from '../../contracts/coin/tables.ts'
 import { releaseRequests } from '../../contracts/anonymization/tables.ts'
 import { studyError } from '../../datasets/studies/errors.ts'

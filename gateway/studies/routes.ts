@@ -1,7 +1,7 @@
 /** The API of studies, for researchers, stewards, patients and the other members' gateways. */
 import { Type, type Static, type TSchema } from 'typebox'
-import { STUDY_FILE_CHARACTERS_MAX } from '../../client/portal/studies.ts'
-import type { StudyFile } from '../../client/portal/study-types.ts'
+import { STUDY_FILE_CHARACTERS_MAX } from '../../client/studies/studies.ts'
+import type { StudyFile } from '../../client/studies/study-types.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { MethodOptions, PortalApi } from '../core/api.ts'

@@ -1,7 +1,7 @@
 /** Takes a table from the approvals to its acceptance. After a restart it runs again from the top. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { StudyTable } from '../../client/portal/study-types.ts'
+import type { StudyTable } from '../../client/studies/study-types.ts'
 import { documentHash, readDocument } from '../../contracts/anonymization/document.ts'
 import { releases, type Release } from '../../contracts/anonymization/tables.ts'
 import { selectionFile } from '../../datasets/federated/selection.ts'

@@ -1,8 +1,8 @@
 /** One attempt at a study: asks the sites for steps, and knows who is being waited for. */
 import { createHash } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { postToPortal, signedMethod } from '../../client/portal/call.ts'
-import type { Study, StudyWait } from '../../client/portal/study-types.ts'
+import { postToPortal, signedMethod } from '../../client/gateway/call.ts'
+import type { Study, StudyWait } from '../../client/studies/study-types.ts'
 import type { Offer } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { SteleError } from '../../primitives/error.ts'

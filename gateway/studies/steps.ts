@@ -1,6 +1,6 @@
 /** The steps that the researcher's institution asks of the others. Each is safe to repeat. */
 import { Type, type Static } from 'typebox'
-import type { OfferedStudy } from '../../client/portal/study-types.ts'
+import type { OfferedStudy } from '../../client/studies/study-types.ts'
 import { CLOSED, hex } from '../core/staff-methods.ts'
 
 export const STEP_METHOD = 'study_step'

@@ -6,7 +6,7 @@ import type {
   StudySeries,
   StudyStatus,
   StudyTable,
-} from '../../client/portal/study-types.ts'
+} from '../../client/studies/study-types.ts'
 import type { Offer } from '../../datasets/studies/definition.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { Store } from '../core/store.ts'

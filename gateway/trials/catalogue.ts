@@ -2,7 +2,7 @@
 import { Type, type Static, type TSchema } from 'typebox'
 import { Value } from 'typebox/value'
 import { getDirectories } from '../../client/actions/get-directories.ts'
-import type { TrialSummary } from '../../client/portal/trials/types.ts'
+import type { TrialSummary } from '../../client/trials/types.ts'
 import { DOCUMENT_BYTES_MAX, outcomesSchema, protocolSchema } from '../../interop/trials/schema.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { trialKeys, trialRow, trialVersionRow } from '../../primitives/calls/trials.ts'

@@ -1,5 +1,5 @@
 /** Checks what the sites produced against the ledger's entries, and finds late and edited ones. */
-import type { EntryFinding } from '../../client/portal/trials/types.ts'
+import type { EntryFinding } from '../../client/trials/types.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { TrialEntryRow } from '../../primitives/calls/trials.ts'
 import { bodyHash, commitmentOf, type Opening } from './site-store.ts'

@@ -1,6 +1,6 @@
 /** A site's invitations, and its patients' consents and withdrawals. */
 import { randomBytes } from 'node:crypto'
-import type { OwnTrial, Participation, TrialDetails } from '../../client/portal/trials/types.ts'
+import type { OwnTrial, Participation, TrialDetails } from '../../client/trials/types.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { participantRow, trialKeys, type ParticipantRow } from '../../primitives/calls/trials.ts'
 import { saltedHash } from '../../primitives/trial-protocol.ts'

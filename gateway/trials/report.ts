@@ -1,7 +1,7 @@
 /** After the data lock: collects the sites' entries, and builds the report or the data set. */
 import { Type } from 'typebox'
 import { Value } from 'typebox/value'
-import type { TrialData, TrialReport } from '../../client/portal/trials/types.ts'
+import type { TrialData, TrialReport } from '../../client/trials/types.ts'
 import { outcomeChanges } from '../../interop/trials/outcome-changes.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { resultsRow, trialEntryRow, trialKeys } from '../../primitives/calls/trials.ts'

@@ -1,7 +1,7 @@
 /** The portal API's methods for clinical trials, and who may call each. */
 import { Type, type Static, type TProperties, type TObject } from 'typebox'
 import { mayAskForAccess } from '../../client/portal/access-request-terms.ts'
-import { isTrialResearcher, type TrialDetails } from '../../client/portal/trials/types.ts'
+import { isTrialResearcher, type TrialDetails } from '../../client/trials/types.ts'
 import { outcomesSchema, protocolSchema, windowSchema } from '../../interop/trials/schema.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { TRIAL_LIMITS } from '../../primitives/calls/trials.ts'

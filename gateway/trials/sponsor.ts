@@ -1,5 +1,5 @@
 /** The sponsor's steps. Each is safe to repeat, and returns once the ledger's change is final. */
-import type { TrialChange } from '../../client/portal/trials/types.ts'
+import type { TrialChange } from '../../client/trials/types.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { resultsRow, trialId, trialKeys } from '../../primitives/calls/trials.ts'
 import { canonicalJson } from '../../primitives/request.ts'

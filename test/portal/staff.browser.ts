@@ -15,7 +15,7 @@ import {
   withdrawPolicyProposal,
 } from '../../client/actions/policy.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
-import { postToPortal, signedMethod } from '../../client/portal/call.ts'
+import { postToPortal, signedMethod } from '../../client/gateway/call.ts'
 import * as portal from '../../client/portal/index.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { NO_IDENTITY } from '../../custodian/patient-identity.ts'

@@ -6,8 +6,8 @@ import {
   DISPUTE_REASONS,
   disputeBill,
   listOwnBills,
-} from '../../../client/portal/claims/index.ts'
-import type { DisputeReason } from '../../../client/portal/claims/index.ts'
+} from '../../../client/claims/index.ts'
+import type { DisputeReason } from '../../../client/claims/index.ts'
 import { accountsOf } from '../../../client/portal/sharing/accounts.ts'
 import { usage } from '../../support/device-options.ts'
 import { withPortal, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'

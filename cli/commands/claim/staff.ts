@@ -1,7 +1,7 @@
 /** The claim commands of providers' and payers' staff. Their gateway does the work. */
 import { InvalidArgumentError, Option, type Command } from 'commander'
-import { claimsOffice, CLAIM_UPLOAD_BYTES_MAX } from '../../../client/portal/claims/index.ts'
-import type { Bill, ClaimsOffice } from '../../../client/portal/claims/index.ts'
+import { claimsOffice, CLAIM_UPLOAD_BYTES_MAX } from '../../../client/claims/index.ts'
+import type { Bill, ClaimsOffice } from '../../../client/claims/index.ts'
 import { markedEncoding } from '../../../host/text.ts'
 import { counted, plain } from '../../support/chart-text.ts'
 import { portalOptions, withPortal, type PortalOptions } from '../../support/open-portal.ts'

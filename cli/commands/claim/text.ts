@@ -1,6 +1,6 @@
 /** Prints claims for people, or as JSON. */
 import type { Client } from '../../../client/create-client.ts'
-import type { Bill } from '../../../client/portal/claims/types.ts'
+import type { Bill } from '../../../client/claims/types.ts'
 import { formatCents } from '../../../interop/claims/values.ts'
 import { plain } from '../../support/chart-text.ts'
 import { table } from '../../support/output.ts'

@@ -1,6 +1,6 @@
 /** `stele coin`: fees, payments, the shared pool and vouchers. */
 import type { Command } from 'commander'
-import { coinAddress, coinClient } from '../../../client/portal/coin/account.ts'
+import { coinAddress, coinClient } from '../../../client/coin/account.ts'
 import { openNodes, mustBeOf, personOptions, unlockWallet } from '../../support/command-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { addHolderCommands, commandsOf, type Holder } from './holder.ts'

@@ -1,9 +1,9 @@
 /** The commands that persons and institutions share: read, pay, hold, release and refund. */
 import { Option, type Command } from 'commander'
 import type { Client } from '../../../client/create-client.ts'
-import { coinError } from '../../../client/portal/coin/errors.ts'
-import * as coins from '../../../client/portal/coin/index.ts'
-import { provenMember } from '../../../client/portal/coin/payments.ts'
+import { coinError } from '../../../client/coin/errors.ts'
+import * as coins from '../../../client/coin/index.ts'
+import { provenMember } from '../../../client/coin/payments.ts'
 import { COIN_LIMITS, POOL } from '../../../primitives/calls/coin.ts'
 import { integer } from '../../support/command-options.ts'
 import { print, printJson, say, table } from '../../support/output.ts'

@@ -1,7 +1,7 @@
 /** A patient's vouchers from studies, at all their hospitals. */
 import type { Command } from 'commander'
-import type { PortalAddress } from '../../../client/portal/call.ts'
-import * as coins from '../../../client/portal/coin/index.ts'
+import type { PortalAddress } from '../../../client/gateway/call.ts'
+import * as coins from '../../../client/coin/index.ts'
 import { portalOptions, withPortal } from '../../support/open-portal.ts'
 import type { OpenPortal, PortalOptions } from '../../support/open-portal.ts'
 import { print, printJson, table } from '../../support/output.ts'

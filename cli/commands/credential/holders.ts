@@ -1,5 +1,5 @@
 /** The commands with which staff renew credentials, and an administrator ends them. */
-import { renewCredentials } from '../../../client/portal/credentials/index.ts'
+import { renewCredentials } from '../../../client/credentials/index.ts'
 import { ATTRIBUTES } from '../../../primitives/calls/attributes.ts'
 import { saveCredentials } from '../../support/anonymous.ts'
 import { withPortal, type PortalOptions } from '../../support/open-portal.ts'

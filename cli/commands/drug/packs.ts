@@ -1,8 +1,8 @@
 /** Commands that capture events, and that verify, trace, dispense and report single packs. */
 import type { Command } from 'commander'
-import { captureEvents, dispenseDrug, reportClone } from '../../../client/portal/drugs/index.ts'
-import { traceDrug, verifyDrug, verifyOwnDrug } from '../../../client/portal/drugs/index.ts'
-import type { TracedEvent, Verification } from '../../../client/portal/drugs/index.ts'
+import { captureEvents, dispenseDrug, reportClone } from '../../../client/drugs/index.ts'
+import { traceDrug, verifyDrug, verifyOwnDrug } from '../../../client/drugs/index.ts'
+import type { TracedEvent, Verification } from '../../../client/drugs/index.ts'
 import { withPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { EXIT, say, table } from '../../support/output.ts'
 import { PATIENT, patientOf } from '../trial/site.ts'

@@ -1,7 +1,7 @@
 /** Commands that recall a lot, and that list recalls for staff and for patients. */
 import type { Command } from 'commander'
-import { listOwnRecalls, listRecalls, recallLot } from '../../../client/portal/drugs/index.ts'
-import type { OwnRecall, Recall, RecallNotice } from '../../../client/portal/drugs/index.ts'
+import { listOwnRecalls, listRecalls, recallLot } from '../../../client/drugs/index.ts'
+import type { OwnRecall, Recall, RecallNotice } from '../../../client/drugs/index.ts'
 import { withPortal, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { EXIT, explain, say, table } from '../../support/output.ts'
 import { isPatient, memberNames, ownAccounts, plain, show, withExamples } from './support.ts'

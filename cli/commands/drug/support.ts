@@ -1,7 +1,7 @@
 /** What the drug commands share. */
 import type { Command } from 'commander'
 import type { Client } from '../../../client/create-client.ts'
-import type { PortalAddress } from '../../../client/portal/call.ts'
+import type { PortalAddress } from '../../../client/gateway/call.ts'
 import { provenStanding } from '../../../client/portal/standing.ts'
 import { signingAs } from '../../support/command-options.ts'
 import { fetchSettings } from '../../support/device-options.ts'

@@ -1,12 +1,8 @@
 /** Commands for products, stock and orders. */
 import { InvalidArgumentError, type Command } from 'commander'
-import { getOrder, listStock, placeOrder } from '../../../client/portal/drugs/index.ts'
-import {
-  registerProduct,
-  setReorderLevel,
-  settleOrder,
-} from '../../../client/portal/drugs/index.ts'
-import type { DrugOrder } from '../../../client/portal/drugs/index.ts'
+import { getOrder, listStock, placeOrder } from '../../../client/drugs/index.ts'
+import { registerProduct, setReorderLevel, settleOrder } from '../../../client/drugs/index.ts'
+import type { DrugOrder } from '../../../client/drugs/index.ts'
 import { integer } from '../../support/command-options.ts'
 import { withPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { table } from '../../support/output.ts'

@@ -41,7 +41,7 @@ interface VerifyOptions {
   readonly json?: boolean
 }
 
-const sdk = () => import('../../../client/portal/proofs/index.ts')
+const sdk = () => import('../../../client/record-proofs/index.ts')
 
 export function register(program: Command): void {
   const prove = program

@@ -1,6 +1,6 @@
 /** `stele study list`, which depends on who asks. */
 import { provenStanding } from '../../../client/portal/standing.ts'
-import { listOfferedStudies, listOwnStudies } from '../../../client/portal/studies.ts'
+import { listOfferedStudies, listOwnStudies } from '../../../client/studies/studies.ts'
 import { withPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { print, printJson, table } from '../../support/output.ts'
 import { patientStudies, showPatientStudies } from './patients.ts'

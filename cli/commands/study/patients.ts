@@ -1,8 +1,8 @@
 /** A patient's studies, at every institution of the wallet. */
-import { listPatientStudies, setStudyOptOut } from '../../../client/portal/studies.ts'
-import type { PatientStudy } from '../../../client/portal/study-types.ts'
+import { listPatientStudies, setStudyOptOut } from '../../../client/studies/studies.ts'
+import type { PatientStudy } from '../../../client/studies/study-types.ts'
 import { createClient, type Client } from '../../../client/create-client.ts'
-import type { PortalAddress } from '../../../client/portal/call.ts'
+import type { PortalAddress } from '../../../client/gateway/call.ts'
 import { studyError } from '../../../datasets/studies/errors.ts'
 import { withPortal, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { print, printJson, table } from '../../support/output.ts'

@@ -1,18 +1,15 @@
 /** The commands with which a researcher requests a study, follows it and fetches its result. */
 import { statSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import {
-  anonymousStudyClient,
-  requestStudyAnonymously,
-} from '../../../client/portal/credentials/index.ts'
+import { anonymousStudyClient, requestStudyAnonymously } from '../../../client/credentials/index.ts'
 import {
   cancelStudy,
   fetchStudy,
   getStudyStatus,
   requestStudy,
   STUDY_FILE_CHARACTERS_MAX,
-} from '../../../client/portal/studies.ts'
-import type { Study, StudyStatus } from '../../../client/portal/study-types.ts'
+} from '../../../client/studies/studies.ts'
+import type { Study, StudyStatus } from '../../../client/studies/study-types.ts'
 import { studyError } from '../../../datasets/studies/errors.ts'
 import { weekOf, weeksPaid } from '../../../datasets/studies/series.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'

@@ -1,6 +1,6 @@
 /** The commands with which a steward reviews a study and decides on it. */
-import { decideStudy, exportStudyFiles, getStudyRisk } from '../../../client/portal/studies.ts'
-import type { OfferedStudy, StudyRisk } from '../../../client/portal/study-types.ts'
+import { decideStudy, exportStudyFiles, getStudyRisk } from '../../../client/studies/studies.ts'
+import type { OfferedStudy, StudyRisk } from '../../../client/studies/study-types.ts'
 import { withPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 import { dayText, studyText } from './text.ts'

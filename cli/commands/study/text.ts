@@ -5,7 +5,7 @@ import type {
   StudyCriterion,
   StudyStatus,
   StudyWait,
-} from '../../../client/portal/study-types.ts'
+} from '../../../client/studies/study-types.ts'
 import { table } from '../../support/output.ts'
 
 export const dayText = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 10)

@@ -1,7 +1,7 @@
 /** Writes downloaded files into a folder. */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import type { StudyFile } from '../../../client/portal/study-types.ts'
+import type { StudyFile } from '../../../client/studies/study-types.ts'
 import { refuseTaken } from '../../../datasets/anonymize/new-file.ts'
 import { writeBytes } from '../../../datasets/federated/files.ts'
 import { print, printJson } from '../../support/output.ts'

@@ -1,11 +1,7 @@
 /** The commands that read trials: list, show and report. */
 import type { Command } from 'commander'
 import { getDirectories } from '../../../client/actions/get-directories.ts'
-import type {
-  TrialDetails,
-  TrialReport,
-  TrialSummary,
-} from '../../../client/portal/trials/types.ts'
+import type { TrialDetails, TrialReport, TrialSummary } from '../../../client/trials/types.ts'
 import { portalOptions, withPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { EXIT, print, printJson } from '../../support/output.ts'
 import { example, TRIAL } from './sponsor.ts'

@@ -1,6 +1,6 @@
 /** A site's commands: invite a patient, and commit a case report entry. */
 import type { Command } from 'commander'
-import type { Participation } from '../../../client/portal/trials/types.ts'
+import type { Participation } from '../../../client/trials/types.ts'
 import type { Entered } from '../../../gateway/trials/entries.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { selectedContext } from '../../support/context-options.ts'

@@ -1,6 +1,6 @@
 /** The sponsor's commands: check, register, amend, lock, results and export. */
 import type { Command } from 'commander'
-import type { TrialChange, TrialData } from '../../../client/portal/trials/types.ts'
+import type { TrialChange, TrialData } from '../../../client/trials/types.ts'
 import { outcomeChanges } from '../../../interop/trials/outcome-changes.ts'
 import { TRIAL_LIMITS } from '../../../primitives/calls/trials.ts'
 import { formatCsvRecord } from '../../../primitives/csv-writer.ts'

@@ -1,14 +1,6 @@
 /** Trials and their reports as text. All that others wrote passes through `table`. */
-import type {
-  EntryFinding,
-  OutcomeChange,
-  TrialDetails,
-} from '../../../client/portal/trials/types.ts'
-import type {
-  TrialProtocol,
-  TrialReport,
-  TrialSummary,
-} from '../../../client/portal/trials/types.ts'
+import type { EntryFinding, OutcomeChange, TrialDetails } from '../../../client/trials/types.ts'
+import type { TrialProtocol, TrialReport, TrialSummary } from '../../../client/trials/types.ts'
 import { timeText } from '../../support/audit-text.ts'
 import { table } from '../../support/output.ts'
 

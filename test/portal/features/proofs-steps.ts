@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
 import { readChart } from '../../../client/actions/read-chart.ts'
 import { withdrawRecords } from '../../../client/actions/withdraw-records.ts'
-import { callPortalSigned } from '../../../client/portal/call.ts'
-import { readProof, writeProof } from '../../../client/portal/proofs/format.ts'
+import { callPortalSigned } from '../../../client/gateway/call.ts'
+import { readProof, writeProof } from '../../../client/record-proofs/format.ts'
 import {
   makeRecordProof,
   newChallenge,

@@ -1,6 +1,6 @@
 /** What an institution's gateway does with coins: vouchers for patients, and work for its staff. */
-import type { Client } from '../../create-client.ts'
-import { callPortal, callPortalSigned, type PortalAddress } from '../call.ts'
+import type { Client } from '../create-client.ts'
+import { callPortal, callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import type { CoinOutcome } from './payments.ts'
 import type { CoinStatement } from './statement.ts'
 

@@ -1,6 +1,6 @@
 /** A patient's limits on research with their genome, at one institution. */
 import type { Client } from '../create-client.ts'
-import { callPortalSigned, type PortalAddress } from './call.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 
 export interface GenomeUse {
   /** How many genomic records `stele genome put` has stored for the patient. */

@@ -1,8 +1,8 @@
 /** Insurance claims through a gateway, for the staff of providers and payers (docs/claims.md). */
-import { toHex } from '../../../primitives/bytes.ts'
-import type { Client } from '../../create-client.ts'
-import { clientError } from '../../errors.ts'
-import { callPortalSigned, type PortalAddress } from '../call.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import type { Client } from '../create-client.ts'
+import { clientError } from '../errors.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import { CLAIM_UPLOAD_BYTES_MAX, type Bill, type BillPage, type Submission } from './types.ts'
 
 export * from './patient.ts'

@@ -1,11 +1,11 @@
 /** A person's coin account and its address. It shares no key with a clinical account. */
-import { concatBytes, equalBytes } from '../../../primitives/bytes.ts'
-import { coinAccountId } from '../../../primitives/calls/coin.ts'
-import { hash } from '../../../primitives/hash.ts'
-import { ed25519KeyId } from '../../../primitives/signature.ts'
-import { keysFromSeeds } from '../../account.ts'
-import { createClient, type Client } from '../../create-client.ts'
-import type { Wallet } from '../../wallet.ts'
+import { concatBytes, equalBytes } from '../../primitives/bytes.ts'
+import { coinAccountId } from '../../primitives/calls/coin.ts'
+import { hash } from '../../primitives/hash.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import { keysFromSeeds } from '../account.ts'
+import { createClient, type Client } from '../create-client.ts'
+import type { Wallet } from '../wallet.ts'
 import { coinError } from './errors.ts'
 
 export interface CoinKeys {

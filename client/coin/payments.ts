@@ -1,11 +1,11 @@
 /** Moves coins. Every action is safe to repeat: a second one says `isNew: false`. */
-import { fromHex, toHex, u32Bytes, utf8Bytes } from '../../../primitives/bytes.ts'
-import { paymentId } from '../../../primitives/calls/coin.ts'
-import type { CallArgs, CallName } from '../../../primitives/calls/index.ts'
-import { hash } from '../../../primitives/hash.ts'
-import { sendAndWait } from '../../actions/wait-for-receipt.ts'
-import type { Client } from '../../create-client.ts'
-import { provenMembers, type MemberRow } from '../../proven-rows.ts'
+import { fromHex, toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
+import { paymentId } from '../../primitives/calls/coin.ts'
+import type { CallArgs, CallName } from '../../primitives/calls/index.ts'
+import { hash } from '../../primitives/hash.ts'
+import { sendAndWait } from '../actions/wait-for-receipt.ts'
+import type { Client } from '../create-client.ts'
+import { provenMembers, type MemberRow } from '../proven-rows.ts'
 import { parseCoinAddress, secretOf } from './account.ts'
 import { coinError, resultOf } from './errors.ts'
 

@@ -1,25 +1,25 @@
 /** How member institutions open an anonymous request to its holder. */
 import { loadLibrary } from '#bbs'
-import { equalBytes } from '../../../primitives/bytes.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
 import {
   credentialKeys,
   openingId,
   openingRow,
   requestRow,
-} from '../../../primitives/calls/credentials.ts'
-import type { OpeningRow, RequestRow } from '../../../primitives/calls/credentials.ts'
-import { yesBallot, type SettingsOf } from '../../../primitives/calls/features.ts'
-import { u32 } from '../../../primitives/codec.ts'
-import { SteleError } from '../../../primitives/error.ts'
-import { accountId } from '../../../primitives/ids.ts'
-import type { Signer } from '../../../primitives/signature.ts'
-import { combineParts, holderPoint, isOpeningPart } from '../../../privacy/credentials/opening.ts'
-import { openerKey, openingPart } from '../../../privacy/credentials/opening.ts'
-import { getDirectories } from '../../actions/get-directories.ts'
-import { sendAndWait } from '../../actions/wait-for-receipt.ts'
-import type { Client } from '../../create-client.ts'
-import { getFeature, provenRow } from '../../features/index.ts'
-import { provenPolicyRows } from '../../policy-rows.ts'
+} from '../../primitives/calls/credentials.ts'
+import type { OpeningRow, RequestRow } from '../../primitives/calls/credentials.ts'
+import { yesBallot, type SettingsOf } from '../../primitives/calls/features.ts'
+import { u32 } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { accountId } from '../../primitives/ids.ts'
+import type { Signer } from '../../primitives/signature.ts'
+import { combineParts, holderPoint, isOpeningPart } from '../../privacy/credentials/opening.ts'
+import { openerKey, openingPart } from '../../privacy/credentials/opening.ts'
+import { getDirectories } from '../actions/get-directories.ts'
+import { sendAndWait } from '../actions/wait-for-receipt.ts'
+import type { Client } from '../create-client.ts'
+import { getFeature, provenRow } from '../features/index.ts'
+import { provenPolicyRows } from '../policy-rows.ts'
 
 export interface Opening extends Pick<RequestRow, 'issuer' | 'day' | 'use'> {
   readonly request: Uint8Array

@@ -2,8 +2,8 @@
  * Drug tracing through the gateway of the caller's institution (docs/drugs.md). A patient's calls
  * never go to a node, so that no node can link the account to a medicine. All are safe to repeat.
  */
-import type { Client } from '../../create-client.ts'
-import { callPortalSigned, type PortalAddress } from '../call.ts'
+import type { Client } from '../create-client.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import type { Captured, DrugOrder, OwnRecall, Recall, StockLine } from './types.ts'
 import type { Trace, Verification } from './types.ts'
 

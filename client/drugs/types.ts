@@ -1,5 +1,5 @@
 /** What a gateway's methods for drug tracing return, and which staff may call them. */
-import type { Role } from '../../../primitives/calls/attributes.ts'
+import type { Role } from '../../primitives/calls/attributes.ts'
 
 const ORDER: readonly Role[] = ['pharmacist', 'administrator']
 const DISPENSE: readonly Role[] = [...ORDER, 'physician', 'nurse']

@@ -2,10 +2,10 @@
  * Clinical trials through a gateway. A patient's calls never go to a node, so that no node can
  * link the account to a trial.
  */
-import { toHex } from '../../../primitives/bytes.ts'
-import { saltedHash } from '../../../primitives/trial-protocol.ts'
-import type { Client } from '../../create-client.ts'
-import { callPortalSigned, type PortalAddress } from '../call.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { saltedHash } from '../../primitives/trial-protocol.ts'
+import type { Client } from '../create-client.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import type { OwnTrial, TrialReport, TrialSummary } from './types.ts'
 
 export * from './types.ts'

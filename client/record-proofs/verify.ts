@@ -1,23 +1,23 @@
 /** The verifier's side: checks a proof about a record with no node and no account. */
 import { loadLibrary } from '#bbs'
-import { equalBytes } from '../../../primitives/bytes.ts'
-import { credentialKeys, issuerRow } from '../../../primitives/calls/credentials.ts'
-import { decode, encode } from '../../../primitives/codec.ts'
-import { SteleError } from '../../../primitives/error.ts'
-import { chainIdOf, genesisMemberSet } from '../../../primitives/genesis.ts'
-import { verifyProofBundle } from '../../../primitives/proof-bundle.ts'
-import { factError } from '../../../privacy/attestations/errors.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
+import { credentialKeys, issuerRow } from '../../primitives/calls/credentials.ts'
+import { decode, encode } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { chainIdOf, genesisMemberSet } from '../../primitives/genesis.ts'
+import { verifyProofBundle } from '../../primitives/proof-bundle.ts'
+import { factError } from '../../privacy/attestations/errors.ts'
 import {
   challengeSchema,
   verifyPresentation,
   type Challenge,
-} from '../../../privacy/attestations/presentation.ts'
+} from '../../privacy/attestations/presentation.ts'
 import {
   DAY_MS,
   expiryOf,
   keyProofSince,
   type Statement,
-} from '../../../privacy/attestations/statement.ts'
+} from '../../privacy/attestations/statement.ts'
 import { readProof, type RecordProof } from './format.ts'
 
 export interface RecordProofReport {

@@ -1,7 +1,7 @@
 /** What gateways say about insurance claims. Amounts are whole cents. */
-import type { DisputeReason, InsuranceClaimRow } from '../../../primitives/calls/claims.ts'
+import type { DisputeReason, InsuranceClaimRow } from '../../primitives/calls/claims.ts'
 
-export { DISPUTE_REASONS, isDisputable } from '../../../primitives/calls/claims.ts'
+export { DISPUTE_REASONS, isDisputable } from '../../primitives/calls/claims.ts'
 export type { DisputeReason }
 
 /** For a claim file and for a plan file. */

@@ -5,7 +5,7 @@ import type { Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { Client } from '../create-client.ts'
-import { callPortalSigned, type PortalAddress } from './call.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import type {
   OfferedStudy,
   PatientStudy,

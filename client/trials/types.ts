@@ -1,7 +1,7 @@
 /** What a gateway answers about clinical trials. Ids are in hex, and times are block times. */
-import type { Role } from '../../../primitives/calls/attributes.ts'
-import type { OutcomeChange } from '../../../primitives/trial-protocol.ts'
-import type { ProtocolDocument, TrialProtocol } from '../../../primitives/trial-protocol.ts'
+import type { Role } from '../../primitives/calls/attributes.ts'
+import type { OutcomeChange } from '../../primitives/trial-protocol.ts'
+import type { ProtocolDocument, TrialProtocol } from '../../primitives/trial-protocol.ts'
 
 export type { OutcomeChange, ProtocolDocument, TrialProtocol }
 

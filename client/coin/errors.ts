@@ -1,5 +1,5 @@
 /** The codes of the SDK's and the gateway's work with coins. The contract has its own. */
-import { errorCode, SteleError } from '../../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 
 export const COIN_ERRORS = {
   COIN_ADDRESS_INVALID:

@@ -1,18 +1,14 @@
 /** The patient's side: fetches an attestation, proves a statement from it, and keeps nothing. */
 import { loadLibrary } from '#bbs'
-import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
-import { toJson } from '../../../primitives/codec.ts'
-import { decodeProofText } from '../../../primitives/proof-bundle.ts'
-import { blindRequest, holderSecret } from '../../../privacy/attestations/attestation.ts'
-import { factError } from '../../../privacy/attestations/errors.ts'
-import {
-  prepareRanges,
-  present,
-  type Challenge,
-} from '../../../privacy/attestations/presentation.ts'
-import { dayOf, topicOf, topicSchema } from '../../../privacy/attestations/statement.ts'
-import type { Client } from '../../create-client.ts'
-import { callPortalSigned, type PortalAddress } from '../call.ts'
+import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { toJson } from '../../primitives/codec.ts'
+import { decodeProofText } from '../../primitives/proof-bundle.ts'
+import { blindRequest, holderSecret } from '../../privacy/attestations/attestation.ts'
+import { factError } from '../../privacy/attestations/errors.ts'
+import { prepareRanges, present, type Challenge } from '../../privacy/attestations/presentation.ts'
+import { dayOf, topicOf, topicSchema } from '../../privacy/attestations/statement.ts'
+import type { Client } from '../create-client.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import { writeProof } from './format.ts'
 import { provenKey } from './verify.ts'
 

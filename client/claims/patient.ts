@@ -1,12 +1,12 @@
 /** A patient's bills. These calls go to gateways, so that no node sees whose claim it is. */
-import { SteleError } from '../../../primitives/error.ts'
-import { ensureDirective, listPatientConsents } from '../../actions/patient-consents.ts'
-import type { Client } from '../../create-client.ts'
-import { compileDirective } from '../../directives/choices.ts'
-import { isCurrent, type PatientAccount } from '../../directives/stored.ts'
-import { granteeOf } from '../../directives/targets.ts'
-import { getFeature } from '../../features/index.ts'
-import { callPortalSigned, type PortalAddress } from '../call.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { ensureDirective, listPatientConsents } from '../actions/patient-consents.ts'
+import type { Client } from '../create-client.ts'
+import { compileDirective } from '../directives/choices.ts'
+import { isCurrent, type PatientAccount } from '../directives/stored.ts'
+import { granteeOf } from '../directives/targets.ts'
+import { getFeature } from '../features/index.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import { SERVICE_TYPES, type Bill, type DisputeReason } from './types.ts'
 
 const CONSENT_MS = 365 * 86_400_000
