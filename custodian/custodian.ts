@@ -31,8 +31,8 @@ import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
 import { nodeTransports } from './node-transports.ts'
 import { PackRepair } from './pack-repair.ts'
-import type { FactAnswer, FactRequest } from './facts/messages.ts'
-import type { RowsAnswer, RowsRequest } from './research/messages.ts'
+import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
+import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
 import { Indexer } from './search/indexer.ts'
 import { TagKeyGiver } from './tag-key-giver.ts'
 import { provenVerdict } from './permit-proof.ts'
@@ -93,8 +93,8 @@ export class Custodian {
     this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject) } })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
     const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
-    const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./research/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member, genomes }, asked)
-    const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./facts/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
+    const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./studies/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member, genomes }, asked)
+    const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
     this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, genomes, indexer, studyRows, readFact, logger })
     this.#repair = new PackRepair({ client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, keys: this.#keys, erasuresApplied, logger })

@@ -3,9 +3,9 @@ import { bytes, decode, encode, struct, u32 } from '../../primitives/codec.ts'
 import type { Infer, Schema } from '../../primitives/codec.ts'
 import { genesisSchema } from '../../primitives/genesis.ts'
 import { proofBundle } from '../../primitives/proof-bundle.ts'
-import { factError } from '../../privacy/attestations/errors.ts'
-import { challengeSchema, type Challenge } from '../../privacy/attestations/presentation.ts'
-import type { Statement } from '../../privacy/attestations/statement.ts'
+import { factError } from '../../privacy/record-proofs/errors.ts'
+import { challengeSchema, type Challenge } from '../../privacy/record-proofs/presentation.ts'
+import type { Statement } from '../../privacy/record-proofs/statement.ts'
 
 /** Characters. A proof from four members has under 10,000. */
 export const PROOF_TEXT_MAX = 512 * 1024

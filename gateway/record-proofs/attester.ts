@@ -6,13 +6,13 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { credentialKeys, issuerRow } from '../../primitives/calls/credentials.ts'
 import { encode, fromJson } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { attest, knowsSecret } from '../../privacy/attestations/attestation.ts'
+import { attest, knowsSecret } from '../../privacy/record-proofs/attestation.ts'
 import {
   dayOf,
   keyProofSince,
   topicSchema,
   type Topic,
-} from '../../privacy/attestations/statement.ts'
+} from '../../privacy/record-proofs/statement.ts'
 import type { IssuerKeys } from '../../privacy/credentials/keys.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Issuer } from '../credentials/issuer.ts'

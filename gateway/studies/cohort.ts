@@ -1,5 +1,5 @@
 /** Has the custodian build a study's rows for all patients who have not opted out. */
-import { ACCOUNTS_AT_ONCE, type RowsAnswer } from '../../custodian/research/messages.ts'
+import { ACCOUNTS_AT_ONCE, type RowsAnswer } from '../../custodian/studies/messages.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import type { Period } from '../../datasets/studies/row.ts'
 import { fromHex } from '../../primitives/bytes.ts'

@@ -1,6 +1,6 @@
 /** Loads Dock's proof library in a browser, as a chunk of its own. `#bbs` resolves to this file there. */
 import type * as Dock from '@docknetwork/crypto-wasm'
-import { factError } from '../attestations/errors.ts'
+import { factError } from '../record-proofs/errors.ts'
 
 export type Library = typeof Dock
 

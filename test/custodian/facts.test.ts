@@ -1,8 +1,8 @@
 // Which value of a chart the hospital attests.
 import t from 'tap'
-import { findFact } from '../../custodian/facts/find-fact.ts'
+import { findFact } from '../../custodian/record-proofs/find-fact.ts'
 import { SYSTEM } from '../../interop/fhir/codings.ts'
-import { dayOf, fixedPoint } from '../../privacy/attestations/statement.ts'
+import { dayOf, fixedPoint } from '../../privacy/record-proofs/statement.ts'
 
 const today = dayOf(Date.parse('2026-04-01'))
 const concept = (system, code) => ({ coding: [{ system, code }] })

@@ -12,8 +12,8 @@ import {
   holderSecret,
   knowsSecret,
   scalarOf,
-} from '../../privacy/attestations/attestation.ts'
-import { present, termsOf, verifyPresentation } from '../../privacy/attestations/presentation.ts'
+} from '../../privacy/record-proofs/attestation.ts'
+import { present, termsOf, verifyPresentation } from '../../privacy/record-proofs/presentation.ts'
 import {
   dateNumber,
   DAY_MS,
@@ -21,7 +21,7 @@ import {
   fixedPoint,
   rangeOf,
   topicOf,
-} from '../../privacy/attestations/statement.ts'
+} from '../../privacy/record-proofs/statement.ts'
 import { issuerKeys } from '../../privacy/credentials/keys.ts'
 
 t.setTimeout(0)

@@ -1,6 +1,6 @@
 /** How the gateway asks the custodian for one fact from a patient's chart. */
 import { fixedBytes, oneOf, struct, u32, u64, variant, type Infer } from '../../primitives/codec.ts'
-import { topicSchema } from '../../privacy/attestations/statement.ts'
+import { topicSchema } from '../../privacy/record-proofs/statement.ts'
 
 export const factRequest = struct({ subject: fixedBytes(32), topic: topicSchema, day: u32 })
 export type FactRequest = Infer<typeof factRequest>

@@ -8,7 +8,7 @@ import {
   fixedPoint,
   QUANTITY_MAX,
   type Topic,
-} from '../../privacy/attestations/statement.ts'
+} from '../../privacy/record-proofs/statement.ts'
 import type { FactAnswer } from './messages.ts'
 
 export const RESOURCE_TYPES = { age: 'Patient', result: 'Observation', vaccination: 'Immunization' }
