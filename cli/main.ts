@@ -9,12 +9,12 @@ import { STELE_VERSION } from '../host/version.ts'
  */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Getting started:': ['up', 'demo', 'dev', 'context'],
-  'Patients:': ['wallet', 'consent', 'audit', 'guardian', 'representative', 'notices', 'claim/claim', 'patient', 'prove/prove', 'device', 'coin/coin'],
-  'Clinicians:': ['patients', 'chart', 'emergency', 'record', 'access'],
-  'Hospital staff:': ['invite', 'identity', 'staff', 'custodian', 'custody', 'genome/genome', 'drug/drug', 'gateway'],
-  'Researchers and data stewards:': ['study', 'search', 'credential/credential', 'trial/trial', 'dataset', 'deidentify', 'anonymize'],
-  'Node operators:': ['keygen', 'backup/key', 'init', 'start', 'status', 'doctor/doctor', 'member', 'policy', 'feature/feature', 'backup/backup', 'backup/restore', 'vault/vault', 'snapshot', 'archive', 'hold', 'recovery'],
-  'Auditors and developers:': ['alerts', 'verify', 'proof', 'tx'],
+  'Patients:': ['wallet/wallet', 'consent/consent', 'audit/audit', 'guardian/guardian', 'representative', 'notices', 'claim/claim', 'patient/patient', 'prove/prove', 'device/device', 'coin/coin'],
+  'Clinicians:': ['patients', 'chart', 'emergency/emergency', 'record/record', 'access/access'],
+  'Hospital staff:': ['invite', 'identity/identity', 'staff/staff', 'custodian', 'custody/custody', 'genome/genome', 'drug/drug', 'gateway'],
+  'Researchers and data stewards:': ['study/study', 'search/search', 'credential/credential', 'trial/trial', 'dataset/dataset', 'deidentify/deidentify', 'anonymize'],
+  'Node operators:': ['keygen', 'backup/key', 'init', 'start', 'status/status', 'doctor/doctor', 'member/member', 'policy/policy', 'feature/feature', 'backup/backup', 'backup/restore', 'vault/vault', 'snapshot', 'archive', 'hold', 'recovery'],
+  'Auditors and developers:': ['alerts', 'verify/verify', 'proof', 'tx/tx'],
 }
 const COMMANDS = Object.entries(GROUPS).flatMap(([group, names]) => names.map((name) => ({ name, group })))
 

@@ -3,8 +3,8 @@
 import { join } from 'node:path'
 import t from 'tap'
 import { mustHold } from '../../cli/support/membership-change.ts'
-import { upgradeProtocol } from '../../cli/support/protocol-upgrade.ts'
-import { formatClusterStatus, formatNodeInfo } from '../../cli/support/status-text.ts'
+import { upgradeProtocol } from '../../cli/commands/member/protocol-upgrade.ts'
+import { formatClusterStatus, formatNodeInfo } from '../../cli/commands/status/status-text.ts'
 import {
   erasePatient,
   eraseRecords,

@@ -1,7 +1,7 @@
 // The cases of `stele policy test`.
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { runCases } from '../../cli/support/policy-cases.ts'
+import { runCases } from '../../cli/commands/policy/policy-cases.ts'
 import { parsePolicyFile } from '../../primitives/policy-file.ts'
 
 const example = (name) =>

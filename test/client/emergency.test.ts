@@ -1,7 +1,7 @@
 // The parts of break-glass that need no network: input checks, history, text and a patient's choices.
 import t from 'tap'
-import { findWarnings } from '../../cli/commands/patient-find.ts'
-import { emergencyChartText } from '../../cli/support/emergency-text.ts'
+import { findWarnings } from '../../cli/commands/patient/patient-find.ts'
+import { emergencyChartText } from '../../cli/commands/emergency/emergency-text.ts'
 import { breakGlass } from '../../client/actions/break-glass.ts'
 import { emergenciesOf } from '../../client/emergency/history.ts'
 import { identityConflictOf } from '../../client/emergency/identity-conflict.ts'

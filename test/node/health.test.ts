@@ -1,6 +1,6 @@
 // Probes and status of whole nodes, when one has a wrong clock or has lost its link to the leader.
 import t from 'tap'
-import { formatClusterStatus } from '../../cli/support/status-text.ts'
+import { formatClusterStatus } from '../../cli/commands/status/status-text.ts'
 import { until } from '../helpers/cluster.ts'
 import { callRpc, eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'

@@ -15,8 +15,8 @@ import {
   withPatient,
 } from '../../support/consent-accounts.ts'
 import type { Patient } from '../../support/consent-accounts.ts'
-import { compileFile, fileOptions, readConsentFile } from '../../support/consent-file.ts'
-import type { FileOptions } from '../../support/consent-file.ts'
+import { compileFile, fileOptions, readConsentFile } from './consent-file.ts'
+import type { FileOptions } from './consent-file.ts'
 import { choicesOf, dataOptions, exceptionOptions, hasAny } from '../../support/consent-options.ts'
 import { periodOptions, usage } from '../../support/consent-options.ts'
 import type { RuleOptions } from '../../support/consent-options.ts'

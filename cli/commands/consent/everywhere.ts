@@ -18,7 +18,7 @@ import { SteleError } from '../../../primitives/error.ts'
 import { counted } from '../../support/chart-text.ts'
 import type { Person, PersonOptions } from '../../support/command-options.ts'
 import { ownAccountsOf } from '../../support/consent-accounts.ts'
-import { warningsAbout } from '../../support/consent-text.ts'
+import { warningsAbout } from './consent-text.ts'
 import { EXIT, explain, print, printJson, say, suggest, table } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
 

@@ -5,7 +5,7 @@ import type { Client } from '../../../client/create-client.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { counted } from '../../support/chart-text.ts'
 import type { AccountsOptions, ConsentAccount } from '../../support/consent-accounts.ts'
-import { namesIn, statusOf } from '../../support/consent-text.ts'
+import { namesIn, statusOf } from './consent-text.ts'
 import { print, printJson, say } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
 

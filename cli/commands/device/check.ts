@@ -9,7 +9,7 @@ import {
   wearableOptionsOf,
   wearableSummary,
   type WearableFlags,
-} from '../../support/wearable-options.ts'
+} from './wearable-options.ts'
 
 export function registerDeviceCheck(device: Command): void {
   const command = device

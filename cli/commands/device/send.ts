@@ -24,8 +24,8 @@ import { deviceOptions, fetchSettings, readDeviceKey } from '../../support/devic
 import { withPatient, type DeviceOptions } from '../../support/device-options.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 import { urlOf } from '../../support/rpc-connection.ts'
-import { wearableOptions, wearableOptionsOf } from '../../support/wearable-options.ts'
-import type { WearableFlags } from '../../support/wearable-options.ts'
+import { wearableOptions, wearableOptionsOf } from './wearable-options.ts'
+import type { WearableFlags } from './wearable-options.ts'
 
 const FILES_HELP = 'Open mHealth JSON, Apple Health export.xml or Fitbit CSV, folders, or -'
 const IMPORT_LABEL = 'Imported files'

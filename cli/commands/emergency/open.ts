@@ -18,7 +18,7 @@ import { chartWarnings, counted, summaryOf } from '../../support/chart-text.ts'
 import { openPerson, personOptions } from '../../support/command-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { selectedContext } from '../../support/context-options.ts'
-import { emergencyChartText, short, spanText } from '../../support/emergency-text.ts'
+import { emergencyChartText, short, spanText } from './emergency-text.ts'
 import { bad, EXIT, print, printJson, say, suggest } from '../../support/output.ts'
 
 interface OpenOptions extends PersonOptions, DetailsOptions {

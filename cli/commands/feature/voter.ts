@@ -4,7 +4,7 @@ import type { Institution } from '../../../institution/institution.ts'
 import type { Signer } from '../../../primitives/signature.ts'
 import { institutionOptions, openDesk } from '../../support/command-options.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
-import { governanceSigner } from '../member.ts'
+import { governanceSigner } from '../member/member.ts'
 
 export interface VoterOptions {
   readonly config: string

@@ -4,7 +4,7 @@ import { checkElsewhere } from '../../../institution/identity-elsewhere.ts'
 import type { Institution } from '../../../institution/institution.ts'
 import { counted } from '../../support/chart-text.ts'
 import { institutionOptions, openDesk } from '../../support/command-options.ts'
-import { causeText, collectDisputesOrWarn } from '../../support/identity-checks.ts'
+import { causeText, collectDisputesOrWarn } from './identity-checks.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 
 interface Options {

@@ -6,7 +6,7 @@ import { REASON_TEXT } from '../../../institution/identity-review.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { hexBytes, institutionOptions, openDesk } from '../../support/command-options.ts'
-import { collectDisputesOrWarn } from '../../support/identity-checks.ts'
+import { collectDisputesOrWarn } from './identity-checks.ts'
 import { EXIT, print, printJson } from '../../support/output.ts'
 import { identityText } from '../../support/patient-options.ts'
 

@@ -8,7 +8,7 @@ import { isClosed } from '../../../interop/fhir/tally.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { hexBytes, openDesk } from '../../support/command-options.ts'
 import { importOptions, withPlan, type ImportOptions } from '../../support/import-options.ts'
-import { closedRow, ImportSummary, unjudgedRow } from '../../support/import-summary.ts'
+import { closedRow, ImportSummary, unjudgedRow } from './import-summary.ts'
 import { say, table } from '../../support/output.ts'
 
 interface CheckOptions extends ImportOptions {

@@ -7,7 +7,7 @@ import type { Institution } from '../../../institution/institution.ts'
 import type { ImportPlan } from '../../../interop/fhir/plan.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { ImportSummary } from '../../support/import-summary.ts'
+import { ImportSummary } from './import-summary.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 
 const PROGRESS_STEP = 100

@@ -1,6 +1,6 @@
 // How a searcher's conditions become terms, and the limits on their size.
 import t from 'tap'
-import { alternatives } from '../../../cli/support/search-text.ts'
+import { alternatives } from '../../../cli/commands/search/search-text.ts'
 import { keysFromSeeds } from '../../../client/account.ts'
 import { search } from '../../../client/actions/search.ts'
 import { cursorsOf } from '../../../client/search/cursor.ts'

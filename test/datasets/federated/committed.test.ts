@@ -9,7 +9,7 @@ import type { DatasetDefinition } from '../../../contracts/anonymization/kernel/
 import { sealRows } from '../../../contracts/anonymization/originals.ts'
 import { committedRows, committedSelections } from '../../../datasets/federated/committed.ts'
 import { readPeople } from '../../../datasets/federated/people.ts'
-import { withoutNames } from '../../../cli/commands/dataset-publish.ts'
+import { withoutNames } from '../../../cli/commands/dataset/dataset-publish.ts'
 import type { RemoteState } from '../../../datasets/federated/remote-state.ts'
 import { demandReleasable } from '../../../datasets/federated/selection.ts'
 import { toHex } from '../../../primitives/bytes.ts'

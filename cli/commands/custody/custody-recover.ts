@@ -1,0 +1,154 @@
+/** `stele custody recover`: restores a custodian's keys from the members' shares. */
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Command } from 'commander'
+import type { CustodianConfig } from '../../../custodian/config.ts'
+import type { CustodianKeys } from '../../../custodian/master-key.ts'
+import { endRecovery, openRecovery } from '../../../custodian/recovery.ts'
+import { takeLock } from '../../../host/lock.ts'
+import type { Institution } from '../../../institution/institution.ts'
+import { openInstitution } from '../../../institution/institution.ts'
+import { readGovernanceKey } from '../../../keystore/governance-key.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
+import { createSigner } from '../../../primitives/signature.ts'
+import { institutionOptions, operatorPassphrase } from '../../support/command-options.ts'
+import { formatRestored } from '../../support/custody-text.ts'
+import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
+import { EXIT, print, printJson, say } from '../../support/output.ts'
+
+export interface CustodyOptions {
+  readonly config: string
+  readonly rpc: readonly string[]
+  readonly json?: boolean
+}
+
+export interface GovernanceOptions extends CustodyOptions {
+  readonly governance: string
+  readonly governancePassphraseFile?: string
+}
+
+/** The command waits for a delay up to this long. For a longer one it exits; ms. */
+const WAIT_MS_MAX = 60_000
+/** Block time and the holders' clocks may be a little behind this clock; ms. */
+const CLOCK_MARGIN_MS = 1_000
+const PROGRESS_MS = 2_000
+
+export function governanceOptions(command: Command): Command {
+  return command
+    .requiredOption('--governance <file>', "the institution's governance key file")
+    .option(
+      '--governance-passphrase-file <file>',
+      "file containing the governance key's passphrase (default: the institution's passphrase)",
+    )
+}
+
+/** The governance key's seed, once it is known to be this member's. */
+export async function readGovernance(
+  options: GovernanceOptions,
+  { client, member }: Institution,
+): Promise<Uint8Array> {
+  const { loadCustodianConfig } = await import('../../../custodian/config.ts')
+  const governance = await readGovernanceKey(
+    options.governance,
+    options.governancePassphraseFile,
+    loadCustodianConfig(options.config),
+  )
+  const membership = await client.call('cluster_membership', {})
+  mustBeGovernanceKey(createSigner(governance).publicKey, member, membership)
+  return governance
+}
+
+export function registerRecover(custody: Command): void {
+  const command = custody
+    .command('recover')
+    .description("restore the custodian's keys and patient files from the members' key shares")
+  governanceOptions(institutionOptions(command))
+    .addHelpText(
+      'after',
+      `
+Examples:
+  stele custody recover --config city-hospital/custodian.yaml --governance governance.json
+
+Use it when the custodian's folder is lost or out of date, or when you succeed a member that has left.
+
+The first run announces the recovery and exits with 3. After 24 hours, stop the custodian and run it
+again: it restores the keys and ends the recovery. On a development network the delay is 3 seconds,
+and one run does both. If a run is interrupted, repeat it within 7 days.
+
+Every patient whose keys are restored sees that in the audit trail.`,
+    )
+    .action(recover)
+}
+
+async function recover(options: GovernanceOptions): Promise<void> {
+  const { loadCustodianConfig } = await import('../../../custodian/config.ts')
+  const config = loadCustodianConfig(options.config)
+  const passphrase = await operatorPassphrase(config)
+  const desk = await openInstitution(config, passphrase, options.rpc)
+  const { client, member } = desk
+  try {
+    const governance = await readGovernance(options, desk)
+    const { masterKeyOf } = await import('../../../custodian/master-key.ts')
+    // A wrong passphrase should show now, not after the delay.
+    const masterKey = await masterKeyOf({ ...config, mayBeEmpty: true }, passphrase)
+    const { recovery, keys: recoveryKeys, isNew } = await openRecovery(client, member, governance)
+    const { number, from, until } = recovery
+    const time = new Date(from).toISOString()
+    if (isNew) say(`recovery ${number} is announced; the members release keys from ${time}`)
+    if (from - Date.now() > WAIT_MS_MAX) {
+      if (options.json === true) printJson({ state: 'waiting', number, from, until })
+      else print(`stop the custodian and run this command again after ${time}`)
+      process.exitCode = EXIT.notReady
+      return
+    }
+    const { restoreCustodian } = await import('../../../custodian/restore-custodian.ts')
+    const report = await withKeys(config, masterKey, async (keys) => {
+      await sleep(Math.max(0, from + CLOCK_MARGIN_MS - Date.now()))
+      return restoreCustodian({ client, member, keys, recoveryKeys }, progress())
+    })
+    const isComplete = report.failed.length === 0
+    if (isComplete) await endRecovery(client, number)
+    else process.exitCode = EXIT.failure
+    const state = isComplete ? 'complete' : 'incomplete'
+    if (options.json === true) printJson({ state, number, from, until, ...report })
+    else print(formatRestored(report))
+  } finally {
+    await desk.close()
+  }
+}
+
+/** Opens the custodian's folder under its lock. Throws `CUSTODY_CUSTODIAN_RUNNING`. */
+async function withKeys<T>(
+  { dataDir }: CustodianConfig,
+  masterKey: Uint8Array,
+  task: (keys: CustodianKeys) => Promise<T>,
+): Promise<T> {
+  const { CustodianKeys } = await import('../../../custodian/master-key.ts')
+  await mkdir(dataDir, { recursive: true, mode: 0o700 })
+  const unlock = await takeLock(join(dataDir, 'lock')).catch((cause: unknown) => {
+    if (errorCode(cause) !== 'LEDGER_LOCKED') throw cause
+    throw new SteleError({
+      code: 'CUSTODY_CUSTODIAN_RUNNING',
+      message: "another process is using the custodian's folder",
+      details: { dataDir },
+      cause,
+    })
+  })
+  try {
+    const keys = new CustodianKeys({ directory: dataDir }, masterKey)
+    await keys.start()
+    return await task(keys)
+  } finally {
+    await unlock()
+  }
+}
+
+function progress(): (done: number, total: number) => void {
+  let shownAt = performance.now()
+  return (done, total) => {
+    if (performance.now() - shownAt < PROGRESS_MS) return
+    shownAt = performance.now()
+    say(`restored ${done} of ${total} charts`)
+  }
+}

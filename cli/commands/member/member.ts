@@ -1,0 +1,408 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { Option } from 'commander'
+import type { Command } from 'commander'
+import { getPolicy, sendAndWait } from '../../../client/actions/index.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { ballotBytes, membershipChange, VOTE_REASONS } from '../../../primitives/calls/membership.ts'
+import type { BallotContent, MembershipChange, VoteReason } from '../../../primitives/calls/membership.ts'
+import { fromJson } from '../../../primitives/codec.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
+import { chainParameters } from '../../../primitives/genesis.ts'
+import { believedHeight } from '../../../primitives/member-set.ts'
+import type { RpcClusterStatus, RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
+import { createSigner } from '../../../primitives/signature.ts'
+import { hexBytes, institutionOptions, integer, openDesk, passphraseOf } from '../../support/command-options.ts'
+import { keyPassphraseOptions, keyPassphrases, type KeyPassphraseFiles } from '../../support/key-options.ts'
+import { shareWarnings } from '../../support/custody-text.ts'
+import type { Institution } from '../../../institution/institution.ts'
+import { changeOfCard, mustHold, preflight } from '../../support/membership-change.ts'
+import type { Preflight } from '../../support/membership-change.ts'
+import { mustBeGovernanceKey, mustBePossible, mustBeVotable, mustBeWithdrawable } from '../../support/membership-checks.ts'
+import { describeChange, describeProposal, formatMembership, formatPreflight } from './membership-text.ts'
+import { EXIT, print, printJson, say } from '../../support/output.ts'
+import { connect, withRpcOption } from '../../support/rpc-connection.ts'
+import { registerUpgrade } from './member-upgrade.ts'
+import { memberNumber, proposalId } from '../../support/references.ts'
+
+interface DeskOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean; readonly governance?: string; readonly governancePassphraseFile?: string }
+interface ChangeOptions extends DeskOptions { readonly card?: string; readonly member?: number; readonly parameters?: string; readonly contract?: string; readonly version?: number; readonly height?: number; readonly days: number }
+/** `signer`: the governance key, if it is open already. */
+interface ProposalOptions extends DeskOptions { readonly days: number; readonly signer?: ReturnType<typeof createSigner> }
+
+const DAY_MS = 86_400_000
+const POLL_MS = 500
+/** A proposal may stay open for 30 days by the leader's clock; this one may be ahead of it. */
+const CLOCKS_DIFFER_MS = 60_000
+const KINDS = ['add', 'remove', 'replace', 'rotate', 'parameters', 'activate', 'deactivate'] as const
+/** What another member wrote a moment ago may not have come to the own node yet: it is waited for this long, in ms. */
+const ARRIVAL_MS = 3_000
+/** A block that is not final after this long, in ms, waits for voters that do not attest: others take some hundredths of a second. */
+const FINALITY_MS = 10_000
+type Kind = (typeof KINDS)[number]
+
+function governanceOption(command: Command): Command {
+  return command.option('--governance <file>', 'this member\'s governance key file, to sign its vote; with propose or remove, also votes yes').option('--governance-passphrase-file <file>', 'file containing the governance key\'s passphrase (default: the institution\'s passphrase)')
+}
+
+function changeOptions(command: Command): Command {
+  return command
+    .option('--card <file>', 'for add, replace, rotate: the institution\'s public member.json')
+    .option('--member <member>', 'for remove: the member\'s name or number', memberNumber)
+    .option('--parameters <file>', 'for parameters: JSON file with all chain parameters, as printed by `stele member parameters`')
+    .option('--contract <name>', 'for activate, deactivate: the contract name')
+    .option('--version <n>', 'for activate, deactivate: the contract version', integer(2, 0xffff_ffff))
+    .option('--height <n>', 'for activate: first block that uses the version, at least 100 blocks after the last vote', integer(1, Number.MAX_SAFE_INTEGER))
+}
+
+export function register(program: Command): void {
+  const member = program.command('member').description('list the member institutions, and propose or vote on changes').addHelpText('after', `
+Examples:
+  stele member list --rpc http://127.0.0.1:8500
+  stele member preflight --kind remove --member 3 --config city-hospital/custodian.yaml
+  stele member propose add --card east-clinic/member.json --config city-hospital/custodian.yaml --governance governance.json
+  stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json`)
+  withRpcOption(member.command('list').description('list members, nodes, the next free numbers, proposals and changes in progress')).option('--json', 'print JSON').addHelpText('after', `
+Examples:
+  stele member list --rpc http://127.0.0.1:8500`).action(list)
+  withRpcOption(member.command('parameters').description('print the current chain parameters as JSON, which you can edit and propose')).addHelpText('after', `
+Examples:
+  stele member parameters --rpc http://127.0.0.1:8500 > parameters.json
+  stele member propose parameters --parameters parameters.json --config city-hospital/custodian.yaml`).action(parametersInForce)
+  withRpcOption(member.command('peers').description('write the peers file that a joining node uses to find the others').requiredOption('--out <file>', 'file to write; replaces an existing file')).addHelpText('after', `
+Examples:
+  stele member peers --rpc http://127.0.0.1:8500 --out peers.json`).action(peers)
+  changeOptions(institutionOptions(member.command('preflight').description('check how a change would affect the quorums; exits with 3 if it is unsafe').addOption(kindOption()))).addHelpText('after', `
+Examples:
+  stele member preflight --kind add --card east-clinic/member.json --config city-hospital/custodian.yaml
+  stele member preflight --kind remove --member 3 --config city-hospital/custodian.yaml`).action(runPreflight)
+  governanceOption(changeOptions(institutionOptions(member.command('propose').description('propose a change to the members; fails if the preflight check finds it unsafe').argument('<kind>', KINDS.join(', '), oneKind)))
+    .option('--days <n>', 'number of days the proposal stays open', integer(1, 30), 7))
+    .addHelpText('after', EXAMPLES)
+    .action(propose)
+  governanceOption(institutionOptions(member.command('vote').description('vote on a proposal with the governance key').argument('<proposal>', 'proposal id or its prefix', proposalId)))
+    .option('--against', 'vote no')
+    .addOption(new Option('--reason <word>', 'reason to record with the vote').choices(VOTE_REASONS).default('agreed'))
+    .option('--text-hash <hex>', 'SHA-256 hash of an explanation that is stored off the ledger', hexBytes(32))
+    .addHelpText('after', `
+Examples:
+  stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json
+  stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json --against --reason security`)
+    .action(vote)
+  institutionOptions(member.command('withdraw').description('withdraw your own proposal, or cancel the addition of a node that does not catch up').argument('<proposal>', 'proposal id or its prefix', proposalId)).addHelpText('after', `
+Examples:
+  stele member withdraw 6b1f… --config city-hospital/custodian.yaml`).action(withdraw)
+  governanceOption(institutionOptions(member.command('remove').description('propose removing a member, and wait until it is safe to stop its node').requiredOption('--member <member>', 'the member\'s name or number', memberNumber)))
+    .option('--days <n>', 'number of days the proposal stays open', integer(1, 30), 7)
+    .addHelpText('after', `
+Examples:
+  stele member remove --member 3 --config city-hospital/custodian.yaml --governance governance.json`)
+    .action(remove)
+  governanceOption(institutionOptions(member.command('move').description('propose new addresses for your own node, which keeps its keys and keeps running').requiredOption('--address <multiaddr...>', 'addresses at which other nodes reach the node from now on')))
+    .addHelpText('after', `
+Examples:
+  stele member move --address /dns4/stele.city-hospital.example/tcp/9000 --config custodian.yaml --governance governance.json`)
+    .action(move)
+  registerUpgrade(governanceOption(institutionOptions(member.command('upgrade'))), governanceSigner)
+  keyPassphraseOptions(member.command('card'))
+    .description('generate new keys for an existing member, and the member.json needed to propose them')
+    .requiredOption('--from <dir>', 'folder with the current key files')
+    .requiredOption('--out <dir>', 'folder for the new key files and member.json; created if it does not exist')
+    .addOption(new Option('--renew <what>', 'which keys to replace: the node\'s or the institution\'s').choices(['node', 'member']).makeOptionMandatory())
+    .requiredOption('--member <n>', 'the member number', integer(1, 0xffff_ffff))
+    .requiredOption('--name <name>', 'the member name')
+    .requiredOption('--node <n>', 'node id: the current one to rotate keys, or the next free one to replace the node', integer(1, 0xffff_ffff))
+    .option('--address <multiaddr...>', 'addresses at which other nodes reach the node; optional when only its keys change', [])
+    .option('--passphrase-file <file>', 'file containing the passphrase of both the old and the new key files (default: STELE_PASSPHRASE, or a prompt)')
+    .option('--json', 'print JSON')
+    .addHelpText('after', `
+Examples:
+  stele member card --renew node --from /etc/stele --out new-keys --member 1 --name city-hospital --node 1
+  stele member card --renew member --from /etc/stele --out new-keys --member 1 --name city-hospital --node 1`)
+    .action(card)
+  withRpcOption(member.command('wait').description('wait until no membership change is in progress')).option('--seconds <n>', 'timeout in seconds', integer(1, 86_400), 600).option('--json', 'print JSON').addHelpText('after', `
+Examples:
+  stele member wait --rpc http://127.0.0.1:8500 --seconds 60`).action(waitSettled)
+}
+
+const EXAMPLES = `
+Examples:
+  stele member propose add --card east-clinic/member.json --config city-hospital/custodian.yaml --governance governance.json
+  stele member propose remove --member 3 --config city-hospital/custodian.yaml
+  stele member propose deactivate --contract access --version 2 --config city-hospital/custodian.yaml
+  stele member vote 6b1f… --config lake-clinic/custodian.yaml --governance governance.json --reason agreed
+  stele member remove --member 3 --config city-hospital/custodian.yaml --governance governance.json
+
+A change needs as many yes votes as finality needs nodes: 2 of 3, 3 of 4, 4 of 5.`
+
+const kindOption = (): Option => new Option('--kind <kind>', 'kind of change').choices(KINDS).makeOptionMandatory()
+
+function oneKind(value: string): Kind {
+  const kind = KINDS.find((each) => each === value)
+  if (kind === undefined) throw new SteleError({ code: 'USAGE_MEMBERSHIP', message: `a change is one of ${KINDS.join(', ')}`, details: { kind: value } })
+  return kind
+}
+
+async function list({ rpc, json }: { readonly rpc?: string; readonly json?: boolean }): Promise<void> {
+  const membership = await connect(rpc).call('cluster_membership', {})
+  if (json === true) printJson(membership)
+  else print(formatMembership(membership))
+}
+
+async function parametersInForce({ rpc }: { readonly rpc?: string }): Promise<void> {
+  print(JSON.stringify((await connect(rpc).call('cluster_membership', {})).parameters, null, 2))
+}
+
+async function peers({ rpc, out }: { readonly rpc?: string; readonly out: string }): Promise<void> {
+  const [{ peersFileText }, { mustBeWritable }] = await Promise.all([import('../../../node/membership/roster.ts'), import('../../../host/files.ts')])
+  mustBeWritable(out, { replace: true })
+  const { nodes, asOf: { height } } = await connect(rpc).call('cluster_membership', {})
+  writeFileSync(out, peersFileText({ height, nodes: nodes.map(({ node, member, transportKey, addresses }) => ({ node, member, transportKey: fromHex(transportKey), addresses })) }))
+  say(`${nodes.length} nodes written to ${out}`)
+}
+
+async function card({ from, out, renew, member, name, node, address, passphraseFile, json, ...files }: KeyPassphraseFiles & { readonly from: string; readonly out: string; readonly renew: 'node' | 'member'; readonly member: number; readonly name: string; readonly node: number; readonly address: readonly string[]; readonly passphraseFile?: string; readonly json?: boolean }): Promise<void> {
+  const [{ createCard, RENEWED_FILES }, { writeMemberFile }, { makePrivateFolder }, { mustBeWritable }] = await Promise.all([import('../../../keystore/member-card.ts'), import('../../support/member-file.ts'), import('../../../keystore/member-keys.ts'), import('../../../host/files.ts')])
+  makePrivateFolder(out)
+  const path = join(out, 'member.json')
+  // Before any key is made: new keys beside an old card would be taken for those that the members voted on.
+  for (const output of [path, ...RENEWED_FILES[renew].map((file) => join(out, file))]) mustBeWritable(output)
+  const made = await createCard({ from, out, renew, member, name, node, addresses: address, passphrase: await keyPassphrases(files, () => passphraseOf(passphraseFile)) })
+  writeMemberFile(path, made)
+  if (json === true) printJson({ card: path, member, node })
+  else print(path)
+}
+
+async function changeOf(kind: Kind, desk: Institution, { card, member, parameters, contract, version, height }: Partial<ChangeOptions>): Promise<MembershipChange> {
+  const need = <T>(value: T | undefined, option: string): T => {
+    if (value === undefined) throw new SteleError({ code: 'USAGE_MEMBERSHIP', message: `${kind} needs ${option}`, details: {} })
+    return value
+  }
+  switch (kind) {
+    case 'remove': return { kind, value: { member: need(member, '--member') } }
+    case 'activate': {
+      const value = { contract: need(contract, '--contract'), version: need(version, '--version'), height: BigInt(need(height, '--height')) }
+      mustHold((await desk.client.call('node_info', {})).contracts, value)
+      return { kind, value }
+    }
+    case 'deactivate': return { kind, value: { contract: need(contract, '--contract'), version: need(version, '--version') } }
+    case 'parameters': {
+      const { readParameters } = await import('./parameters-file.ts')
+      return { kind, value: await readParameters(need(parameters, '--parameters')) }
+    }
+    default: {
+      const { readMemberFile } = await import('../../support/member-file.ts')
+      return changeOfCard(kind, readMemberFile(need(card, '--card')), await desk.client.call('cluster_membership', {}))
+    }
+  }
+}
+
+/** Who votes for a version that its own node lacks would stop that node at its height. */
+async function checkActivation({ client }: Institution, change: unknown): Promise<void> {
+  const { kind, value } = change as { readonly kind?: string; readonly value?: { readonly contract: string; readonly version: number } }
+  if (kind === 'activate' && value !== undefined) mustHold((await client.call('node_info', {})).contracts, value)
+}
+
+/** The proposal as the own node lists it, undefined when it knows none of this id. */
+async function proposalAt({ client }: Institution, id: Uint8Array): Promise<{ readonly found: RpcProposal | undefined; readonly membership: RpcMembership }> {
+  const deadline = Date.now() + ARRIVAL_MS
+  for (;;) {
+    const membership = await client.call('cluster_membership', {})
+    const found = membership.proposals.find(({ proposal }) => proposal === toHex(id))
+    if (found !== undefined || Date.now() > deadline) return { found, membership }
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS))
+  }
+}
+
+/** What the preflight goes by: the cluster as it is once `height` is final, or will not be. */
+async function statusAt({ client }: Institution, height: number): Promise<RpcClusterStatus> {
+  const deadline = Date.now() + FINALITY_MS
+  for (;;) {
+    const status = await client.call('cluster_status', {})
+    const { finalHeight, quorum: { reachable, finality } } = status
+    if (finalHeight >= height || reachable < finality || Date.now() > deadline) return status
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS))
+  }
+}
+
+/** Says what the change would do to key shares, and returns it. A network without charts has none, and a node of release 0.1.0 lacks the method. */
+async function warnOfShares({ client }: Institution, change: MembershipChange, membership: RpcMembership): Promise<string[]> {
+  if (!['remove', 'replace', 'rotateNode'].includes(change.kind)) return []
+  const warnings = await client.callSigned('custody_status', {}).then((status) => shareWarnings(change, membership, status), (error: unknown) => {
+    if (!(error instanceof SteleError)) throw error
+    return ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN'].includes(error.code) ? [] : [`the key shares could not be checked: ${error.code}`]
+  })
+  for (const warning of warnings) say(`warning: ${warning}`)
+  return warnings
+}
+
+/** A voted Cedar policy replaces the purpose table of the parameters. Says so if the change edits that table. */
+async function warnOfPolicy({ client }: Institution, change: MembershipChange, membership: RpcMembership): Promise<string[]> {
+  if (change.kind !== 'parameters' || isDeepStrictEqual(change.value.policy, fromJson(chainParameters, membership.parameters).policy)) return []
+  const version = await getPolicy(client).then((policy) => policy.version, (error: unknown) => {
+    if (errorCode(error) === 'UPGRADE_VOTE_MISSING') return 0
+    throw error
+  })
+  if (version === 0) return []
+  const warning = `the "policy" table of the parameters has no effect, because Cedar policy version ${version} is in force; use \`stele policy propose\``
+  say(`warning: ${warning}`)
+  return [warning]
+}
+
+async function check(change: MembershipChange, desk: Institution): Promise<{ readonly report: Preflight & { readonly warnings: readonly string[] }; readonly membership: RpcMembership }> {
+  const membership = await desk.client.call('cluster_membership', {})
+  mustBePossible(change, membership)
+  return { report: { ...preflight(change, membership, await statusAt(desk, membership.asOf.height)), warnings: [...await warnOfShares(desk, change, membership), ...await warnOfPolicy(desk, change, membership)] }, membership }
+}
+
+async function runPreflight({ kind, json, ...options }: ChangeOptions & { readonly kind: Kind }): Promise<void> {
+  const desk = await openDesk(options)
+  try {
+    const { report } = await check(await changeOf(kind, desk, options), desk)
+    if (json === true) printJson(report)
+    else print(formatPreflight(report))
+    if (!report.safe) process.exitCode = EXIT.notReady
+  } finally {
+    await desk.close()
+  }
+}
+
+function propose(kind: Kind, options: ChangeOptions): Promise<void> {
+  return proposeAndPrint((desk) => changeOf(kind, desk, options), options)
+}
+
+async function move({ address, ...options }: DeskOptions & { readonly address: readonly string[] }): Promise<void> {
+  const { changeOfMove, mustBeDialable } = await import('./move-node.ts')
+  mustBeDialable(address)
+  const signer = await governanceSigner(options)
+  await proposeAndPrint(async ({ client, member }) => changeOfMove(member, address, signer, await client.call('cluster_membership', {})), { ...options, days: 7, signer })
+}
+
+async function proposeAndPrint(make: (desk: Institution) => Promise<MembershipChange>, options: ProposalOptions): Promise<void> {
+  const desk = await openDesk(options)
+  try {
+    const { proposal, state } = await proposeSafely(desk, await make(desk), options)
+    if (options.json === true) return printJson({ proposal: toHex(proposal), state })
+    print(toHex(proposal))
+    say(state === 'open' ? `proposed; the others vote with: stele member vote ${toHex(proposal)} --config FILE --governance FILE` : `the proposal is ${state}`)
+  } finally {
+    await desk.close()
+  }
+}
+
+function mustBeSafe({ safe, reasons, down }: Preflight): void {
+  if (!safe) throw new SteleError({ code: 'PREFLIGHT_UNSAFE', message: 'the change is not safe now', details: { reasons, down } })
+}
+
+async function proposeSafely(desk: Institution, change: MembershipChange, options: ProposalOptions): Promise<{ readonly proposal: Uint8Array; readonly state: string }> {
+  const { report, membership } = await check(change, desk)
+  mustBeSafe(report)
+  // The vote needs its key; better to fail before anything stands on the ledger.
+  const governance = options.signer ?? (options.governance === undefined ? undefined : await governanceSigner(options))
+  if (governance !== undefined) mustBeGovernanceKey(governance.publicKey, desk.member, membership)
+  say(`proposing: ${describeChange(change, membership)}`)
+  const { id } = await sendAndWait(desk.client, { contract: 'membership', call: 'propose', args: { change, until: BigInt(Date.now() + options.days * DAY_MS - CLOCKS_DIFFER_MS) } })
+  if (governance !== undefined) await castVote(desk, governance, { proposal: id, vote: 'yes', reason: 'agreed', text: null })
+  return { proposal: id, state: await stateOf(desk, id) }
+}
+
+async function stateOf(desk: Institution, id: Uint8Array): Promise<string> {
+  return (await desk.client.call('cluster_membership', {})).proposals.find(({ proposal }) => proposal === toHex(id))?.state ?? 'unknown'
+}
+
+export async function governanceSigner({ config, governance, governancePassphraseFile }: DeskOptions): Promise<ReturnType<typeof createSigner>> {
+  if (governance === undefined) throw new SteleError({ code: 'USAGE_MEMBERSHIP', message: 'a vote needs --governance, the governance key file', details: {} })
+  const [{ readGovernanceKey }, { loadCustodianConfig }] = await Promise.all([import('../../../keystore/governance-key.ts'), import('../../../custodian/config.ts')])
+  return createSigner(await readGovernanceKey(governance, governancePassphraseFile, loadCustodianConfig(config)))
+}
+
+async function castVote({ client }: Institution, signer: ReturnType<typeof createSigner>, ballot: BallotContent): Promise<void> {
+  await sendAndWait(client, { contract: 'membership', call: 'vote', args: { ballot, signature: signer.sign(ballotBytes(client.chain.id, ballot)) } })
+}
+
+async function vote(proposal: Uint8Array, { against, reason, textHash, ...options }: DeskOptions & { readonly against?: boolean; readonly reason: VoteReason; readonly textHash?: Uint8Array }): Promise<void> {
+  const signer = await governanceSigner(options)
+  const desk = await openDesk(options)
+  try {
+    const { found, membership } = await proposalAt(desk, proposal)
+    mustBeVotable(found, desk.member)
+    mustBeGovernanceKey(signer.publicKey, desk.member, membership)
+    if (against !== true) {
+      await checkActivation(desk, found.change)
+      // Up to 30 days after the proposal: it is the last vote that puts the change in force, and nodes may have gone since.
+      const change = fromJson(membershipChange, found.change as never)
+      mustBeSafe(preflight(change, { ...membership, open: null }, await statusAt(desk, membership.asOf.height)))
+      await warnOfShares(desk, change, membership)
+      await warnOfPolicy(desk, change, membership)
+    }
+    say(`voting ${against === true ? 'no' : 'yes'} on: ${describeProposal(found, membership)}`)
+    await castVote(desk, signer, { proposal, vote: against === true ? 'no' : 'yes', reason, text: textHash ?? null })
+    const state = await stateOf(desk, proposal)
+    if (options.json === true) printJson({ proposal: toHex(proposal), state })
+    else print(`voted; the proposal is ${state}`)
+  } finally {
+    await desk.close()
+  }
+}
+
+async function withdraw(proposal: Uint8Array, options: DeskOptions): Promise<void> {
+  const desk = await openDesk(options)
+  try {
+    const { found, membership } = await proposalAt(desk, proposal)
+    mustBeWithdrawable(found, desk.member, membership, Date.now())
+    const { height } = await sendAndWait(desk.client, { contract: 'membership', call: 'withdraw', args: { proposal } })
+    if (options.json === true) printJson({ proposal: toHex(proposal), height })
+    else print('withdrawn')
+  } finally {
+    await desk.close()
+  }
+}
+
+async function remove({ member, ...options }: DeskOptions & { readonly member: number; readonly days: number }): Promise<void> {
+  const desk = await openDesk(options)
+  try {
+    const { members } = await desk.client.call('cluster_membership', {})
+    const node = members.find((each) => each.member === member)?.node ?? undefined
+    const { proposal } = await proposeSafely(desk, { kind: 'remove', value: { member } }, options)
+    say(`proposed ${toHex(proposal)}; waiting for the votes and until node ${node} may be stopped`)
+    for (;;) {
+      const now = await desk.client.call('cluster_membership', {})
+      const state = now.proposals.find((each) => each.proposal === toHex(proposal))?.state
+      if (state !== undefined && state !== 'open' && state !== 'passed') throw new SteleError({ code: 'PROPOSAL_NOT_ACCEPTED', message: 'the members did not accept the proposal', details: { proposal: toHex(proposal), state } })
+      if (state === 'passed' && (now.underWay === null || (await hasLeft(desk, member, now)))) break
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS))
+    }
+    if (options.json === true) printJson({ proposal: toHex(proposal), member, node, stoppable: true })
+    else print(`member ${member} is removed; node ${node} may be stopped`)
+  } finally {
+    await desk.close()
+  }
+}
+
+/** Whether the own node heard that the block which took its vote is final. That may be the last it hears: the others close their lines to it as soon as it is forgotten. */
+async function hasLeft({ client, member }: Institution, leaving: number, { underWay }: RpcMembership): Promise<boolean> {
+  return member === leaving && underWay?.stage === 'drop' && (await client.call('cluster_status', {})).finalHeight >= underWay.since
+}
+
+async function waitSettled({ rpc, seconds, json }: { readonly rpc?: string; readonly seconds: number; readonly json?: boolean }): Promise<void> {
+  const node = connect(rpc)
+  const deadline = Date.now() + 1000 * seconds
+  // A node that is still catching up knows of no change that came later than its own state.
+  const { nodes, quorum } = await node.call('cluster_status', {})
+  const newest = believedHeight(nodes.flatMap(({ height }) => height ?? []), quorum.voters)
+  for (let told = ''; ;) {
+    const membership = await node.call('cluster_membership', {})
+    const isBehind = membership.asOf.height < newest
+    if (membership.underWay === null && !isBehind) {
+      if (json === true) printJson({ voters: membership.voters, epoch: membership.epoch })
+      else print(`voters ${membership.voters.join(', ')}`)
+      return
+    }
+    const { stage, node: about } = membership.underWay ?? {}
+    const now = isBehind ? `the node is catching up to block ${newest}` : `${stage} node ${about}, lag ${membership.nodes.find(({ node: id }) => id === about)?.lag ?? 'unknown'}`
+    if (now !== told) say((told = now))
+    if (Date.now() > deadline) throw new SteleError({ code: 'CLIENT_TIMED_OUT', message: isBehind ? 'the node that was asked is still catching up' : 'the change is not complete yet', details: isBehind ? { height: membership.asOf.height, newest } : { stage, node: about }, retryable: true })
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS))
+  }
+}

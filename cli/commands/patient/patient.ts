@@ -1,0 +1,103 @@
+/** `stele patient`: finds a patient, erases everything of an account, and shows the state of erasures. */
+import type { Command } from 'commander'
+import { erasePatient, listErasures } from '../../../client/actions/erase.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import {
+  confirmErasure,
+  erasureOptions,
+  requireWayToConfirm,
+  withActor,
+} from '../../support/erasure-options.ts'
+import type { Actor, ErasureOptions } from '../../support/erasure-options.ts'
+import { countOf, reportErasures } from '../../support/erasure-report.ts'
+import { registerFind } from './patient-find.ts'
+
+export function register(program: Command): void {
+  const patient = program
+    .command('patient')
+    .description("find a patient by identifier, or erase a patient's data")
+    .addHelpText(
+      'after',
+      `
+Examples:
+  stele patient find 'https://hospital.example/mrn|4711' --wallet rao.json --reason referral
+  stele patient erase --wallet ana.json
+  stele patient erasures --wallet ana.json
+
+To erase single records, use \`stele record erase\`.`,
+    )
+  registerFind(patient)
+  erasureOptions(
+    patient
+      .command('erase')
+      .description("erase everything of a patient's account at every member; this cannot be undone")
+      .option('--yes', 'do not ask for confirmation'),
+  )
+    .addHelpText(
+      'after',
+      `
+Examples:
+  stele patient erase --wallet ana.json --relation 1
+  stele patient erase --config city-hospital/custodian.yaml --subject HEX --yes --wait 60
+
+A patient has one account at each institution, and this erases one. The account takes no new records.
+With --wallet it also revokes the account's consents and removes its tag key from the wallet.
+The custodian need not be running. Repeating the command is safe.`,
+    )
+    .action(erase)
+  erasureOptions(
+    patient
+      .command('erasures')
+      .description("list an account's erasures, and which members have confirmed each"),
+  )
+    .addHelpText(
+      'after',
+      `
+Examples:
+  stele patient erasures --wallet ana.json
+  stele patient erasures --config city-hospital/custodian.yaml --subject HEX --wait 60 --json`,
+    )
+    .action((options: ErasureOptions, command: Command) =>
+      withActor(command, async (actor) =>
+        reportErasures(
+          actor,
+          await listErasures(actor.client, { subject: actor.subject }),
+          options,
+        ),
+      ),
+    )
+}
+
+async function erase(options: ErasureOptions, command: Command): Promise<void> {
+  requireWayToConfirm(options)
+  await withActor(command, async (actor) => {
+    const { client, subject, person } = actor
+    const account = `account ${toHex(subject)}`
+    if (options.yes !== true) {
+      await listErasures(client, { subject }) // Asks nobody to confirm what would then be refused.
+      await confirmErasure(
+        `This erases every record of ${account}, and who the patient is. The account takes no new records.`,
+      )
+    }
+    const { isNew, erasures, revoked } = await erasePatient(client, { subject })
+    await person?.eraseTagKey()
+    const first = isNew ? `Erased everything of ${account}.` : `Already erased: ${account}.`
+    const text = [first, ...aftermath(actor, revoked.length)].join('\n')
+    await reportErasures(actor, erasures, options, { text, fields: { isNew, revoked } })
+  })
+}
+
+function aftermath({ person }: Actor, revoked: number): string[] {
+  if (person === undefined) {
+    return [
+      "The patient's consents stay on the ledger and open nothing. The patient's wallet still has the tag key.",
+    ]
+  }
+  const others = person.wallet.relations
+    .filter(({ index, account, tagKey }) => index !== person.relation && account && tagKey)
+    .map(({ index }) => `--relation ${index}`)
+  return [
+    `Revoked ${countOf(revoked, 'consent')}. The tag key is gone from the wallet, but not from copies of it.`,
+    ...(others.length === 0 ? [] : [`Your other accounts are not erased: ${others.join(', ')}.`]),
+  ]
+}
