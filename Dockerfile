@@ -1,4 +1,4 @@
-# Stele's node, custodian, gateway and portal. See docs/deployment.md, also for what is not tested.
+# Stele's node, custodian, gateway and portal. See docs/operators/deployment.md, also for what is not tested.
 # Node 24 runs the sources as they are, so only the portal is built.
 #   docker build -t stele .
 #   docker run --read-only --tmpfs /tmp --network host -v ./hospital-a:/data stele

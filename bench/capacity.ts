@@ -1,4 +1,4 @@
-// What a patient, a resource and a read cost in bytes, memory and CPU time (docs/capacity.md).
+// What a patient, a resource and a read cost in bytes, memory and CPU time (docs/reference/performance.md#capacity).
 import { cpSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'

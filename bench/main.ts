@@ -1,5 +1,5 @@
 /**
- * `npm run bench`: every figure of docs/performance.md in one run, each beside its reference. See `--help`, and docs/performance.md for the method.
+ * `npm run bench`: every figure of docs/reference/performance.md in one run, each beside its reference. See `--help`, and docs/reference/performance.md for the method.
  * Three nodes run as processes of their own with fsync on, as does etcd when it is installed (Debian: `etcd-server`); all is removed at the end.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -28,7 +28,7 @@ import type { Report, Row } from './report.ts'
 import { measureSearch } from './search.ts'
 import { openInstitutions } from './transactions.ts'
 
-const PAGE = join(import.meta.dirname, '../docs/performance.md')
+const PAGE = join(import.meta.dirname, '../docs/reference/performance.md')
 const RAW = join(import.meta.dirname, 'last-run.json')
 const WITH_ETCD = ['latency', 'throughput']
 

@@ -72,7 +72,7 @@ export function formatTable({ machine, quick, rows, notes }: Report): string {
   return [machineLine(machine), ...quickNote(quick), '', ...table, '', ...notes].join('\n')
 }
 
-/** The same for docs/performance.md. */
+/** The same for docs/reference/performance.md. */
 export function formatMarkdown({ machine, quick, rows, notes }: Report): string {
   const line = (parts: readonly string[]): string => `| ${parts.join(' | ')} |`
   return [machineLine(machine), ...quickNote(quick), '', line(HEAD), line(HEAD.map(() => '---')), ...rows.map((row) => line(cells(row))), '', ...notes.map((note) => `- ${note}`)].join('\n')

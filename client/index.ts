@@ -1,4 +1,4 @@
-/** The client SDK: browser-safe, no Node built-ins. See docs/sdk.md for how the parts fit. */
+/** The client SDK: browser-safe, no Node built-ins. See docs/integrators/sdk.md for how the parts fit. */
 export { institutionAccount, keysFromSeeds, type Account, type AccountKeys } from './account.ts'
 export * from './actions/index.ts'
 export { auditEventOf, type AuditEvent } from './audit/audit-event.ts'

@@ -1,6 +1,6 @@
 /**
  * A backup copy: what the custodian knows about one subject, as an internal entry of its chart.
- * docs/spec/packs.md has the format. A released version never changes; add the next one.
+ * docs/reference/spec/packs.md has the format. A released version never changes; add the next one.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import type { ChartLog } from '../client/actions/store-entries.ts'

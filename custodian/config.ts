@@ -9,7 +9,7 @@ import { configuredCommand } from '../keystore/key-passphrase.ts'
 
 /**
  * The configuration file of an institution's custodian; the commands that act for the institution read it too. Paths are relative to the file.
- * Descriptions say what gets worse at either end; docs/configuration.md is made from this table.
+ * Descriptions say what gets worse at either end; docs/reference/configuration.md is made from this table.
  */
 export const custodianConfigSchema = Type.Object({
   version: Type.Literal(1, { description: 'Format version of this file.' }),
@@ -19,7 +19,7 @@ export const custodianConfigSchema = Type.Object({
   rpcTls: Type.Optional(clientTlsSchema),
   statusTokenFile: Type.Optional(Type.String({ minLength: 1, description: 'The node\'s status token, if it has one. The gateway and commands send it to `rpc`.' })),
   operator: Type.String({ minLength: 1, description: 'Encrypted operator keys, mode 0600.' }),
-  passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the operator key\'s passphrase. [Keys](keys.md#where-a-passphrase-comes-from) lists the other sources.' })),
+  passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the operator key\'s passphrase. [Keys](../operators/keys.md#where-a-passphrase-comes-from) lists the other sources.' })),
   passphraseCommand: Type.Optional(Type.Array(Type.String(), { minItems: 1, maxItems: 64, description: 'A program and its arguments, in place of `passphraseFile`. It must print the passphrase within 30 seconds. No shell is used.' })),
   masterPassphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with a separate passphrase for the master key. Without it the operator passphrase is used, so importers can open every data key.' })),
   masterPassphraseCommand: Type.Optional(Type.Array(Type.String(), { minItems: 1, maxItems: 64, description: 'A program and its arguments, in place of `masterPassphraseFile`. It must print the passphrase within 30 seconds. No shell is used.' })),

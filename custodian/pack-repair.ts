@@ -1,4 +1,4 @@
-/** Deals fresh shares for the packs that the node lists as needing them (docs/key-shares.md). */
+/** Deals fresh shares for the packs that the node lists as needing them (docs/operators/keys.md#key-shares-recovery-and-succession). */
 import { sendAndWait } from '../client/actions/wait-for-receipt.ts'
 import type { Client } from '../client/create-client.ts'
 import { bytesOf } from '../client/hex.ts'

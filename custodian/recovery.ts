@@ -1,4 +1,4 @@
-/** Announces, inspects and ends a key recovery on the ledger (docs/key-shares.md). */
+/** Announces, inspects and ends a key recovery on the ledger (docs/operators/keys.md#key-shares-recovery-and-succession). */
 import { sendAndWait } from '../client/actions/wait-for-receipt.ts'
 import type { Client } from '../client/create-client.ts'
 import { toHex, u32Bytes } from '../primitives/bytes.ts'

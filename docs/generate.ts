@@ -4,11 +4,11 @@ import { renderErrors } from './generate/errors.ts'
 import { renderMetrics } from './generate/metrics.ts'
 import { renderRpcTypes } from './generate/rpc-types.ts'
 
-/** The files that are made from the sources, by their path from docs/; tests compare the files with what this would write. docs/rpc.md comes from rpc/generate-docs.ts. */
+/** The files that are made from the sources, by their path from docs/; tests compare the files with what this would write. docs/reference/rpc.md comes from rpc/generate-docs.ts. */
 export const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
-  'configuration.md': renderConfiguration,
+  'reference/configuration.md': renderConfiguration,
   'errors.md': renderErrors,
-  'metrics.md': renderMetrics,
+  'reference/metrics.md': renderMetrics,
   '../primitives/rpc-types.ts': renderRpcTypes,
 }
 

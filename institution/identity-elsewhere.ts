@@ -1,6 +1,6 @@
 /**
  * Looks a patient's identifiers up at the other institutions, tells the patients who have them, and
- * brings their disputes to the review queue (docs/patient-identity.md).
+ * brings their disputes to the review queue (docs/staff/patient-identity.md).
  */
 import { listNotices } from '../client/actions/notices.ts'
 import { sendRawTransaction } from '../client/actions/send-transaction.ts'

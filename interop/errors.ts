@@ -15,7 +15,7 @@ export const INTEROP_ERRORS = {
   CSV_TOO_LARGE: 'The table exceeds the limit on columns, rows, cell length, line length or workbook size; the details give the line, column and rule. A very long line often means that it is the wrong file.',
   CSV_NOT_TEXT: 'The file is neither an .xlsx workbook nor text in UTF-8, UTF-16 or Windows-1252; the details give the line. Name its encoding with --encoding, or save it as .xlsx or as CSV in UTF-8.',
 
-  TABLE_IS_FHIR: 'The command needs a table, but the file holds FHIR resources. Make a table with `stele deidentify` (see docs/deidentification.md), and pass that on.',
+  TABLE_IS_FHIR: 'The command needs a table, but the file holds FHIR resources. Make a table with `stele deidentify` (see docs/researchers/deidentification.md), and pass that on.',
   DEIDENTIFY_MAPPING: 'The mapping is invalid. The details give the field or column and the rule.',
   DEIDENTIFY_UNSAFE: 'A column of the mapping would output one of the 18 Safe Harbor identifiers, so no data was read. Change or remove the column named in the details.',
   DEIDENTIFY_ABOVE_CEILING: 'The name or filter of a column asks for data above `--confidentiality-max`, so no data was read. Remove the column, raise the ceiling, or rename the column if its name misleads.',

@@ -8,7 +8,7 @@ export const KEYSTORE_ERRORS = {
   KEYSTORE_DAMAGED: 'The passphrase is correct, but the file was altered or damaged. Restore it from a backup.',
   KEYSTORE_BUSY: 'Another command has had this wallet locked for 30 seconds. Wait for it or stop it (its pid is in the details), then try again.',
   KEYSTORE_KIND: 'The file contains the wrong kind of keys. The details give the kind found and the kind expected.',
-  PASSPHRASE_MISSING: 'A passphrase is needed. Give a file (`--passphrase-file`, or `passphraseFile` in the configuration), a command or a systemd credential (docs/keys.md), set STELE_PASSPHRASE, or run in a terminal to be prompted.',
+  PASSPHRASE_MISSING: 'A passphrase is needed. Give a file (`--passphrase-file`, or `passphraseFile` in the configuration), a command or a systemd credential (docs/operators/keys.md), set STELE_PASSPHRASE, or run in a terminal to be prompted.',
   PASSPHRASE_COMMAND_FAILED: 'The program in `passphraseCommand` did not start, failed, or took over 30 seconds. The details give the reason. Run it as the same user to see why.',
   PASSPHRASE_INVALID: 'The passphrase must be text of 1 to 1,024 bytes, and a passphrase file must have only one line.',
 } as const

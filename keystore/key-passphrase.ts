@@ -1,4 +1,4 @@
-/** Finds the passphrase of each of an institution's keys. See docs/keys.md for the order. */
+/** Finds the passphrase of each of an institution's keys. See docs/operators/keys.md for the order. */
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { SteleError } from '../primitives/error.ts'

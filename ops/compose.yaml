@@ -1,4 +1,4 @@
-# One institution: node, custodian, and gateway with the portal. See docs/deployment.md.
+# One institution: node, custodian, and gateway with the portal. See docs/operators/deployment.md.
 # STELE_HOME is a folder with `institution` (keys, configuration and data) and `secrets`.
 name: stele
 

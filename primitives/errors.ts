@@ -43,7 +43,7 @@ export const PRIMITIVES_ERRORS = {
 
   EVIDENCE_INVALID: 'The two statements are not evidence of equivocation: they are identical, concern different positions, or are not both signed by the node.',
 
-  STATE_KEY_INVALID: 'A state key does not match its table; the details name the part. See docs/spec.',
+  STATE_KEY_INVALID: 'A state key does not match its table; the details name the part. See docs/reference/spec.',
 
   PROOF_VERSION_UNKNOWN: 'The proof or its header has a version that this verifier does not know. Update the verifier.',
   PROOF_WRONG_CHAIN: 'The proof belongs to another chain. Check which genesis file was given.',

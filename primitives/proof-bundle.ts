@@ -28,7 +28,7 @@ const earlier = optional(struct({ header, path: hashPath }))
 
 /**
  * One file that proves what a transaction did, what the state held under a key (or that it held nothing), or both, from a genesis or a pinned checkpoint to the certificate:
- * `start` (null: genesis) and `links` lead to the member set that signed the `certified` block. docs/spec/proofs.md.
+ * `start` (null: genesis) and `links` lead to the member set that signed the `certified` block. docs/reference/spec/proofs.md.
  */
 export const proofBundle = struct({
   v: u32, chain: fixedBytes(32), start: optional(proofStart), links: memberSetLinks,

@@ -1633,7 +1633,7 @@ export interface SignedMethods {
   /** Has the holders of the index keys evaluate a search's blinded terms. */
   search_evaluate: {
     readonly params: {
-      /** the encoded question (docs/spec/search.md) */
+      /** the encoded question (docs/reference/spec/search.md) */
       readonly question: string
       /** nodes that have answered already; the node then waits for all others */
       readonly without?: readonly number[]
@@ -1643,7 +1643,7 @@ export interface SignedMethods {
   /** Returns one page of sealed hits from each of a quorum of nodes. */
   search_lookup: {
     readonly params: {
-      /** the encoded question (docs/spec/search.md) */
+      /** the encoded question (docs/reference/spec/search.md) */
       readonly question: string
       /** nodes that have answered already; the node then waits for all others */
       readonly without?: readonly number[]

@@ -1,4 +1,4 @@
-/** An institution's signed list of staff names, which stays off the ledger (docs/spec/staff-directory.md). */
+/** An institution's signed list of staff names, which stays off the ledger (docs/reference/spec/staff-directory.md). */
 import { equalBytes, toHex } from './bytes.ts'
 import type { Account } from './calls/identity.ts'
 import {

@@ -1,5 +1,5 @@
 /**
- * The note that tells a grantee a patient's name and accounts (docs/spec/packs.md). Each account
+ * The note that tells a grantee a patient's name and accounts (docs/reference/spec/packs.md). Each account
  * sends its own. All have the same size, and share no bytes that a node could compare.
  */
 import { concatBytes, equalBytes } from '../primitives/bytes.ts'

@@ -1,6 +1,6 @@
 /**
  * A patient's tag key on its way from the custodian to a recovered wallet or a representative:
- * sealed to one key of the recipient, and signed by the institution (docs/spec/consent.md).
+ * sealed to one key of the recipient, and signed by the institution (docs/reference/spec/consent.md).
  */
 import { encode, fixedBytes, optional, struct } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'

@@ -15,7 +15,7 @@ Examples:
   stele gateway --config hospital-a/gateway.yaml
 
 The gateway runs in the foreground, on the machine of the institution's custodian. It signs with
-the operator key, so protect it as you do the custodian. See docs/gateway.md.`,
+the operator key, so protect it as you do the custodian. See docs/operators/gateway.md.`,
     )
     .action(run)
 }

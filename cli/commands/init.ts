@@ -65,7 +65,7 @@ async function compose({ network, member: files, out, json }: Options, policy: C
   const { genesis, chain } = composeGenesis(network, 'production', Date.now(), files.map(readMemberFile), policy)
   writeGenesis(out, genesis)
   const voters = genesis.members.length
-  if (voters < 4) say("warning: with fewer than four members, an institution that loses its node's and its custodian's folders loses its records, even with `stele backup`: see docs/backup.md#fewer-than-four-members")
+  if (voters < 4) say("warning: with fewer than four members, an institution that loses its node's and its custodian's folders loses its records, even with `stele backup`: see docs/operators/backup.md#fewer-than-four-members")
   if (json === true) return printJson({ genesis: resolve(out), chain: toHex(chain), network, members: genesis.members.map(({ member, name: own, nodes }) => ({ member, name: own, nodes: nodes.map(({ node }) => node) })) })
   print(table([['MEMBER', 'NAME', 'NODE', 'ADDRESSES'], ...genesis.members.flatMap(({ member, name: own, nodes }) => nodes.map(({ node, addresses }) => [String(member), own, String(node), addresses.join(' ')]))]))
   print(`

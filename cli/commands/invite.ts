@@ -37,7 +37,7 @@ Examples:
 
 The gateway must be running. The link works once, for 7 days; a patient must also enter their birth
 date. Repeating the command ends the earlier link, if it has --role, --identifier or --subject.
-See docs/portal-accounts.md.`
+See docs/staff/portal.md#portal-accounts.`
 
 export function register(program: Command): void {
   const command = program

@@ -86,7 +86,7 @@ async function run({ member: memberName, number, node = number, out, address: ad
   governance.json   certifies this member's keys; move it offline, with its passphrase elsewhere
   operator.json     signs the institution's own transactions
   node.json         the node's transport and attestation keys
-${rpcName === undefined ? '' : `  status-token      shows cluster status and metrics\n  tls/              put the certificate of ${rpcName} in chain.pem and its key in key.pem (docs/tls.md)\n`}
+${rpcName === undefined ? '' : `  status-token      shows cluster status and metrics\n  tls/              put the certificate of ${rpcName} in chain.pem and its key in key.pem (docs/operators/tls.md)\n`}
 ${joins === true ? joinSteps(card) : 'next    stele init --network NAME --member */member.json --out genesis.json     (one member, once all files are there)'}
 then    put genesis.json${joins === true ? ' and peers.json' : ''} into ${folder}, compare its chain id with the others, and: stele start --config ${join(folder, 'config.yaml')}`)
 }

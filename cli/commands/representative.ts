@@ -31,7 +31,7 @@ Examples:
   stele audit --for mia
   stele representative handover --for mia --request mia.request
 
-See docs/family.md.`
+See docs/staff/family.md.`
 
 const APPOINT_HELP = `
 Examples:

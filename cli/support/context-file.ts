@@ -1,4 +1,4 @@
-/** Reads and changes the file of saved contexts (docs/contexts.md). It holds paths, no secrets. */
+/** Reads and changes the file of saved contexts (docs/reference/contexts.md). It holds paths, no secrets. */
 import { existsSync, mkdirSync, realpathSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'

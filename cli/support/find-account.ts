@@ -1,4 +1,4 @@
-/** Finds the account that a name, an identifier or an id prefix stands for (docs/contexts.md). */
+/** Finds the account that a name, an identifier or an id prefix stands for (docs/reference/contexts.md). */
 import { getDirectories } from '../../client/actions/get-directories.ts'
 import { listPatients } from '../../client/actions/list-patients.ts'
 import { hasName } from '../../custodian/patient-identity.ts'

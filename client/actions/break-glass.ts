@@ -1,4 +1,4 @@
-/** Break-glass for a clinician: the emergency summary, then the rest (docs/emergency.md). */
+/** Break-glass for a clinician: the emergency summary, then the rest (docs/clinicians/emergency.md). */
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DETAILS_LIMITS } from '../../privacy/audit-details.ts'

@@ -1,4 +1,4 @@
-/** Writes and lists directives: consents with exceptions, and refusals (docs/spec/consent.md). */
+/** Writes and lists directives: consents with exceptions, and refusals (docs/reference/spec/consent.md). */
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { directiveTerms } from '../../primitives/calls/directives.ts'
 import type { DirectiveTerms } from '../../primitives/calls/directives.ts'

@@ -1,4 +1,4 @@
-/** Finds a patient's accounts by identifier, and answers claims to one (docs/patient-identity.md). */
+/** Finds a patient's accounts by identifier, and answers claims to one (docs/staff/patient-identity.md). */
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import type { CLAIM_ANSWERS } from '../../primitives/calls/search.ts'

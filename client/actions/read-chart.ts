@@ -1,4 +1,4 @@
-/** Reads everything that a reader may see of a chart (docs/charts.md). */
+/** Reads everything that a reader may see of a chart (docs/clinicians/charts.md). */
 import { SteleError } from '../../primitives/error.ts'
 import type { Account } from '../account.ts'
 import { ChartReading, newestFirst } from '../charts/chart-reading.ts'

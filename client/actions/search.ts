@@ -1,4 +1,4 @@
-/** Searches the encrypted records of all hospitals (docs/search.md). */
+/** Searches the encrypted records of all hospitals (docs/clinicians/search.md). */
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { detailsHash } from '../../privacy/audit-details.ts'

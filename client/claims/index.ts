@@ -1,4 +1,4 @@
-/** Insurance claims through a gateway, for the staff of providers and payers (docs/claims.md). */
+/** Insurance claims through a gateway, for the staff of providers and payers (docs/add-ons/claims.md). */
 import { toHex } from '../../primitives/bytes.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'

@@ -1,4 +1,4 @@
-/** The health coin (docs/coin.md). */
+/** The health coin (docs/add-ons/coin.md). */
 export { coinAddress, coinClient, parseCoinAddress } from './account.ts'
 export { resultOf as coinResultOf } from './errors.ts'
 export * from './gateway.ts'

@@ -1,4 +1,4 @@
-/** The entry `stele/credentials`: anonymous requests, and their opening (docs/credentials.md). */
+/** The entry `stele/credentials`: anonymous requests, and their opening (docs/clinicians/credentials.md). */
 export * from './anonymous.ts'
 export { renewCredentials, type Credentials } from './credentials.ts'
 export * from './opening.ts'

@@ -3,7 +3,7 @@ import { SteleError } from '../../primitives/error.ts'
 
 export const DEVICE_ERRORS = {
   DEVICE_UNKNOWN:
-    'No such device is registered at this institution, or the batch is not signed with its key. Register the key, and check the signed bytes against docs/devices.md.',
+    'No such device is registered at this institution, or the batch is not signed with its key. Register the key, and check the signed bytes against docs/add-ons/devices.md.',
   DEVICE_KEY_INVALID: 'A device key is 32 bytes of Ed25519 key, written as 64 hex digits.',
   DEVICE_KEY_TAKEN: 'Another patient has registered this key. Give the device a new key.',
   DEVICE_NO_CONSENT:

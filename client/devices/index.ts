@@ -1,4 +1,4 @@
-/** Wearables and home devices (docs/devices.md). The entry `stele/portal` exports this. */
+/** Wearables and home devices (docs/add-ons/devices.md). The entry `stele/portal` exports this. */
 export { MEASURES, type Measure } from '../../primitives/measures.ts'
 export * from './api.ts'
 export { signBatch, verifyPointProof, type Batch, type PointProof, type Reading } from './batch.ts'

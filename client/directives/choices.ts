@@ -1,4 +1,4 @@
-/** Compiles plain choices to the terms of a directive (docs/spec/consent.md). */
+/** Compiles plain choices to the terms of a directive (docs/reference/spec/consent.md). */
 import { ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
 import type { Role, Specialty } from '../../primitives/calls/attributes.ts'
 import {

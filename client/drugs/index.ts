@@ -1,5 +1,5 @@
 /**
- * Drug tracing through the gateway of the caller's institution (docs/drugs.md). A patient's calls
+ * Drug tracing through the gateway of the caller's institution (docs/add-ons/drugs.md). A patient's calls
  * never go to a node, so that no node can link the account to a medicine. All are safe to repeat.
  */
 import type { Client } from '../create-client.ts'

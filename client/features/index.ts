@@ -1,4 +1,4 @@
-/** Reads the optional features of a network, and votes on them (docs/features.md). */
+/** Reads the optional features of a network, and votes on them (docs/add-ons/README.md). */
 import { equalBytes } from '../../primitives/bytes.ts'
 import {
   changeId,

@@ -1,4 +1,4 @@
-/** The code systems of a FHIR Consent, and what their codes mean on the ledger (docs/fhir-consent.md). */
+/** The code systems of a FHIR Consent, and what their codes mean on the ledger (docs/integrators/fhir-consent.md). */
 import type { Rule, RuleAction } from '../../primitives/calls/directives.ts'
 
 const HL7 = 'http://terminology.hl7.org/CodeSystem'
@@ -31,7 +31,7 @@ export const CONSENT_URIS = {
   labels: 'urn:stele:consent-labels',
 } as const
 
-/** The systems of the importer's tags (docs/spec/packs.md). */
+/** The systems of the importer's tags (docs/reference/spec/packs.md). */
 export const TAG_SYSTEMS = {
   date: 'urn:stele:date',
   reference: 'urn:stele:fhir-reference',

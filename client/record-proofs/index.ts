@@ -1,4 +1,4 @@
-/** Proofs about records (docs/record-proofs.md). The proof library loads on first use. */
+/** Proofs about records (docs/add-ons/record-proofs.md). The proof library loads on first use. */
 export type { Challenge } from '../../privacy/record-proofs/presentation.ts'
 export type { Statement } from '../../privacy/record-proofs/statement.ts'
 export { challengeLink, newChallenge, PROOF_TEXT_MAX, proofLink, readChallenge } from './format.ts'

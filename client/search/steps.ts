@@ -1,4 +1,4 @@
-/** A search up to its handles: the permit, the tokens and the pages (docs/spec/search.md). */
+/** A search up to its handles: the permit, the tokens and the pages (docs/reference/spec/search.md). */
 import { SteleError } from '../../primitives/error.ts'
 import { searchError } from '../../privacy/search/errors.ts'
 import { loadGroup } from '../../privacy/search/group.ts'

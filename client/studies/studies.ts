@@ -1,4 +1,4 @@
-/** Studies and weekly series, as researchers, stewards and patients reach them (docs/studies.md). */
+/** Studies and weekly series, as researchers, stewards and patients reach them (docs/researchers/studies.md). */
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { anonymizationEvents } from '../../primitives/calls/anonymization.ts'
 import type { Infer } from '../../primitives/codec.ts'

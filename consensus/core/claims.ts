@@ -3,7 +3,7 @@ import type { Index, NodeId, Term } from './message.ts'
 
 /**
  * Whom a node follows within the present term, and what it has promised there. Among sound nodes a term has one leader, and none of this ever matters. A member that lies claims the terms of others: its entries would
- * pass for the leader's, and a refusal of them would fall back on the leader (docs/byzantine.md).
+ * pass for the leader's, and a refusal of them would fall back on the leader (docs/reference/security.md#byzantine-members).
  */
 export class Claims {
   #term: Term

@@ -1,4 +1,4 @@
-/** What a person's directives say about exporting their row of a table (docs/spec/consent.md). */
+/** What a person's directives say about exporting their row of a table (docs/reference/spec/consent.md). */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
 import { conditionsOf } from '../../primitives/calls/directives.ts'

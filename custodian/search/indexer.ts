@@ -1,4 +1,4 @@
-/** Decides when the custodian indexes, merges and deals its search keys (docs/search-index.md). */
+/** Decides when the custodian indexes, merges and deals its search keys (docs/operators/storage.md#the-search-index). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { repeat } from '../../host/repeat.ts'
 import { toHex } from '../../primitives/bytes.ts'

@@ -1,4 +1,4 @@
-/** Reads and checks a study file (docs/studies.md). */
+/** Reads and checks a study file (docs/researchers/studies.md). */
 import { Type, type Static, type TObject, type TProperties } from 'typebox'
 import { Value } from 'typebox/value'
 import { STUDY_FILE_CHARACTERS_MAX } from '../../client/studies/studies.ts'

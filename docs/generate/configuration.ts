@@ -55,7 +55,7 @@ const PARAMETERS: Readonly<Record<keyof typeof DEFAULT_PARAMETERS, string>> = {
   proofInterval: 'Blocks between heights whose state proofs are kept. This version proves only the newest height.',
   snapshotBlocks: 'Nodes take a snapshot at every multiple of this height. A low value costs disk I/O; a high one makes new nodes replay more.',
   snapshotBytes: 'Nodes also take a snapshot after this many bytes of blocks since the last one.',
-  policy: 'For each purpose, the certified roles that may request access and whether they need a licence. Unlisted purposes are denied. It has no effect once a [Cedar policy](policy.md) is in force.',
+  policy: 'For each purpose, the certified roles that may request access and whether they need a licence. Unlisted purposes are denied. It has no effect once a [Cedar policy](../staff/policy.md) is in force.',
 }
 
 function parameterRows(): string {
@@ -67,7 +67,7 @@ function parameterRows(): string {
   return ['| parameter | default | meaning |', '|---|---|---|', ...rows, '', 'Default policy:', '', '| purpose | roles | licence needed |', '|---|---|---|', ...policy, '', '`stele init --member` also requires a licence for `TREAT` and `ETREAT`.', ''].join('\n')
 }
 
-/** docs/configuration.md, from the schemas that check the files. */
+/** docs/reference/configuration.md, from the schemas that check the files. */
 export function renderConfiguration(): string {
   return `# Configuration
 
@@ -99,20 +99,20 @@ ${table(configSchema as Schema)}
 ${table(custodianConfigSchema as Schema)}
 ## Gateway (\`stele gateway --config FILE\`)
 
-[Running a gateway](gateway.md) has an example. A required key of a section that is left out is not needed.
+[Running a gateway](../operators/gateway.md) has an example. A required key of a section that is left out is not needed.
 
 ${table(gatewayConfigSchema as Schema)}
 ## Passphrases
 
 A passphrase comes from a file, a command, a systemd credential, \`STELE_PASSPHRASE\` or a prompt:
-see [Keys and passphrases](keys.md#where-a-passphrase-comes-from).
+see [Keys and passphrases](../operators/keys.md#where-a-passphrase-comes-from).
 
 A keystore file must have mode 0600.
 
 ## Chain parameters (genesis)
 
 The genesis file sets the initial values. Its hash is the chain id, so a node with different values
-is on a different chain. Members can [change them by vote](membership.md#change-chain-parameters).
+is on a different chain. Members can [change them by vote](../operators/membership.md#change-chain-parameters).
 
 ${parameterRows()}
 ## Environment variables

@@ -12,7 +12,7 @@ export interface Metric {
 
 /** What an operator should be told, and when. Every metric that a person must act on stands here; a test refuses names that no longer exist. */
 export const ALERTS: Readonly<Record<string, string>> = {
-  stele_raft_has_leader: '0 for 1 min: page. The node is cut off, or writes have stopped ([runbook](runbooks.md#availability)).',
+  stele_raft_has_leader: '0 for 1 min: page. The node is cut off, or writes have stopped ([runbook](../operators/runbooks.md#availability)).',
   stele_raft_leader_changes: 'More than 3 an hour: warn. Check for slow disks, overload or an unstable network.',
   stele_raft_voters_reachable: 'Any voter missing for 5 min: warn. Two thirds or fewer for 1 min: page, because custodians release no keys. Without a majority, writes stop too.',
   stele_raft_applied_index: 'More than 1,000 behind `stele_raft_commit_index` for 1 min: warn. The node or its disk is too slow.',
@@ -20,9 +20,9 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_chain_finality_lag_seconds: 'Above 10: warn. Above 60: page. Reading stops, because keys are released only for final permits.',
   stele_mempool_transactions: 'Above 80 % of `mempool.transactionsMax` for 1 min: warn. At the limit, clients get `CONSENSUS_BUSY`.',
   stele_sync_in_progress: '1 for 30 min: warn. The node is not catching up.',
-  stele_node_repair_mode: '1: page. The node is repairing damaged data and does not vote ([runbook](runbooks.md#repair-mode)).',
-  stele_node_held: '1: page. The node diverged and needs an operator ([runbook](runbooks.md#a-quarantined-node)).',
-  stele_node_fenced: '1: page. The node computes a different state from the voters that rejected its blocks ([runbook](runbooks.md#a-fenced-node)).',
+  stele_node_repair_mode: '1: page. The node is repairing damaged data and does not vote ([runbook](../operators/runbooks.md#repair-mode)).',
+  stele_node_held: '1: page. The node diverged and needs an operator ([runbook](../operators/runbooks.md#a-quarantined-node)).',
+  stele_node_fenced: '1: page. The node computes a different state from the voters that rejected its blocks ([runbook](../operators/runbooks.md#a-fenced-node)).',
   stele_storage_ok: 'Rarely seen at 0, because the process exits. Watch `up` and `process_start_time_seconds` instead.',
   stele_storage_free_bytes: 'Below 10 GiB for 10 min: warn. The process exits when the disk is full.',
   stele_p2p_connected_nodes: 'Below the number of other voters for 10 min: warn.',
@@ -31,21 +31,21 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_p2p_bans_total: 'Any increase: warn. Contact that member.',
   stele_p2p_handler_failures_total: 'Any increase is a bug in this node. Please report it.',
   stele_p2p_frames_dropped_total: 'Steady growth, except for reason `unreachable`: warn. A peer or the network is too slow.',
-  stele_evidence_total: 'Any increase: page. A member equivocated ([runbook](runbooks.md#divergence-and-membership)).',
-  stele_attestation_contradictions_total: 'Any increase: page. A member follows a different history ([runbook](runbooks.md#conflicting-attestations)).',
-  stele_packs_at_risk: 'Above 0 for 10 min: page. One more failure makes records unreadable ([runbook](key-shares.md#repair)).',
-  stele_packs_unreadable: 'Above 0 for 1 min: page ([runbook](alert-runbooks.md#steletoofewshareholders)).',
-  stele_clock_offset_seconds: 'Over 0.5 either way for 10 min: warn. Over 5 for 1 min: page ([runbook](alert-runbooks.md#steleclockwrong)).',
-  stele_custodian_keys_missing: '1: page ([runbook](alert-runbooks.md#stelecustodiankeysmissing)).',
-  stele_service_check_ok: '0 for 2 min: page ([probes](runbooks.md#probes)).',
+  stele_evidence_total: 'Any increase: page. A member equivocated ([runbook](../operators/runbooks.md#divergence-and-membership)).',
+  stele_attestation_contradictions_total: 'Any increase: page. A member follows a different history ([runbook](../operators/runbooks.md#conflicting-attestations)).',
+  stele_packs_at_risk: 'Above 0 for 10 min: page. One more failure makes records unreadable ([runbook](../operators/keys.md#repair)).',
+  stele_packs_unreadable: 'Above 0 for 1 min: page ([runbook](../operators/runbooks.md#steletoofewshareholders)).',
+  stele_clock_offset_seconds: 'Over 0.5 either way for 10 min: warn. Over 5 for 1 min: page ([runbook](../operators/runbooks.md#steleclockwrong)).',
+  stele_custodian_keys_missing: '1: page ([runbook](../operators/runbooks.md#stelecustodiankeysmissing)).',
+  stele_service_check_ok: '0 for 2 min: page ([probes](../operators/runbooks.md#probes)).',
   stele_gateway_requests_total: 'Over 5 % with status `5xx` for 5 min: warn.',
-  stele_key_recovery_open: '1: page. Cancel the recovery unless your institution started it ([runbook](key-shares.md#recover-a-lost-custodian)).',
-  stele_access_alerts: 'Above 0: notify the privacy officer, who runs `stele alerts` ([thresholds](audit.md#alerts)).',
+  stele_key_recovery_open: '1: page. Cancel the recovery unless your institution started it ([runbook](../operators/keys.md#recover-a-lost-custodian)).',
+  stele_access_alerts: 'Above 0: notify the privacy officer, who runs `stele alerts` ([thresholds](../staff/audit.md#alerts)).',
   stele_vault_used_bytes: 'Above 80 % of `vault.bytesMax`: warn. A full vault refuses uploads.',
   stele_vault_damage_total: 'Any increase: page. The disk is corrupting data; the vault repairs it from other members.',
   stele_vault_copies_total: 'Outcome `failed` grows for 15 min: warn. New records may reach too few members.',
   stele_mailbox_deliveries_waiting: 'Above 0 for 10 min: warn. A member is not accepting deliveries.',
-  stele_rpc_requests_total: 'No `access_permits` calls for 5 min: page ([runbook](runbooks.md#a-silent-custodian)). Report any `RPC_INTERNAL` with its trace id. `RPC_RATE_LIMITED` means that a caller is too busy.',
+  stele_rpc_requests_total: 'No `access_permits` calls for 5 min: page ([runbook](../operators/runbooks.md#a-silent-custodian)). Report any `RPC_INTERNAL` with its trace id. `RPC_RATE_LIMITED` means that a caller is too busy.',
   stele_rpc_refusals_total: 'If `RPC_REQUEST_SLOW` or `RPC_CONNECTION_LIMIT` grows, a client is holding connections. Check the proxy\'s access log.',
   stele_rpc_connections: 'Above 1,500 of 2,048: warn. Find the clients that hold them.',
   stele_rpc_request_duration_seconds: '99th percentile above 1 s for 5 min, excluding calls that wait by design: warn.',
@@ -87,7 +87,7 @@ export async function readMetrics(): Promise<Metric[]> {
 
 const cell = (text: string): string => text.replaceAll('|', '\\|')
 
-/** docs/metrics.md. */
+/** docs/reference/metrics.md. */
 export async function renderMetrics(): Promise<string> {
   const metrics = await readMetrics()
   const rows = metrics.map(({ name, type, help, labels, path }) => `| \`${name}\` | ${type} | ${labels.map((label) => `\`${label}\``).join(', ') || '–'} | ${cell(help)} | ${cell(ALERTS[name] ?? '–')} | ${path} |`)
@@ -96,7 +96,7 @@ export async function renderMetrics(): Promise<string> {
 <!-- Generated by \`node docs/generate.ts\` from the metrics factories in the sources and the alerts in docs/generate/metrics.ts. Do not edit. -->
 
 The node, the custodian and the gateway serve Prometheus metrics at \`GET /metrics\` on their
-\`admin.port\`. [Monitoring](monitoring.md) covers probes, alert rules and dashboards. The custodian
+\`admin.port\`. [Monitoring](../operators/monitoring.md) covers probes, alert rules and dashboards. The custodian
 serves \`stele_custodian_*\`, the gateway \`stele_gateway_*\`, both \`stele_service_*\`, and the node the rest.
 
 Names follow etcd for consensus, and CometBFT for the chain, mempool and peers. No label contains a

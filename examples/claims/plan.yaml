@@ -1,4 +1,4 @@
-# A made-up plan. docs/claim-formats.md explains the keys.
+# A made-up plan. docs/add-ons/claims.md#claim-formats explains the keys.
 payer:
   name: Example Health Plan
   id: EXAMPLE01

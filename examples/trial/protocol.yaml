@@ -1,4 +1,4 @@
-# A made-up trial for the network of `stele up`. See docs/trials.md.
+# A made-up trial for the network of `stele up`. See docs/add-ons/trials.md.
 name: SLEEP-2
 title: Morning light for better sleep
 summary: >

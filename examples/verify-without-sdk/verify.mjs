@@ -1,4 +1,4 @@
-// Verifies a receipt bundle with nothing of Stele: only Node's own crypto and docs/spec/proofs.md, whose steps are numbered below.
+// Verifies a receipt bundle with nothing of Stele: only Node's own crypto and docs/reference/spec/proofs.md, whose steps are numbered below.
 // Usage: node verify.mjs INPUT.json, or - for standard input. INPUT: {"genesis": hex, "bundle": hex}, both canonical bytes.
 // Prints what is proven and ends with 0; names the step that failed and ends with 4.
 import { createHash, createPublicKey, verify as verifyEd25519 } from 'node:crypto'

@@ -11,7 +11,7 @@ export const CLAIM_ERRORS = {
     'The patient has erased this claim, or forbids the collection of such records, so it was not submitted.',
   CLAIM_PLAN_MISSING: "The payer's gateway has no plan. Load one with `stele claim plan FILE`.",
   CLAIM_NOT_READABLE:
-    "The payer may not read the claim, a cited record or the Patient record. It needs the patient's consent and a policy rule for HPAYMT; see docs/claims.md.",
+    "The payer may not read the claim, a cited record or the Patient record. It needs the patient's consent and a policy rule for HPAYMT; see docs/add-ons/claims.md.",
   CLAIM_DETAILS_MISSING:
     "The other party's gateway did not answer, or the patient is erased. Try again later.",
   CLAIM_MISMATCH:

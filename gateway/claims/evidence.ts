@@ -39,7 +39,7 @@ const located = Type.Object({
 const notReadable = (what: string): Error =>
   refusal(
     'CLAIM_NOT_READABLE',
-    `the payer may not read ${what}; the patient consents under Bills in the portal or with \`stele claim allow\`, and the policy must allow HPAYMT (docs/claims.md)`,
+    `the payer may not read ${what}; the patient consents under Bills in the portal or with \`stele claim allow\`, and the policy must allow HPAYMT (docs/add-ons/claims.md)`,
   )
 
 const daysAt = (json: JsonObject, paths: readonly string[]): string[] =>

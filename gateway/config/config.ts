@@ -1,4 +1,4 @@
-/** The gateway's configuration file. docs/configuration.md is generated from this schema. */
+/** The gateway's configuration file. docs/reference/configuration.md is generated from this schema. */
 import { dirname, resolve } from 'node:path'
 import { Type, type Static } from 'typebox'
 import { Compile } from 'typebox/compile'

@@ -1,4 +1,4 @@
-/** The methods `device_*` of the portal's API, and their background work (docs/devices.md). */
+/** The methods `device_*` of the portal's API, and their background work (docs/add-ons/devices.md). */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Type, type Static, type TObject, type TProperties } from 'typebox'

@@ -1,4 +1,4 @@
-/** The ids of the FHIR API, and the charts that they lead to (docs/fhir-api.md). */
+/** The ids of the FHIR API, and the charts that they lead to (docs/integrators/fhir-api.md). */
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Caller } from '../auth/caller.ts'

@@ -3,7 +3,7 @@ import { SteleError } from '../../primitives/error.ts'
 
 export const BEACON_ERRORS = {
   BEACON_BUDGET_SPENT:
-    'A new question would exceed the privacy budget of the client or of the whole Beacon. Budgets never refill; only the institution can raise them. See docs/genomics.md.',
+    'A new question would exceed the privacy budget of the client or of the whole Beacon. Budgets never refill; only the institution can raise them. See docs/add-ons/genomics.md.',
 } as const
 
 /** The custodian refuses a well-formed request about genomes only if it cannot read the ledger. */

@@ -9,7 +9,7 @@ export const INVITATION_ERRORS = {
   INVITATION_LOCKED:
     'The birth date was wrong five times. Ask the institution for a new invitation.',
   INVITATION_ACCOUNT_CLAIMED:
-    'The patient has a wallet already. If it is lost, use the recovery code, or see docs/family.md.',
+    'The patient has a wallet already. If it is lost, use the recovery code, or see docs/staff/family.md.',
   INVITATION_NOT_PATIENT:
     'The account is not that of a living patient of this institution, or it was erased.',
   WALLET_COPY_UNKNOWN:

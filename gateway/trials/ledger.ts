@@ -65,7 +65,8 @@ export async function send<N extends CallName<'trials'>>(
     const result = String(error.details['result'])
     if (result === 'CONTRACT_UNKNOWN')
       throw refused('trials need protocol 2; the members must vote with `stele member upgrade`')
-    if (result === 'TRIAL_FULL') throw refused('the trial has reached a limit; see docs/trials.md')
+    if (result === 'TRIAL_FULL')
+      throw refused('the trial has reached a limit; see docs/add-ons/trials.md')
     throw refused(`the trial changed meanwhile (${result}); try again`)
   }
 }

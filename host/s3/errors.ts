@@ -2,7 +2,7 @@
 
 export const S3_ERRORS = {
   S3_SETTINGS_INVALID:
-    'The endpoint or an object name cannot be used; the message gives the rule. See docs/s3.md.',
+    'The endpoint or an object name cannot be used; the message gives the rule. See docs/operators/storage.md.',
   S3_CREDENTIALS:
     'No usable S3 credentials were found. Name a `credentialsFile`, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.',
   S3_UNAVAILABLE:

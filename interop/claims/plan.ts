@@ -1,4 +1,4 @@
-/** A payer's plan: its fee schedule, coverage rules and members. See docs/claim-formats.md. */
+/** A payer's plan: its fee schedule, coverage rules and members. See docs/add-ons/claims.md#claim-formats. */
 import { Type, type Static } from 'typebox'
 import { SteleError } from '../../primitives/error.ts'
 import { refusal } from './errors.ts'

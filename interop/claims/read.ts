@@ -1,4 +1,4 @@
-/** Recognizes a claim or remittance file, and reads it. See docs/claim-formats.md. */
+/** Recognizes a claim or remittance file, and reads it. See docs/add-ons/claims.md#claim-formats. */
 import { isUtf8 } from 'node:buffer'
 import { encodingOf } from '../fhir/text.ts'
 import { describe, invalid, refusal, type Warn } from './errors.ts'

@@ -6,7 +6,8 @@ export const EPCIS_ERRORS = {
     'The file is not an EPCIS 2.0 capture document, query document or event in JSON or JSON-LD. Export it in that form.',
   EPCIS_EVENT_INVALID:
     'An event breaks a rule of EPCIS 2.0, so the whole document was refused. Correct the field that the details name. Events count from 1.',
-  EPCIS_TOO_LARGE: 'The document is beyond a limit in docs/drug-formats.md. Split it.',
+  EPCIS_TOO_LARGE:
+    'The document is beyond a limit in docs/add-ons/drugs.md#drug-tracing-formats. Split it.',
 } as const
 
 export function refuseDocument(message: string): never {

@@ -5,9 +5,9 @@ export const GENOMICS_ERRORS = {
   VCF_INVALID:
     'The file is damaged or breaks a rule of VCF 4.1 to 4.4. Nothing was stored. Correct the line that the message names, or export the file again.',
   VCF_TOO_LARGE:
-    'The file is beyond a limit in docs/genomics.md. Nothing was stored. Split it by sample or by chromosome.',
+    'The file is beyond a limit in docs/add-ons/genomics.md. Nothing was stored. Split it by sample or by chromosome.',
   GENOME_LIMITS_INVALID:
-    'A use limit is not a known DUO term, or lacks its value. docs/genomics.md lists the terms.',
+    'A use limit is not a known DUO term, or lacks its value. docs/add-ons/genomics.md lists the terms.',
   GENOME_SAMPLES_INVALID:
     'The samples of the file cannot be matched to patients one to one. No genome was stored. The message names the samples.',
 } as const

@@ -38,7 +38,7 @@ export interface LabelLists {
 export const LIST_FILE_CHARACTERS_MAX = 16 * 1024 * 1024
 
 /**
- * Parses a list file (see docs/labelling.md) into an item of the labeller's `lists` option.
+ * Parses a list file (see docs/staff/labelling.md) into an item of the labeller's `lists` option.
  * Throws `LABEL_LIST_INVALID`, with the field and the rule, for anything it does not understand.
  */
 export function parseLabelLists(text: string): LabelLists {

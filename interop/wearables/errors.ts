@@ -3,7 +3,7 @@ import { SteleError } from '../../primitives/error.ts'
 
 export const WEARABLE_ERRORS = {
   WEARABLE_FORMAT:
-    'The file is not Open mHealth JSON, an Apple Health export.xml or a Fitbit CSV export. See docs/wearable-formats.md.',
+    'The file is not Open mHealth JSON, an Apple Health export.xml or a Fitbit CSV export. See docs/add-ons/devices.md#wearable-formats.',
   WEARABLE_INVALID:
     'The file is damaged, or a value breaks the rules of its format. Correct the line that the details name, or export the file again.',
   WEARABLE_UNIT:

@@ -10,5 +10,5 @@ export const BACKUP_ERRORS = {
   RESTORE_FOLDER_TAKEN:
     'A restore never overwrites files. Choose another --out, or move away the file in the details.',
   RESTORE_NOT_A_MEMBER:
-    "The node at --rpc belongs to another network, or the backup's member has left. A member that has left joins as a new one (docs/membership.md#add-a-member).",
+    "The node at --rpc belongs to another network, or the backup's member has left. A member that has left joins as a new one (docs/operators/membership.md#add-a-member).",
 } as const

@@ -11,7 +11,7 @@ const closed = { additionalProperties: false } as const
 const port = (description: string, value: number) => Type.Integer({ minimum: 0, maximum: 65535, default: value, description })
 
 /**
- * The one configuration file of a node. Descriptions say what gets worse at either end; docs/configuration.md is made from this table.
+ * The one configuration file of a node. Descriptions say what gets worse at either end; docs/reference/configuration.md is made from this table.
  * What must be equal on all nodes is a chain parameter in genesis, never an option here.
  */
 export const configSchema = Type.Object({
@@ -20,7 +20,7 @@ export const configSchema = Type.Object({
   genesis: Type.String({ minLength: 1, description: 'Path of the genesis file.' }),
   dataDir: Type.String({ minLength: 1, description: 'Folder for the ledger, state and vault. Only one process may use it.' }),
   keystore: Type.String({ minLength: 1, description: 'Encrypted transport and attestation keys, mode 0600.' }),
-  passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the keystore\'s passphrase. [Keys](keys.md#where-a-passphrase-comes-from) lists the other sources.' })),
+  passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the keystore\'s passphrase. [Keys](../operators/keys.md#where-a-passphrase-comes-from) lists the other sources.' })),
   passphraseCommand: Type.Optional(Type.Array(Type.String(), { minItems: 1, maxItems: 64, description: 'A program and its arguments, in place of `passphraseFile`. It must print the passphrase within 30 seconds. No shell is used.' })),
   statusTokenFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with a bearer token that `cluster_status` and /metrics then require.' })),
   p2p: Type.Object({
@@ -67,7 +67,7 @@ export const configSchema = Type.Object({
   }, { ...closed, default: {} }),
   vault: Type.Object({
     bytesMax: Type.Integer({ minimum: 1_048_576, maximum: Number.MAX_SAFE_INTEGER, default: 107_374_182_400, description: 'Maximum ciphertext stored, in bytes. A full vault refuses uploads and never evicts.' }),
-    driver: Type.Optional(Type.Enum(['disk', 's3'], { description: 'Where ciphertext is stored; without it, on the disk. Change it only after `stele vault move`. See [S3 storage](s3.md).' })),
+    driver: Type.Optional(Type.Enum(['disk', 's3'], { description: 'Where ciphertext is stored; without it, on the disk. Change it only after `stele vault move`. See [S3 storage](../operators/storage.md).' })),
     s3: Type.Optional(s3Schema),
   }, { ...closed, default: {} }),
   log: Type.Object({

@@ -16,7 +16,7 @@ tests:
           - exp_labels: { severity: page, instance: a, job: stele-custodian }
             exp_annotations:
               summary: a is down; check the last lines of its log
-              runbook_url: docs/alert-runbooks.md#steledown
+              runbook_url: docs/operators/runbooks.md#steledown
 
   - name: the leader stays lost
     interval: 1m
@@ -33,7 +33,7 @@ tests:
           - exp_labels: { severity: page, instance: a }
             exp_annotations:
               summary: a has no leader; its reads are stale, and writes may have stopped
-              runbook_url: docs/alert-runbooks.md#stelenoleader
+              runbook_url: docs/operators/runbooks.md#stelenoleader
 
   - name: two of four voters are left
     interval: 1m
@@ -49,7 +49,7 @@ tests:
           - exp_labels: { severity: page, instance: a }
             exp_annotations:
               summary: a cannot reach a majority
-              runbook_url: docs/alert-runbooks.md#stelequorumlost
+              runbook_url: docs/operators/runbooks.md#stelequorumlost
 
   - name: two of three voters are left
     interval: 1m
@@ -65,7 +65,7 @@ tests:
           - exp_labels: { severity: page, instance: a }
             exp_annotations:
               summary: a reaches too few members; custodians release no keys, so nobody can read
-              runbook_url: docs/alert-runbooks.md#stelereleasestopped
+              runbook_url: docs/operators/runbooks.md#stelereleasestopped
 
   - name: a clock is ahead
     interval: 1m
@@ -79,7 +79,7 @@ tests:
           - exp_labels: { severity: page, instance: a }
             exp_annotations:
               summary: the clock of a is more than 5 s off; signed reads fail at 60 s
-              runbook_url: docs/alert-runbooks.md#steleclockwrong
+              runbook_url: docs/operators/runbooks.md#steleclockwrong
 
   - name: a clock is behind
     interval: 1m
@@ -93,7 +93,7 @@ tests:
           - exp_labels: { severity: page, instance: a }
             exp_annotations:
               summary: the clock of a is more than 5 s off; signed reads fail at 60 s
-              runbook_url: docs/alert-runbooks.md#steleclockwrong
+              runbook_url: docs/operators/runbooks.md#steleclockwrong
 
   - name: a clock drifts, and another is left to SteleClockWrong
     interval: 1m
@@ -108,7 +108,7 @@ tests:
           - exp_labels: { severity: warn, instance: a }
             exp_annotations:
               summary: the clock of a is more than 0.5 s off, so it does not lead
-              runbook_url: docs/alert-runbooks.md#steleclockdrifting
+              runbook_url: docs/operators/runbooks.md#steleclockdrifting
 
   - name: share holders stay away
     interval: 1m
@@ -123,7 +123,7 @@ tests:
           - exp_labels: { severity: page, instance: a }
             exp_annotations:
               summary: a reaches too few share holders to open some of its packs; run stele custody status
-              runbook_url: docs/alert-runbooks.md#steletoofewshareholders
+              runbook_url: docs/operators/runbooks.md#steletoofewshareholders
 
   - name: a custodian lacks its keys
     interval: 1m
@@ -137,7 +137,7 @@ tests:
           - exp_labels: { severity: page, instance: a }
             exp_annotations:
               summary: the custodian at a lacks keys that the ledger lists; mount its volume or run stele custody recover
-              runbook_url: docs/alert-runbooks.md#stelecustodiankeysmissing
+              runbook_url: docs/operators/runbooks.md#stelecustodiankeysmissing
 
   - name: a gateway loses its custodian
     interval: 1m
@@ -154,7 +154,7 @@ tests:
           - exp_labels: { severity: page, instance: a, service: gateway, check: custodian }
             exp_annotations:
               summary: the gateway at a fails its check custodian
-              runbook_url: docs/alert-runbooks.md#steleservicenotready
+              runbook_url: docs/operators/runbooks.md#steleservicenotready
 
   - name: failures rise from 1 % to a third
     interval: 1m
@@ -175,7 +175,7 @@ tests:
           - exp_labels: { severity: warn, instance: a, listener: fhir }
             exp_annotations:
               summary: over 5 % of fhir requests fail at a
-              runbook_url: docs/alert-runbooks.md#stelegatewayerrors
+              runbook_url: docs/operators/runbooks.md#stelegatewayerrors
 
   - name: a custodian stops polling
     interval: 1m
@@ -193,7 +193,7 @@ tests:
           - exp_labels: { severity: page, instance: a }
             exp_annotations:
               summary: no custodian is polling a; its records cannot be read; check the custodian's log
-              runbook_url: docs/alert-runbooks.md#stelecustodiansilent
+              runbook_url: docs/operators/runbooks.md#stelecustodiansilent
 
   - name: the disk fills
     interval: 1m
@@ -207,4 +207,4 @@ tests:
           - exp_labels: { severity: warn, instance: a }
             exp_annotations:
               summary: less than 10 GiB free; the node exits when the disk is full
-              runbook_url: docs/alert-runbooks.md#stelediskfilling
+              runbook_url: docs/operators/runbooks.md#stelediskfilling

@@ -1,4 +1,4 @@
-# Scrapes one institution on its own machine. See docs/monitoring.md.
+# Scrapes one institution on its own machine. See docs/operators/monitoring.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -1,4 +1,4 @@
-/** The call and the event that version 2 of the `access` contract adds (docs/spec/packs.md). */
+/** The call and the event that version 2 of the `access` contract adds (docs/reference/spec/packs.md). */
 import { array, boolean, fixedBytes, oneOf, optional, struct, u32, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { accountId, hash32, transactionId } from '../ids.ts'

@@ -1,4 +1,4 @@
-/** Calls, events and signed statements of the `charts` contract (docs/spec/packs.md). */
+/** Calls, events and signed statements of the `charts` contract (docs/reference/spec/packs.md). */
 import { u32Bytes } from '../bytes.ts'
 import { array, boolean, encode, fixedBytes, oneOf, struct, u32, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'

@@ -1,4 +1,4 @@
-/** Calls, events, rows and state keys of the `credentials` contract (docs/spec/credentials.md). */
+/** Calls, events, rows and state keys of the `credentials` contract (docs/reference/spec/credentials.md). */
 import { concatBytes, u32Bytes } from '../bytes.ts'
 import { array, bytes, fixedBytes, oneOf, optional, struct, u32, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'

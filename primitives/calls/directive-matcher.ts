@@ -1,5 +1,5 @@
 /**
- * Decides what a patient's directives say about one use of an entry (docs/spec/consent.md). It is
+ * Decides what a patient's directives say about one use of an entry (docs/reference/spec/consent.md). It is
  * part of the contracts, and importers and clients call it too, so it must stay deterministic.
  */
 import { bytesToText, equalBytes } from '../bytes.ts'

@@ -1,4 +1,4 @@
-/** Directives: the consents of protocol 2, each a tree of permit and deny rules (docs/spec/consent.md). */
+/** Directives: the consents of protocol 2, each a tree of permit and deny rules (docs/reference/spec/consent.md). */
 import { utf8Bytes } from '../bytes.ts'
 import { array, boolean, fixedBytes, oneOf, optional, struct, u32, u64, variant } from '../codec.ts'
 import type { Infer } from '../codec.ts'

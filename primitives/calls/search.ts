@@ -1,4 +1,4 @@
-/** Calls, events and rows of the `search` contract (docs/spec/search.md). */
+/** Calls, events and rows of the `search` contract (docs/reference/spec/search.md). */
 import { u32Bytes } from '../bytes.ts'
 import { array, boolean, encode, fixedBytes, oneOf, optional, struct, u32, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'

@@ -1,6 +1,6 @@
 /**
  * Proves possession of a credential, that a pseudonym comes from its secret, and that its holder's
- * id is encrypted to the opening key (docs/spec/credentials.md).
+ * id is encrypted to the opening key (docs/reference/spec/credentials.md).
  */
 import { withLibrary, type Library } from '#bbs'
 import { toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'

@@ -1,4 +1,4 @@
-/** What a searcher asks the nodes under a permit, and what they answer (docs/spec/search.md). */
+/** What a searcher asks the nodes under a permit, and what they answer (docs/reference/spec/search.md). */
 import { u32Bytes } from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import type { SearchField } from '../../primitives/calls/policy.ts'

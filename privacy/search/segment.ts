@@ -1,4 +1,4 @@
-/** An index segment: the encrypted posting lists of a set of records (docs/spec/search.md). */
+/** An index segment: the encrypted posting lists of a set of records (docs/reference/spec/search.md). */
 import {
   bytesToText,
   compareBytes,

@@ -32,7 +32,7 @@ const list = defineMethod({
   name: 'alert_list',
   summary: "Lists the alerts about access to the patients of the caller's institution.",
   description:
-    'For auditors. Returns the alerts after `afterHeight`, or else from `sinceMs`, or else from now, oldest first. A response covers at most one day and may be empty; continue from its `height`, at any node. If there is nothing new, the node waits up to `waitMs`. docs/audit.md gives the thresholds.',
+    'For auditors. Returns the alerts after `afterHeight`, or else from `sinceMs`, or else from now, oldest first. A response covers at most one day and may be empty; continue from its `height`, at any node. If there is nothing new, the node waits up to `waitMs`. docs/staff/audit.md gives the thresholds.',
   params: {
     auth,
     sinceMs: Type.Optional(timeMs),

@@ -63,7 +63,7 @@ const methods = [
   ...subscriptionMethods,
 ] as const
 
-/** Every method: the one list behind validation, OpenRPC, docs/rpc.md and the types of clients. */
+/** Every method: the one list behind validation, OpenRPC, docs/reference/rpc.md and the types of clients. */
 export const methodList: readonly AnyMethod<RpcPorts>[] = methods
 
 type Methods = { readonly [Method in (typeof methods)[number] as Method['name']]: Method }

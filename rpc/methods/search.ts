@@ -26,7 +26,7 @@ const defineMethod = methodDefiner<SearchPorts>()
 
 const step = {
   params: {
-    question: hexUpTo(480 * 1024, 'the encoded question (docs/spec/search.md)'),
+    question: hexUpTo(480 * 1024, 'the encoded question (docs/reference/spec/search.md)'),
     without: Type.Optional(
       Type.Array(nodeNumber, {
         maxItems: HOLDERS_MAX,

@@ -6,7 +6,7 @@ export const LEDGER_ERRORS = {
   LEDGER_VERSION_UNSUPPORTED: 'A segment was written in a format this version cannot read. Start the version of Stele that wrote it.',
   LEDGER_MISSING: 'There is no ledger in this directory. Check the path; a node creates its ledger on its first start.',
   LEDGER_DAMAGED: 'Stored ledger data does not match its checksums, so the node stops serving. Restart it: it enters repair mode and reports the height.',
-  LEDGER_UNREPAIRABLE: 'The damage covers this node\'s own vote, term or last attestation, which no peer can supply. Restarting does not help. Keep the directory as evidence and replace the node (`stele member propose replace`; docs/membership.md#replace-a-node).',
+  LEDGER_UNREPAIRABLE: 'The damage covers this node\'s own vote, term or last attestation, which no peer can supply. Restarting does not help. Keep the directory as evidence and replace the node (`stele member propose replace`; docs/operators/membership.md#replace-a-node).',
   LEDGER_REPAIR_MISMATCH: 'The offered entry is not the one that was lost (term, hash, length or checksum differ). Fetch it from another member.',
   LEDGER_REPAIR_INCOMPLETE: 'The offered committed entries do not cover everything this node acknowledged. Fetch from the first lost index up to the required last index.',
   LEDGER_WRITE_FAILED: 'Writing or syncing the ledger failed, so the process exits. Free space or replace the disk, then start the node again.',

@@ -12,7 +12,7 @@ import { stateBundle } from '../../primitives/state-bundle.ts'
 import { stateKeyOf } from '../../primitives/state-key.ts'
 import { encodeProofText } from '../../primitives/proof-bundle.ts'
 import { ChangingChain, KNOWN, setOf } from '../helpers/changing-chain.ts'
-import { bytes32, SampleChain } from '../../docs/spec/sample-chain.ts'
+import { bytes32, SampleChain } from '../../docs/reference/spec/sample-chain.ts'
 
 const root = join(import.meta.dirname, '../..')
 const result = await build({

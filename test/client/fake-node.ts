@@ -19,7 +19,7 @@ import { sectionStateKey, stateKeyOf } from '../../primitives/state-key.ts'
 import { decodeTransaction, signatureItems, type Transaction } from '../../primitives/transaction.ts'
 import { blobIdOfHashes, chunkCount, chunkHash } from '../../privacy/blob.ts'
 import { BaseError } from '../../client/errors.ts'
-import { sampleStateProof, sampleStateRoot } from '../../docs/spec/sample-chain.ts'
+import { sampleStateProof, sampleStateRoot } from '../../docs/reference/spec/sample-chain.ts'
 import type { BytesRequest, ParamsSource, Transport } from '../../client/transports/transport.ts'
 
 export const seed = (n: number): Uint8Array => new Uint8Array(32).fill(n)

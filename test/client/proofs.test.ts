@@ -20,7 +20,7 @@ import { stateKeyOf } from '../../primitives/state-key.ts'
 import { Head } from '../../node/api/head.ts'
 import { NodeChain } from '../../node/api/chain.ts'
 import { createCluster, until } from '../helpers/cluster.ts'
-import { bytes32, SampleChain } from '../../docs/spec/sample-chain.ts'
+import { bytes32, SampleChain } from '../../docs/reference/spec/sample-chain.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 const sample = new SampleChain()

@@ -18,7 +18,7 @@ import { memberSetHash } from '../../primitives/member-set.ts'
 import { encodeProofText } from '../../primitives/proof-bundle.ts'
 import { finalitySchema, receiptBundle, type Finality, type ReceiptBundle } from '../../primitives/receipt.ts'
 import { stateBundle } from '../../primitives/state-bundle.ts'
-import { attesterOf, bytes32 } from '../../docs/spec/sample-chain.ts'
+import { attesterOf, bytes32 } from '../../docs/reference/spec/sample-chain.ts'
 import { ChangingChain, KNOWN, setOf } from '../helpers/changing-chain.ts'
 
 const old = new ChangingChain(7, [[5, setOf(1, 2, 3, 5)], [6, setOf(1, 2, 3, 5, 6)]])

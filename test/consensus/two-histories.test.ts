@@ -1,4 +1,4 @@
-// Goal: what docs/byzantine.md says about n = 3, 4, 5 and 7: how many liars it takes before two certificates for one height can exist, how many silent ones stop finality, and how many members one liar has to give another block.
+// Goal: what docs/reference/security.md#byzantine-members says about n = 3, 4, 5 and 7: how many liars it takes before two certificates for one height can exist, how many silent ones stop finality, and how many members one liar has to give another block.
 // Method: real attestations; every split of the honest into those who were told block X and those who were told block Y, the liars sign both; each side gathers with the real code.
 import t from 'tap'
 import { attestationBytes, attestationSchema, type AttestationContent } from '../../primitives/certificate.ts'

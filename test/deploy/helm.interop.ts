@@ -1,4 +1,4 @@
-// Real helm lints and renders the chart with the values of docs/deployment.md. No cluster runs it.
+// Real helm lints and renders the chart with the values of docs/operators/deployment.md. No cluster runs it.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
@@ -16,7 +16,7 @@ const folder = testDirectory(t)
 const program = await deployTool('helm')
 const CHART = join(ROOT, 'ops/helm/stele')
 const GENESIS = '{\n  "v": 2\n}\n'
-const page = readFileSync(join(ROOT, 'docs/deployment.md'), 'utf8')
+const page = readFileSync(join(ROOT, 'docs/operators/deployment.md'), 'utf8')
 writeFileSync(join(folder, 'values.yaml'), /# city\.yaml\n(.*?)```/s.exec(page)[1])
 writeFileSync(join(folder, 'genesis.json'), GENESIS)
 

@@ -1,5 +1,5 @@
 // The Dockerfile's result runs the services of ops/compose.yaml as a user without rights, with
-// mutual TLS, as docs/deployment.md sets them up. There is no container, so no isolation is tested.
+// mutual TLS, as docs/operators/deployment.md sets them up. There is no container, so no isolation is tested.
 import { execFileSync } from 'node:child_process'
 import { randomBytes, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'

@@ -1,5 +1,5 @@
 // Real nginx runs ops/nginx/stele.conf in front of the RPC listener and a gateway, which have the
-// settings that docs/tls.md gives. Only ports and paths are changed.
+// settings that docs/operators/tls.md gives. Only ports and paths are changed.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -30,7 +30,9 @@ t.setTimeout(0)
 const read = (...path) => readFileSync(join(...path), 'utf8')
 const [NODE, PORTAL, FHIR] = ['node', 'my', 'fhir'].map((name) => `${name}.city.example`)
 const documented = (file) =>
-  new RegExp(`# ${file}, behind nginx\n(.*?)\`\`\``, 's').exec(read(ROOT, 'docs/tls.md'))[1]
+  new RegExp(`# ${file}, behind nginx\n(.*?)\`\`\``, 's').exec(
+    read(ROOT, 'docs/operators/tls.md'),
+  )[1]
 
 async function startStele(t, folder, ports) {
   const head = 'version: 1\nnode: 1\ngenesis: g\ndataDir: d\nkeystore: k\n'

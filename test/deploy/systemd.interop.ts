@@ -10,7 +10,10 @@ t.setTimeout(600_000)
 
 function analyze(...args) {
   const { error, status, stdout, stderr } = spawnSync('systemd-analyze', args, { encoding: 'utf8' })
-  if (error) throw new Error('systemd-analyze is missing: see docs/testing.md', { cause: error })
+  if (error)
+    throw new Error('systemd-analyze is missing: see docs/contributors/testing.md', {
+      cause: error,
+    })
   return { status, said: stdout + stderr }
 }
 

@@ -20,7 +20,7 @@ const points = fc.array(point, { minLength: 1, maxLength: 40 })
 const RUNS = { seed: 26, numRuns: 40 }
 const INVALID = { code: 'DEVICE_PROOF_INVALID' }
 
-t.test('the signed bytes are those that docs/devices.md states', async (t) => {
+t.test('the signed bytes are those that docs/add-ons/devices.md states', async (t) => {
   const sha = (...parts) => createHash('sha256').update(Buffer.concat(parts)).digest()
   const prefix = (name) => Buffer.from([name.length + 9, ...Buffer.from(`stele/${name}/v1`)])
   const hex = (text) => Buffer.from(text, 'hex')

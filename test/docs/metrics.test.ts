@@ -1,4 +1,4 @@
-/** Goal: docs/metrics.md lists every metric. Method: literals in the sources against what the factories register. */
+/** Goal: docs/reference/metrics.md lists every metric. Method: literals in the sources against what the factories register. */
 import { readFile } from 'node:fs/promises'
 import t from 'tap'
 import { parse } from 'yaml'

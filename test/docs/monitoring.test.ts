@@ -45,12 +45,12 @@ t.test('the check finds a wrong metric, matcher, grouping and display label', as
 })
 
 t.test('alert rules', async (t) => {
-  const runbooks = readFileSync(join(OPS, '../docs/alert-runbooks.md'), 'utf8')
-  const entries = [...runbooks.matchAll(/^### (\w+)\n\n\S/gm)].map(([, name]) => name)
+  const runbooks = readFileSync(join(OPS, '../docs/operators/runbooks.md'), 'utf8')
+  const entries = [...runbooks.matchAll(/^#### (\w+)\n\n\S/gm)].map(([, name]) => name)
   t.strictSame(entries.sort(), rules.map(({ alert }) => alert).sort(), 'one runbook entry each')
   for (const { alert, expr, annotations } of rules) {
     t.strictSame(unknownIn(expr, annotations.summary), [], alert)
-    t.equal(annotations.runbook_url, `docs/alert-runbooks.md#${alert.toLowerCase()}`)
+    t.equal(annotations.runbook_url, `docs/operators/runbooks.md#${alert.toLowerCase()}`)
   }
 })
 

@@ -1,11 +1,11 @@
-// Goal: following docs/installation.md gives a service that starts, and docs/backup.md a usable backup. Method: compare the commands with the unit, since no systemd runs where tests do.
+// Goal: following docs/operators/installation.md gives a service that starts, and docs/operators/backup.md a usable backup. Method: compare the commands with the unit, since no systemd runs where tests do.
 import { readFile } from 'node:fs/promises'
 import t from 'tap'
 import { ROOT } from '../../docs/generate/sources.ts'
 
 /** A page, with shell line continuations joined. */
 const read = async (path: string) => (await readFile(new URL(path, ROOT), 'utf8')).replaceAll(/ \\\n +/g, ' ')
-const page = await read('docs/installation.md')
+const page = await read('docs/operators/installation.md')
 const unit = await read('ops/systemd/stele.service')
 
 t.test('the units load the passphrases that the keys were made with, and their users own the keys', async (t) => {
@@ -29,6 +29,6 @@ t.test('the unit lets the node list its network interfaces, which listening on 0
 })
 
 t.test('what is kept as a source of blocks is an archive: a copy of the ledger alone has no receipts, and no node may start on it to make them', async (t) => {
-  const backup = /\n## What to back up\n(.*?)\n## /s.exec(await read('docs/backup.md'))![1]!.split('\n').filter((line) => /\bblocks\b/i.test(line.split('|')[1] ?? ''))
+  const backup = /\n## What to back up\n(.*?)\n## /s.exec(await read('docs/operators/backup.md'))![1]!.split('\n').filter((line) => /\bblocks\b/i.test(line.split('|')[1] ?? ''))
   t.match(backup, [/`stele archive export /])
 })

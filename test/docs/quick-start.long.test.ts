@@ -1,4 +1,4 @@
-// Runs the commands of docs/quick-start.md and docs/enrolment.md on the network of `npm start`, and
+// Runs the commands of docs/quick-start.md and docs/staff/enrolment.md on the network of `npm start`, and
 // compares what they print with the output that the pages show.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -79,7 +79,7 @@ t.test('the quick start prints what its page shows', SLOW, async (t) => {
 
 t.test('a new patient and a new clinician are enrolled as the page shows', SLOW, async (t) => {
   copyFileSync(new URL('examples/patient.json', ROOT), join(folder, 'patient.json'))
-  const { code, output } = await run(blocks('docs/enrolment.md', 'sh'))
+  const { code, output } = await run(blocks('docs/staff/enrolment.md', 'sh'))
   t.equal(code, 0, 'every command succeeds', { output })
-  showsOutput(t, 'docs/enrolment.md', output)
+  showsOutput(t, 'docs/staff/enrolment.md', output)
 })

@@ -35,7 +35,7 @@ t.test('that code runs on a network of one node and prints a verified receipt', 
 })
 
 t.test('every command of stele that papers name exists', async (t) => {
-  const papers = await Promise.all(['README.md', 'docs/installation.md', 'docs/backup.md', 'docs/runbooks.md', 'docs/membership.md', 'docs/security.md', 'docs/architecture.md', 'SECURITY.md', 'CONTRIBUTING.md'].map((path) => readFile(new URL(path, ROOT), 'utf8')))
+  const papers = await Promise.all(['README.md', 'docs/operators/installation.md', 'docs/operators/backup.md', 'docs/operators/runbooks.md', 'docs/operators/membership.md', 'docs/reference/security.md', 'docs/contributors/architecture.md', 'SECURITY.md', 'CONTRIBUTING.md'].map((path) => readFile(new URL(path, ROOT), 'utf8')))
   const named = new Set(papers.flatMap((text) => [...text.matchAll(/(?:^|[`\s/])stele ([a-z]+)\b/gm)].map(([, name]) => name!)).filter((name) => !WORDS.has(name)))
   const { stdout } = await run(fileURLToPath(new URL('node/stele', ROOT)), ['--help'])
   const commands = new Set([...stdout.matchAll(/^ {2}([a-z]+)\b/gm)].map(([, name]) => name!))

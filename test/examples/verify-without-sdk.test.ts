@@ -1,4 +1,4 @@
-// Goal: docs/spec/proofs.md is enough to verify a receipt. Method: a program that shares no code with us, run on bundles that we made, whole and bent.
+// Goal: docs/reference/spec/proofs.md is enough to verify a receipt. Method: a program that shares no code with us, run on bundles that we made, whole and bent.
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { genesisSchema } from '../../primitives/genesis.ts'
 import { receiptBundle, verifyReceipt, type ReceiptBundle } from '../../primitives/receipt.ts'
-import { bytes32, SampleChain } from '../../docs/spec/sample-chain.ts'
+import { bytes32, SampleChain } from '../../docs/reference/spec/sample-chain.ts'
 import { createCluster, until } from '../helpers/cluster.ts'
 import { testDirectory } from '../helpers/directory.ts'
 

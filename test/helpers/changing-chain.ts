@@ -9,7 +9,7 @@ import type { ProofBundle } from '../../primitives/proof-bundle.ts'
 import { receiptSchema } from '../../primitives/receipt.ts'
 import { recoveryBytes } from '../../primitives/recovery.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
-import { attesterOf, bytes32, sampleGenesis, sampleStateProof, sampleStateRoot, signerOf } from '../../docs/spec/sample-chain.ts'
+import { attesterOf, bytes32, sampleGenesis, sampleStateProof, sampleStateRoot, signerOf } from '../../docs/reference/spec/sample-chain.ts'
 
 type Pairs = readonly (readonly [Uint8Array, Uint8Array])[]
 interface Block { readonly header: Uint8Array; readonly hash: Uint8Array; readonly state: Pairs; readonly receipts: readonly Uint8Array[]; readonly set: MemberSet; readonly attestation: AttestationContent }

@@ -3,7 +3,7 @@ import { attestationBytes, type Attestation, type AttestationContent } from '../
 import type { Evidence } from '../../primitives/evidence.ts'
 import type { Signer } from '../../primitives/signature.ts'
 import { voteBytes, type SignedVote } from '../../primitives/vote.ts'
-import { attesterOf, SampleChain } from '../../docs/spec/sample-chain.ts'
+import { attesterOf, SampleChain } from '../../docs/reference/spec/sample-chain.ts'
 
 export const sample = new SampleChain([1, 1, 1])
 const { chain } = sample

@@ -9,7 +9,7 @@ const MODELS: readonly Model[] = [register, keyValue]
 type Fields = Readonly<Record<string, unknown>>
 
 /**
- * Our own form, one JSON object per line; docs/spec/histories.md describes it. First `{"history":"stele","version":1,"model":"register"}`, then events
+ * Our own form, one JSON object per line; docs/reference/spec/histories.md describes it. First `{"history":"stele","version":1,"model":"register"}`, then events
  * `{"process":0,"type":"invoke","f":"cas","key":"k","value":[1,2]}` and their completions. Members that are not known here are passed over.
  */
 export function parseNdjson(lines: readonly string[]): { readonly model: Model; readonly operations: Operation[] } {

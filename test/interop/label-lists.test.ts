@@ -5,7 +5,7 @@ import t from 'tap'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { parseLabelLists } from '../../interop/labels/lists.ts'
 
-const page = readFileSync(new URL('../../docs/labelling.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../../docs/staff/labelling.md', import.meta.url), 'utf8')
 const example = /```json\n([^`]+)```/.exec(page)[1]
 const judge = (resource, text = example) => {
   const { confidentiality, topics, unjudged } = createLabeller({

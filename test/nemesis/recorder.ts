@@ -3,7 +3,7 @@ import type { WriteStream } from 'node:fs'
 import { NDJSON_VERSION } from '../history/parse-ndjson.ts'
 import type { Request, Value } from '../history/operation.ts'
 
-/** What a client learned of its operation, in the words of docs/spec/histories.md. */
+/** What a client learned of its operation, in the words of docs/reference/spec/histories.md. */
 export type Completion = { readonly type: 'ok'; readonly value?: Value } | { readonly type: 'fail' | 'dropped' | 'unknown' }
 
 /** Writes a history as operations happen: one process, so lines stand in the order of events. */

@@ -15,7 +15,7 @@ export function run(program: string, args: readonly string[]): Promise<void> {
       if (error === null) return resolve()
       const reason =
         error.code === 'ENOENT'
-          ? 'is not installed: see docs/testing.md'
+          ? 'is not installed: see docs/contributors/testing.md'
           : `failed:\n${(stdout + stderr).slice(-4000)}`
       reject(new Error(`${program} ${reason}`, { cause: error }))
     })

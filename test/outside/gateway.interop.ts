@@ -59,7 +59,7 @@ t.test('the gateway', LONG, async (t) => {
     const PATH = [bin, join(LAUNCHER, '..'), inherited.PATH].join(':')
     const env = { ...inherited, PATH, STELE_CONTEXTS: contexts, NO_PROXY: '127.0.0.1' }
 
-    const page = readFileSync(new URL('docs/integrating.md', ROOT), 'utf8')
+    const page = readFileSync(new URL('docs/integrators/integrating.md', ROOT), 'utf8')
     const [[, , setUp], ...blocks] = page.matchAll(/^```(\w+)\n(.*?)^```$/gms)
     t.ok(blocks.length >= 10)
     let output = ''

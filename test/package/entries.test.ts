@@ -64,11 +64,11 @@ t.test('groupBy equals Map.groupBy, order included', async (t) => {
 })
 
 t.test(
-  'the example of docs/sdk.md stores the sample bundle and reads a record',
+  'the example of docs/integrators/sdk.md stores the sample bundle and reads a record',
   { timeout: 290_000 },
   async (t) => {
     const example = join(ROOT, 'docs/examples/first-record.ts')
-    const page = readFileSync(join(ROOT, 'docs/sdk.md'), 'utf8')
+    const page = readFileSync(join(ROOT, 'docs/integrators/sdk.md'), 'utf8')
     t.ok(
       page.includes(`\`\`\`ts\n${readFileSync(example, 'utf8')}\`\`\``),
       'the page shows the file',

@@ -4,7 +4,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { BLOCK_LIMITS, blockHashOf, decodeBlock, decodeHeader, encodeBlock, encodeHeader, headerSigningBytes, type BlockHeader } from '../../primitives/block.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { verify } from '../../primitives/signature.ts'
-import { attesterOf, bytes32, SampleChain } from '../../docs/spec/sample-chain.ts'
+import { attesterOf, bytes32, SampleChain } from '../../docs/reference/spec/sample-chain.ts'
 
 const sample = new SampleChain([1, 2])
 const { chain } = sample

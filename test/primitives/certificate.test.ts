@@ -4,7 +4,7 @@ import { attestationBytes, certificateSchema, verifyCertificate, type Certificat
 import { decode, encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { memberSetHash, type MemberSet } from '../../primitives/member-set.ts'
-import { attesterOf, bytes32, SampleChain } from '../../docs/spec/sample-chain.ts'
+import { attesterOf, bytes32, SampleChain } from '../../docs/reference/spec/sample-chain.ts'
 
 const sample = new SampleChain([1, 1])
 const { chain, set } = sample

@@ -3,7 +3,7 @@ import t from 'tap'
 import { decode, encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { evidenceSchema, makeEvidence, verifyEvidence, type Evidence } from '../../primitives/evidence.ts'
-import { attesterOf, bytes32 } from '../../docs/spec/sample-chain.ts'
+import { attesterOf, bytes32 } from '../../docs/reference/spec/sample-chain.ts'
 import { attestation, header, PIECES, sample, vote } from '../helpers/equivocation.ts'
 
 const { chain, set } = sample

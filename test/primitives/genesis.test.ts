@@ -3,7 +3,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { encode, fromJson, toJson } from '../../primitives/codec.ts'
 import { chainIdOf, checkGenesis, genesisAccountId, genesisMemberSet, genesisSchema, nodeCertificationBytes, type Genesis, type GenesisMember, type GenesisNode } from '../../primitives/genesis.ts'
 import { memberSetHash } from '../../primitives/member-set.ts'
-import { bytes32, sampleGenesis, signerOf } from '../../docs/spec/sample-chain.ts'
+import { bytes32, sampleGenesis, signerOf } from '../../docs/reference/spec/sample-chain.ts'
 
 const genesis = sampleGenesis()
 const withMember = (i: number, changes: Partial<GenesisMember>): Genesis => ({ ...genesis, members: genesis.members.map((member, at) => (at === i ? { ...member, ...changes } : member)) })

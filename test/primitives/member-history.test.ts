@@ -12,7 +12,7 @@ import type { MemberSet } from '../../primitives/member-set.ts'
 import { merkleRoot } from '../../primitives/merkle.ts'
 import { recoveryBytes } from '../../primitives/recovery.ts'
 import type { RecoveryStatement } from '../../primitives/recovery.ts'
-import { attesterOf, SampleChain, signerOf } from '../../docs/spec/sample-chain.ts'
+import { attesterOf, SampleChain, signerOf } from '../../docs/reference/spec/sample-chain.ts'
 
 const sample = new SampleChain([1, 2, 1])
 const { chain, set } = sample

@@ -3,7 +3,7 @@ import t from 'tap'
 import { toHex } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
 import { certificateQuorum, commitQuorum, faultyMax, MEMBER_SET_VOTERS_MAX, memberSetHash, memberSetSchema } from '../../primitives/member-set.ts'
-import { bytes32, SampleChain } from '../../docs/spec/sample-chain.ts'
+import { bytes32, SampleChain } from '../../docs/reference/spec/sample-chain.ts'
 
 const { chain, set } = new SampleChain([])
 

@@ -8,7 +8,7 @@ import type { ProofAnchor } from '../../primitives/proof-anchor.ts'
 import type { MemberSetLink } from '../../primitives/member-history.ts'
 import { decodeProofText, encodeProofText, PROOF_BUNDLE_LIMITS, verifyProofBundle, type ProofBundle } from '../../primitives/proof-bundle.ts'
 import { recoveryBytes } from '../../primitives/recovery.ts'
-import { bytes32, signerOf } from '../../docs/spec/sample-chain.ts'
+import { bytes32, signerOf } from '../../docs/reference/spec/sample-chain.ts'
 import { ChangingChain, KNOWN, setOf } from '../helpers/changing-chain.ts'
 
 const sample = new ChangingChain(9, [[3, setOf(1, 2, 3, 5)], [6, setOf(1, 2, 3, 5, 6)]])

@@ -4,7 +4,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
 import { canonicalJson, decodeRequestAuth, requestAuth, requestSigningBytes, signRequest, type RequestAuth } from '../../primitives/request.ts'
 import { keyIdToPublicKey, verify } from '../../primitives/signature.ts'
-import { bytes32, signerOf } from '../../docs/spec/sample-chain.ts'
+import { bytes32, signerOf } from '../../docs/reference/spec/sample-chain.ts'
 
 const chain = bytes32('chain')
 const account = bytes32('account')

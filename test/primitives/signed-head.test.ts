@@ -1,7 +1,7 @@
 import t from 'tap'
 import { genesisMemberSet } from '../../primitives/genesis.ts'
 import { answeringMembers, releaseQuorum, signedHeadBytes, type SignedHead, type SignedHeadContent } from '../../primitives/signed-head.ts'
-import { attesterOf, bytes32, SampleChain, sampleGenesis } from '../../docs/spec/sample-chain.ts'
+import { attesterOf, bytes32, SampleChain, sampleGenesis } from '../../docs/reference/spec/sample-chain.ts'
 
 const { chain } = new SampleChain([])
 const set = genesisMemberSet(sampleGenesis())

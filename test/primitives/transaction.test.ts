@@ -5,7 +5,7 @@ import { encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { ed25519KeyId, verify } from '../../primitives/signature.ts'
 import { createTransaction, decodeTransaction, signatureItems, signingBytes, transactionBody, transactionEnvelope, transactionIdOf, TRANSACTION_LIMITS, type TransactionBody } from '../../primitives/transaction.ts'
-import { bytes32, SampleChain, signerOf } from '../../docs/spec/sample-chain.ts'
+import { bytes32, SampleChain, signerOf } from '../../docs/reference/spec/sample-chain.ts'
 
 const sample = new SampleChain([1])
 const { chain } = sample

@@ -91,8 +91,8 @@ t.test('the OpenRPC document never gives a positional caller a wrong order', asy
   t.match(methods.find(({ name }) => name === 'consent_list'), { paramStructure: 'by-name', params: [{ name: 'patient' }, { name: 'auth' }, { name: 'limit' }] })
 })
 
-t.test('the reference in docs/rpc.md is the generated one', async (t) => {
-  const file = await readFile(new URL('../../docs/rpc.md', import.meta.url), 'utf8')
+t.test('the reference in docs/reference/rpc.md is the generated one', async (t) => {
+  const file = await readFile(new URL('../../docs/reference/rpc.md', import.meta.url), 'utf8')
   t.equal(file, renderMarkdown(methodList), 'run `node rpc/generate-docs.ts` after changing a method')
   for (const name of Object.keys(METHODS)) t.match(file, `### ${name}\n`)
 })

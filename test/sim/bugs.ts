@@ -11,7 +11,7 @@ export interface Edit { readonly file: string; readonly find: string; readonly p
 /** A bug that another implementation really had, planted into a module as it is loaded. No production file knows of it. */
 export interface PlantedBug {
   readonly name: string
-  /** Number in the list of real bugs of docs/raft-hazards.md, or the section of the design it breaks. */
+  /** Number in the list of real bugs of docs/contributors/simulator.md#raft-hazards, or the section of the design it breaks. */
   readonly item: string
   readonly story: string
   readonly edits: readonly Edit[]

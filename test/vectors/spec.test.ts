@@ -11,7 +11,7 @@ import { receiptBundle, verifyReceipt } from '../../primitives/receipt.ts'
 import { signedRecovery, verifyRecovery } from '../../primitives/recovery.ts'
 import { verifyStateBundle } from '../../primitives/state-bundle.ts'
 import { decodeMessage, encodeMessage } from '../../consensus/message-wire.ts'
-import { fillDocument, specDocuments, specVectors, vectorAt, VECTORS_FILE } from '../../docs/spec/vectors.ts'
+import { fillDocument, specDocuments, specVectors, vectorAt, VECTORS_FILE } from '../../docs/reference/spec/vectors.ts'
 
 const root = join(import.meta.dirname, '../..')
 const file = JSON.parse(readFileSync(VECTORS_FILE, 'utf8')) as Record<string, unknown>
@@ -22,7 +22,7 @@ t.test('the native build computes every published vector', async (t) => {
 })
 
 t.test('the browser build computes the same, with portable hash and signature and no Node', async (t) => {
-  const result = await build({ entryPoints: [join(root, 'docs/spec/vectors-portable.ts')], bundle: true, write: false, metafile: true, format: 'iife', globalName: 'spec', platform: 'browser', conditions: ['browser'], logLevel: 'silent' })
+  const result = await build({ entryPoints: [join(root, 'docs/reference/spec/vectors-portable.ts')], bundle: true, write: false, metafile: true, format: 'iife', globalName: 'spec', platform: 'browser', conditions: ['browser'], logLevel: 'silent' })
   const inputs = Object.keys(result.metafile.inputs)
   t.ok(inputs.includes('primitives/hash-browser.ts') && inputs.includes('primitives/signature-browser.ts'))
   t.notOk(inputs.some((name) => name.includes('-native') || name.includes('sodium')))

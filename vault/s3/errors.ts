@@ -3,7 +3,8 @@
 export const VAULT_DRIVER_ERRORS = {
   VAULT_UNAVAILABLE:
     'The object store of this vault cannot be used now. No data is assumed lost. Retry; the log of the node gives the cause.',
-  VAULT_S3_MISSING: 'The configuration has no `vault.s3` section. Add it; see docs/s3.md.',
+  VAULT_S3_MISSING:
+    'The configuration has no `vault.s3` section. Add it; see docs/operators/storage.md.',
   VAULT_ELSEWHERE:
     'The blobs are not where `vault.driver` says. Correct that key, or run `stele vault move`. If the blobs are lost, `stele vault claim` lets the node start and fetch them from other members.',
   VAULT_NOT_OWNED:

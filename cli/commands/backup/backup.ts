@@ -22,7 +22,7 @@ Examples:
 The node, the custodian and the gateway can keep running. Each run makes a new, full backup in a
 folder of its own, and reads it back. A backup holds no record keys, tag keys or key shares. The
 exit code is 5 if damaged blobs were left out. \`stele backup create --help\` lists the options.
-See docs/backup.md.`
+See docs/operators/backup.md.`
 
 export function register(program: Command): void {
   const backup = program
@@ -64,7 +64,7 @@ async function create(options: Options): Promise<void> {
   const { formatOne } = plan.setup
   if (formatOne > 0) {
     say(
-      `warning: the custodian holds the keys of ${formatOne} format 1 record versions, and this backup does not. Any that are not repacked are lost with the custodian's folder. Run \`stele record repack --all\`, or copy that folder: see docs/backup.md#format-1-records`,
+      `warning: the custodian holds the keys of ${formatOne} format 1 record versions, and this backup does not. Any that are not repacked are lost with the custodian's folder. Run \`stele record repack --all\`, or copy that folder: see docs/operators/backup.md#format-1-records`,
     )
   }
   if (report.damagedBlobs.length === 0) return

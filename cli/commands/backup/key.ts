@@ -42,7 +42,7 @@ Examples:
 
 The operator's passphrase also protects the gateway's key, and the custodian's master key unless
 that has its own. They change with it. Services can keep running. If the command is interrupted,
-repeat it. See docs/keys.md.`
+repeat it. See docs/operators/keys.md.`
 
 export function register(program: Command): void {
   program

@@ -41,7 +41,7 @@ Examples:
 
 The old node may have voted after the backup, so its number is never used again. The restored node
 gets a new number and new keys, and the members must vote it in. The command itself sends nothing
-to the ledger. If it is interrupted, repeat it. See docs/backup.md#restore.`,
+to the ledger. If it is interrupted, repeat it. See docs/operators/backup.md#restore.`,
     )
     .action(restore)
 }

@@ -40,7 +40,7 @@ export function remainingSteps(
     replacement.membership.voters.length < 4 &&
       step(
         'no-spare',
-        "With fewer than four nodes, records need every node's key shares, and a backup holds none. Only the custodian's own folder and master key file, or a copy of them, bring its records back. Keep the old disk, and see docs/backup.md#fewer-than-four-members",
+        "With fewer than four nodes, records need every node's key shares, and a backup holds none. Only the custodian's own folder and master key file, or a copy of them, bring its records back. Keep the old disk, and see docs/operators/backup.md#fewer-than-four-members",
       ),
     missing.length > 0 &&
       step(
@@ -71,7 +71,10 @@ export function remainingSteps(
     ),
     isOnS3 &&
       (manifest.hasVault
-        ? step('vault', 'The vault is on this disk now. To move it back to S3, see docs/s3.md.')
+        ? step(
+            'vault',
+            'The vault is on this disk now. To move it back to S3, see docs/operators/storage.md.',
+          )
         : step(
             'vault',
             "Take over the old node's bucket:",
@@ -96,7 +99,7 @@ export function remainingSteps(
     manifest.formatOne > 0 &&
       step(
         'format-1',
-        `The custodian had the keys of ${manifest.formatOne} format 1 record versions. Any that were not repacked need a copy of its folder: see docs/backup.md#format-1-records`,
+        `The custodian had the keys of ${manifest.formatOne} format 1 record versions. Any that were not repacked need a copy of its folder: see docs/operators/backup.md#format-1-records`,
       ),
   ]
   return steps.filter((each) => typeof each === 'object')
@@ -124,7 +127,7 @@ function voteSteps(
     ),
   ]
   if (voters.filter((voter) => voter !== old.node).length >= needed) return steps
-  const text = `The other nodes cannot finalize a vote without node ${old.node}. If it is lost, these steps cannot work: see docs/membership.md#a-lost-majority`
+  const text = `The other nodes cannot finalize a vote without node ${old.node}. If it is lost, these steps cannot work: see docs/operators/membership.md#a-lost-majority`
   return [step('majority', text), ...steps]
 }
 

@@ -16,7 +16,7 @@ Examples:
   stele claim check examples/claims/visit.json --plan examples/claims/plan.yaml
   stele claim check remittance.835 --json
 
-Nothing is stored or sent. In JSON, amounts are whole cents. See docs/claim-formats.md.`
+Nothing is stored or sent. In JSON, amounts are whole cents. See docs/add-ons/claims.md#claim-formats.`
 
 const ASSUMPTION =
   'This preview assumes that the cited records exist, that the patient is alive, and that no claim outside this file was paid.'

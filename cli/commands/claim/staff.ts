@@ -18,7 +18,7 @@ export function claimId(text: string): string {
 export const add = (claim: Command, name: string, description: string, example: string): Command =>
   portalOptions(claim.command(name).description(description)).addHelpText(
     'after',
-    `\nExamples:\n  stele claim ${name} ${example}\n\nIt is safe to repeat. See docs/claims.md.`,
+    `\nExamples:\n  stele claim ${name} ${example}\n\nIt is safe to repeat. See docs/add-ons/claims.md.`,
   )
 
 const withOffice = <T>(

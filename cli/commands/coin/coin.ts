@@ -15,7 +15,7 @@ Examples:
   stele coin statement --csv --as ana > coins.csv
   stele coin redeem --as ana                               the vouchers from studies
 
-The members must have switched the coin on, as \`stele up --features\` does. See docs/coin.md.`
+The members must have switched the coin on, as \`stele up --features\` does. See docs/add-ons/coin.md.`
 
 /** No clinical account signs anything here. */
 const person: Holder = {

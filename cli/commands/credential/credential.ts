@@ -14,7 +14,7 @@ Examples:
   stele credential ceremony --members 1 2 3 4 --threshold 3 --out ceremony
   stele credential replace-keys --as adler
 
-\`stele search\`, \`stele chart\` and \`stele study\` take --anonymous. See docs/credentials.md.`
+\`stele search\`, \`stele chart\` and \`stele study\` take --anonymous. See docs/clinicians/credentials.md.`
 
 const holders = () => import('./holders.ts')
 const openers = () => import('./openers.ts')

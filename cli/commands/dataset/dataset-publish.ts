@@ -80,7 +80,7 @@ export async function select(options: SelectOptions): Promise<void> {
   }
 }
 
-/** Rows as they leave: each identifier is a random word, since rows name nobody; that nobody is there twice is looked at here, for this institution alone (docs/limits.md) and as far as the identifier is known. Throws `DATASET_PERSON_TWICE`. */
+/** Rows as they leave: each identifier is a random word, since rows name nobody; that nobody is there twice is looked at here, for this institution alone (docs/reference/limits.md) and as far as the identifier is known. Throws `DATASET_PERSON_TWICE`. */
 export function withoutNames(definition: Pick<DatasetDefinition, 'attributes' | 'missing'>, people: readonly PersonRow[]): (row: readonly string[]) => string[] {
   const { attributes } = definition
   refuseRepeatedPersons(definition, attributes.map(({ name }) => name), people)

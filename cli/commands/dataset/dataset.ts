@@ -48,7 +48,7 @@ For differentially private counts instead of rows, where each institution adds i
   stele dataset read HEX --wallet researcher.json
 
 The author is the institution that computes a release. The mode decides who sees the original rows
-(see docs/datasets.md):
+(see docs/researchers/datasets.md):
   committee   every member, to recompute the release
   coded       every member, but each institution generalises its rows first
   owner       only the author, which shows a random sample to members that ask

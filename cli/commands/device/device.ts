@@ -16,7 +16,7 @@ Examples:
   stele device import export.xml --as ana
   stele device series --as ana
 
-See docs/devices.md.`,
+See docs/add-ons/devices.md.`,
     )
   registerDeviceCheck(device)
   registerDeviceSettings(device)

@@ -50,7 +50,10 @@ export async function checkPeers(
     const seen = status?.nodes.find((each) => each.node === node)
     const name = isOwn ? 'this node' : `node ${node}${seen ? ` (${seen.name})` : ''}`
     const reported = (seen?.reachable ? seen.problems : []).map((problem) =>
-      found.warn(`${name} reports: ${problem}`, 'Look it up in docs/runbooks.md#symptoms.'),
+      found.warn(
+        `${name} reports: ${problem}`,
+        'Look it up in docs/operators/runbooks.md#symptoms.',
+      ),
     )
     const move = `${isOwn ? 'run' : 'its member runs'} \`stele member move\``
     const next = `Check the firewall and DNS. If the address has changed, ${move}.`
@@ -96,7 +99,8 @@ export function checkShares(answer: Answer<ReadonlyMap<string, number>>): Findin
 export function checkKeyStore({ custodian }: Site, packs = 0): Finding[] {
   if (custodian === undefined || existsSync(join(custodian.dataDir, 'keys', 'check'))) return []
   if (packs === 0 && !existsSync(custodian.keystore)) return []
-  const next = 'Mount its volume. If it is lost, run `stele custody recover` (docs/key-shares.md).'
+  const next =
+    'Mount its volume. If it is lost, run `stele custody recover` (docs/operators/keys.md#key-shares-recovery-and-succession).'
   return [findingsOf('custodian').fail(`has lost its key store in ${custodian.dataDir}`, next)]
 }
 
@@ -117,7 +121,7 @@ export function checkVersions(answer: Answer<RpcClusterStatus>): Finding[] {
     return others.map(({ node, version, newestProtocol }) =>
       found.warn(
         `node ${node} runs ${version} with protocol ${newestProtocol ?? 1}; this program is ${own}`,
-        'Upgrade the older one: docs/installation.md#upgrade.',
+        'Upgrade the older one: docs/operators/installation.md#upgrade.',
       ),
     )
   }

@@ -62,6 +62,6 @@ async function checkProcess(
   const failed = [...body.matchAll(/^\[-\](\S+) (.*)$/gm)]
   if (failed.length === 0)
     return [found.fail(`another program answers at ${where}`, 'Find it with: ss -ltnp')]
-  const next = 'Look the check up in docs/runbooks.md#probes.'
+  const next = 'Look the check up in docs/operators/runbooks.md#probes.'
   return failed.map(([, name, text]) => found.fail(`is not ready: ${name}: ${text}`, next))
 }

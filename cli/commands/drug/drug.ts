@@ -13,7 +13,7 @@ Examples, on the network of \`stele up --features\`:
   stele drug recall 09521004000014 LOT-A --reason 'glass in some vials' --as lindqvist
   stele drug hash events.jsonld
 
-Every command is safe to repeat. See docs/drugs.md and docs/drug-formats.md.`
+Every command is safe to repeat. See docs/add-ons/drugs.md and docs/add-ons/drugs.md#drug-tracing-formats.`
 
 export function register(program: Command): void {
   const drug = program

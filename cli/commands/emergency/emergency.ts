@@ -13,7 +13,7 @@ Examples, on the network of \`stele up\`:
   stele notices --as ana
   stele emergency reviews --as weber
 
-The consortium's policy can forbid break-glass. See docs/emergency.md.`
+The consortium's policy can forbid break-glass. See docs/clinicians/emergency.md.`
 
 export function register(program: Command): void {
   const emergency = program

@@ -17,7 +17,7 @@ Examples:
   stele feature vote coin.yaml --config city-hospital/custodian.yaml --governance governance.json
 
 Each member votes on the same file. It passes with as many votes as finality needs nodes: 3 of 4.
-With "on: false" in it, the file switches the feature off. See docs/features.md.`
+With "on: false" in it, the file switches the feature off. See docs/add-ons/README.md.`
 
 export function register(program: Command): void {
   const feature = program

@@ -14,7 +14,7 @@ Examples:
   stele genome check cohort.vcf.gz
   stele genome put cohort.vcf.gz --samples samples.csv
 
-See docs/genomics.md.`,
+See docs/add-ons/genomics.md.`,
     )
   registerGenomeCheck(genome)
   registerGenomePut(genome)

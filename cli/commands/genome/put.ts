@@ -47,7 +47,7 @@ Examples:
 
 Without --samples or --subject, each sample's name is its patient's identifier. A patient without
 limits is never counted by the Beacon. Limits that a patient has set in the portal stay.
-It is safe to run the command again. With --json, each sample is one line. See docs/genomics.md.`,
+It is safe to run the command again. With --json, each sample is one line. See docs/add-ons/genomics.md.`,
     )
     .action(put)
 }

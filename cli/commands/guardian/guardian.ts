@@ -48,7 +48,7 @@ Examples:
   stele chart --for ana --reason "Ana is in hospital"                  after the delay
   stele guardian veto                                                  the patient, to stop it
 
-See docs/family.md.`
+See docs/staff/family.md.`
 
 const NAME_HELP = `
 Examples:

@@ -31,7 +31,7 @@ Examples:
   stele policy test policy.cedar cases.yaml
   stele policy propose policy.cedar --config city-hospital/custodian.yaml --governance governance.json
 
-A request needs both the policy and the patient's consent. See docs/policy.md.`,
+A request needs both the policy and the patient's consent. See docs/staff/policy.md.`,
     )
   readerOptions(
     policy

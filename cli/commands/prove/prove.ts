@@ -24,7 +24,7 @@ Statements:
   8480-6 between 90 and 140 'mm[Hg]' in the last 30 days
   vaccinated with 207,208                                   CVX codes, or SYSTEM|CODE
 
-The members must have switched on the feature "credentials". See docs/record-proofs.md.`
+The members must have switched on the feature "credentials". See docs/add-ons/record-proofs.md.`
 
 const STATEMENT = 'what to prove, in words; see below'
 const CHALLENGE = "the verifier's challenge: a file, a link or its text"

@@ -18,7 +18,7 @@ Examples:
   stele study opt-out blood-sugar --as ana
 
 A study is named by its name, or by the first eight characters of its id. A file with \`series\`
-sets up a weekly count. \`stele up --volunteers 10\` has patients to try it on. See docs/studies.md.`
+sets up a weekly count. \`stele up --volunteers 10\` has patients to try it on. See docs/researchers/studies.md.`
 
 const researchers = () => import('./researchers.ts')
 const stewards = () => import('./stewards.ts')

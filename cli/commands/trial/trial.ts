@@ -13,7 +13,7 @@ Examples, on the network of \`stele up\`:
   stele trial results SLEEP-2 examples/trial/results.yaml --as lindqvist
   stele trial report SLEEP-2 --as lindqvist
 
-Name a trial by its NCT number or short name. Every command is safe to repeat. See docs/trials.md.`
+Name a trial by its NCT number or short name. Every command is safe to repeat. See docs/add-ons/trials.md.`
 
 export function register(program: Command): void {
   const trial = program

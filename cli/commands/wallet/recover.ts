@@ -40,7 +40,7 @@ Example:
   stele guardian complete --for ana                          one of them, after the delay
   stele wallet recover finish --wallet new.json ACCOUNT_ID
 
-A grown child takes over from a parent with the same two steps. See docs/family.md.`
+A grown child takes over from a parent with the same two steps. See docs/staff/family.md.`
 
 const REQUEST_HELP = `
 Example:

@@ -1,4 +1,4 @@
-# docs/deployment.md explains the secrets, and gives an example.
+# docs/operators/deployment.md explains the secrets, and gives an example.
 
 # Required. No image is published: build the Dockerfile and push it to your registry.
 image: ''

@@ -1,4 +1,4 @@
-/** `npm run attack:search [SEED]`: an offline simulation on generated data (docs/search-leakage.md). */
+/** `npm run attack:search [SEED]`: an offline simulation on generated data (docs/reference/security.md#what-a-search-reveals). */
 import { table } from '../../../cli/support/output.ts'
 import type { Observer } from './indexes.ts'
 import { simulate, SIZE } from './simulation.ts'

@@ -1,4 +1,4 @@
-// Floors where an attack must work, and ceilings where docs/search-leakage.md claims protection.
+// Floors where an attack must work, and ceilings where docs/reference/security.md#what-a-search-reveals claims protection.
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { simulate, SIZE } from './simulation.ts'
@@ -21,9 +21,11 @@ t.test('with a known key and a reused segment id, every observer succeeds', asyn
 })
 
 t.test('the documented figures are those of the default seed', async (t) => {
-  const page = readFileSync(new URL('../../../docs/search-leakage.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../docs/reference/security.md', import.meta.url), 'utf8')
   t.same(
-    [...page.matchAll(/\| (\d+) \| (\d+) \|$/gm)].map((row) => row.slice(1).map(Number)),
+    [...page.matchAll(/^\| [^|]+ \| A [^|]+ \| (\d+) \| (\d+) \|$/gm)].map((row) =>
+      row.slice(1).map(Number),
+    ),
     scores.map(({ naive, ours }) => [naive, ours]),
   )
 })

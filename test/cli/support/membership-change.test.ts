@@ -7,7 +7,7 @@ import { cardHash, changeOfCard, preflight } from '../../../cli/support/membersh
 import { mustBeGovernanceKey, mustBePossible, mustBeVotable, mustBeWithdrawable } from '../../../cli/support/membership-checks.ts'
 import { describeProposal, formatMembership } from '../../../cli/commands/member/membership-text.ts'
 import type { RpcClusterStatus, RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
-import { sampleGenesis } from '../../../docs/spec/sample-chain.ts'
+import { sampleGenesis } from '../../../docs/reference/spec/sample-chain.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 
 const genesis = sampleGenesis()

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, truncateSync, 
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
-import { attesterOf, SampleChain } from '../../../docs/spec/sample-chain.ts'
+import { attesterOf, SampleChain } from '../../../docs/reference/spec/sample-chain.ts'
 import { archiveBlock, archiveEnd, archiveStart, encodeRecord } from '../../../node/archive/format.ts'
 import { exportOffline } from '../../../node/archive/offline.ts'
 import { archiveFolder, ArchiveShelf, importArchive } from '../../../node/archive/store.ts'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import type { SignedRecovery } from '../../../primitives/recovery.ts'
 import { keepRecovery, mustBeSigner, openedRecovery, readRecoveryFile, readUnsigned, recoveryText } from '../../../node/membership/recovery-file.ts'
-import { SampleChain } from '../../../docs/spec/sample-chain.ts'
+import { SampleChain } from '../../../docs/reference/spec/sample-chain.ts'
 
 const { chain, set, hashes } = new SampleChain([1, 1])
 const recovery = (height: number): SignedRecovery => ({ statement: { v: 1, chain, height: BigInt(height), block: hashes[height]!, lostTo: BigInt(height), set: { epoch: 1, voters: set.voters.slice(0, 2) } }, signatures: [] })

@@ -25,7 +25,7 @@ import { array, bytes, decode, encode, struct } from '../../../primitives/codec.
 import { SteleError } from '../../../primitives/error.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
 import { stateBundles } from '../../../primitives/state-bundle.ts'
-import { SampleChain, attesterOf, bytes32, sampleStateProof, sampleStateRoot } from '../../../docs/spec/sample-chain.ts'
+import { SampleChain, attesterOf, bytes32, sampleStateProof, sampleStateRoot } from '../../../docs/reference/spec/sample-chain.ts'
 import { keepingLogger } from '../../helpers/log-lines.ts'
 import { until } from '../../helpers/cluster.ts'
 import { testDirectory } from '../../helpers/directory.ts'

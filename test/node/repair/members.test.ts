@@ -1,7 +1,7 @@
 // Goal: a damaged ledger is repaired among the members of now, not those of genesis. Method: whole nodes; one member came, one went, and the block that is damaged was cut by the newcomer.
 import { join } from 'node:path'
 import t from 'tap'
-import { attesterOf } from '../../../docs/spec/sample-chain.ts'
+import { attesterOf } from '../../../docs/reference/spec/sample-chain.ts'
 import { ChainRules } from '../../../node/chain/chain-rules.ts'
 import { checkOffered } from '../../../node/repair/proof.ts'
 import { decodeHeader, encodeBlock, encodeHeader, headerSigningBytes } from '../../../primitives/block.ts'

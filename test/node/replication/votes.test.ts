@@ -3,7 +3,7 @@ import t from 'tap'
 import { decode, encode } from '../../../primitives/codec.ts'
 import { signedVote, type SignedVote } from '../../../primitives/vote.ts'
 import { Votes } from '../../../node/replication/votes.ts'
-import { attesterOf } from '../../../docs/spec/sample-chain.ts'
+import { attesterOf } from '../../../docs/reference/spec/sample-chain.ts'
 import { sample, vote } from '../../helpers/equivocation.ts'
 
 function book(node: number, term = 7) {
