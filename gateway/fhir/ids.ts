@@ -4,7 +4,7 @@ import { groupBy } from '../../primitives/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { Store } from '../core/store.ts'
-import { chartHeadOf, subjectOfPrefix, subjectOfRecord } from './read/ledger.ts'
+import { chartHeadOf, subjectOfPrefix, subjectOfRecord } from './ledger.ts'
 
 /** An account id or a record id in hex. */
 export const isLedgerId = (id: string): boolean => /^[0-9a-f]{64}$/.test(id)

@@ -2,7 +2,7 @@
 import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
-import { isChartType, parseCriteria } from '../criteria.ts'
+import { isChartType, parseCriteria } from '../search/criteria.ts'
 import { isFhirId } from '../ids.ts'
 import { parseFhirJson } from '../json.ts'
 import { parseWantedRange } from '../search/matching.ts'

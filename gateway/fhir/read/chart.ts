@@ -12,7 +12,7 @@ import type { AuditDetails } from '../../../privacy/audit-details.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal } from '../../core/refusal.ts'
-import { versionTimes, type VersionTimes } from './ledger.ts'
+import { versionTimes, type VersionTimes } from '../ledger.ts'
 import type { Target } from './references.ts'
 import { servedOf, withOnePatient, type Served, type Stored } from './served.ts'
 

@@ -6,7 +6,7 @@ import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
 import { isLedgerId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
-import { patientOfConsent } from './ledger.ts'
+import { patientOfConsent } from '../ledger.ts'
 import type { Reading } from './reading.ts'
 import { fromLedger, type Served } from './served.ts'
 

@@ -10,7 +10,7 @@ import { badRequest, notFound } from '../../core/refusal.ts'
 import { authenticate, outcomeOf, sendFhir, type OutcomeIssue } from '../http.ts'
 import { locate } from '../ids.ts'
 import { Reading } from '../read/reading.ts'
-import { readEverything, type Served } from '../read/interactions.ts'
+import { readEverything, type Served } from '../interactions/interactions.ts'
 import { patientsWith } from '../search/indexes.ts'
 import { sourceOf } from './results.ts'
 

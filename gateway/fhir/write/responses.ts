@@ -2,7 +2,7 @@
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { outcomeOf, type OutcomeIssue } from '../http.ts'
-import { readResource } from '../read/interactions.ts'
+import { readResource } from '../interactions/interactions.ts'
 import type { Written } from './results.ts'
 
 export type Preference = 'minimal' | 'representation' | 'operationoutcome'

@@ -7,9 +7,9 @@ import type { FhirJson } from '../json.ts'
 import { PageRequest, urlOf } from '../search/bundle.ts'
 import { parseWantedRange } from '../search/matching.ts'
 import { allowOnly, parseCount } from '../search/query.ts'
-import { consentsNamed } from './consents.ts'
-import type { Reading } from './reading.ts'
-import { lastUpdatedOf, updatedMs, type Served } from './served.ts'
+import { consentsNamed } from '../read/consents.ts'
+import type { Reading } from '../read/reading.ts'
+import { lastUpdatedOf, updatedMs, type Served } from '../read/served.ts'
 
 /** Each version costs a decision. */
 export const HISTORY_COUNT = { default: 20, max: 100 } as const

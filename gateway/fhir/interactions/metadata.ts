@@ -1,18 +1,18 @@
 /** `GET /fhir/metadata`: the CapabilityStatement, built from the tables that the routes use. */
 import type { FastifyInstance } from 'fastify'
-import { tokenUrlOf } from '../auth/smart.ts'
-import type { GatewayContext } from '../core/context.ts'
-import { baseUrlOf, sendFhir } from './http.ts'
-import { INTERACTIONS } from './read/interactions.ts'
-import { DIRECTORY_TYPES } from './read/reading.ts'
+import { tokenUrlOf } from '../../auth/smart.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { baseUrlOf, sendFhir } from '../http.ts'
+import { INTERACTIONS } from './interactions.ts'
+import { DIRECTORY_TYPES } from '../read/reading.ts'
 import {
   LEDGER_TYPES,
   parametersOf,
   PATIENT_PARAMETERS,
   SERVED_TYPES,
-} from './search/parameters.ts'
-import { checkFormat, RESULT_PARAMETERS } from './search/query.ts'
-import { SUBSCRIPTION_CAPABILITY } from './subscriptions/routes.ts'
+} from '../search/parameters.ts'
+import { checkFormat, RESULT_PARAMETERS } from '../search/query.ts'
+import { SUBSCRIPTION_CAPABILITY } from '../subscriptions/routes.ts'
 
 const HL7 = 'http://hl7.org/fhir/OperationDefinition'
 const BULK = 'http://hl7.org/fhir/uv/bulkdata/OperationDefinition'

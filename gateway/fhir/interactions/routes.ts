@@ -8,7 +8,7 @@ import { Aliases } from '../ids.ts'
 import { parseFhirJson } from '../json.ts'
 import { etagOf } from './instance.ts'
 import { answer, INTERACTIONS, type Interaction } from './interactions.ts'
-import { updatedMs } from './served.ts'
+import { updatedMs } from '../read/served.ts'
 
 const ALIAS_SWEEP_MS = 3_600_000
 

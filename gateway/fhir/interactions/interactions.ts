@@ -13,8 +13,8 @@ import { allowOnly, parseQuery } from '../search/query.ts'
 import { searchset } from '../search/searchset.ts'
 import { everything, everythingOf, type EverythingOptions } from './everything.ts'
 import { history, readVersion } from './instance.ts'
-import { Reading } from './reading.ts'
-import type { Served } from './served.ts'
+import { Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
 
 export type { Served }
 

@@ -8,8 +8,8 @@ import { parseWantedRange } from '../search/matching.ts'
 import { pageOf, type Order } from '../search/paging.ts'
 import { SERVED_TYPES } from '../search/parameters.ts'
 import { allowOnly, parseCount } from '../search/query.ts'
-import { DIRECTORY_TYPES, type Reading } from './reading.ts'
-import { updatedMs, type Served } from './served.ts'
+import { DIRECTORY_TYPES, type Reading } from '../read/reading.ts'
+import { updatedMs, type Served } from '../read/served.ts'
 
 export const EVERYTHING_COUNT_MAX = 50_000
 

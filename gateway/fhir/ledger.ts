@@ -2,21 +2,17 @@
  * Facts about charts that every institution may have proven: where a record is, and when it was
  * stored. A caller learns them only for records that the ledger has opened to that caller.
  */
-import { getStateProof } from '../../../client/actions/get-state-proof.ts'
-import { getStateProofs } from '../../../client/actions/get-state-proofs.ts'
-import { concatBytes, toHex, u32Bytes } from '../../../primitives/bytes.ts'
-import { chartHead, chartRow, foldChart, historyOf } from '../../../primitives/calls/chart-log.ts'
-import {
-  visibleHeights,
-  type ChartHead,
-  type ChartRow,
-} from '../../../primitives/calls/chart-log.ts'
-import { consentTerms } from '../../../primitives/calls/consent.ts'
-import { directiveRow } from '../../../primitives/calls/directives.ts'
-import { secondHalf } from '../../../primitives/calls/pack-labels.ts'
-import { decode, fixedBytes, oneOf, struct, u32, u64 } from '../../../primitives/codec.ts'
-import { stateKeyOf } from '../../../primitives/state-key.ts'
-import type { GatewayContext } from '../../core/context.ts'
+import { getStateProof } from '../../client/actions/get-state-proof.ts'
+import { getStateProofs } from '../../client/actions/get-state-proofs.ts'
+import { concatBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
+import { chartHead, chartRow, foldChart, historyOf } from '../../primitives/calls/chart-log.ts'
+import { visibleHeights, type ChartHead, type ChartRow } from '../../primitives/calls/chart-log.ts'
+import { consentTerms } from '../../primitives/calls/consent.ts'
+import { directiveRow } from '../../primitives/calls/directives.ts'
+import { secondHalf } from '../../primitives/calls/pack-labels.ts'
+import { decode, fixedBytes, oneOf, struct, u32, u64 } from '../../primitives/codec.ts'
+import { stateKeyOf } from '../../primitives/state-key.ts'
+import type { GatewayContext } from '../core/context.ts'
 
 /** Tables of the `charts` contract (contracts/charts/README.md). */
 const HEADS = Uint8Array.of(7, 1)

@@ -1,10 +1,10 @@
 /** A search as text, such as `Observation?code=2339-0`, that filters resources already in hand. */
-import { badRequest } from '../core/refusal.ts'
-import type { Reading } from './read/reading.ts'
-import type { Served } from './read/served.ts'
-import { keepMatches } from './search/find.ts'
-import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from './search/parameters.ts'
-import { parseQuery, RESULT_PARAMETERS, type Query } from './search/query.ts'
+import { badRequest } from '../../core/refusal.ts'
+import type { Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { keepMatches } from './find.ts'
+import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from './parameters.ts'
+import { parseQuery, RESULT_PARAMETERS, type Query } from './query.ts'
 
 export const isChartType = (type: string): boolean =>
   SERVED_TYPES.includes(type) && !LEDGER_TYPES.includes(type)
