@@ -27,7 +27,7 @@ import {
 } from './fixture.ts'
 import type { Expected } from './fixture.ts'
 import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil } from './network.ts'
-import { RELEASE_FOLDER, importFrom, releasedCheckout } from './release.ts'
+import { RELEASE, RELEASE_FOLDER, importFrom, releasedCheckout } from './release.ts'
 
 const START = '2020-01-01T12:00:00Z'
 /** The last day of the consents and of the clinician's role. */
@@ -35,7 +35,7 @@ const LAST_DAY = '9999-12-30'
 /** Small, because ciphertext does not compress and every vault stores a copy. */
 const SCAN_BYTES = 2_000
 
-const checkout = releasedCheckout()
+const checkout = releasedCheckout(RELEASE)
 const pastClock = import.meta.resolve('./past-clock.ts')
 process.env['COMPAT_CLOCK_OFFSET_MS'] = String(Date.parse(START) - Date.now())
 process.env['STELE_NODE_FLAGS'] = `--import=${pastClock}`

@@ -1,20 +1,27 @@
-/** Names the released commit and loads modules from a checkout. */
+/** Names the released commits and loads modules from a checkout. */
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-export const RELEASE = 'c22edce'
+/** Releases 0.1.0 and 0.2.0. */
+export const RELEASES = ['c22edce', '4deff9f4'] as const
+export type Release = (typeof RELEASES)[number]
+
 /** Holds the files that the released code produced. */
-export const RELEASE_FOLDER = join(import.meta.dirname, RELEASE)
+export const folderOf = (release: Release): string => join(import.meta.dirname, release)
+
+/** The oldest release, from which the rolling upgrade starts. */
+export const RELEASE = RELEASES[0]
+export const RELEASE_FOLDER = folderOf(RELEASE)
 export const THIS_CHECKOUT = resolve(import.meta.dirname, '../..')
 
-/** Returns the checkout named on the command line. It must be at the release and unmodified. */
-export function releasedCheckout(): string {
+/** Returns the checkout named on the command line. It must be at `release` and unmodified. */
+export function releasedCheckout(release: Release): string {
   const path = process.argv[2]
-  if (path === undefined) throw new Error(`pass the path of a checkout of ${RELEASE}`)
+  if (path === undefined) throw new Error(`pass the path of a checkout of ${release}`)
   const git = (...args: string[]) => execFileSync('git', ['-C', path, ...args]).toString()
-  if (!git('rev-parse', 'HEAD').startsWith(RELEASE)) throw new Error(`${path} is not at ${RELEASE}`)
+  if (!git('rev-parse', 'HEAD').startsWith(release)) throw new Error(`${path} is not at ${release}`)
   if (git('status', '--porcelain', '--untracked-files=no') !== '') {
     throw new Error(`${path} has local changes`)
   }

@@ -1,17 +1,26 @@
-/** Checks that today's code still offers every public name of the release. */
+/** Checks that today's code still offers every public name of each release. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { RELEASE, RELEASE_FOLDER, THIS_CHECKOUT } from './release.ts'
+import { folderOf, RELEASES, THIS_CHECKOUT } from './release.ts'
+import { SEPARATOR, type Surface } from './surface-items.ts'
 import { breakingChanges, collectSurface } from './surface.ts'
-import type { Surface } from './surface.ts'
 
-const released = JSON.parse(readFileSync(join(RELEASE_FOLDER, 'surface.json'), 'utf8')) as Surface
+const surfaces = RELEASES.map(
+  (release) => JSON.parse(readFileSync(join(folderOf(release), 'surface.json'), 'utf8')) as Surface,
+)
+const released = surfaces[0]!
 
 t.setTimeout(290_000)
 
-t.test(`commands, RPC, exports, configuration and metrics of ${RELEASE} remain`, async (t) => {
-  t.strictSame(breakingChanges(released, await collectSurface(THIS_CHECKOUT)), [])
+t.test('commands, methods, routes, exports, configuration and metrics remain', async (t) => {
+  const commands = surfaces
+    .flatMap((surface) => Object.keys(surface).map((item) => item.split(SEPARATOR)))
+    .filter(([kind, name]) => kind === 'command' && name?.startsWith('-') === false)
+    .map(([, name]) => name!)
+  const current = await collectSurface(THIS_CHECKOUT, commands)
+  for (const [i, release] of RELEASES.entries())
+    t.strictSame(breakingChanges(surfaces[i]!, current), [], `those of ${release}`)
 })
 
 t.test('removals and new requirements are breaking changes', async (t) => {

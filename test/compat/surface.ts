@@ -3,7 +3,7 @@
  *
  * An item is a path such as `command > consent > grant > --purpose > value TREAT`.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,13 +15,11 @@ import type * as Metrics from '../../docs/generate/metrics.ts'
 import type * as Methods from '../../rpc/methods/index.ts'
 import type * as Registry from '../../rpc/registry.ts'
 import { importFrom } from './release.ts'
+import { httpEntries } from './surface-http.ts'
+import { input, path, present, schemaEntries, SEPARATOR } from './surface-items.ts'
+import type { Entry, Schema, Surface } from './surface-items.ts'
 
-/** An input is `required` or `optional`. An output is `present` always, or only `sometimes`. */
-export type Status = 'required' | 'optional' | 'present' | 'sometimes'
-export type Surface = Readonly<Record<string, Status>>
-type Entry = readonly [item: string, status: Status]
-
-const SEPARATOR = ' > '
+/** Release 0.1.0 had no package entries, so its programs import these files. */
 const PUBLIC_MODULES = [
   'client/index.ts',
   'node/custodian-config.ts',
@@ -51,24 +49,37 @@ export function breakingChanges(released: Surface, current: Surface): string[] {
   return changes
 }
 
-export async function collectSurface(checkout: string): Promise<Surface> {
+/** `commands` names top-level commands to look for, even if `stele --help` does not register them. */
+export async function collectSurface(checkout: string, commands: string[] = []): Promise<Surface> {
+  const modules = PUBLIC_MODULES.map((file) => ({ item: path('export', file), file }))
   const entries = [
-    ...commandEntries('command', await loadProgram(checkout)),
+    ...(await programEntries(checkout, commands)),
     ...(await rpcEntries(checkout)),
-    ...(await runtimeExportEntries(checkout)),
-    ...declaredExportEntries(checkout),
+    ...(await exportEntries(checkout, modules)),
+    ...(await actionEntries(checkout)),
     ...(await configEntries(checkout)),
     ...(await metricEntries(checkout)),
   ]
+  // Release 0.1.0 has neither a gateway nor a package.
+  if (existsSync(join(checkout, 'gateway')))
+    entries.push(...(await packageEntries(checkout)), ...(await httpEntries(checkout)))
   return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
-const path = (...parts: string[]): string => parts.join(SEPARATOR)
-const present = (...parts: string[]): Entry => [path(...parts), 'present']
-const input = (item: string, required: boolean): Entry => [item, required ? 'required' : 'optional']
+/** Asks for the help of each command, because the entry point loads only what its arguments need. */
+async function programEntries(checkout: string, commands: string[]): Promise<Entry[]> {
+  const root = await loadProgram(checkout, '--help')
+  const entries = [...ownEntries('command', root)]
+  for (const name of new Set([...root.commands.flatMap(namesOf), ...commands])) {
+    const program = await loadProgram(checkout, name, '--help')
+    const command = program.commands.find((each) => namesOf(each).includes(name))
+    if (command !== undefined) entries.push(...commandEntries(path('command', name), command))
+  }
+  return entries
+}
 
 /** Returns the command tree that the entry point builds, by intercepting the call that runs it. */
-async function loadProgram(checkout: string): Promise<Commander.Command> {
+async function loadProgram(checkout: string, ...args: string[]): Promise<Commander.Command> {
   const commander = createRequire(join(checkout, 'package.json')).resolve('commander')
   const { Command } = (await import(pathToFileURL(commander).href)) as typeof Commander
   const { runCli } = await importFrom<{ runCli(argv: string[]): Promise<number> }>(
@@ -83,7 +94,7 @@ async function loadProgram(checkout: string): Promise<Commander.Command> {
     return this
   }
   try {
-    await runCli(['node', 'stele', '--help'])
+    await runCli(['node', 'stele', ...args])
   } finally {
     Command.prototype.parseAsync = parseAsync
   }
@@ -91,7 +102,17 @@ async function loadProgram(checkout: string): Promise<Commander.Command> {
   return programs[0]!
 }
 
+/** An alias is listed as a command of its own, so a renamed command may keep its old name as one. */
+const namesOf = (command: Commander.Command): string[] => [command.name(), ...command.aliases()]
+
 function* commandEntries(item: string, command: Commander.Command): Generator<Entry> {
+  yield* ownEntries(item, command)
+  for (const child of command.commands) {
+    for (const name of namesOf(child)) yield* commandEntries(path(item, name), child)
+  }
+}
+
+function* ownEntries(item: string, command: Commander.Command): Generator<Entry> {
   yield present(item)
   // Users depend on the position of an argument. Its name appears only in the help text.
   for (const [i, argument] of command.registeredArguments.entries()) {
@@ -105,12 +126,6 @@ function* commandEntries(item: string, command: Commander.Command): Generator<En
     if (option.short !== undefined) yield present(name, `short form ${option.short}`)
     if (option.required || option.optional) yield input(path(name, 'value'), option.required)
     yield* valueEntries(name, option)
-  }
-  // An alias is listed as a command of its own, so a renamed command may keep its old name as one.
-  for (const child of command.commands) {
-    for (const name of [child.name(), ...child.aliases()]) {
-      yield* commandEntries(path(item, name), child)
-    }
   }
 }
 
@@ -154,70 +169,65 @@ async function configEntries(checkout: string): Promise<Entry[]> {
   ]
 }
 
-/** The parts of JSON Schema that name fields and choices. */
-interface Schema {
-  readonly anyOf?: readonly Schema[]
-  readonly items?: Schema | Schema[]
-  readonly properties?: Readonly<Record<string, Schema>>
-  readonly required?: readonly string[]
-  readonly default?: unknown
-  readonly enum?: readonly unknown[]
-  readonly const?: unknown
-}
-type Direction = 'input' | 'output'
-
-function schemaEntries(item: string, schema: Schema, direction: Direction): Entry[] {
-  return [present(item), ...fieldEntries(item, [schema], direction)]
+interface PublicModule {
+  readonly item: string
+  /** Relative to the checkout. */
+  readonly file: string
 }
 
-function* fieldEntries(item: string, schemas: Schema[], direction: Direction): Generator<Entry> {
-  const variants = schemas.flatMap(variantsOf)
-  if (direction === 'input') {
-    const choices = variants.flatMap((variant) => variant.enum ?? variant.const ?? [])
-    for (const choice of choices) yield present(item, `choice ${String(choice)}`)
+interface Manifest {
+  readonly bin: Record<string, string>
+  readonly exports: Record<string, string | { 'stele-source': string; default: string }>
+}
+
+/** Lists the package's entries by their public names, wherever their files are. */
+async function packageEntries(checkout: string): Promise<Entry[]> {
+  const manifest = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')) as Manifest
+  const entries = Object.keys(manifest.bin).map((name) => present('package', `program ${name}`))
+  const modules: PublicModule[] = []
+  for (const [name, target] of Object.entries(manifest.exports)) {
+    const item = path('package', join('stele', name))
+    if (typeof target === 'string') {
+      if (existsSync(join(checkout, target))) entries.push(present(item))
+      continue
+    }
+    const file = target['stele-source']
+    // An installed package loads `default`, which must be the build of the source that is listed.
+    if (join(target.default) === join('dist', file.replace(/\.ts$/, '.js')))
+      entries.push(present(item))
+    modules.push({ item, file })
   }
-  const objects = variants.filter((variant) => variant.properties !== undefined)
-  for (const name of new Set(objects.flatMap((object) => Object.keys(object.properties!)))) {
-    const field = path(item, name)
-    const inner = objects.flatMap((object) => object.properties![name] ?? [])
-    const always = objects.every((object) => object.required?.includes(name))
-    if (direction === 'output') yield [field, always ? 'present' : 'sometimes']
-    else yield input(field, always && inner.every((schema) => schema.default === undefined))
-    yield* fieldEntries(field, inner, direction)
-  }
+  return [...entries, ...(await exportEntries(checkout, modules))]
 }
 
-/** Flattens unions and arrays. The fields of an array's elements count as fields of the array. */
-function variantsOf(schema: Schema): Schema[] {
-  const inner = schema.anyOf ?? schema.items
-  return inner === undefined ? [schema] : [inner].flat().flatMap(variantsOf)
+async function exportEntries(checkout: string, modules: PublicModule[]): Promise<Entry[]> {
+  const entries = declaredExportEntries(checkout, modules)
+  for (const { item, file } of modules) {
+    const names = Object.keys(await importFrom<object>(checkout, file))
+    entries.push(...names.map((name) => present(item, name, 'at run time')))
+  }
+  return entries
 }
 
-async function runtimeExportEntries(checkout: string): Promise<Entry[]> {
-  const entries: Entry[] = []
-  for (const module of PUBLIC_MODULES) {
-    const names = Object.keys(await importFrom<object>(checkout, module))
-    entries.push(...names.map((name) => present('export', module, name, 'at run time')))
-  }
-  // Binding the actions does not use the client.
+async function actionEntries(checkout: string): Promise<Entry[]> {
   const { steleActions } = await importFrom<typeof Sdk>(checkout, 'client/index.ts')
-  const actions = Object.keys(steleActions({} as never))
-  return [...entries, ...actions.map((name) => present('client action', name))]
+  // Binding the actions does not use the client.
+  return Object.keys(steleActions({} as never)).map((name) => present('client action', name))
 }
 
-/** Asks the compiler for the exports of the public modules, which includes their types. */
-function declaredExportEntries(checkout: string): Entry[] {
+/** Asks the compiler for the exports of the modules, which includes their types. */
+function declaredExportEntries(checkout: string, modules: PublicModule[]): Entry[] {
   const folder = mkdtempSync(join(tmpdir(), 'stele-surface-'))
   const api = new API({ cwd: checkout })
   try {
     const config = join(folder, 'tsconfig.json')
-    const files = PUBLIC_MODULES.map((module) => join(checkout, module))
+    const files = modules.map(({ file }) => join(checkout, file))
     const compilerOptions = { module: 'nodenext', noLib: true, types: [] }
     writeFileSync(config, JSON.stringify({ compilerOptions, files }))
     const { program, checker } = api.updateSnapshot({ openProjects: [config] }).getProject(config)!
-    return PUBLIC_MODULES.flatMap((module) => {
-      const symbol = checker.getSymbolAtLocation(program.getSourceFile(join(checkout, module))!)!
-      return checker.getExportsOfModule(symbol).map(({ name }) => present('export', module, name))
+    return modules.flatMap(({ item, file }) => {
+      const symbol = checker.getSymbolAtLocation(program.getSourceFile(join(checkout, file))!)!
+      return checker.getExportsOfModule(symbol).map(({ name }) => present(item, name))
     })
   } finally {
     api.close()
