@@ -12,7 +12,6 @@ import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
 import type { Action } from '../../primitives/calls/labels.ts'
 import { PURPOSES } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
-import { SteleError } from '../../primitives/error.ts'
 import { genesisAccountId } from '../../primitives/genesis.ts'
 import { anonymousDetails, anonymousOptions, goAnonymous } from '../support/anonymous.ts'
 import type { AnonymousFlags } from '../support/anonymous.ts'
@@ -30,6 +29,7 @@ import {
 import { EXIT, print, printJson, say } from '../support/output.ts'
 import { isRelationGiven, openWholeWallet } from '../support/patient-accounts.ts'
 import { patientId, memberNumber, prefixOf } from '../support/references.ts'
+import { usage } from '../support/usage.ts'
 import { forOption, wardParts } from '../support/wards.ts'
 
 interface ChartCommandOptions extends AnonymousFlags {
@@ -136,8 +136,6 @@ function date(text: string): string {
   if (!isDate(text)) throw new InvalidArgumentError('Expected YYYY, YYYY-MM or YYYY-MM-DD.')
   return text
 }
-
-const usage = (message: string): SteleError => new SteleError({ code: 'USAGE_CHOICE', message })
 
 async function run(words: string[], options: ChartCommandOptions, command: Command): Promise<void> {
   const { action, purpose, auditor: auditors = [], out, wait, subject, directory } = options

@@ -81,11 +81,12 @@ function parseName(value: string): string {
   throw new InvalidArgumentError('Expected up to 64 lower-case letters, digits, ".", "_" or "-".')
 }
 
-const usage = (message: string): SteleError => new SteleError({ code: 'USAGE_CONTEXT', message })
+const contextError = (message: string): SteleError =>
+  new SteleError({ code: 'USAGE_CONTEXT', message })
 
 function requireContext(saved: SavedContexts, name: string | undefined): Context {
   const context = findContext(saved, name)
-  if (context === undefined) throw usage('no context is current')
+  if (context === undefined) throw contextError('no context is current')
   return context
 }
 
@@ -124,7 +125,9 @@ async function set(name: string, options: { genesis: string; rpc: string[] }): P
   await changeContexts(({ contexts }) => {
     const before = contexts.find((each) => each.name === name)
     if (before !== undefined && !equalBytes(before.chain, chain)) {
-      throw usage(`the context "${name}" is about another network; delete it or choose a new name`)
+      throw contextError(
+        `the context "${name}" is about another network; delete it or choose a new name`,
+      )
     }
     const actors = before ?? { person: null, institution: null, people: [], institutions: [] }
     const context = { ...actors, name, chain, rpc: options.rpc, genesis: resolve(options.genesis) }
@@ -137,7 +140,7 @@ async function add(name: string, options: AddOptions): Promise<void> {
   const target = requireContext(readContexts(), options.context)
   const { chain, addTo } = await readActor(name, options)
   if (chain !== toHex(target.chain)) {
-    throw usage(`the file belongs to another network than the context "${target.name}"`)
+    throw contextError(`the file belongs to another network than the context "${target.name}"`)
   }
   await changeContexts((saved) => ({
     ...saved,
@@ -161,7 +164,8 @@ async function readActor(
       }),
     }
   }
-  if (path === undefined) throw usage('give --wallet for a person, or --config for an institution')
+  if (path === undefined)
+    throw contextError('give --wallet for a person, or --config for an institution')
   const { wallet } = await unlockWallet({ wallet: path, ...(passphraseFile && { passphraseFile }) })
   const person = {
     name,
@@ -190,7 +194,7 @@ async function use(name: string | undefined, { as }: { readonly as?: string }): 
       actors.some((each) => each.name === as)
     const [isPerson, isInstitution] = [has(context.people), has(context.institutions)]
     if (as !== undefined && !isPerson && !isInstitution) {
-      throw usage(`the context "${current}" has no person or institution named "${as}"`)
+      throw contextError(`the context "${current}" has no person or institution named "${as}"`)
     }
     const defaults = {
       ...(isPerson && { person: as! }),

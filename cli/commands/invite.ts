@@ -7,11 +7,11 @@ import type { Institution } from '../../institution/institution.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
 import type { Role, Specialty } from '../../primitives/calls/attributes.ts'
-import { SteleError } from '../../primitives/error.ts'
 import { institutionOptions, openDesk } from '../support/command-options.ts'
 import { print, printJson, table } from '../support/output.ts'
 import { parseIdentifier } from '../support/patient-options.ts'
 import { patientId } from '../support/references.ts'
+import { usage } from '../support/usage.ts'
 
 interface InviteOptions {
   readonly config: string
@@ -57,8 +57,6 @@ export function register(program: Command): void {
     .option('--gateway <file>', 'gateway configuration (default: gateway.yaml beside --config)')
   institutionOptions(command).addHelpText('after', HELP).action(run)
 }
-
-const usage = (message: string): SteleError => new SteleError({ code: 'USAGE_CHOICE', message })
 
 async function run(options: InviteOptions): Promise<void> {
   const { loadGatewayConfig } = await import('../../gateway/config/config.ts')

@@ -5,12 +5,11 @@ import type { NoticeList } from '../../client/actions/notices.ts'
 import type { Notice } from '../../client/notices/notice.ts'
 import type { Wallet } from '../../client/wallet.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { plain } from '../support/chart-text.ts'
 import { openPerson, personOptions } from '../support/command-options.ts'
 import type { Person, PersonOptions } from '../support/command-options.ts'
 import { day } from '../support/date-range.ts'
 import { noticeText, noticeWarnings, silenceText } from '../support/notice-text.ts'
-import { EXIT, print, printJson, say } from '../support/output.ts'
+import { EXIT, plain, print, printJson, say } from '../support/output.ts'
 import { hospitalName, isRelationGiven, openWholeWallet } from '../support/patient-accounts.ts'
 
 interface NoticesOptions extends PersonOptions {

@@ -15,6 +15,7 @@ import { sha256 } from '../../primitives/hash.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { labellerOf } from '../support/import-options.ts'
+import { dayText } from '../support/usage.ts'
 import { INSTITUTIONS } from './people.ts'
 
 export const VOLUNTEER_SITES = [1, 2, 3]
@@ -49,7 +50,7 @@ export function volunteersOf(count: number): Volunteer[] {
         region: (at + member) % 3 === 0 ? 'South' : 'North',
         hasDiabetes: at % 9 < 8,
         hba1c: (56 + ((at * 3 + member) % 12) * 3 + member) / 10,
-        illOn: new Date(illMs).toISOString().slice(0, 10),
+        illOn: dayText(illMs),
         illness: at % 3 === 2 ? 'covid' : 'influenza',
       }
     }),

@@ -9,10 +9,11 @@ import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { AuditDetails } from '../../privacy/audit-details.ts'
 import { integer, type Person } from './command-options.ts'
-import { portalsOf, usage } from './device-options.ts'
 import type { PortalOptions } from './open-portal.ts'
+import { portalsOf } from './open-portal.ts'
 import { say } from './output.ts'
 import { urlOf } from './rpc-connection.ts'
+import { usage } from './usage.ts'
 
 export interface AnonymousFlags extends PortalOptions {
   readonly anonymous?: boolean

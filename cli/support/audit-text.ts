@@ -7,6 +7,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import { printable } from '../../primitives/staff-directory.ts'
 import { bad, dim, explain, table } from './output.ts'
+import { dayText } from './usage.ts'
 
 /** In a list, longer words are cut, so that they cannot wrap into something like another entry. */
 const QUOTED_MAX = 60
@@ -92,7 +93,7 @@ function recordRow(each: AuditRecord): string[] {
     each.internal ? 'internal note' : kind,
     each.class,
     each.confidentiality,
-    new Date(each.storedAt).toISOString().slice(0, 10),
+    dayText(each.storedAt),
     each.reason === null ? each.state : `${each.state} (${each.reason})`,
   ]
 }

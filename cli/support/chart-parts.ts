@@ -5,10 +5,10 @@ import { ownAccounts } from '../../client/charts/own-accounts.ts'
 import type { Client } from '../../client/create-client.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { counted, plain } from './chart-text.ts'
+import { counted } from './chart-text.ts'
 import type { Person, PersonOptions } from './command-options.ts'
 import { selectedContext } from './context-options.ts'
-import { say } from './output.ts'
+import { plain, say } from './output.ts'
 import { hospitalName, patientsTable } from './patient-accounts.ts'
 
 export type ChartPart = MergedChartInput['accounts'][number] & { readonly hospital?: string }

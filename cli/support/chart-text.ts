@@ -3,14 +3,11 @@ import { parseResource } from '../../client/charts/bundle.ts'
 import type { ChartContents, ChartResource } from '../../client/charts/types.ts'
 import { SHARE_FAULT_CODES } from '../../client/packs/codes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { table } from './output.ts'
+import { plain, table } from './output.ts'
 
 const CELL_MAX = 56
 /** Significant digits of a fraction in the table. The Bundle has the exact value. */
 const DIGITS = 6
-
-/** Text that someone else wrote, without what could steer a terminal or break the line. */
-export const plain = (text: string): string => text.replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, ' ')
 
 export const counted = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? '' : 's'}`

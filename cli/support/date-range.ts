@@ -3,7 +3,7 @@ import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
 import { DAY_MS } from '../../primitives/access-alerts.ts'
 import { maybeDayNumber } from '../../primitives/calendar.ts'
-import { SteleError } from '../../primitives/error.ts'
+import { dayText, usage } from './usage.ts'
 
 /** Each is the start of its day, in ms. */
 export interface DateRangeOptions {
@@ -30,7 +30,6 @@ export function rangeOf(
 ): { readonly sinceMs: number; readonly untilMs: number | undefined } {
   const [sinceMs, untilMs] = [since ?? defaultSinceMs, until === undefined ? until : until + DAY_MS]
   if (untilMs === undefined || sinceMs < untilMs) return { sinceMs, untilMs }
-  const first = new Date(sinceMs).toISOString().slice(0, 10)
-  const message = `--until is before the first day, ${first}; give an earlier --since`
-  throw new SteleError({ code: 'USAGE_CHOICE', message })
+  const first = dayText(sinceMs)
+  throw usage(`--until is before the first day, ${first}; give an earlier --since`)
 }

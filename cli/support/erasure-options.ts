@@ -8,6 +8,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { integer, nodeOptions, openDesk, openPerson } from './command-options.ts'
 import type { NodeOptions, Person } from './command-options.ts'
 import { accountId, relationNumber } from './references.ts'
+import { usage } from './usage.ts'
 
 export interface ErasureOptions extends NodeOptions {
   readonly wallet?: string
@@ -79,8 +80,6 @@ export async function withActor(
     client.transport.close(),
   )
 }
-
-const usage = (message: string): SteleError => new SteleError({ code: 'USAGE_CHOICE', message })
 
 interface Terminal {
   readonly input: NodeJS.ReadableStream & { readonly isTTY?: boolean }

@@ -12,6 +12,7 @@ import type { Context } from './context-file.ts'
 import { selectedContext } from './context-options.ts'
 import type { ContextNeeds, Target } from './context-options.ts'
 import { onlyMatch, Reference } from './references.ts'
+import { usage } from './usage.ts'
 
 export interface LookupOptions extends Target {
   readonly subject?: Uint8Array
@@ -48,7 +49,7 @@ export class Lookup {
     if (this.options.wallet !== undefined) {
       return (this.#person ??= await openPerson(this.options as PersonOptions))
     }
-    throw new SteleError({ code: 'USAGE_CHOICE', message: 'give a wallet, or the full id' })
+    throw usage('give a wallet, or the full id')
   }
 
   /** A client that signs as the acting person or institution, if there is one yet. */

@@ -1,9 +1,22 @@
 /** Opens a person's wallet and finds their institution's portal, for commands that call its API. */
 import type { Command } from 'commander'
+import { existsSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import type { Client } from '../../client/create-client.ts'
+import { clientError } from '../../client/errors.ts'
 import { callPortalSigned, type PortalAddress } from '../../client/gateway/call.ts'
-import { openPerson, personOptions, type Person, type PersonOptions } from './command-options.ts'
-import { portalsOf, usage } from './device-options.ts'
+import type { PortalSettings } from '../../client/gateway/settings.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import {
+  openPerson,
+  personOptions,
+  signingAs,
+  type Person,
+  type PersonOptions,
+} from './command-options.ts'
+import { selectedContext } from './context-options.ts'
 import { urlOf } from './rpc-connection.ts'
+import { usage } from './usage.ts'
 
 export interface PortalOptions extends PersonOptions {
   readonly portal?: string
@@ -19,6 +32,8 @@ export interface OpenPortal extends Person {
   close(): Promise<void>
 }
 
+const SETTINGS_WAIT_MS = 15_000
+
 /** The options of a person, and `--portal`. */
 export const portalOptions = (command: Command): Command =>
   personOptions(command).option(
@@ -26,6 +41,36 @@ export const portalOptions = (command: Command): Command =>
     "address of your institution's portal (default: from the context of `stele up`)",
     urlOf,
   )
+
+export async function fetchSettings(portal: string): Promise<PortalSettings> {
+  try {
+    const signal = AbortSignal.timeout(SETTINGS_WAIT_MS)
+    const response = await fetch(new URL('/settings.json', portal), { signal })
+    const settings = (await response.json()) as PortalSettings
+    if (!Array.isArray(settings.institutions)) throw new TypeError('not the settings of a portal')
+    return settings
+  } catch (cause) {
+    throw clientError('CLIENT_UNREACHABLE', { retryable: true, details: { portal }, cause })
+  }
+}
+
+/** The portals of all members, as `--portal` or a gateway of the context lists them. */
+export async function portalsOf(
+  { chain }: Client,
+  options: PortalOptions,
+): Promise<readonly PortalAddress[]> {
+  if (options.portal !== undefined) {
+    const settings = await fetchSettings(options.portal)
+    if (settings.chain === toHex(chain.id)) return settings.institutions
+    throw usage('--portal belongs to another network than the wallet')
+  }
+  const context = selectedContext(options)
+  const file = (context && equalBytes(context.chain, chain.id) ? context.institutions : [])
+    .map(({ config }) => join(dirname(config), 'gateway.yaml'))
+    .find((path) => existsSync(path))
+  if (file === undefined) throw usage("give the address of your hospital's portal with --portal")
+  return (await import('../../gateway/config/config.ts')).loadGatewayConfig(file).institutions
+}
 
 /** The caller must `close` the result. */
 export async function openPortal(options: PortalOptions): Promise<OpenPortal> {
@@ -52,4 +97,27 @@ export async function withPortal<T>(
 ): Promise<T> {
   const portal = await openPortal(options)
   return work(portal).finally(portal.close)
+}
+
+/** The wallet's accounts at institutions that have a portal. */
+export const ownAccounts = (portal: OpenPortal): { client: Client; at: PortalAddress }[] =>
+  portal.wallet.relations.flatMap(({ index, member, account }) => {
+    const at = portal.portals.find((each) => each.member === member)
+    if (account === undefined || at?.portal === undefined) return []
+    return [{ client: signingAs(portal.client, portal.wallet, index), at }]
+  })
+
+export const PATIENT = "record number, SYSTEM|VALUE, or a person's short name in the context"
+
+/** The account of a person of the context, or else the text, which the gateway looks up. */
+export function patientOf(
+  text: string,
+  { client, at }: OpenPortal,
+  options: PortalOptions,
+): string {
+  const context = selectedContext(options)
+  const people = context && equalBytes(context.chain, client.chain.id) ? context.people : []
+  const person = people.find(({ name }) => name === text.toLowerCase())
+  const own = person?.accounts.find(({ member }) => member === at.member)
+  return own === undefined ? text : toHex(own.account)
 }

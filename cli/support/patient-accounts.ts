@@ -6,11 +6,10 @@ import type { Client } from '../../client/create-client.ts'
 import { checkHolder } from '../../client/wallet-holder.ts'
 import type { Holder } from '../../client/wallet-holder.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { SteleError } from '../../primitives/error.ts'
-import { plain } from './chart-text.ts'
 import { openPerson, unlockWallet } from './command-options.ts'
 import type { Person, PersonOptions } from './command-options.ts'
-import { table } from './output.ts'
+import { plain, table } from './output.ts'
+import { dayText, usage } from './usage.ts'
 
 /** Enough digits that nobody can get an account that begins like another's by trying. */
 const ID_DIGITS = 16
@@ -36,7 +35,7 @@ export interface HolderOptions {
 export function holderOf({ name, born }: HolderOptions): Holder | undefined {
   if (name !== undefined) return checkHolder({ name, birthDate: born })
   if (born === undefined) return undefined
-  throw new SteleError({ code: 'USAGE_CHOICE', message: '--born needs --name' })
+  throw usage('--born needs --name')
 }
 
 /** For messages, which must appear also when no node answers. */
@@ -53,7 +52,7 @@ export function patientsTable(patients: readonly ListedPatient[]): string {
     plain(name) || '(no name given)',
     birthDate,
     accounts.map(({ source }) => source.name).join(', '),
-    new Date(Math.max(...accounts.map(({ until }) => until)) - 1).toISOString().slice(0, 10),
+    dayText(Math.max(...accounts.map(({ until }) => until)) - 1),
   ])
   return table([['ID', 'NAME', 'BORN', 'HOSPITALS', 'CONSENT UNTIL'], ...rows])
 }

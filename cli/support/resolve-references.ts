@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { listRecords } from '../../client/actions/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { NO_END } from '../../primitives/calls/directives.ts'
-import { errorCode, SteleError } from '../../primitives/error.ts'
+import { errorCode } from '../../primitives/error.ts'
 import { unlockWallet } from './command-options.ts'
 import type { PersonOptions } from './command-options.ts'
 import { listAt, ownAccountsOf, wardAccountsOf } from './consent-accounts.ts'
@@ -17,6 +17,7 @@ import { summaryOf } from './chart-text.ts'
 import { say } from './output.ts'
 import { recordsUnderConsent } from './records-under-consent.ts'
 import type { ConsentListOptions } from './records-under-consent.ts'
+import { dayText, usage } from './usage.ts'
 
 /** The relation decides who signs the lookups, and records are looked up by their subject. */
 const ORDER: readonly ReferenceKind[] = [
@@ -59,9 +60,7 @@ async function idOf(reference: Reference, lookup: Lookup): Promise<Uint8Array | 
   }
   // The lookup would be signed with the person's own account, just before the anonymous request.
   if (reference.kind === 'patient account' && lookup.options.anonymous === true) {
-    const message =
-      '--anonymous needs the whole id, which an anonymous search prints after "to read"'
-    throw new SteleError({ code: 'USAGE_CHOICE', message })
+    throw usage('--anonymous needs the whole id, which an anonymous search prints after "to read"')
   }
   switch (reference.kind) {
     case 'relation':
@@ -98,7 +97,7 @@ async function consents(lookup: Lookup): Promise<Candidate[]> {
     .flatMap(({ stored }) => stored)
     .map(({ id, kind, status, terms }) => {
       const { effect, purposes, until } = terms.rules[0]!
-      const end = until === NO_END ? 'revoked' : new Date(Number(until)).toISOString().slice(0, 10)
+      const end = until === NO_END ? 'revoked' : dayText(Number(until))
       const what = purposes.join(',') || 'any purpose'
       const label = `${status}, ${what}, until ${end}`
       return { id: toHex(id), label: kind === 'grant' ? label : `${label} (directive: ${effect})` }
@@ -108,7 +107,7 @@ async function consents(lookup: Lookup): Promise<Candidate[]> {
 async function records(lookup: Lookup): Promise<Candidate[]> {
   const client = await lookup.signer()
   if (client === undefined) {
-    throw new SteleError({ code: 'USAGE_CHOICE', message: 'give the full record id' })
+    throw usage('give the full record id')
   }
   const { subject } = lookup.options
   try {

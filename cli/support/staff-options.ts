@@ -1,15 +1,14 @@
 /** Checks the names and titles that go into a staff directory, before anything is sent. */
-import { SteleError } from '../../primitives/error.ts'
 import { DIRECTORY_LIMITS, displayText } from '../../primitives/staff-directory.ts'
+import { usage } from './usage.ts'
 
 /** The trimmed value of `option`. Throws `USAGE_CHOICE`. */
 export function directoryText(option: string, value: string): string {
   const text = value.trim()
   if (displayText.check(text) === undefined) return text
-  throw new SteleError({
-    code: 'USAGE_CHOICE',
-    message: `${option} takes one line of 1 to ${DIRECTORY_LIMITS.charactersMax} characters, without control characters`,
-  })
+  throw usage(
+    `${option} takes one line of 1 to ${DIRECTORY_LIMITS.charactersMax} characters, without control characters`,
+  )
 }
 
 export interface StaffName {
@@ -32,7 +31,7 @@ interface EnrolOptions {
 /** What `identity enrol` publishes: nothing for a patient, or without a name. */
 export function nameToPublish(kind: string, { name, title }: EnrolOptions): StaffName | undefined {
   const refuse = (message: string): never => {
-    throw new SteleError({ code: 'USAGE_CHOICE', message })
+    throw usage(message)
   }
   if (kind === 'patient' || name === undefined)
     return title === undefined ? undefined : refuse('--title is only for staff, and needs --name')

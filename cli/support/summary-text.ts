@@ -1,4 +1,4 @@
-import { bad, good, print, table } from './output.ts'
+import { bad, good, plain, print, table } from './output.ts'
 import { formatReading } from './table-options.ts'
 import type { ReleaseSummary } from '../../datasets/anonymize/summary.ts'
 import type { Warning } from '../../datasets/anonymize/warnings.ts'
@@ -6,7 +6,7 @@ import type { Warning } from '../../datasets/anonymize/warnings.ts'
 const percent = (share: string): string => `${(Number(share) * 100).toFixed(2)} %`
 
 /** One line each. Column names come from the user's file, so control characters are removed. */
-const formatWarnings = (warnings: readonly Warning[]): string[] => warnings.map(({ message }) => `${bad('warning')}: ${message.replaceAll(/[\p{Cc}\p{Cf}]/gu, ' ')}`)
+const formatWarnings = (warnings: readonly Warning[]): string[] => warnings.map(({ message }) => `${bad('warning')}: ${plain(message)}`)
 
 export function printWarnings(warnings: readonly Warning[]): void {
   for (const line of formatWarnings(warnings)) print(line)

@@ -13,7 +13,6 @@ import { provenAccount } from '../../../client/charts/sources.ts'
 import { openNewFile } from '../../../datasets/anonymize/new-file.ts'
 import { mustBeWritable } from '../../../host/files.ts'
 import { equalBytes } from '../../../primitives/bytes.ts'
-import { SteleError } from '../../../primitives/error.ts'
 import { gapText, warningText } from '../../support/audit-text.ts'
 import { counted } from '../../support/chart-text.ts'
 import { openPerson, personOptions, signingAs } from '../../support/command-options.ts'
@@ -23,6 +22,7 @@ import type { DateRangeOptions } from '../../support/date-range.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import { isRelationGiven } from '../../support/patient-accounts.ts'
 import { accountId, ownAccountId } from '../../support/references.ts'
+import { usage } from '../../support/usage.ts'
 
 interface ExportCommandOptions extends PersonOptions, DateRangeOptions {
   readonly format?: AuditFormat
@@ -86,7 +86,7 @@ async function run(options: ExportCommandOptions, command: Command): Promise<voi
   const audit = command.parent!
   // Options before `export` belong to `stele audit`, and would be ignored.
   if (Object.keys(audit.opts()).some((key) => audit.getOptionValueSource(key) === 'cli'))
-    throw new SteleError({ code: 'USAGE_CHOICE', message: 'put the options after `export`' })
+    throw usage('put the options after `export`')
   const extension = extname(out).slice(1).toLowerCase()
   const format = options.format ?? AUDIT_FORMATS.find((each) => each === extension) ?? 'fhir'
   const range = rangeOf(options, accountingStart(Date.now()))
@@ -140,9 +140,7 @@ async function run(options: ExportCommandOptions, command: Command): Promise<voi
 async function refuseAuditor({ client }: Person): Promise<void> {
   if ((await provenAccount(client, client.signer().id, {})).kind !== 'auditor') return
   await client.transport.close()
-  const message =
-    'an auditor must choose whose trail to export: --subject PATIENT or --all-patients'
-  throw new SteleError({ code: 'USAGE_CHOICE', message })
+  throw usage('an auditor must choose whose trail to export: --subject PATIENT or --all-patients')
 }
 
 async function* trailsOf(

@@ -4,8 +4,8 @@ import type { Command } from 'commander'
 import { keyPassphrase } from '../../../keystore/key-passphrase.ts'
 import type { BackupReport, OpenBackup, Progress } from '../../../node/backup/backup.ts'
 import { folderPlace, s3Place, type Place } from '../../../node/backup/place.ts'
-import { SteleError } from '../../../primitives/error.ts'
 import { say } from '../../support/output.ts'
+import { usage } from '../../support/usage.ts'
 
 const PROGRESS_MS = 2_000
 const S3_URL = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[\w-][\w.-]*)*)\/?$/
@@ -32,9 +32,6 @@ export function backupOptions(command: Command): Command {
     )
     .option('--json', 'print JSON')
 }
-
-export const usage = (message: string): SteleError =>
-  new SteleError({ code: 'USAGE_CHOICE', message })
 
 /** The folder `name` below `location`, or `location` itself. */
 export async function placeOf(location: string, options: BackupOptions, name = ''): Promise<Place> {

@@ -20,7 +20,7 @@ import { cardHash } from '../../support/membership-change.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { say } from '../../support/output.ts'
 import { connect } from '../../support/rpc-connection.ts'
-import { usage } from './options.ts'
+import { usage } from '../../support/usage.ts'
 import { visitTexts } from './setup.ts'
 
 const ADDRESS = /^\/(?:ip4\/[0-9.]+|ip6\/[0-9a-f:]+|dns[46]?\/[a-z0-9.-]+)\/tcp\/[0-9]{1,5}$/i

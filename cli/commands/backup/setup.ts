@@ -14,7 +14,7 @@ import { equalBytes } from '../../../primitives/bytes.ts'
 import { chainIdOf } from '../../../primitives/genesis.ts'
 import { namesIn } from '../../../state/snapshot/folder.ts'
 import { say } from '../../support/output.ts'
-import { usage } from './options.ts'
+import { usage } from '../../support/usage.ts'
 
 export interface ConfigPaths {
   readonly config: string

@@ -9,11 +9,11 @@ import {
 } from '../../../client/claims/index.ts'
 import type { DisputeReason } from '../../../client/claims/index.ts'
 import { accountsOf } from '../../../client/portal/sharing/accounts.ts'
-import { usage } from '../../support/device-options.ts'
 import { withPortal, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
 import { memberNumber } from '../../support/references.ts'
+import { usage } from '../../support/usage.ts'
 import { add, claimId } from './staff.ts'
 import { billText } from './text.ts'
 

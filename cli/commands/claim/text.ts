@@ -2,13 +2,12 @@
 import type { Client } from '../../../client/create-client.ts'
 import type { Bill } from '../../../client/claims/types.ts'
 import { formatCents } from '../../../interop/claims/values.ts'
-import { plain } from '../../support/chart-text.ts'
-import { table } from '../../support/output.ts'
+import { plain, table } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
+import { dayText } from '../../support/usage.ts'
 
 const stateOf = ({ state, dispute }: Bill): string =>
   dispute === null ? state : `${state}; dispute ${dispute.state} (${dispute.reason})`
-const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10)
 const payableOf = ({ state, payable }: Bill): string =>
   state === 'submitted' ? '' : formatCents(payable)
 
@@ -16,7 +15,7 @@ export function listText(bills: readonly Bill[]): string {
   if (bills.length === 0) return 'no claims'
   const rows = bills.map((bill) => [
     bill.id.slice(0, 12),
-    dayOf(bill.submittedMs),
+    dayText(bill.submittedMs),
     plain(bill.details?.number ?? ''),
     plain(bill.details?.patient ?? ''),
     formatCents(bill.total),

@@ -2,16 +2,15 @@
 import type { Command } from 'commander'
 import type { PortalAddress } from '../../../client/gateway/call.ts'
 import * as coins from '../../../client/coin/index.ts'
-import { portalOptions, withPortal } from '../../support/open-portal.ts'
+import { ownAccounts, portalOptions, withPortal } from '../../support/open-portal.ts'
 import type { OpenPortal, PortalOptions } from '../../support/open-portal.ts'
 import { print, printJson, table } from '../../support/output.ts'
-import { accountsOf } from '../study/patients.ts'
-import { dayText } from '../study/text.ts'
+import { dayText } from '../../support/usage.ts'
 
 type Found = coins.Voucher & { readonly at: PortalAddress }
 
 async function vouchersAt(portal: OpenPortal): Promise<Found[]> {
-  const lists = accountsOf(portal).map(async ({ client, at }) =>
+  const lists = ownAccounts(portal).map(async ({ client, at }) =>
     (await coins.listVouchers(client, at)).map((each) => ({ ...each, at })),
   )
   return (await Promise.all(lists)).flat()

@@ -5,8 +5,9 @@ import { ROLES, type Role } from '../../../primitives/calls/attributes.ts'
 import { PURPOSES } from '../../../primitives/calls/purposes.ts'
 import { personOptions } from '../../support/command-options.ts'
 import { forOption, withPatient } from '../../support/consent-accounts.ts'
-import { choicesOf, dataOptions, periodOptions, usage } from '../../support/consent-options.ts'
-import type { RuleOptions } from '../../support/consent-options.ts'
+import { choicesOf, dataOptions, periodOptions } from './consent-options.ts'
+import type { RuleOptions } from './consent-options.ts'
+import { usage } from '../../support/usage.ts'
 import { dryRunOption, saveChanges, type SaveOptions } from './directive.ts'
 
 interface Options extends SaveOptions, RuleOptions {

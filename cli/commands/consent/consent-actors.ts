@@ -6,12 +6,12 @@ import { actorReferences } from '../../../client/fhir-consent/index.ts'
 import type { ActorReference } from '../../../client/fhir-consent/index.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
-import { plain } from '../../support/chart-text.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
-import { usage } from '../../support/consent-options.ts'
 import { findAccount } from '../../support/find-account.ts'
 import { Lookup } from '../../support/lookup.ts'
+import { plain } from '../../support/output.ts'
 import { prefixOf, Reference } from '../../support/references.ts'
+import { usage } from '../../support/usage.ts'
 
 const ACCOUNT_ID = /^[0-9a-f]{64}$/
 

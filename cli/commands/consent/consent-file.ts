@@ -11,14 +11,14 @@ import { readInput } from '../../../host/input-file.ts'
 import { equalBytes } from '../../../primitives/bytes.ts'
 import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
-import { plain } from '../../support/chart-text.ts'
 import { collect } from '../../support/command-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { explainUnlisted } from '../../support/consent-accounts.ts'
 import type { ConsentAccount, Patient } from '../../support/consent-accounts.ts'
+import { plain } from '../../support/output.ts'
+import { usage } from '../../support/usage.ts'
 import { actorMapping, resolveActors } from './consent-actors.ts'
 import type { ActorMapping } from './consent-actors.ts'
-import { usage } from '../../support/consent-options.ts'
 
 export interface FileOptions extends PersonOptions {
   readonly actor?: readonly ActorMapping[]

@@ -10,15 +10,10 @@ import { PURPOSES } from '../../../primitives/calls/purposes.ts'
 import { collect, personOptions } from '../../support/command-options.ts'
 import { forOption, scopeWarnings, withPatient } from '../../support/consent-accounts.ts'
 import type { Patient } from '../../support/consent-accounts.ts'
-import {
-  choicesOf,
-  dataOptions,
-  hasAny,
-  periodOptions,
-  usage,
-} from '../../support/consent-options.ts'
-import type { RuleOptions } from '../../support/consent-options.ts'
+import { choicesOf, dataOptions, hasAny, periodOptions } from './consent-options.ts'
+import type { RuleOptions } from './consent-options.ts'
 import { accountId, memberNumber } from '../../support/references.ts'
+import { usage } from '../../support/usage.ts'
 import { dryRunOption, saveChanges } from './directive.ts'
 import type { SaveOptions } from './directive.ts'
 import { allHospitalsOption } from './everywhere.ts'

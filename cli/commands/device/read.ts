@@ -18,12 +18,13 @@ import { PURPOSES, type Purpose } from '../../../primitives/calls/purposes.ts'
 import { MEASURES, type Measure } from '../../../primitives/measures.ts'
 import { detailsOf, detailsOptions, type DetailsOptions } from '../../support/audit-details-file.ts'
 import { hexBytes, integer, openPerson, personOptions } from '../../support/command-options.ts'
-import { deviceOptions, instant, measureOption, portalsOf } from '../../support/device-options.ts'
-import { timeText, type DeviceOptions } from '../../support/device-options.ts'
+import { measureOption } from './options.ts'
+import { portalOptions, portalsOf, type PortalOptions } from '../../support/open-portal.ts'
 import { EXIT, explain, print, printJson, say, table } from '../../support/output.ts'
 import { patientId } from '../../support/references.ts'
+import { instant, timeText } from '../../support/usage.ts'
 
-interface ReadOptions extends DeviceOptions, DetailsOptions {
+interface ReadOptions extends PortalOptions, DetailsOptions {
   readonly subject?: Uint8Array
   readonly purpose: Purpose
   readonly measure?: Measure
@@ -57,7 +58,7 @@ Examples:
     )
     .action(series)
 
-  readOptions(deviceOptions(device.command('alerts')), 'all who send you alerts')
+  readOptions(portalOptions(device.command('alerts')), 'all who send you alerts')
     .description("list the last 30 days' alerts that patients send to you")
     .option('--follow', 'then print new alerts until interrupted')
     .addHelpText('after', '\nExample:\n  stele device alerts --follow --as rao --reason monitoring')

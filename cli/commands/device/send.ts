@@ -20,8 +20,13 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import type { Point } from '../../../primitives/measures.ts'
 import { createSigner, type Signer } from '../../../primitives/signature.ts'
-import { deviceOptions, fetchSettings, readDeviceKey } from '../../support/device-options.ts'
-import { withPatient, type DeviceOptions } from '../../support/device-options.ts'
+import { readDeviceKey } from './options.ts'
+import {
+  fetchSettings,
+  portalOptions,
+  withPortal,
+  type PortalOptions,
+} from '../../support/open-portal.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 import { urlOf } from '../../support/rpc-connection.ts'
 import { wearableOptions, wearableOptionsOf } from './wearable-options.ts'
@@ -56,7 +61,7 @@ export function registerDeviceSend(device: Command): void {
     )
     .action(send)
 
-  deviceOptions(wearableOptions(device.command('import')))
+  portalOptions(wearableOptions(device.command('import')))
     .description('store the points of files in your chart')
     .argument('<file...>', FILES_HELP)
     .addHelpText(
@@ -86,10 +91,10 @@ async function send(
 
 async function importFiles(
   paths: readonly string[],
-  flags: WearableFlags & DeviceOptions,
+  flags: WearableFlags & PortalOptions,
 ): Promise<void> {
   const input = await checkInput(paths, flags)
-  await withPatient(flags, async (client, at) => {
+  await withPortal(flags, async ({ client, at }) => {
     const signer = createSigner(secretOfSigner(client.signer().signer, 'imported files'))
     const key = toHex(signer.publicKey)
     const known = (await listDevices(client, at)).devices.find((each) => each.key === key)

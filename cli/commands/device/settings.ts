@@ -8,17 +8,14 @@ import type { AlertRule, DeviceList } from '../../../client/devices/api.ts'
 import type { Threshold } from '../../../client/devices/entries.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Measure } from '../../../primitives/measures.ts'
-import {
-  deviceOptions,
-  instant,
-  measureOption,
-  readDeviceKey,
-} from '../../support/device-options.ts'
-import { timeText, usage, withPatient, type DeviceOptions } from '../../support/device-options.ts'
+import { measureOption, readDeviceKey } from './options.ts'
+import type { PortalOptions } from '../../support/open-portal.ts'
+import { portalOptions, withPortal } from '../../support/open-portal.ts'
 import { print, printJson, table } from '../../support/output.ts'
 import { accountId } from '../../support/references.ts'
+import { instant, timeText, usage } from '../../support/usage.ts'
 
-interface AlertOptions extends DeviceOptions, Threshold {
+interface AlertOptions extends PortalOptions, Threshold {
   readonly measure?: Measure
   readonly carer?: Uint8Array
   readonly remove?: string
@@ -50,7 +47,7 @@ export function registerDeviceSettings(device: Command): void {
       report(options, { key }, key)
     })
 
-  deviceOptions(device.command('register'))
+  portalOptions(device.command('register'))
     .description('register a device, and consent to its adding data to your chart')
     .argument('<key>', "the device's public key, in hex")
     .requiredOption('--label <text>', 'your name for it; the ledger does not show it')
@@ -58,34 +55,34 @@ export function registerDeviceSettings(device: Command): void {
       'after',
       examples('stele device register $(stele device key watch.key) --label Watch --as ana'),
     )
-    .action((key: string, options: DeviceOptions & { readonly label: string }) =>
-      withPatient(options, async (client, at) => {
+    .action((key: string, options: PortalOptions & { readonly label: string }) =>
+      withPortal(options, async ({ client, at }) => {
         const registered = await registerDevice(client, at, { key, label: options.label })
         report(options, registered, 'registered; the device may now send data')
       }),
     )
 
-  deviceOptions(device.command('list'))
+  portalOptions(device.command('list'))
     .description('list your devices and alert rules')
     .addHelpText('after', examples('stele device list --as ana'))
-    .action((options: DeviceOptions) =>
-      withPatient(options, async (client, at) => {
+    .action((options: PortalOptions) =>
+      withPortal(options, async ({ client, at }) => {
         const list = await listDevices(client, at)
         report(options, list, listText(list))
       }),
     )
 
-  deviceOptions(device.command('flush'))
+  portalOptions(device.command('flush'))
     .description('store the points that wait at the gateway in your chart now')
     .addHelpText('after', examples('stele device flush --as ana'))
-    .action((options: DeviceOptions) =>
-      withPatient(options, async (client, at) => {
+    .action((options: PortalOptions) =>
+      withPortal(options, async ({ client, at }) => {
         await flushDevices(client, at)
         report(options, { status: 'stored' }, 'all points are in the chart')
       }),
     )
 
-  deviceOptions(device.command('revoke'))
+  portalOptions(device.command('revoke'))
     .description('stop a device from adding data, or report it stolen')
     .argument('<device>', 'its label, or the start of its key')
     .option('--stolen-since <time>', 'also mark its points from then on; permanent', instant)
@@ -98,7 +95,7 @@ export function registerDeviceSettings(device: Command): void {
     )
     .action(revoke)
 
-  deviceOptions(device.command('alert'))
+  portalOptions(device.command('alert'))
     .description('tell a carer when a value passes a threshold')
     .addOption(measureOption())
     .option('--above <value>', 'threshold, in the unit of the measure', decimal)
@@ -144,12 +141,12 @@ function listText({ devices, rules }: DeviceList): string {
 
 function revoke(
   name: string,
-  options: DeviceOptions & { readonly stolenSince?: number },
+  options: PortalOptions & { readonly stolenSince?: number },
 ): Promise<void> {
   const { stolenSince } = options
   if (stolenSince !== undefined && stolenSince > Date.now())
     throw usage('--stolen-since is in the future')
-  return withPatient(options, async (client, at) => {
+  return withPortal(options, async ({ client, at }) => {
     const [found, ...others] = (await listDevices(client, at)).devices.filter(
       ({ label, key }) =>
         label.toLowerCase() === name.toLowerCase() || (name.length >= 6 && key.startsWith(name)),
@@ -168,7 +165,7 @@ function revoke(
 function alert(options: AlertOptions): Promise<void> {
   const { measure, carer, above, below, remove } = options
   if (remove !== undefined) {
-    return withPatient(options, async (client, at) => {
+    return withPortal(options, async ({ client, at }) => {
       await removeAlertRule(client, at, remove)
       report(options, { id: remove, status: 'removed' }, `there is no rule ${remove} any more`)
     })
@@ -176,7 +173,7 @@ function alert(options: AlertOptions): Promise<void> {
   if (!measure || !carer || (above === undefined) === (below === undefined))
     throw usage('give --measure, --carer, and one of --above and --below')
   const threshold = above === undefined ? { below: below! } : { above }
-  return withPatient(options, async (client, at) => {
+  return withPortal(options, async ({ client, at }) => {
     const rule = await setAlertRule(client, at, { measure, carer: toHex(carer), ...threshold })
     report(options, rule, `rule ${rule.id}: ${ruleText(rule)}`)
   })

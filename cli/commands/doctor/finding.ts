@@ -1,7 +1,7 @@
 /** The result of one of the doctor's checks, and the report that lists them. */
 import { SteleError } from '../../../primitives/error.ts'
 import { nextStep } from '../../support/next-step.ts'
-import { bad, dim, explain, good } from '../../support/output.ts'
+import { bad, dim, explain, good, plain } from '../../support/output.ts'
 
 export type Status = 'ok' | 'warn' | 'fail' | 'skipped'
 
@@ -32,9 +32,8 @@ export function findingsOf(check: string) {
 }
 
 const PAINT = { ok: good, warn: bad, fail: bad, skipped: dim }
-/** Part of the text comes from other members' nodes. */
-const plain = (text: string): string => text.replaceAll(/[\p{Cc}\p{Cf}]/gu, ' ')
 
+/** Part of the text comes from other members' nodes. */
 export function formatFindings(findings: readonly Finding[]): string {
   const lines = findings.flatMap(({ check, status, text, next }) => [
     `${PAINT[status](status.padEnd(8))}${check.padEnd(13)}${plain(text)}`,

@@ -1,8 +1,8 @@
 /** `stele drug hash`: prints the event hashes of an EPCIS document without a node. */
 import type { Command } from 'commander'
 import { checkLimit } from '../../../interop/epcis/errors.ts'
+import { openOneFile } from '../../support/input-file.ts'
 import { print, printJson } from '../../support/output.ts'
-import { openOneFile } from '../genome/check.ts'
 
 /** Reads a file, or standard input for `-`, and stops at the size limit. */
 export async function readEpcisFile(path: string): Promise<Uint8Array> {

@@ -3,11 +3,16 @@ import type { Command } from 'commander'
 import { captureEvents, dispenseDrug, reportClone } from '../../../client/drugs/index.ts'
 import { traceDrug, verifyDrug, verifyOwnDrug } from '../../../client/drugs/index.ts'
 import type { TracedEvent, Verification } from '../../../client/drugs/index.ts'
-import { withPortal, type PortalOptions } from '../../support/open-portal.ts'
-import { EXIT, say, table } from '../../support/output.ts'
-import { PATIENT, patientOf } from '../trial/site.ts'
+import {
+  ownAccounts,
+  PATIENT,
+  patientOf,
+  withPortal,
+  type PortalOptions,
+} from '../../support/open-portal.ts'
+import { EXIT, plain, say, table } from '../../support/output.ts'
 import { readEpcisFile } from './hash.ts'
-import { CODE, isPatient, memberNames, ownAccounts, plain, SAMPLE_CODE } from './support.ts'
+import { CODE, isPatient, memberNames, SAMPLE_CODE } from './support.ts'
 import { show, withExamples } from './support.ts'
 
 const REASONS: Record<NonNullable<Verification['reason']>, string> = {

@@ -2,9 +2,14 @@
 import type { Command } from 'commander'
 import { listOwnRecalls, listRecalls, recallLot } from '../../../client/drugs/index.ts'
 import type { OwnRecall, Recall, RecallNotice } from '../../../client/drugs/index.ts'
-import { withPortal, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'
-import { EXIT, explain, say, table } from '../../support/output.ts'
-import { isPatient, memberNames, ownAccounts, plain, show, withExamples } from './support.ts'
+import {
+  ownAccounts,
+  withPortal,
+  type OpenPortal,
+  type PortalOptions,
+} from '../../support/open-portal.ts'
+import { EXIT, explain, plain, say, table } from '../../support/output.ts'
+import { isPatient, memberNames, show, withExamples } from './support.ts'
 import type { Namer } from './support.ts'
 
 export function registerRecalls(drug: Command): void {

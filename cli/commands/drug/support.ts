@@ -1,12 +1,13 @@
 /** What the drug commands share. */
 import type { Command } from 'commander'
-import type { Client } from '../../../client/create-client.ts'
-import type { PortalAddress } from '../../../client/gateway/call.ts'
 import { provenStanding } from '../../../client/portal/standing.ts'
-import { signingAs } from '../../support/command-options.ts'
-import { fetchSettings } from '../../support/device-options.ts'
-import { portalOptions, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'
-import { print, printJson } from '../../support/output.ts'
+import {
+  fetchSettings,
+  portalOptions,
+  type OpenPortal,
+  type PortalOptions,
+} from '../../support/open-portal.ts'
+import { plain, print, printJson } from '../../support/output.ts'
 
 export const CODE = 'a GS1 DataMatrix string or Digital Link'
 export const SAMPLE_CODE = "'(01)09521004000014(17)601231(10)LOT-A(21)A1'"
@@ -23,9 +24,6 @@ export function show(options: PortalOptions, value: object, text: string): void 
   else print(text)
 }
 
-/** For a text that another member wrote. */
-export const plain = (text: string): string => text.replaceAll(/[\p{Cc}\p{Cf}]/gu, ' ')
-
 export type Namer = (member: number) => string
 
 export async function memberNames({ at }: OpenPortal): Promise<Namer> {
@@ -33,14 +31,6 @@ export async function memberNames({ at }: OpenPortal): Promise<Namer> {
   return (member) =>
     plain(institutions.find((each) => each.member === member)?.name ?? `member ${member}`)
 }
-
-/** A patient has an account at each institution. */
-export const ownAccounts = (portal: OpenPortal): { client: Client; at: PortalAddress }[] =>
-  portal.wallet.relations.flatMap(({ index, member, account }) => {
-    const at = portal.portals.find((each) => each.member === member)
-    if (account === undefined || at?.portal === undefined) return []
-    return [{ client: signingAs(portal.client, portal.wallet, index), at }]
-  })
 
 export const isPatient = async ({ client }: OpenPortal): Promise<boolean> =>
   (await provenStanding(client, client.signer().id))?.kind === 'patient'

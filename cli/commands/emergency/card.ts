@@ -9,8 +9,8 @@ import {
 } from '../../../client/emergency/card-image.ts'
 import { emergencyCardText } from '../../../client/emergency/card.ts'
 import { mustBeWritable } from '../../../host/files.ts'
-import { SteleError } from '../../../primitives/error.ts'
 import { openPerson, personOptions } from '../../support/command-options.ts'
+import { usage } from '../../support/usage.ts'
 import { patientAccounts } from './emergency-accounts.ts'
 import type { WhoseOptions } from './emergency-accounts.ts'
 import { print, printJson, say } from '../../support/output.ts'
@@ -49,7 +49,7 @@ const withContrast = (blocks: string): string =>
 async function run(options: CardOptions, command: Command): Promise<void> {
   const { out, json } = options
   if (out !== undefined && extname(out).toLowerCase() !== '.svg')
-    throw new SteleError({ code: 'USAGE_CHOICE', message: '--out must end in .svg' })
+    throw usage('--out must end in .svg')
   if (out !== undefined) mustBeWritable(out)
   const isOne = isRelationGiven(command)
   const person = await (isOne ? openPerson : openWholeWallet)(options)

@@ -4,10 +4,10 @@ import type { Account } from '../../../client/account.ts'
 import { attempt, ownAccounts } from '../../../client/charts/own-accounts.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { plain } from '../../support/chart-text.ts'
 import type { Person, PersonOptions } from '../../support/command-options.ts'
+import { usage } from '../../support/usage.ts'
 import { short } from './emergency-text.ts'
-import { EXIT, explain, say } from '../../support/output.ts'
+import { EXIT, explain, plain, say } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
 import { findWards } from '../../support/wards.ts'
 
@@ -46,7 +46,7 @@ export async function patientAccounts(
         }))
   const found = all.filter(({ relation }) => !isOne || relation === person.relation)
   if (found.length > 0) return found
-  throw new SteleError({ code: 'USAGE_CHOICE', message: "--relation names no patient's account" })
+  throw usage("--relation names no patient's account")
 }
 
 /** A failure at one account stops no other, and sets the exit code. Throws if all fail. */

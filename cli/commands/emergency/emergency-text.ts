@@ -4,8 +4,8 @@ import type { ChartResource } from '../../../client/charts/types.ts'
 import type { IdentityConflict } from '../../../client/emergency/identity-conflict.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
-import { chartTable, plain } from '../../support/chart-text.ts'
-import { bad } from '../../support/output.ts'
+import { chartTable } from '../../support/chart-text.ts'
+import { bad, plain } from '../../support/output.ts'
 
 const SECTIONS = [
   ['Allergies', /^AllergyIntolerance$/],

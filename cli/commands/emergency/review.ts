@@ -12,12 +12,11 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { REVIEW_OUTCOMES } from '../../../primitives/calls/emergency.ts'
 import type { ReviewOutcome } from '../../../primitives/calls/emergency.ts'
 import { gapText, timeText } from '../../support/audit-text.ts'
-import { plain } from '../../support/chart-text.ts'
 import { openPerson, personOptions } from '../../support/command-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { short, spanText } from './emergency-text.ts'
 import { noticeWarnings } from '../../support/notice-text.ts'
-import { bad, print, printJson, say, suggest } from '../../support/output.ts'
+import { bad, plain, print, printJson, say, suggest } from '../../support/output.ts'
 import { onlyMatch, prefixOf } from '../../support/references.ts'
 
 const HELP = `

@@ -1,16 +1,9 @@
 /** `stele genome check`: validates a VCF file without a node. */
 import type { Command } from 'commander'
-import { listInputFiles } from '../../../host/input-files.ts'
-import { SteleError } from '../../../primitives/error.ts'
+import { openOneFile } from '../../support/input-file.ts'
 import { print, printJson, table } from '../../support/output.ts'
 
 export const VCF_ARGUMENT = 'VCF 4.1 to 4.4, plain, gzip or bgzip, or - for standard input'
-
-export async function openOneFile(path: string): Promise<AsyncIterable<Uint8Array>> {
-  const [file] = await listInputFiles([path])
-  if (file?.inFolder === false) return file.open()
-  throw new SteleError({ code: 'USAGE_INPUT', message: 'give a file, not a folder' })
-}
 
 export function registerGenomeCheck(genome: Command): void {
   genome

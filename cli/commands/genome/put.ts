@@ -5,9 +5,10 @@ import { ASSEMBLIES, type Assembly } from '../../../interop/genomics/alleles.ts'
 import { parseLimits } from '../../../interop/genomics/data-use.ts'
 import { institutionOptions, openDesk } from '../../support/command-options.ts'
 import { flushOrWarn } from '../../support/flush-index.ts'
+import { openOneFile } from '../../support/input-file.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 import { accountId } from '../../support/references.ts'
-import { openOneFile, VCF_ARGUMENT } from './check.ts'
+import { VCF_ARGUMENT } from './check.ts'
 
 interface PutOptions {
   readonly config: string

@@ -17,10 +17,11 @@ import {
   personOptions,
 } from '../../support/command-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
-import { accountsOf, duration, report, usage, withWallet } from '../../support/family-options.ts'
+import { accountsOf, duration, report, withWallet } from '../../support/family-options.ts'
 import { shortId } from '../../support/family-text.ts'
 import { print, printJson, say } from '../../support/output.ts'
 import { accountId } from '../../support/references.ts'
+import { usage } from '../../support/usage.ts'
 import { registerApprove, registerAsk, registerComplete, registerNewKeys } from './requests.ts'
 import { registerWards } from './wards.ts'
 

@@ -11,10 +11,10 @@ import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { parseTerm } from '../../../privacy/search/terms.ts'
 import { detailsOf, detailsOptions } from '../../support/audit-details-file.ts'
 import type { DetailsOptions } from '../../support/audit-details-file.ts'
-import { counted, plain } from '../../support/chart-text.ts'
+import { counted } from '../../support/chart-text.ts'
 import { collect, openPerson, personOptions } from '../../support/command-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
-import { EXIT, print, printJson, say, suggest, table } from '../../support/output.ts'
+import { EXIT, plain, print, printJson, say, suggest, table } from '../../support/output.ts'
 import { memberNumber } from '../../support/references.ts'
 
 interface FindOptions extends PersonOptions, DetailsOptions {

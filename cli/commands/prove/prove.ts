@@ -6,10 +6,10 @@ import { readGenesis } from '../../../host/genesis-file.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { chainIdOf } from '../../../primitives/genesis.ts'
 import { hexBytes } from '../../support/command-options.ts'
-import { usage } from '../../support/device-options.ts'
 import { portalOptions, withPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { good, print, printJson, say } from '../../support/output.ts'
 import { urlOf } from '../../support/rpc-connection.ts'
+import { dayText, usage } from '../../support/usage.ts'
 
 const HELP = `
 Examples:
@@ -126,10 +126,9 @@ async function verify(given: string, options: VerifyOptions): Promise<void> {
   const report = await verifyRecordProof(await textOf(given), { chain, challenge: asked })
   if (options.json === true) return printJson(report)
   const { statement, issuer, attestedMs, expiresMs, isReplayable } = report
-  const date = (ms: number): string => new Date(ms).toISOString().slice(0, 10)
   print(`${good('✓')} ${describeStatement(statement)}`)
-  print(`  attested   on ${date(attestedMs)} by ${issuer.name ?? `member ${issuer.member}`}`)
-  print(`  expires    ${date(expiresMs)}, 00:00 UTC`)
+  print(`  attested   on ${dayText(attestedMs)} by ${issuer.name ?? `member ${issuer.member}`}`)
+  print(`  expires    ${dayText(expiresMs)}, 00:00 UTC`)
   print(
     isReplayable
       ? "  replayable no challenge was checked, so this may be a copy of another person's proof"

@@ -5,9 +5,9 @@ import { previewRefusals } from '../../../institution/fhir-import.ts'
 import { IMPORTER } from '../../../institution/record-lookup.ts'
 import type { ImportPlan, ResourceSummary } from '../../../interop/fhir/plan.ts'
 import { isClosed } from '../../../interop/fhir/tally.ts'
-import { SteleError } from '../../../primitives/error.ts'
 import { hexBytes, openDesk } from '../../support/command-options.ts'
 import { importOptions, withPlan, type ImportOptions } from '../../support/import-options.ts'
+import { usage } from '../../support/usage.ts'
 import { closedRow, ImportSummary, unjudgedRow } from './import-summary.ts'
 import { say, table } from '../../support/output.ts'
 
@@ -60,7 +60,7 @@ import.`,
 async function check(paths: readonly string[], options: CheckOptions): Promise<void> {
   const { config, subject, source } = options
   if (config === undefined && (subject ?? source) !== undefined)
-    throw new SteleError({ code: 'USAGE_CHOICE', message: '--subject and --source need --config' })
+    throw usage('--subject and --source need --config')
   await withPlan(paths, { ...options, isPreview: config === undefined }, async (plan) => {
     const refused = config === undefined ? undefined : await countRefused(plan, config, options)
     const parts =

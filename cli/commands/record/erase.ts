@@ -3,7 +3,6 @@ import type { Command } from 'commander'
 import { eraseRecords, listErasures } from '../../../client/actions/erase.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { CHART_LIMITS } from '../../../primitives/calls/charts.ts'
-import { SteleError } from '../../../primitives/error.ts'
 import { collect } from '../../support/command-options.ts'
 import {
   confirmErasure,
@@ -14,6 +13,7 @@ import {
 import type { ErasureOptions } from '../../support/erasure-options.ts'
 import { countOf, reportErasures } from '../../support/erasure-report.ts'
 import { recordId } from '../../support/references.ts'
+import { usage } from '../../support/usage.ts'
 
 export function registerErase(record: Command): void {
   const command = record
@@ -45,8 +45,7 @@ async function erase(
 ): Promise<void> {
   const ids = [...new Set(options.record.map(toHex))]
   if (ids.length > CHART_LIMITS.recordsPerCallMax) {
-    const message = `give at most ${CHART_LIMITS.recordsPerCallMax} records at a time`
-    throw new SteleError({ code: 'USAGE_CHOICE', message })
+    throw usage(`give at most ${CHART_LIMITS.recordsPerCallMax} records at a time`)
   }
   requireWayToConfirm(options)
   await withActor(command, async (actor) => {

@@ -8,13 +8,14 @@ import type { LeftReason, RepackParts } from '../../../institution/repack.ts'
 import { canPack } from '../../../institution/stored-chart.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { retry } from '../../../institution/retry.ts'
-import { errorCode, SteleError } from '../../../primitives/error.ts'
+import { errorCode } from '../../../primitives/error.ts'
 import { institutionOptions, operatorPassphrase } from '../../support/command-options.ts'
 import { countOf } from '../../support/erasure-report.ts'
 import { importOptions, labellerOf, type ImportOptions } from '../../support/import-options.ts'
 import { flushOrWarn } from '../../support/flush-index.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 import { accountId } from '../../support/references.ts'
+import { usage } from '../../support/usage.ts'
 
 const PROGRESS_STEP = 100
 
@@ -66,7 +67,7 @@ standard error.`,
 async function repack(options: RepackOptions): Promise<void> {
   const { subject, json = false } = options
   if ((subject === undefined) === (options.all !== true)) {
-    throw new SteleError({ code: 'USAGE_CHOICE', message: 'give either --subject or --all' })
+    throw usage('give either --subject or --all')
   }
   const labeller = await labellerOf(options)
   // Only here: checking a configuration loads many modules.

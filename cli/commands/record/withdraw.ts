@@ -9,6 +9,7 @@ import { collect, institutionOptions, openDesk } from '../../support/command-opt
 import { countOf } from '../../support/erasure-report.ts'
 import { print, printJson } from '../../support/output.ts'
 import { accountId, recordId } from '../../support/references.ts'
+import { usage } from '../../support/usage.ts'
 
 interface WithdrawOptions extends Pick<WithdrawalInput, 'subject' | 'reason'> {
   readonly record: readonly Uint8Array[]
@@ -53,8 +54,7 @@ async function withdraw(options: WithdrawOptions): Promise<void> {
   const { subject, reason } = options
   const records = [...new Map(options.record.map((id) => [toHex(id), id])).values()]
   if (records.length > CHART_LIMITS.recordsPerCallMax) {
-    const message = `give at most ${CHART_LIMITS.recordsPerCallMax} records at a time`
-    throw new SteleError({ code: 'USAGE_CHOICE', message })
+    throw usage(`give at most ${CHART_LIMITS.recordsPerCallMax} records at a time`)
   }
   const institution = await openDesk(options)
   const receipt = await withdrawRecords(institution.client, { subject, records, reason })

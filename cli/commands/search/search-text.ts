@@ -5,8 +5,8 @@ import { SHARE_FAULT_CODES } from '../../../client/packs/codes.ts'
 import { SEARCH_FAULT_CODES } from '../../../client/search/errors.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
-import { cell, counted, plain, summaryOf } from '../../support/chart-text.ts'
-import { table } from '../../support/output.ts'
+import { cell, counted, summaryOf } from '../../support/chart-text.ts'
+import { plain, table } from '../../support/output.ts'
 
 const ID_DIGITS = 12
 const MEANINGS: Readonly<Record<string, string>> = { ...SHARE_FAULT_CODES, ...SEARCH_FAULT_CODES }

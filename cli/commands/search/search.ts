@@ -12,7 +12,6 @@ import { mustBeWritable } from '../../../host/files.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { PURPOSES } from '../../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
-import { SteleError } from '../../../primitives/error.ts'
 import { QUESTION_LIMITS } from '../../../privacy/search/messages.ts'
 import { anonymousDetails, anonymousOptions, goAnonymous } from '../../support/anonymous.ts'
 import type { AnonymousFlags } from '../../support/anonymous.ts'
@@ -21,6 +20,7 @@ import { counted } from '../../support/chart-text.ts'
 import { collect, integer, openPerson, personOptions } from '../../support/command-options.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import { memberNumber } from '../../support/references.ts'
+import { usage } from '../../support/usage.ts'
 import {
   alternatives,
   hitTable,
@@ -114,8 +114,7 @@ async function run(options: SearchCommandOptions): Promise<void> {
   )
   // A search costs budget and stays on the ledger, so what can fail here is checked before it.
   if (where.length === 0 && (since ?? until) === undefined) {
-    const message = 'give at least one of --code, --type, --category, --since and --until'
-    throw new SteleError({ code: 'USAGE_CHOICE', message })
+    throw usage('give at least one of --code, --type, --category, --since and --until')
   }
   parseQuery({ where, since, until })
   if (out !== undefined) mustBeWritable(out)

@@ -6,10 +6,10 @@ import type { Client } from '../../../client/create-client.ts'
 import { provenAccounts } from '../../../client/proven-rows.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { CHART_LIMITS } from '../../../primitives/calls/charts.ts'
-import { SteleError } from '../../../primitives/error.ts'
 import { collect, institutionOptions, openDesk } from '../../support/command-options.ts'
 import { print, printJson, table } from '../../support/output.ts'
 import { staffId } from '../../support/references.ts'
+import { usage } from '../../support/usage.ts'
 
 interface AuditorsOptions {
   readonly config: string
@@ -49,8 +49,7 @@ room. Auditors enrolled before \`stele member upgrade\` must be set here.`,
 async function run(options: AuditorsOptions): Promise<void> {
   const wanted = options.none === true ? [] : options.set
   if (wanted !== undefined && wanted.length > auditorsMax) {
-    const message = `--set takes at most ${auditorsMax} accounts`
-    throw new SteleError({ code: 'USAGE_CHOICE', message })
+    throw usage(`--set takes at most ${auditorsMax} accounts`)
   }
   const institution = await openDesk(options)
   const { client, member } = institution

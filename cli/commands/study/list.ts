@@ -3,8 +3,8 @@ import { provenStanding } from '../../../client/portal/standing.ts'
 import { listOfferedStudies, listOwnStudies } from '../../../client/studies/studies.ts'
 import { withPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { print, printJson, table } from '../../support/output.ts'
+import { dayText } from '../../support/usage.ts'
 import { patientStudies, showPatientStudies } from './patients.ts'
-import { dayText } from './text.ts'
 
 export const list = (options: PortalOptions): Promise<void> =>
   withPortal(options, async (portal) => {

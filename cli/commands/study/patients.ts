@@ -1,27 +1,17 @@
 /** A patient's studies, at every institution of the wallet. */
 import { listPatientStudies, setStudyOptOut } from '../../../client/studies/studies.ts'
 import type { PatientStudy } from '../../../client/studies/study-types.ts'
-import { createClient, type Client } from '../../../client/create-client.ts'
-import type { PortalAddress } from '../../../client/gateway/call.ts'
 import { studyError } from '../../../datasets/studies/errors.ts'
-import { withPortal, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'
+import {
+  ownAccounts,
+  withPortal,
+  type OpenPortal,
+  type PortalOptions,
+} from '../../support/open-portal.ts'
 import { print, printJson, table } from '../../support/output.ts'
-import { dayText } from './text.ts'
+import { dayText } from '../../support/usage.ts'
 
 type AtHospital = PatientStudy & { readonly member: number }
-
-export function accountsOf({
-  client,
-  wallet,
-  portals,
-}: OpenPortal): { client: Client; at: PortalAddress }[] {
-  const { chain, transport } = client
-  return wallet.relations.flatMap(({ member, account }, relation) => {
-    const at = portals.find((each) => each.member === member && each.portal !== undefined)
-    if (at === undefined || account === undefined) return []
-    return [{ at, client: createClient({ chain, transport, account: wallet.account(relation) }) }]
-  })
-}
 
 export function showPatientStudies(items: readonly AtHospital[], json: boolean | undefined): void {
   if (json === true) return printJson({ items })
@@ -41,7 +31,7 @@ export function showPatientStudies(items: readonly AtHospital[], json: boolean |
 }
 
 export async function patientStudies(portal: OpenPortal): Promise<AtHospital[]> {
-  const lists = accountsOf(portal).map(async ({ client, at }) =>
+  const lists = ownAccounts(portal).map(async ({ client, at }) =>
     (await listPatientStudies(client, at)).map((each) => ({ ...each, member: at.member })),
   )
   return (await Promise.all(lists)).flat()
@@ -59,7 +49,7 @@ export const optOut = (
     if (meant.length === 0)
       throw studyError('STUDY_UNKNOWN', 'your hospitals have approved no such study')
     const changed: AtHospital[] = []
-    for (const { client, at } of accountsOf(portal)) {
+    for (const { client, at } of ownAccounts(portal)) {
       for (const { id, member } of meant.filter((each) => each.member === at.member)) {
         const choice = { study: id, optOut: options.undo !== true }
         changed.push({ ...(await setStudyOptOut(client, at, choice)), member })

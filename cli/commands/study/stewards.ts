@@ -3,7 +3,8 @@ import { decideStudy, exportStudyFiles, getStudyRisk } from '../../../client/stu
 import type { OfferedStudy, StudyRisk } from '../../../client/studies/study-types.ts'
 import { withPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
-import { dayText, studyText } from './text.ts'
+import { dayText } from '../../support/usage.ts'
+import { studyText } from './text.ts'
 import { writeFiles } from './write-files.ts'
 
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`

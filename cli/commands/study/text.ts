@@ -7,8 +7,7 @@ import type {
   StudyWait,
 } from '../../../client/studies/study-types.ts'
 import { table } from '../../support/output.ts'
-
-export const dayText = (timeMs: number): string => new Date(timeMs).toISOString().slice(0, 10)
+import { dayText } from '../../support/usage.ts'
 
 const criterionText = ({ codes, since, until }: StudyCriterion): string =>
   [codes.join(' or '), since && `since ${since}`, until && `until ${until}`]

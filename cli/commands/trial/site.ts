@@ -2,12 +2,10 @@
 import type { Command } from 'commander'
 import type { Participation } from '../../../client/trials/types.ts'
 import type { Entered } from '../../../gateway/trials/entries.ts'
-import { equalBytes, toHex } from '../../../primitives/bytes.ts'
-import { selectedContext } from '../../support/context-options.ts'
-import { instant, usage } from '../../support/device-options.ts'
-import { portalOptions, withPortal } from '../../support/open-portal.ts'
-import type { OpenPortal, PortalOptions } from '../../support/open-portal.ts'
+import { PATIENT, patientOf, portalOptions, withPortal } from '../../support/open-portal.ts'
+import type { PortalOptions } from '../../support/open-portal.ts'
 import { print, printJson } from '../../support/output.ts'
+import { instant, usage } from '../../support/usage.ts'
 import { example, TRIAL } from './sponsor.ts'
 
 interface EntryOptions extends PortalOptions {
@@ -15,7 +13,6 @@ interface EntryOptions extends PortalOptions {
   readonly reason?: string
 }
 
-export const PATIENT = "record number, SYSTEM|VALUE, or a person's short name in the context"
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/
 
 export function registerSite(trial: Command): void {
@@ -40,19 +37,6 @@ export function registerSite(trial: Command): void {
     'entry SLEEP-2 MRN-1002 week-4 hours=6.5 awake=2 --visit 2026-03-09T14:30+01:00',
     "entry SLEEP-2 MRN-1002 week-4 hours=5.5 awake=2 --visit 2026-03-09T14:30+01:00 --reason 'typo'",
   ).action(runEntry)
-}
-
-/** The account of a person of the context, or else the text, which the gateway looks up. */
-export function patientOf(
-  text: string,
-  { client, at }: OpenPortal,
-  options: PortalOptions,
-): string {
-  const context = selectedContext(options)
-  const people = context && equalBytes(context.chain, client.chain.id) ? context.people : []
-  const person = people.find(({ name }) => name === text.toLowerCase())
-  const own = person?.accounts.find(({ member }) => member === at.member)
-  return own === undefined ? text : toHex(own.account)
 }
 
 function runInvite(trial: string, text: string, options: PortalOptions): Promise<void> {

@@ -1,11 +1,11 @@
 /** `stele wallet name`: the name that a patient's consents tell their grantees. */
 import type { Command } from 'commander'
 import { changeWallet } from '../../../keystore/wallet-store.ts'
-import { SteleError } from '../../../primitives/error.ts'
 import { passphraseOf } from '../../support/command-options.ts'
 import { contextOptions } from '../../support/context-options.ts'
 import { print, printJson } from '../../support/output.ts'
 import { holderOf } from '../../support/patient-accounts.ts'
+import { usage } from '../../support/usage.ts'
 
 interface NameOptions {
   readonly wallet: string
@@ -40,7 +40,7 @@ export function registerName(wallet: Command): void {
 
 async function run(name: string | undefined, options: NameOptions): Promise<void> {
   if ((name === undefined) !== (options.clear === true))
-    throw new SteleError({ code: 'USAGE_CHOICE', message: 'give either a name or --clear' })
+    throw usage('give either a name or --clear')
   const holder = name === undefined ? undefined : holderOf({ ...options, name })
   const passphrase = await passphraseOf(options.passphraseFile)
   await changeWallet(options.wallet, passphrase, (wallet) => wallet.setHolder(holder))

@@ -1,16 +1,16 @@
 /** The options that `stele consent grant`, `deny` and `amend` share, and the choices they stand for. */
 import { Option } from 'commander'
 import type { Command } from 'commander'
-import type { RuleChoices } from '../../client/directives/choices.ts'
-import { TOPICS } from '../../client/directives/data-choices.ts'
-import type { Coding, Topic } from '../../client/directives/data-choices.ts'
-import type { RuleAction } from '../../primitives/calls/directives.ts'
-import { COARSE_CLASSES } from '../../primitives/calls/labels.ts'
-import type { CoarseClass, Confidentiality } from '../../primitives/calls/labels.ts'
-import type { Purpose } from '../../primitives/calls/purposes.ts'
-import { SteleError } from '../../primitives/error.ts'
-import { collect, integer } from './command-options.ts'
-import { accountId } from './references.ts'
+import type { RuleChoices } from '../../../client/directives/choices.ts'
+import { TOPICS } from '../../../client/directives/data-choices.ts'
+import type { Coding, Topic } from '../../../client/directives/data-choices.ts'
+import type { RuleAction } from '../../../primitives/calls/directives.ts'
+import { COARSE_CLASSES } from '../../../primitives/calls/labels.ts'
+import type { CoarseClass, Confidentiality } from '../../../primitives/calls/labels.ts'
+import type { Purpose } from '../../../primitives/calls/purposes.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { collect, integer } from '../../support/command-options.ts'
+import { accountId } from '../../support/references.ts'
 
 export interface RuleOptions {
   readonly type?: readonly string[]
@@ -33,9 +33,6 @@ export interface RuleOptions {
   readonly exceptAuthor?: readonly string[]
   readonly exceptPerson?: readonly Uint8Array[]
 }
-
-export const usage = (message: string): SteleError =>
-  new SteleError({ code: 'USAGE_CHOICE', message })
 
 const oneOf = (flags: string, help: string, choices: readonly string[]): Option =>
   new Option(flags, help).choices(choices)
