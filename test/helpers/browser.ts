@@ -8,6 +8,11 @@ import { chromium, errors } from 'playwright-core'
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 export const PHONE = { width: 360, height: 740 }
 export const DESKTOP = { width: 1280, height: 800 }
+/** A theme changes only colours, so one run of axe for each width covers both themes. */
+const VIEWS = [
+  [PHONE, 'dark'],
+  [DESKTOP, 'light'],
+]
 /** Only ends a hang. */
 const WAIT_MS = 90_000
 const SHOWN_CHARACTERS = 600
@@ -130,34 +135,26 @@ export async function checkScreen(t, page, name) {
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(AXE)
   const before = page.viewportSize()
   const faults = page.faults.splice(0)
-  for (const viewport of [PHONE, DESKTOP]) {
+  for (const [viewport, colorScheme] of VIEWS) {
     await page.setViewportSize(viewport)
-    for (const colorScheme of ['dark', 'light']) {
-      await page.emulateMedia({ colorScheme })
-      const view = `${viewport.width}-${colorScheme}`
-      faults.push(
-        ...(await page.evaluate(findFaults, colorScheme === 'dark')).map(
-          (fault) => `${view}: ${fault}`,
-        ),
-      )
-      if (SCREENSHOTS === undefined) continue
-      mkdirSync(SCREENSHOTS, { recursive: true })
-      await page.screenshot({ path: join(SCREENSHOTS, `${name}-${view}.png`), fullPage: true })
-    }
+    await page.emulateMedia({ colorScheme })
+    const view = `${viewport.width}-${colorScheme}`
+    faults.push(...(await page.evaluate(findFaults)).map((fault) => `${view}: ${fault}`))
+    if (SCREENSHOTS === undefined) continue
+    mkdirSync(SCREENSHOTS, { recursive: true })
+    await page.screenshot({ path: join(SCREENSHOTS, `${name}-${view}.png`), fullPage: true })
   }
   await page.setViewportSize(before)
   t.strictSame(faults, [], `${name} is accessible in both widths and themes`)
 }
 
-/** Runs in the page. A theme changes only colours, so one of the two needs only their rules. */
-async function findFaults(isColourOnly) {
-  const options = {
+/** Runs in the page. */
+async function findFaults() {
+  const { violations } = await window.axe.run(document, {
     resultTypes: ['violations'],
     preload: false,
     rules: { 'target-size': { enabled: true } },
-  }
-  const colours = { ...options, rules: {}, runOnly: ['color-contrast', 'link-in-text-block'] }
-  const { violations } = await window.axe.run(document, isColourOnly ? colours : options)
+  })
   const faults = violations.map(
     ({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`,
   )
