@@ -4,17 +4,23 @@ import type { Server } from 'node:net'
 import { SteleError } from '../../primitives/error.ts'
 
 /** Below the ports that systems give to outgoing connections, which would otherwise take one between the choice and its use. */
-const RANGE = { from: 10_000, to: 32_000 } as const
+export const PORT_RANGE = { from: 10_000, to: 32_000 } as const
+/** The test runner gives each of its lanes a part of the range, as `FROM-TO`. */
+const LANE = /^(\d+)-(\d+)$/.exec(process.env['STELE_DEV_PORTS'] ?? '')
+const RANGE = LANE === null ? PORT_RANGE : { from: Number(LANE[1]), to: Number(LANE[2]) }
 const ATTEMPTS_MAX = 200
+/** Each choice continues after the last one, so that this process never gets a port that it chose but has not bound yet. */
+let next: number | undefined
 
 /** Loopback ports that nobody listens on now, not in the range of outgoing connections. `DEV_PORT_IN_USE` when none is found. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers: Server[] = []
   try {
     // Consecutive ports: two programs that choose at the same time then collide far less often.
-    const first = randomInt(RANGE.from, RANGE.to - ATTEMPTS_MAX - count)
+    next ??= randomInt(RANGE.from, RANGE.to)
     for (let attempt = 0; servers.length < count; attempt++) {
-      const server = await maybeListen(first + attempt)
+      if (next >= RANGE.to) next = RANGE.from
+      const server = await maybeListen(next++)
       if (server !== undefined) servers.push(server)
       else if (attempt >= ATTEMPTS_MAX) throw new SteleError({ code: 'DEV_PORT_IN_USE', message: 'no free ports are left', details: RANGE })
     }

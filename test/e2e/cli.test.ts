@@ -1,5 +1,5 @@
 // Goal: a person or a script runs the network from the command line alone, and exit codes tell what happened.
-// Method: one network of real processes for all cases. The long tier starts `stele` for each command, as a shell would; the short tier calls `runCli` in one process.
+// Method: one network of real processes for all cases. At full size it starts `stele` for each command, as a shell would; otherwise it calls `runCli` in one process.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -10,7 +10,7 @@ import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { spawnStele } from '../helpers/stele.ts'
 import type { SpawnOptions } from '../helpers/stele.ts'
-import { byTier } from '../helpers/tier.ts'
+import { bySize } from '../helpers/size.ts'
 import { useRecords } from './cli-records.ts'
 
 interface Outcome { readonly code: number; readonly out: string; readonly err: string }
@@ -26,7 +26,7 @@ t.setTimeout(600_000)
 const directory = shortFolder(t)
 const shell = new CommandLine(directory)
 t.teardown(() => shell.stop())
-const run = byTier({ short: (...args: string[]) => shell.run(...args), long: (...args: string[]) => spawnStele(args, { cwd: directory }) })
+const run = bySize({ usual: (...args: string[]) => shell.run(...args), full: (...args: string[]) => spawnStele(args, { cwd: directory }) })
 const network = await startProcesses(join(directory, 'network'), 3)
 t.teardown(() => network.stop())
 const rpc = (i: number): string[] => ['--rpc', network.nodes[i]!.rpc]

@@ -12,11 +12,11 @@ import { callOf, enrolmentOf } from '../helpers/calls.ts'
 import { until } from '../helpers/cluster.ts'
 import { Clinic, decisionIn } from '../helpers/clinic.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { byTier } from '../helpers/tier.ts'
+import { bySize } from '../helpers/size.ts'
 
 const LANES = 25
-const ROUNDS = byTier({ short: 4, long: 40 })
-const CUT_OFF = byTier({ short: 50, long: 1000 })
+const ROUNDS = bySize({ usual: 4, full: 40 })
+const CUT_OFF = bySize({ usual: 50, full: 1000 })
 /** Node 3 is the custodian's own. */
 const CUSTODIAN = 2
 

@@ -1,5 +1,5 @@
 // The network of `stele up` for a test: four nodes, custodians and gateways, and the sample people.
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startDevGateway } from '../../cli/demo/sample-gateways.ts'
 import { SampleNetwork } from '../../cli/demo/sample-network.ts'
@@ -11,6 +11,7 @@ import { openInstitution } from '../../institution/institution.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
 import { eventually } from './dev.ts'
 import './home.ts'
+import { shared } from './shared.ts'
 
 const read = (path) => readFileSync(path, 'utf8').trim()
 
@@ -49,8 +50,7 @@ function running(file) {
   }
 }
 
-/** `t` needs only `teardown`. Members are numbered from 1. */
-export async function startSampleNetwork(t) {
+async function start(t) {
   const network = RUNNING === undefined ? new SampleNetwork(undefined) : running(RUNNING)
   let institutions = []
   t.teardown(async () => {
@@ -90,6 +90,17 @@ export async function startSampleNetwork(t) {
     network.gateways[member - 1] = await startDevGateway(folderOf(member))
   }
 
+  const configs = network.gateways.map(({ config }) => readFileSync(config, 'utf8'))
+  /** Gives each gateway that an earlier file has stopped or reconfigured its first configuration. */
+  async function restoreGateways() {
+    for (const [i, { config, child }] of network.gateways.entries()) {
+      const isStopped = child.process.exitCode !== null || child.process.signalCode !== null
+      if (!isStopped && readFileSync(config, 'utf8') === configs[i]) continue
+      writeFileSync(config, configs[i])
+      await restartGateway(i + 1)
+    }
+  }
+
   /** One FHIR request with the development token. `path` is relative to the base, or a full URL. */
   async function fhir(member, method, path, body, headers = {}) {
     const { fhir: base, token } = gateway(member)
@@ -110,5 +121,18 @@ export async function startSampleNetwork(t) {
   }
 
   const institution = (member = 1) => institutions[member - 1]
-  return { network, chain, transport, folderOf, gateway, institution, person, restartGateway, fhir }
+  const members = { folderOf, gateway, institution, restartGateway, restoreGateways, fhir }
+  return { network, chain, transport, person, ...members }
+}
+
+const startOrJoin = shared(start)
+
+/**
+ * `t` needs only `teardown`. Members are numbered from 1. The files of a group in runner/jobs.ts get
+ * the same network, with what the earlier ones left on its ledger.
+ */
+export async function startSampleNetwork(t) {
+  const net = await startOrJoin(t)
+  await net.restoreGateways()
+  return net
 }

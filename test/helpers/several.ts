@@ -6,9 +6,10 @@ import { appendFileSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import './bundles/use-libraries.ts'
 import './home.ts'
+import { startSharing } from './shared.ts'
 
-/** Only there to end a hang. */
-const FILE_MS_MAX = 290_000
+/** For each file, the time after which it counts as hung. */
+const LIMITS_MS = process.env['STELE_TEST_LIMITS_MS']!.split(',').map(Number)
 
 /** CPU time of this process and of its children that have ended; see proc_pid_stat(5). */
 function cpuSeconds(): number {
@@ -18,15 +19,25 @@ function cpuSeconds(): number {
 
 // tap names temporary folders after the arguments, so the files leave them before tap loads.
 const files = process.argv.splice(3)
-const { default: t } = await import('tap')
+const { default: t, Base } = await import('tap')
+
+// The runner's limit follows the file's recorded time. It replaces the fixed limits that a file
+// sets for itself and its cases, which a slow machine could reach.
+const setLimit = t.setTimeout.bind(t)
+t.setTimeout = () => {}
+const { setTimeout: setOwnLimit } = Base.prototype
+Base.prototype.setTimeout = function (ms) {
+  setOwnLimit.call(this, this.parent ? 0 : ms)
+}
 
 // A file's top-level teardown runs when that file ends, not when the process does.
 const teardowns: (() => unknown)[] = []
 t.teardown = (teardown) => void teardowns.push(teardown)
 
-for (const file of files) {
+const stopShared = startSharing()
+for (const [i, file] of files.entries()) {
   const [startMs, startCpu] = [performance.now(), cpuSeconds()]
-  t.setTimeout(FILE_MS_MAX)
+  setLimit(LIMITS_MS[i])
   t.jobs = 1
   t.comment(file)
   try {
@@ -36,6 +47,8 @@ for (const file of files) {
   }
   while (!t.idle) await once(t, 'idle')
   for (const teardown of teardowns.splice(0).reverse()) await teardown()
+  // The processor time of a shared network counts towards the last file that used it.
+  if (file === files.at(-1)) await stopShared()
   const seconds = [(performance.now() - startMs) / 1000, cpuSeconds() - startCpu]
   const line = [...seconds.map((value) => value.toFixed(1)), file].join('\t')
   appendFileSync(process.env['STELE_TEST_TIMES']!, `${line}\n`)

@@ -13,7 +13,7 @@ documents.set('edge cases', Buffer.from(EDGE_CASES))
 documents.set('nonXMLBody', Buffer.from(ccda('', { body })))
 const bundles = Object.fromEntries([...documents].map(([name, xml]) => [name, convert(xml).text]))
 const broken = bundles['edge cases'].replace('"not-done"', '"skipped"')
-const errors = await validateWithHapi({ ...bundles, broken })
+const errors = await validateWithHapi(t, { ...bundles, broken })
 
 if (CCDA_CORPUS === undefined) t.test("HL7's examples", { skip: CORPUS_ABSENT }, async () => {})
 for (const name of documents.keys()) t.same(errors[name], [], name)

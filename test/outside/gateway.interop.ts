@@ -196,7 +196,7 @@ t.test('the gateway', LONG, async (t) => {
       toJudge[name] = text
     }
     toJudge.refusal = (await fhir(1, 'POST', 'Observation', { resourceType: 'Observation' })).text
-    const errors = await validateWithHapi(toJudge)
+    const errors = await validateWithHapi(t, toJudge)
     for (const name of Object.keys(toJudge)) t.strictSame(errors[name], [], name)
   })
 })

@@ -1,7 +1,11 @@
 // Runs HAPI FHIR's validator, which shares no code with ours. Needs a JDK 17 or later, and Maven.
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { text } from 'node:stream/consumers'
+import { shared } from '../helpers/shared.ts'
 import { installed, run } from './cache.ts'
 
 const POM = join(import.meta.dirname, 'hapi/pom.xml')
@@ -23,23 +27,34 @@ export async function installHapi(): Promise<string> {
   return installed('hapi', recipe, install)
 }
 
+/** The JVM reads one line of resources, and answers with one line of errors. */
+const startHapi = shared(async (t) => {
+  const hapi = await installHapi()
+  // The quick compiler and the simple collector use least CPU in a run this short.
+  const flags = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Dfile.encoding=UTF-8']
+  const jvm = spawn('java', [...flags, '-cp', `${hapi}:${join(hapi, '*')}`, 'Validate'])
+  const log = text(jvm.stderr)
+  const answers = createInterface(jvm.stdout)[Symbol.asyncIterator]()
+  await once(jvm, 'spawn')
+  const ended = once(jvm, 'close')
+  t.teardown(() => jvm.kill() && ended)
+  return async (resources) => {
+    jvm.stdin.write(`${JSON.stringify(resources)}\n`)
+    const { done, value } = await answers.next()
+    if (done) throw new Error(`HAPI ended:\n${(await log).slice(-4000)}`)
+    return JSON.parse(value)
+  }
+})
+
 /**
  * The errors that HAPI finds in the JSON text of each resource, by name. A valid resource has an
- * empty list. Starting takes many seconds, so pass all resources in one call.
+ * empty list. Starting takes many seconds, so pass all resources in one call, and add the file to
+ * HAPI's group in test/helpers/runner/jobs.ts.
  */
 export async function validateWithHapi(
+  t,
   resources: Record<string, string>,
 ): Promise<Record<string, string[]>> {
-  const hapi = await installHapi()
-  const folder = await mkdtemp(join(tmpdir(), 'stele-hapi-'))
-  const [input, output] = [join(folder, 'resources.json'), join(folder, 'errors.json')]
-  try {
-    await writeFile(input, JSON.stringify(resources))
-    // The quick compiler and the simple collector use least CPU in a run this short.
-    const jvm = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Dfile.encoding=UTF-8']
-    await run('java', [...jvm, '-cp', `${hapi}:${join(hapi, '*')}`, 'Validate', input, output])
-    return JSON.parse(await readFile(output, 'utf8')) as Record<string, string[]>
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
+  const validate = await startHapi(t)
+  return validate(resources)
 }

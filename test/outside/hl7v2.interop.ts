@@ -14,6 +14,6 @@ t.test('converted messages are valid FHIR R4', { timeout: 280_000 }, async (t) =
   ])
   const inputs = [...Object.entries(EDGE_CASES), ...samples]
   const bundles = Object.fromEntries(inputs.map(([name, input]) => [name, convert(input).text]))
-  const errors = await validateWithHapi(bundles)
+  const errors = await validateWithHapi(t, bundles)
   for (const name of Object.keys(bundles)) t.same(errors[name], [], name)
 })

@@ -12,7 +12,7 @@ const resources = [...Object.entries(VALID), ...invalid]
 const texts = Object.fromEntries(resources.map(([name, json]) => [name, JSON.stringify(json)]))
 
 t.test('our validator and HAPI agree', { timeout: 280_000 }, async (t) => {
-  const [validator, theirs] = await Promise.all([loadValidator(), validateWithHapi(texts)])
+  const [validator, theirs] = await Promise.all([loadValidator(), validateWithHapi(t, texts)])
   for (const [name, text] of Object.entries(texts)) {
     const issues = validator.validate(JSON.parse(text))
     const isValid = name in VALID

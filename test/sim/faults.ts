@@ -29,7 +29,7 @@ export const PROFILES = ['swarm', 'calm', 'network', 'crash', 'storage', 'liar',
 export type Profile = (typeof PROFILES)[number]
 /**
  * What a seed of the swarm is about, by its remainder: mostly a mixture of everything, else one thing that a mixture exercises too seldom. A new theme takes a place that no seed known by number has
- * (`FOUND` of swarm-disks.test.ts, `FIXED` of simulation.test.ts): such a seed would no longer show what it once found.
+ * (`FOUND` of regressions.long.test.ts, `FIXED` of simulation.test.ts): such a seed would no longer show what it once found.
  */
 const THEMES: readonly Profile[] = [
   'leaders', 'reads', 'disk', 'members', 'snapshots', 'swarm', 'swarm', 'behind', 'swarm', 'swarm',

@@ -1,12 +1,14 @@
-// Validates FHIR R4 resources with HAPI, offline. Arguments: a JSON file that maps names to the
-// text of resources, and the file to write, which maps the same names to lists of errors.
+// Validates FHIR R4 resources with HAPI, offline. Each line of input is a JSON object that maps
+// names to the text of resources. Each line of output maps the same names to lists of errors.
 import ca.uhn.fhir.context.FhirContext;
 import ca.uhn.fhir.context.support.DefaultProfileValidationSupport;
 import ca.uhn.fhir.validation.FhirValidator;
 import ca.uhn.fhir.validation.ResultSeverityEnum;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.File;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +20,9 @@ import org.hl7.fhir.common.hapi.validation.validator.FhirInstanceValidator;
 
 public class Validate {
   public static void main(String[] args) throws Exception {
+    // Whatever a library prints must stay out of the answers.
+    PrintStream answers = System.out;
+    System.setOut(System.err);
     FhirContext context = FhirContext.forR4();
     FhirInstanceValidator module = new FhirInstanceValidator(new ValidationSupportChain(
         new DefaultProfileValidationSupport(context),
@@ -28,10 +33,15 @@ public class Validate {
     FhirValidator validator = context.newValidator().registerValidatorModule(module);
 
     ObjectMapper json = new ObjectMapper();
-    Map<String, String> resources = json.readValue(new File(args[0]), new TypeReference<>() {});
-    Map<String, List<String>> errors = new LinkedHashMap<>();
-    resources.forEach((name, text) -> errors.put(name, errorsOf(validator, text)));
-    json.writeValue(new File(args[1]), errors);
+    BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
+    for (String line; (line = input.readLine()) != null; ) {
+      Map<String, String> resources = json.readValue(line, new TypeReference<>() {});
+      Map<String, List<String>> errors = new LinkedHashMap<>();
+      resources.forEach((name, text) -> errors.put(name, errorsOf(validator, text)));
+      answers.write(json.writeValueAsBytes(errors));
+      answers.println();
+      answers.flush();
+    }
     System.exit(0);
   }
 

@@ -14,7 +14,6 @@ import { createCluster, until } from '../helpers/cluster.ts'
 import type { TestCluster } from '../helpers/cluster.ts'
 import { Crashed, CrashFileSystem } from '../helpers/crash-file-system.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { byTier } from '../helpers/tier.ts'
 
 interface PowerCut { readonly at: 'leader' | 'follower'; readonly before: 'write' | 'sync'; readonly nth: number; readonly stateDatabase: 'kept' | 'lost' }
 
@@ -168,22 +167,20 @@ async function trial(network: Network, base: readonly CrashFileSystem[], cut: Po
 
 t.setTimeout(290_000)
 
-const STRIDE = byTier({ short: 4, long: 1 })
-
-t.test(`one node survives a power cut before ${STRIDE === 1 ? 'every' : 'every fourth'} write and sync of two blocks`, async (t) => {
+t.test('one node survives a power cut before every write and sync of two blocks', async (t) => {
   const network = await Network.create(testDirectory(t), 1)
   const base = await prepare(network, new Witness())
   let trials = 0
   for (const before of ['write', 'sync'] as const) {
-    for (let nth = 1; ; nth += STRIDE) {
-      const cut: PowerCut = { at: 'leader', before, nth, stateDatabase: Math.ceil(nth / STRIDE) % 2 === 0 ? 'lost' : 'kept' }
+    for (let nth = 1; ; nth++) {
+      const cut: PowerCut = { at: 'leader', before, nth, stateDatabase: nth % 2 === 0 ? 'lost' : 'kept' }
       const witness = await trial(network, base, cut, 'real')
       if (witness === undefined) break
       trials++
       if (witness.violations.length > 0) t.fail(JSON.stringify({ cut, violations: witness.violations }))
     }
   }
-  t.ok(trials >= 8 / STRIDE, `${trials} cuts`)
+  t.ok(trials >= 8, `${trials} cuts`)
 })
 
 t.test('with syncs that do nothing the same is caught as loss', async (t) => {
@@ -202,7 +199,7 @@ const CUTS: readonly PowerCut[] = [
 t.test('three nodes that lose their power together lose no committed block, and none attests twice', async (t) => {
   const network = await Network.create(testDirectory(t), 3)
   const base = await prepare(network, new Witness())
-  for (const cut of byTier({ short: CUTS.slice(2, 3), long: CUTS })) {
+  for (const cut of CUTS) {
     const witness = await trial(network, base, cut, 'real')
     if (witness === undefined) t.fail(`the workload ended before the cut ${JSON.stringify(cut)}`)
     else t.same(witness.violations, [], `${cut.at}, before ${cut.before} ${cut.nth}: ${witness.committed.size} blocks, ${witness.attestations} attestations seen`)

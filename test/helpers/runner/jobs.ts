@@ -1,0 +1,68 @@
+// Says which tier each test file belongs to, and which files run in one process. Neither depends
+// on measured times, so a file has the same predecessors on every machine.
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+export const ROOT = join(import.meta.dirname, '../../..')
+/** The first ending that fits decides. */
+const ENDINGS = {
+  long: '.long.test.ts',
+  short: '.test.ts',
+  browser: '.browser.ts',
+  interop: '.interop.ts',
+  s3: '.s3.ts',
+}
+/** Small enough that both processors stay busy until the end. */
+const FILES_PER_PROCESS_MAX = 20
+/** Files of the short tier that get a process of their own: slow ones, and one that patches a library. */
+const ALONE = /^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
+
+/**
+ * The files of a group run in this order in one process, and share its sample network and its HAPI
+ * validator. A file that needs the sample people untouched comes first. A file that kills a node or
+ * erases a sample person comes last.
+ */
+const GROUPS = [
+  ['feeds', 'fhir-read', 'fhir-write'].map((name) => `test/gateway/${name}.long.test.ts`),
+  ['journey', 'join', 'devices', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
+  ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
+  ['validator', 'hl7v2', 'ccda', 'gateway'].map((name) => `test/outside/${name}.interop.ts`),
+]
+
+const SOURCES = globSync('test/**/*.{ts,tsx,js,mjs,mts}', { cwd: ROOT }).sort()
+const textOf = (file) => readFileSync(join(ROOT, file), 'utf8')
+const tierOf = (file) => Object.keys(ENDINGS).find((tier) => file.endsWith(ENDINGS[tier]))
+
+export const TEST_FILES = SOURCES.filter(tierOf)
+
+/** Files that look like tests, but that no tier would run. */
+export const strayFiles = () =>
+  SOURCES.filter((file) => file !== 'test/all.ts' && tierOf(file) === undefined).filter(
+    (file) =>
+      /\.(?:test|spec|long)\./.test(file) || /^import \w.* from 'tap'/m.test(withoutTypes(file)),
+  )
+
+const withoutTypes = (file) => textOf(file).replaceAll(/^import type .*/gm, '')
+
+/** `name` is a tier, `slow` for every tier but the short one, or `full` for the files that have a full size. */
+export function filesOf(name) {
+  if (name === 'slow') return TEST_FILES.filter((file) => tierOf(file) !== 'short')
+  if (name === 'full') return TEST_FILES.filter((file) => textOf(file).includes("/size.ts'"))
+  return TEST_FILES.filter((file) => tierOf(file) === name)
+}
+
+/** One list of files for each process. In the short tier, the files of a folder share processes. */
+export function jobsOf(files) {
+  const missing = GROUPS.flat().filter((file) => !TEST_FILES.includes(file))
+  if (missing.length > 0) throw new Error(`GROUPS names files that do not exist: ${missing}`)
+  const groups = GROUPS.map((group) => group.filter((file) => files.includes(file)))
+  const folders = Map.groupBy(
+    files.filter((file) => !groups.flat().includes(file)),
+    (file) => (tierOf(file) !== 'short' || ALONE.test(file) ? file : file.split('/')[1]),
+  )
+  const batches = [...folders.values()].flatMap((members) => {
+    const length = Math.ceil(members.length / FILES_PER_PROCESS_MAX)
+    return Array.from({ length }, (_, part) => members.filter((_, i) => i % length === part))
+  })
+  return [...groups.filter((group) => group.length > 0), ...batches]
+}
