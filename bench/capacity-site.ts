@@ -12,6 +12,7 @@ import { openInstitution } from '../institution/institution.ts'
 import { findOrEnrolPatient } from '../institution/unclaimed.ts'
 import { createLabeller } from '../interop/labels/labeller.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
+import { DAY_MS } from '../primitives/time.ts'
 import { patientBundle } from './chart-bundle.ts'
 import { ASKED, enrol } from './chart-hospital.ts'
 import type { Cleanup } from './cleanup.ts'
@@ -36,7 +37,7 @@ export async function openSite(cleanup: Cleanup) {
   const labeller = createLabeller({})
   const { client: physician, wallet } = await enrol(hospital, 'clinician')
   const grantee = { account: physician.signer().id }
-  const role = { attribute: 'role', value: 'physician', untilMs: Date.now() + 86_400_000 } as const
+  const role = { attribute: 'role', value: 'physician', untilMs: Date.now() + DAY_MS } as const
   await stele.certifyAttribute(hospital.client, { ...grantee, ...role })
   const times = (count: number, each: (i: number) => Promise<void>) =>
     forEachBounded([...Array(count).keys()], PATIENTS_AT_ONCE, each)

@@ -11,6 +11,7 @@ import type { Institution } from '../institution/institution.ts'
 import { createLabeller } from '../interop/labels/labeller.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import { toHex } from '../primitives/bytes.ts'
+import { DAY_MS } from '../primitives/time.ts'
 import { patientBundle } from './chart-bundle.ts'
 import type { Cleanup } from './cleanup.ts'
 import type { BenchNetwork } from './network.ts'
@@ -62,7 +63,7 @@ export class ChartHospital {
       account: physician.signer().id,
       attribute: 'role',
       value: 'physician',
-      untilMs: Date.now() + 86_400_000,
+      untilMs: Date.now() + DAY_MS,
     })
     return new ChartHospital(hospital, physician, network.directory)
   }

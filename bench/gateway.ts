@@ -13,6 +13,7 @@ import { importFhir } from '../institution/fhir-import.ts'
 import { findOrEnrolPatient } from '../institution/unclaimed.ts'
 import { createLabeller } from '../interop/labels/labeller.ts'
 import { createSigner } from '../primitives/signature.ts'
+import { DAY_MS } from '../primitives/time.ts'
 import { patientBundle } from './chart-bundle.ts'
 import type { Cleanup } from './cleanup.ts'
 import { startGatewayNetwork, type GatewayNetwork } from './gateway-network.ts'
@@ -24,7 +25,6 @@ const SOURCE = { system: 'urn:stele:importer', value: 'benchmark' }
 const DETAILS = { who: 'Dr Rao', device: 'benchmark', reason: '' }
 const READS = 3
 const BATCH_POINTS = 10_000
-const DAY_MS = 86_400_000
 
 export async function measureGateway(
   { runs, chartPatients }: Sizes,

@@ -15,6 +15,7 @@ import type { SignedDealing } from '../primitives/calls/charts.ts'
 import { isRepairable } from '../primitives/pack-health.ts'
 import type { Logger } from '../primitives/ports.ts'
 import type { RpcPackRepairs } from '../primitives/rpc-types.ts'
+import { HOUR_MS } from '../primitives/time.ts'
 import { unlessBeforeUpgrade } from './before-upgrade.ts'
 import type { PackKeyStore } from './pack-key-store.ts'
 import { readProven } from './proven-state.ts'
@@ -24,7 +25,6 @@ const POLL_MS = 2_000
 const RETRY_MS = { first: 4_000, max: 300_000 } as const
 /** A holder that always claims to have lost its shares must not fill the ledger with dealings. */
 const DEALINGS_PER_HOUR_MAX = 10
-const HOUR_MS = 3_600_000
 const AT_ONCE = 4
 /** The arguments of a transaction have 60 KiB. These are encoded sizes, at most. */
 const BYTES = { call: 56_000, dealing: 100, holder: 130 } as const

@@ -1,5 +1,6 @@
 /** The rules that alert a privacy officer, and the index rows that they are evaluated over. */
 import { concatBytes, u64Bytes } from './bytes.ts'
+import { DAY_MS, HOUR_MS } from './time.ts'
 
 /** What an account did to a patient. The position is the row's first byte, so only append. */
 const ACTS = ['permit', 'deny', 'break-glass'] as const
@@ -23,9 +24,6 @@ export const decodeActivity = (row: Uint8Array): Activity => ({
   requester: row.subarray(9, 41),
   subject: row.subarray(41, 73),
 })
-
-export const HOUR_MS = 3_600_000
-export const DAY_MS = 24 * HOUR_MS
 
 export interface AlertRule {
   readonly act: Act

@@ -21,12 +21,13 @@ import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { openWallet, saveWallet } from '../../keystore/wallet-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { labellerOf } from '../support/import-options.ts'
 import { INSTITUTIONS } from './people.ts'
 import { SAMPLE_PEOPLE, sampleBundle } from './sample-people.ts'
 import type { SamplePerson } from './sample-people.ts'
 
-const CERTIFIED_MS = 3650 * 86_400_000
+const CERTIFIED_MS = 3650 * DAY_MS
 /** The default source of `stele record put`, so that it recognises these records. */
 const SOURCE = { system: 'urn:stele:importer', value: 'stele record put' }
 

@@ -13,6 +13,7 @@ import { SYSTEM } from '../../interop/fhir/codings.ts'
 import { concatBytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { labellerOf } from '../support/import-options.ts'
 import { dayText } from '../support/usage.ts'
@@ -21,7 +22,6 @@ import { INSTITUTIONS } from './people.ts'
 export const VOLUNTEER_SITES = [1, 2, 3]
 const SOURCE = { system: 'urn:stele:importer', value: 'stele up' }
 const AT_ONCE = 4
-const DAY_MS = 86_400_000
 
 export interface Volunteer {
   readonly id: string

@@ -1,9 +1,9 @@
 /** The options `--since` and `--until`, which name UTC days. */
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
-import { DAY_MS } from '../../primitives/access-alerts.ts'
 import { maybeDayNumber } from '../../primitives/calendar.ts'
 import { dayText, usage } from './usage.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 
 /** Each is the start of its day, in ms. */
 export interface DateRangeOptions {

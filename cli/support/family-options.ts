@@ -9,13 +9,14 @@ import { parseFingerprint } from '../../client/family/fingerprint.ts'
 import type { Ward } from '../../client/wallet-wards.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { openPerson, signingAs } from './command-options.ts'
 import type { Person, PersonOptions } from './command-options.ts'
 import { EXIT, explain, plain, print, printJson, say, table } from './output.ts'
 import { hospitalName, isRelationGiven, openWholeWallet } from './patient-accounts.ts'
 import { accountsInContext } from './wards.ts'
 
-const UNIT_MS = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const
+const UNIT_MS = { s: 1_000, m: 60_000, h: 3_600_000, d: DAY_MS } as const
 
 export function duration(text: string): number {
   const [, count, unit] = /^([1-9]\d{0,6})([smhd])$/.exec(text) ?? []

@@ -1,5 +1,6 @@
 /** Lists and follows the alerts that an institution's auditors get. */
 import type { RpcAlert } from '../../primitives/rpc-types.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { alertSentence } from '../audit/alert-sentence.ts'
 import { attemptInto } from '../audit/attempt.ts'
 import type { AuditGap } from '../audit/attempt.ts'
@@ -38,7 +39,7 @@ export interface AlertList {
   readonly stale: boolean
 }
 
-const DEFAULT_SPAN_MS = 30 * 86_400_000
+const DEFAULT_SPAN_MS = 30 * DAY_MS
 /** Below the time that a transport allows a request. */
 const WAIT_MS = 10_000
 const RETRY_MS = 1_000

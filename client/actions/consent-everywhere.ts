@@ -2,6 +2,7 @@
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { RpcConsent } from '../../primitives/rpc-types.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { NOTE_LIMITS } from '../../privacy/patient-note.ts'
 import { attempt, ownAccounts } from '../charts/own-accounts.ts'
 import type { OwnAccount, Retrying } from '../charts/own-accounts.ts'
@@ -22,8 +23,6 @@ import type { Wallet } from '../wallet.ts'
 import { revokeConsent, termsOf } from './consent.ts'
 import { sendPatientNote } from './send-patient-note.ts'
 import { sendAndWait } from './wait-for-receipt.ts'
-
-const DAY_MS = 86_400_000
 
 export interface EverywhereOptions extends Retrying {
   /** The longest wait for one transaction, in ms. */

@@ -2,6 +2,7 @@
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { ReviewOutcome } from '../../primitives/calls/emergency.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { attemptInto } from '../audit/attempt.ts'
 import type { AuditGap } from '../audit/attempt.ts'
 import { loadRequesters } from '../audit/requesters.ts'
@@ -37,7 +38,7 @@ export interface PendingReview extends ListedEmergency, StatedReasons {
 }
 
 /** How long one that the other institution has reviewed stays in the queue. */
-const SECOND_REVIEW_MS = 30 * 86_400_000
+const SECOND_REVIEW_MS = 30 * DAY_MS
 const TRAILS_AT_ONCE = 4
 
 /** From the reader's notices, as a clinician, patient, guardian or officer. Default: all of them. */

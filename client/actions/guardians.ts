@@ -5,6 +5,7 @@ import { circle as circleSchema, GUARDIANS_MAX } from '../../primitives/calls/gu
 import type { Circle } from '../../primitives/calls/guardians.ts'
 import type { Confidentiality } from '../../primitives/calls/labels.ts'
 import { encode } from '../../primitives/codec.ts'
+import { HOUR_MS } from '../../primitives/time.ts'
 import { sendUnlessWithdrawn, sendUntilAccepted } from '../consent-sequence.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
@@ -12,8 +13,6 @@ import { sendFamilyCall } from '../family/send.ts'
 import type { FamilyOptions } from '../family/send.ts'
 import { getFamily } from './get-family.ts'
 import type { ConfirmedReceipt } from './wait-for-receipt.ts'
-
-const HOUR_MS = 3_600_000
 
 export interface GuardianChoices {
   readonly guardians: readonly Uint8Array[]

@@ -1,6 +1,7 @@
 /** Lists, follows and words the notices about emergencies and family (docs/clinicians/emergency.md). */
 import { groupBy } from '../../primitives/group-by.ts'
 import { REQUEST_TOLERANCE_MS } from '../../primitives/request.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { attemptInto } from '../audit/attempt.ts'
 import type { AuditGap } from '../audit/attempt.ts'
 import { loadRequesters } from '../audit/requesters.ts'
@@ -47,7 +48,7 @@ export type DescribedNotice = Notice & {
 }
 
 /** Longer than any petition can stay open. */
-const DEFAULT_SPAN_MS = 180 * 86_400_000
+const DEFAULT_SPAN_MS = 180 * DAY_MS
 /** Below the time that a transport allows a request. */
 const WAIT_MS = 10_000
 const RETRY_MS = 2_000

@@ -1,5 +1,6 @@
 /** A patient's bills. These calls go to gateways, so that no node sees whose claim it is. */
 import { SteleError } from '../../primitives/error.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { ensureDirective, listPatientConsents } from '../actions/patient-consents.ts'
 import type { Client } from '../create-client.ts'
 import { compileDirective } from '../directives/choices.ts'
@@ -9,7 +10,7 @@ import { getFeature } from '../features/index.ts'
 import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import { SERVICE_TYPES, type Bill, type DisputeReason } from './types.ts'
 
-const CONSENT_MS = 365 * 86_400_000
+const CONSENT_MS = 365 * DAY_MS
 
 export interface OwnBills {
   /** False if the members have never switched claims on. */

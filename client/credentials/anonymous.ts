@@ -8,6 +8,7 @@ import { encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { hash } from '../../primitives/hash.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { present } from '../../privacy/credentials/presentation.ts'
 import { keysFromSeeds, type Account } from '../account.ts'
 import { waitForReceipt } from '../actions/wait-for-receipt.ts'
@@ -15,7 +16,7 @@ import { createClient, type Client } from '../create-client.ts'
 import { callPortal, type PortalAddress } from '../gateway/call.ts'
 import { requestStudy, type StudyRequest } from '../studies/studies.ts'
 import type { StudyStatus } from '../studies/study-types.ts'
-import { DAY_MS, holderSecret, renewCredentials, type Credentials } from './credentials.ts'
+import { holderSecret, renewCredentials, type Credentials } from './credentials.ts'
 
 export interface AnonymousOptions {
   /** The portal of the person's own institution, which issues the credentials. */

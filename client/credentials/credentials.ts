@@ -16,8 +16,6 @@ import { getSettings } from '../features/index.ts'
 import { provenPolicyRows } from '../policy-rows.ts'
 import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 
-export const DAY_MS = 86_400_000
-
 /**
  * Plain JSON, and of no use without the wallet. It holds all that a proof needs, because a lookup
  * under the person's own account just before an anonymous request would give them away.

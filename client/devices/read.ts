@@ -2,6 +2,7 @@
 import { toHex } from '../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
 import { MEASURES, type Measure } from '../../primitives/measures.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { openChartPage, requestChart, type ChartRequestInput } from '../actions/request-chart.ts'
 import { watchChart } from '../actions/watch-chart.ts'
 import { CHART_READ_DEFAULTS } from '../charts/types.ts'
@@ -16,7 +17,6 @@ import { isSuspect, mergeBatches, theftsIn, type DeviceSeries } from './series.t
 
 export type DeviceRead = Pick<ChartRequestInput, 'subject' | 'purpose' | 'details'>
 
-const DAY_MS = 86_400_000
 /** Stored bytes of one read. Decoded points take about thirty times as much memory. */
 const BYTES_MAX = 32 * 1024 * 1024
 

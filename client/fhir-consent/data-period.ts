@@ -1,9 +1,10 @@
 /** Converts between a `dataPeriod` and the year, month and day tags that cover it. */
 import { toHex } from '../../primitives/bytes.ts'
 import type { Condition } from '../../primitives/calls/directives.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
 import type { Element } from './element.ts'
-import { DAY_MS, dayOf, readSpan } from './periods.ts'
+import { dayOf, readSpan } from './periods.ts'
 import type { Period, Span } from './periods.ts'
 import { TAG_SYSTEMS } from './vocabulary.ts'
 

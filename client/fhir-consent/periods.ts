@@ -1,9 +1,9 @@
 /** Converts between a FHIR Period, which includes both ends, and milliseconds with an exclusive end. */
 import { NO_END } from '../../primitives/calls/directives.ts'
 import type { Rule } from '../../primitives/calls/directives.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { Element } from './element.ts'
 
-export const DAY_MS = 86_400_000
 /** The first instant that FHIR cannot write. */
 const YEAR_10000 = Date.UTC(10_000, 0)
 const DATE_TIME =

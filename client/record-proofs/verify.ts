@@ -6,18 +6,14 @@ import { decode, encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { chainIdOf, genesisMemberSet } from '../../primitives/genesis.ts'
 import { verifyProofBundle } from '../../primitives/proof-bundle.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { factError } from '../../privacy/record-proofs/errors.ts'
 import {
   challengeSchema,
   verifyPresentation,
   type Challenge,
 } from '../../privacy/record-proofs/presentation.ts'
-import {
-  DAY_MS,
-  expiryOf,
-  keyProofSince,
-  type Statement,
-} from '../../privacy/record-proofs/statement.ts'
+import { expiryOf, keyProofSince, type Statement } from '../../privacy/record-proofs/statement.ts'
 import { readProof, type RecordProof } from './format.ts'
 
 export interface RecordProofReport {

@@ -7,6 +7,7 @@ import {
 } from '../../primitives/calls/charts.ts'
 import { certificateQuorum } from '../../primitives/member-set.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
+import { BLOCK_DAY_MS } from '../../primitives/time.ts'
 import { takesPart } from '../membership/members.ts'
 import { members, rosterTable } from '../membership/tables.ts'
 import { call, pass } from '../runtime/contract.ts'
@@ -15,15 +16,13 @@ import type { Reader } from '../runtime/table.ts'
 import { refuse } from './codes.ts'
 import { recoveries, recoveryDelay, successors, successorVotes } from './tables.ts'
 
-const DAY_MS = 86_400_000n
-
 export const RECOVERY_TIMES = {
   /** Time for the institution to notice a recovery that it did not start, and to end it. */
-  delayMs: DAY_MS,
+  delayMs: BLOCK_DAY_MS,
   /** The delay on a development network. */
   developmentDelayMs: 3_000n,
   /** How long keys are released after the delay. */
-  openMs: 7n * DAY_MS,
+  openMs: 7n * BLOCK_DAY_MS,
 } as const
 
 function byGovernance(

@@ -6,6 +6,7 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import { COIN_LIMITS } from '../../primitives/calls/coin.ts'
 import type { Escrow } from '../../primitives/calls/coin.ts'
+import { BLOCK_DAY_MS } from '../../primitives/time.ts'
 import { settingsOf } from '../features/tables.ts'
 import { accounts } from '../identity/accounts.ts'
 import { readMember, takesPart } from '../membership/members.ts'
@@ -21,8 +22,6 @@ export { COIN_FAULTS } from './codes.ts'
 export type CoinFault = keyof typeof COIN_FAULTS
 /** `from` and `to` are accounts. */
 export type EscrowTerms = Pick<Escrow, 'from' | 'to' | 'amount' | 'untilMs'>
-
-export const DAY_MS = 86_400_000n
 
 /** The account that holds a member's coins. Undefined if it is no member, or has left. */
 export const accountOfMember = (reader: Reader, member: number): Uint8Array | undefined =>
@@ -76,7 +75,7 @@ export function lockFault(
 ): CoinFault | undefined {
   if (context.get(escrows, id) !== undefined) return 'COIN_REFERENCE_USED'
   const leftMs = untilMs - context.block.timeMs
-  const isTimeout = leftMs > 0n && leftMs <= BigInt(COIN_LIMITS.holdDaysMax) * DAY_MS
+  const isTimeout = leftMs > 0n && leftMs <= BigInt(COIN_LIMITS.holdDaysMax) * BLOCK_DAY_MS
   return (
     transferFault(context, from, to, amount) ?? (isTimeout ? undefined : 'COIN_TIMEOUT_INVALID')
   )

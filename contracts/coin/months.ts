@@ -1,9 +1,10 @@
 /** Months in UTC, written as 202603, from block time and with whole numbers only. */
+import { DAY_MS } from '../../primitives/time.ts'
 import { quotient } from '../anonymization/kernel/whole.ts'
 
 /** Counts years from March, in eras of 400 years, so that a leap day comes last. */
 export function monthAt(timeMs: bigint): number {
-  const days = quotient(Number(timeMs), 86_400_000) + 719_468
+  const days = quotient(Number(timeMs), DAY_MS) + 719_468
   const day = days % 146_097
   const leapDays = quotient(day, 1460) - quotient(day, 36_524) + quotient(day, 146_096)
   const year = quotient(day - leapDays, 365)

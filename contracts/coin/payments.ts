@@ -1,6 +1,7 @@
 /** What a holder does with its coins: pay, hold for a provider, and burn. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { coinCalls, paymentId } from '../../primitives/calls/coin.ts'
+import { BLOCK_DAY_MS } from '../../primitives/time.ts'
 import { settingsOf } from '../features/tables.ts'
 import { accounts } from '../identity/accounts.ts'
 import { call, pass } from '../runtime/contract.ts'
@@ -44,7 +45,7 @@ export const hold = call({
     const before = context.get(escrows, id)
     if (before?.amount === amount && equalBytes(before.to, to) && isSame(before.service, service))
       return refuse('COIN_DONE_ALREADY')
-    const terms = { from, to, amount, untilMs: context.block.timeMs + BigInt(days) * ledger.DAY_MS }
+    const terms = { from, to, amount, untilMs: context.block.timeMs + BigInt(days) * BLOCK_DAY_MS }
     const code = ledger.lockFault(context, id, terms)
     if (code !== undefined) return { code }
     const isProvider = context.get(accounts, to)!.kind === 'institution'

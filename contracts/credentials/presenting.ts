@@ -8,6 +8,7 @@ import {
 } from '../../primitives/calls/credentials.ts'
 import type { Presentation, PresentedClaim } from '../../primitives/calls/credentials.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
+import { BLOCK_DAY_MS } from '../../primitives/time.ts'
 import { presentationItem } from '../../privacy/credentials/presentation.ts'
 import { settingsOf } from '../features/tables.ts'
 import { accounts, attributes } from '../identity/accounts.ts'
@@ -21,7 +22,6 @@ import { hidesUsed, pseudonymId } from './anonymous.ts'
 import { refuse, type CredentialsCode } from './codes.ts'
 import { issuers, pseudonyms, requests } from './tables.ts'
 
-const DAY_MS = 86_400_000n
 /** Around midnight the holder's clock and block time may be on different days. */
 const GRACE_MS = 300_000n
 /** A verification runs off the event loop. Its cost limits a block of the default size to three. */
@@ -39,8 +39,8 @@ export function claimFault(
   if (settingsOf(reader, 'credentials') === undefined) return 'FEATURE_OFF'
   if (reader.get(issuers, issuer) === undefined || !takesPart(reader, issuer))
     return 'ISSUER_UNKNOWN'
-  const startMs = BigInt(day) * DAY_MS
-  if (timeMs < startMs - GRACE_MS || timeMs >= startMs + DAY_MS + GRACE_MS)
+  const startMs = BigInt(day) * BLOCK_DAY_MS
+  if (timeMs < startMs - GRACE_MS || timeMs >= startMs + BLOCK_DAY_MS + GRACE_MS)
     return 'CREDENTIAL_EXPIRED'
   const { policy } = policyOf(reader)
   const compiled = compile(policy)

@@ -2,7 +2,8 @@
 import { DRUG_LIMITS, drugsCalls, drugsEvents } from '../../primitives/calls/drugs.ts'
 import { itemCount, orderId } from '../../primitives/calls/drugs.ts'
 import type { Schema } from '../../primitives/codec.ts'
-import { accountOfMember, DAY_MS, isHeld, lock, lockFault } from '../coin/ledger.ts'
+import { BLOCK_DAY_MS } from '../../primitives/time.ts'
+import { accountOfMember, isHeld, lock, lockFault } from '../coin/ledger.ts'
 import { refund as payBack, release } from '../coin/ledger.ts'
 import { escrows } from '../coin/tables.ts'
 import { settingsOf } from '../features/tables.ts'
@@ -103,7 +104,7 @@ const order = partnerCall({
     if (!to || !isAmong(partnersOf(sender.settings), seller)) return refuse('DRUG_PARTNER_UNKNOWN')
     if (quantity === 0) return refuse('DRUG_TERMS_INVALID')
     const id = orderId(sender.member, number)
-    const untilMs = sender.nowMs + BigInt(days) * DAY_MS
+    const untilMs = sender.nowMs + BigInt(days) * BLOCK_DAY_MS
     const terms = { from: context.caller.account, to, amount, untilMs }
     const fault = lockFault(context, id, terms)
     return fault === undefined ? pass({ id, terms }) : refuse(fault)

@@ -1,6 +1,6 @@
 /** Who has which role in the settings, and whose a GS1 code is. */
 import type { SettingsOf } from '../../primitives/calls/features.ts'
-import { DAY_MS } from '../coin/ledger.ts'
+import { BLOCK_DAY_MS } from '../../primitives/time.ts'
 import type { LotRow } from './tables.ts'
 
 export type DrugSettings = SettingsOf<'drugs'>
@@ -37,5 +37,5 @@ export function ownerOf(
 /** A lot is good to the end of its expiry day in UTC. */
 export function lotFault(lot: LotRow, nowMs: bigint): 'DRUG_RECALLED' | 'DRUG_EXPIRED' | undefined {
   if (lot.recall !== null) return 'DRUG_RECALLED'
-  return nowMs >= BigInt(lot.expiryDay + 1) * DAY_MS ? 'DRUG_EXPIRED' : undefined
+  return nowMs >= BigInt(lot.expiryDay + 1) * BLOCK_DAY_MS ? 'DRUG_EXPIRED' : undefined
 }

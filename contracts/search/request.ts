@@ -9,6 +9,7 @@ import {
   searchEvents,
 } from '../../primitives/calls/search.ts'
 import type { SearchedEvent, SearchRequest } from '../../primitives/calls/search.ts'
+import { BLOCK_DAY_MS } from '../../primitives/time.ts'
 import { isNotPresented, NO_TARGET, pseudonymId } from '../credentials/anonymous.ts'
 import { requests } from '../credentials/tables.ts'
 import { breakGlassFault } from '../emergency/eligibility.ts'
@@ -19,8 +20,6 @@ import type { Reader } from '../runtime/table.ts'
 import { refuse } from './codes.ts'
 import { accountSpending, indexes, memberSpending, openSearches, segments } from './tables.ts'
 import type { OpenSearch } from './tables.ts'
-
-const DAY_MS = 86_400_000n
 
 /** Whether a search that is decided at `timeMs` can name the segment. */
 function isSearchable(reader: Reader, member: number, id: Uint8Array, timeMs: bigint): boolean {
@@ -93,7 +92,7 @@ export const request = call({
         ids.every((id) => isSearchable(context, member, id, timeMs)),
     )
     if (!isCurrent) return refuse('INDEX_CHANGED')
-    const dayMs = timeMs - (timeMs % DAY_MS)
+    const dayMs = timeMs - (timeMs % BLOCK_DAY_MS)
     const today = (row?: { dayMs: bigint; terms: number }): number =>
       row?.dayMs === dayMs ? row.terms : 0
     const spent = context.get(accountSpending, spender.id, args.kind)

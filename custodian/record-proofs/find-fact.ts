@@ -1,9 +1,9 @@
 /** Decides which value of a chart's FHIR resources the hospital attests for a topic. */
 import { readCoding, SYSTEM } from '../../interop/fhir/codings.ts'
 import { asList, asObject, asText, type JsonObject } from '../../interop/fhir/json.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import {
   dateNumber,
-  DAY_MS,
   dayOf,
   fixedPoint,
   QUANTITY_MAX,

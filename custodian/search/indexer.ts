@@ -4,6 +4,7 @@ import { repeat } from '../../host/repeat.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
+import { HOUR_MS } from '../../primitives/time.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 import { unlessBeforeUpgrade } from '../before-upgrade.ts'
 import type { CustodianKeys } from '../master-key.ts'
@@ -15,7 +16,6 @@ import { planMerge } from './merge-plan.ts'
 import type { IndexCommand, IndexStatus } from './status.ts'
 import type { Erasure } from './term-store.ts'
 
-const HOUR_MS = 3_600_000
 const TIMES = {
   pollMs: 500,
   retryMs: 5_000,

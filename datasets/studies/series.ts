@@ -2,12 +2,12 @@
 import type { Study, StudySeries } from '../../client/studies/study-types.ts'
 import type { AggregateQuery } from '../../primitives/calls/aggregate-query.ts'
 import { formatCsvRecord } from '../../primitives/csv-writer.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { valuesOf } from './columns.ts'
 import { CASE_COLUMN, millionths } from './definition.ts'
 
 type Series = NonNullable<Study['series']>
 
-const DAY_MS = 86_400_000
 /** Records often reach the custodian the day after. */
 const DELAY_DAYS = 1
 

@@ -8,6 +8,7 @@ import { labellerOf } from '../../cli/support/import-options.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
 import { SYSTEM } from '../../interop/fhir/codings.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { Commands } from '../dataset/commands.ts'
 import { concept } from '../shared/fhir.ts'
 import type { Say } from '../shared/run-demo.ts'
@@ -25,7 +26,7 @@ export async function addRecentResult({
     id: 'recent-hba1c',
     status: 'final',
     code: concept(SYSTEM.loinc, '4548-4', 'Hemoglobin A1c'),
-    effectiveDateTime: new Date(Date.now() - 10 * 86_400_000).toISOString(),
+    effectiveDateTime: new Date(Date.now() - 10 * DAY_MS).toISOString(),
     valueQuantity: { value: 6.1, unit: '%', system: 'http://unitsofmeasure.org', code: '%' },
   }
   writeFileSync(file, JSON.stringify(result))

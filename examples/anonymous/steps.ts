@@ -12,6 +12,7 @@ import { certifyStaff, type PortalAddress } from '../../client/portal/index.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { commandsOn, type NetworkScene } from '../shared/network-demo.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
 import { PROOF_STEPS } from './proof-steps.ts'
@@ -111,7 +112,7 @@ export const STEPS: readonly Step<Scene>[] = [
     "the policy refuses a clerk's credential",
     async ({ person, at }, say) => {
       const [administrator, clerk] = [await person('adler'), await person('weber')]
-      const certified = { value: 'clerk', untilMs: Date.now() + 30 * 86_400_000 }
+      const certified = { value: 'clerk', untilMs: Date.now() + 30 * DAY_MS }
       const account = toHex(clerk.signer().id)
       await certifyStaff(administrator, at(1), { account, attribute: 'role', certified })
       const asked = { kind: 'search', purpose: 'HRESCH' } as const

@@ -23,8 +23,7 @@ import { readKeys } from '../../keystore/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import type { Signer } from '../../primitives/signature.ts'
-
-const DAY_MS = 86_400_000
+import { DAY_MS } from '../../primitives/time.ts'
 
 export interface Person {
   readonly name: string

@@ -9,6 +9,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 
 /** What the institution says about a caller. */
@@ -27,7 +28,7 @@ interface Enrolled extends Profile {
 }
 
 /** Certifications lapse after this, unless the caller returns. */
-const CERTIFIED_MS = 30 * 86_400_000
+const CERTIFIED_MS = 30 * DAY_MS
 
 export class CallerAccounts {
   readonly #context: GatewayContext

@@ -8,14 +8,13 @@ import { remoteState } from '../../datasets/federated/remote-state.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { ATTRIBUTES, attributeValues } from '../../primitives/calls/attributes.ts'
 import { SLOTS } from '../../primitives/calls/credentials.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { knowsSecret, signCredential } from '../../privacy/credentials/credential.ts'
 import type { Certified, SecretCommitment } from '../../privacy/credentials/credential.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { Signer } from '../core/signatures.ts'
 import { badRequest, Refusal } from '../core/refusal.ts'
 import { Issuer } from './issuer.ts'
-
-const DAY_MS = 86_400_000
 
 export interface Issued {
   readonly day: number

@@ -2,10 +2,10 @@
 import type { Reading } from '../../client/devices/batch.ts'
 import type { AlertFacts, ReceivedBatch } from '../../client/devices/entries.ts'
 import { groupBy } from '../../primitives/group-by.ts'
+import { HOUR_MS } from '../../primitives/time.ts'
 import type { KeptRule, Spooled } from './owners.ts'
 
 const MINUTE_MS = 60_000
-const HOUR_MS = 60 * MINUTE_MS
 
 export const DEVICE_LIMITS = {
   devicesMax: 64,

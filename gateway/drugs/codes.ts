@@ -4,9 +4,8 @@ import { parseGs1Code, type Gs1Code } from '../../interop/gs1/code.ts'
 import { checkElement } from '../../interop/gs1/elements.ts'
 import { itemId, NO_SERIAL, textHash } from '../../primitives/calls/drugs.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { badRequest, Refusal } from '../core/refusal.ts'
-
-const DAY_MS = 86_400_000
 
 export const idOf = (item: Item): Uint8Array =>
   'sscc' in item

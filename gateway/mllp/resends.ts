@@ -3,10 +3,10 @@
  * late resend would undo a later message that has the same time.
  */
 import { createHash } from 'node:crypto'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { Store } from '../core/store.ts'
 
-const DAY_MS = 86_400_000
 const KEPT_MS = 7 * DAY_MS
 
 /** A message's digest → when it was stored. */

@@ -6,11 +6,11 @@ import type {
 } from '../../client/portal/access-request-terms.ts'
 import { toIdentity } from '../../custodian/patient-identity.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 
-const DAY_MS = 86_400_000
 const FILE_BYTES_MAX = 1024 * 1024
 
 /** Each file is a list of these. `request` is gone once it is delivered, or declined. */

@@ -10,13 +10,14 @@ import { claimAccount, findOrEnrolPatient } from '../../institution/unclaimed.ts
 import { equalBytes, fromHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
 
 export type PublicKeys = Readonly<Record<'signKey' | 'sealKey', Uint8Array>>
 
 /** As `stele identity certify` does by default. */
-const CERTIFIED_MS = 365 * 86_400_000
+const CERTIFIED_MS = 365 * DAY_MS
 const KINDS: Partial<Record<Role, EnrolledKind>> = {
   'privacy-officer': 'auditor',
   researcher: 'researcher',

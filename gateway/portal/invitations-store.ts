@@ -9,13 +9,13 @@ import { newLinkToken } from '../../client/portal/links.ts'
 import { isUnclaimed } from '../../institution/unclaimed.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { alreadyClaimed, claimPatient, enrolStaff, patientAccount } from './invitations-accounts.ts'
 import type { PublicKeys } from './invitations-accounts.ts'
 
-const DAY_MS = 86_400_000
 const VALID_MS = 7 * DAY_MS
 /** After the expiry, a person whose joining was interrupted can finish it for this long. */
 const REPEAT_MS = 30 * DAY_MS

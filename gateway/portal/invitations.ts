@@ -9,6 +9,7 @@ import { ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
 import type { Role, Specialty } from '../../primitives/calls/attributes.ts'
 import { keyIdToPublicKey, verify } from '../../primitives/signature.ts'
 import { DIRECTORY_LIMITS, displayText } from '../../primitives/staff-directory.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, unauthenticated } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
@@ -104,7 +105,7 @@ function checkedInvitee(invitee: Invitee): Invitee {
     )
   if (invitee.kind === 'patient') {
     // It may be tomorrow already where the patient was born.
-    const isPast = Date.parse(invitee.birthDate) < Date.now() + 86_400_000
+    const isPast = Date.parse(invitee.birthDate) < Date.now() + DAY_MS
     if (!isDate(invitee.birthDate) || !isPast)
       throw badRequest('birthDate must be a day in the past')
   }

@@ -14,12 +14,13 @@ import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { attributeValues } from '../../primitives/calls/attributes.ts'
 import { decode } from '../../primitives/codec.ts'
 import { isStaffOf } from '../../primitives/staff-directory.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
 import { CLOSED, hex, methodsFor } from '../core/staff-methods.ts'
 
-const CERTIFIED_MS_MAX = 3650 * 86_400_000
+const CERTIFIED_MS_MAX = 3650 * DAY_MS
 
 const change = Type.Object(
   {

@@ -9,6 +9,7 @@ import { riskOf } from '../../datasets/studies/risk.ts'
 import { dayOf } from '../../datasets/studies/series.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { forbidden, Refusal } from '../core/refusal.ts'
 import { buildCohort } from './cohort.ts'
@@ -17,7 +18,6 @@ import { offeredStudies, studyOf, valuesIn, type Offered } from './stores.ts'
 
 /** Undecided studies of one institution. */
 const WAITING_MAX = 100
-const DAY_MS = 86_400_000
 
 class Decisions extends EventEmitter {
   constructor() {

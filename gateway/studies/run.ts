@@ -6,10 +6,10 @@ import type { Study, StudyWait } from '../../client/studies/study-types.ts'
 import type { Offer } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { STEP_BYTES_MAX, STEP_METHOD, type ParamsOf, type Results, type Step } from './steps.ts'
 
-const DAY_MS = 86_400_000
 const CALL_TIMEOUT_MS = 300_000
 const PAUSE_MS = { first: 500, longest: 30_000 }
 /** A gateway that has just restarted refuses older signatures, and a failure may pass. */

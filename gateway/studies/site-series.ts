@@ -11,6 +11,7 @@ import { queryOf, weekOf } from '../../datasets/studies/series.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { queryHash } from '../../primitives/calls/aggregate-query.ts'
 import { REQUEST_TOLERANCE_MS } from '../../primitives/request.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { buildCohort } from './cohort.ts'
@@ -19,7 +20,7 @@ import { demandApprovedTerms, readLedger, sendOnce } from './ledger.ts'
 import type { ParamsOf } from './steps.ts'
 import { studyFiles, studyOf, studyRows, type Offered } from './stores.ts'
 
-const ROWS_KEPT_MS = 30 * 86_400_000
+const ROWS_KEPT_MS = 30 * DAY_MS
 const rowsKey = ({ id }: Offered, week: number): string => `${id} ${week}`
 
 /** The noisy counts of each answer. Drawing the noise again would let it be averaged away. */

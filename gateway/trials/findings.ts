@@ -2,9 +2,9 @@
 import type { EntryFinding } from '../../client/trials/types.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { TrialEntryRow } from '../../primitives/calls/trials.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { bodyHash, commitmentOf, type Opening } from './site-store.ts'
 
-const DAY_MS = 86_400_000
 /** A visit that is given as a day counts from 00:00 UTC, which is 14:00 in the easternmost zone. */
 export const CLOCK_TOLERANCE_MS: number = 14 * 3_600_000
 

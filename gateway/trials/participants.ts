@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import type { OwnTrial, Participation, TrialDetails } from '../../client/trials/types.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { participantRow, trialKeys, type ParticipantRow } from '../../primitives/calls/trials.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { saltedHash } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { findPatientAccount } from '../core/own-patients.ts'
@@ -12,7 +13,7 @@ import { refusal, refused } from './errors.ts'
 import { catchUp, erasedAmong, prove, send } from './ledger.ts'
 import { SiteStore, type ConsentTerms, type Link } from './site-store.ts'
 
-const INVITATION_MS = 90 * 86_400_000
+const INVITATION_MS = 90 * DAY_MS
 
 export const randomHex = (): string => randomBytes(32).toString('hex')
 

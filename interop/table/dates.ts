@@ -1,5 +1,6 @@
 /** Reads a column of dates in the usual spellings as YYYY-MM-DD. */
 import { maybeDayNumber } from '../../primitives/calendar.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { ambiguous, invalid } from './cells.ts'
 import type { ParsedCells, Problem } from './cells.ts'
 import type { DateOrder } from './options.ts'
@@ -155,7 +156,7 @@ export function readDates(texts: readonly string[], rules: DateRules): ParsedCel
     if (rules.serials !== true) return invalid('a date', `; ${rules.serials}`)
     notes.add('spreadsheet day numbers')
     const days = Number(text.slice(0, 5)) - SERIAL_OF_EPOCH
-    return new Date(days * 86_400_000).toISOString().slice(0, 10)
+    return new Date(days * DAY_MS).toISOString().slice(0, 10)
   }
 
   const read = ({ fixed, orders: ways = {}, note, time }: Spelling): string | Problem => {

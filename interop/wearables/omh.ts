@@ -1,5 +1,6 @@
 /** Reads Open mHealth and IEEE 1752 data points: one, an array, NDJSON or a data series. */
 import { MEASURES, type Measure, type Point } from '../../primitives/measures.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { readValues } from '../fhir/json-values.ts'
 import { asObject, asText, type JsonObject } from '../fhir/json.ts'
 import { BUNDLE_LIMITS, parseJson } from '../fhir/source.ts'
@@ -9,7 +10,7 @@ import { headerCheck, mappingOf } from './omh-rules.ts'
 import type { SchemaId, SchemaSet } from './omh-schemas.ts'
 import type { WearableOptions } from './options.ts'
 import type { Tally } from './report.ts'
-import { DAY_MS, parseDay, parseInstant, type TimeZone } from './times.ts'
+import { parseDay, parseInstant, type TimeZone } from './times.ts'
 import { convert, MILLISECONDS } from './units.ts'
 import { readWhole } from './whole-file.ts'
 

@@ -1,8 +1,8 @@
 /** Reads timestamps, and places local times in a time zone. */
 import { maybeDayNumber } from '../../primitives/calendar.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { wearableError } from './errors.ts'
 
-export const DAY_MS = 86_400_000
 const EPOCH_DAY = maybeDayNumber('1970-01-01')!
 const CLOCK =
   /^(\d\d?):([0-5]\d)(?::([0-5]\d|60)(?:[.,](\d+))?)?\s?(?:([ap])\.?m\.?)?\s?(?:(z|utc|gmt)?([+-])([01]\d|2[0-3]):?([0-5]\d)?|(z|utc|gmt))?$/i

@@ -1,5 +1,6 @@
 /** Converts values to the unit of their measure. */
 import { MEASURES, type Measure } from '../../primitives/measures.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { wearableError } from './errors.ts'
 
 type Conversions = Readonly<Record<string, number | ((value: number) => number)>>
@@ -25,7 +26,7 @@ export const MILLISECONDS = {
   sec: 1000,
   min: 60_000,
   h: 3_600_000,
-  d: 86_400_000,
+  d: DAY_MS,
   wk: 604_800_000,
   Mo: 2_629_800_000,
   yr: 31_557_600_000,

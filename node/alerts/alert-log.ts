@@ -3,8 +3,9 @@
  * is stored: what is kept in memory only saves reading the index again.
  */
 import { LRUCache } from 'lru-cache'
-import { DAY_MS, decodeActivity } from '../../primitives/access-alerts.ts'
+import { decodeActivity } from '../../primitives/access-alerts.ts'
 import { u32Bytes, u64Bytes } from '../../primitives/bytes.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { Alert } from '../../rpc/shapes/alert.ts'
 import type { DatabaseView } from '../../state/db/database.ts'
 import { locationFrom, rowKey } from '../../state/db/keyspace.ts'

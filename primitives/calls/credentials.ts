@@ -4,6 +4,7 @@ import { array, bytes, fixedBytes, oneOf, optional, struct, u32, u64 } from '../
 import type { Infer } from '../codec.ts'
 import { hash } from '../hash.ts'
 import { accountId, hash32, keyId, memberId, signature64 } from '../ids.ts'
+import { BLOCK_DAY_MS } from '../time.ts'
 import { ATTRIBUTES } from './attributes.ts'
 import { g1Point } from './feature-settings.ts'
 import { purpose } from './labels.ts'
@@ -15,7 +16,7 @@ export type AnonymousKind = (typeof ANONYMOUS_KINDS)[number]
 export const ANONYMOUS_LIMITS = {
   search: { requests: 50, lastsMs: 900_000n },
   read: { requests: 20, lastsMs: 900_000n },
-  study: { requests: 5, lastsMs: 30n * 86_400_000n },
+  study: { requests: 5, lastsMs: 30n * BLOCK_DAY_MS },
 } as const
 
 /** Search terms for one pseudonym. */

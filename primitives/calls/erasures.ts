@@ -4,6 +4,7 @@ import { concatBytes, u32Bytes } from '../bytes.ts'
 import { array, fixedBytes, oneOf, struct, u32 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { groupBy } from '../group-by.ts'
+import { DAY_MS } from '../time.ts'
 import { foldChart } from './chart-log.ts'
 import type { ChartRow } from './chart-log.ts'
 
@@ -57,7 +58,7 @@ export function erasureScope(subject: Uint8Array, rows: readonly ChartRow[]): Er
 }
 
 /** How long keys and shares wait for the transaction that registers them. */
-export const UNREGISTERED_KEPT_MS = 86_400_000
+export const UNREGISTERED_KEPT_MS = DAY_MS
 
 /** More than clocks can differ while signed requests still pass. */
 const CLOCK_MARGIN_MS = 600_000

@@ -4,6 +4,7 @@ import { boolean, encode, oneOf, struct, u32, u64, variant } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { hash } from '../hash.ts'
 import { hash32, memberId, signature64 } from '../ids.ts'
+import { BLOCK_DAY_MS } from '../time.ts'
 import { FEATURE_SETTINGS } from './feature-settings.ts'
 import { ballotBytes } from './membership.ts'
 
@@ -12,7 +13,7 @@ export type SettingsOf<F extends Feature> = Infer<(typeof FEATURE_SETTINGS)[F]>
 export const FEATURES = Object.keys(FEATURE_SETTINGS) as readonly Feature[]
 
 /** How long a vote waits for the others. */
-export const FEATURE_VOTE_MS = 30n * 86_400_000n
+export const FEATURE_VOTE_MS = 30n * BLOCK_DAY_MS
 
 /** `revision` counts the changes of one feature from 1. */
 export const featureRow = struct({

@@ -3,10 +3,10 @@ import { array, boolean, oneOf, optional, struct, u32, u64, variant } from '../c
 import type { Infer } from '../codec.ts'
 import { accountId, keyId, transactionId } from '../ids.ts'
 import { sealKey } from '../seal-key.ts'
+import { BLOCK_DAY_MS } from '../time.ts'
 import { confidentiality } from './labels.ts'
 
 const MINUTE_MS = 60_000n
-const DAY_MS = 1440n * MINUTE_MS
 
 export const GUARDIANS_MAX = 8
 export const REPRESENTATIVES_MAX = 8
@@ -14,21 +14,21 @@ export const REPRESENTATIVES_MAX = 8
 /** No vote can change these, because they protect patients from the members. */
 export const PETITION_TIMES = {
   accessDelayMinMs: 5n * MINUTE_MS,
-  recoveryDelayMinMs: DAY_MS,
-  delayMaxMs: 90n * DAY_MS,
+  recoveryDelayMinMs: BLOCK_DAY_MS,
+  delayMaxMs: 90n * BLOCK_DAY_MS,
   /** The delay of a recovery by officers, and of a hand-over. */
-  fixedDelayMs: 7n * DAY_MS,
+  fixedDelayMs: 7n * BLOCK_DAY_MS,
   /** On a development network: the shortest delay of either kind, and the fixed delay. */
   developmentDelayMinMs: 1_000n,
   developmentFixedDelayMs: 10_000n,
   /** Time to collect the approvals. */
-  approvalMs: 7n * DAY_MS,
+  approvalMs: 7n * BLOCK_DAY_MS,
   /** Time to complete a petition after its delay. */
-  completionMs: 30n * DAY_MS,
+  completionMs: 30n * BLOCK_DAY_MS,
   /** How long guardians can read after the delay. */
-  accessMs: 3n * DAY_MS,
+  accessMs: 3n * BLOCK_DAY_MS,
   /** After a veto, officers cannot start a recovery for this long. */
-  officersBarredMs: 30n * DAY_MS,
+  officersBarredMs: 30n * BLOCK_DAY_MS,
 } as const
 
 export const circle = struct({

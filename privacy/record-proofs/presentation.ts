@@ -2,11 +2,12 @@
 import { withLibrary } from '#bbs'
 import { concatBytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { encode, fixedBytes, optional, struct, type Infer } from '../../primitives/codec.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { holds } from '../credentials/keys.ts'
 import { attestationParams, HEADING, headingOf, scalarOf, SECRET, VALUE } from './attestation.ts'
 import type { Attestation, Issue } from './attestation.ts'
 import { factError } from './errors.ts'
-import { DAY_MS, expiryOf, rangeOf, statementSchema, topicOf } from './statement.ts'
+import { expiryOf, rangeOf, statementSchema, topicOf } from './statement.ts'
 
 /** A statement, with the verifier's nonce if the verifier asked for it. */
 export const challengeSchema = struct({

@@ -1,8 +1,8 @@
 /** What a patient can prove: each statement is a topic that the hospital attests, and a range. */
 import { array, oneOf, struct, text, u32, variant, where } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 
-export const DAY_MS = 86_400_000
 /** Days since 1970, in UTC. */
 export const dayOf = (ms: number): number => Math.floor(ms / DAY_MS)
 /** The same for everyone who is attested on `day`, so it singles nobody out. */

@@ -1,6 +1,7 @@
 /** Dates in the index. A posting has a tag for its year, month and day, each under its term's key. */
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { hash } from '../../primitives/hash.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { searchError } from './errors.ts'
 
 /** A range with an open end reaches this far. */
@@ -8,8 +9,6 @@ export const SEARCH_YEARS = { first: 1900, last: 2099 } as const
 
 /** Every range is padded to this many tags, so that their number says nothing about it. */
 export const RANGE_TAGS = 288
-
-const DAY_MS = 86_400_000
 
 /** Whole UTC days as YYYY-MM-DD, both included. */
 export interface DateRange {

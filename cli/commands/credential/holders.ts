@@ -1,12 +1,12 @@
 /** The commands with which staff renew credentials, and an administrator ends them. */
 import { renewCredentials } from '../../../client/credentials/index.ts'
 import { ATTRIBUTES } from '../../../primitives/calls/attributes.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
 import { saveCredentials } from '../../support/anonymous.ts'
 import { withPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { print, printJson } from '../../support/output.ts'
 
-export const dayText = (day: number): string =>
-  new Date(day * 86_400_000).toISOString().slice(0, 10)
+export const dayText = (day: number): string => new Date(day * DAY_MS).toISOString().slice(0, 10)
 
 export const renew = (options: PortalOptions): Promise<void> =>
   withPortal(options, async ({ client, at }) => {

@@ -5,6 +5,7 @@ import { statfsSync, statSync, writeSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { readCertificates, readKeyPair } from '../../../host/tls.ts'
 import { errorCode } from '../../../primitives/error.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
 import { DEFAULT_HEALTH_OPTIONS } from '../../../rpc/options.ts'
 import { findingsOf, type Finding } from './finding.ts'
 import type { Part, Site } from './site.ts'
@@ -15,7 +16,6 @@ const FREE_BYTES_LOW = 10 * GIB
 const SYNCS = 9
 /** A commit waits for one sync, and finality for another. */
 const SYNC_MS_SLOW = 25
-const DAY_MS = 86_400_000
 const EXPIRY_DAYS_LOW = 30
 
 const unique = (paths: readonly (string | undefined)[]): string[] => [

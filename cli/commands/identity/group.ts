@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { addToGroup, removeFromGroup } from '../../../client/actions/staff-groups.ts'
 import { groupReference } from '../../../client/directives/choices.ts'
-import { DAY_MS } from '../../../primitives/access-alerts.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
 import { institutionOptions, integer, openDesk } from '../../support/command-options.ts'
 import { print, printJson } from '../../support/output.ts'
 import { staffId } from '../../support/references.ts'

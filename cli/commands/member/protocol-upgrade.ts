@@ -17,6 +17,7 @@ import { SteleError } from '../../../primitives/error.ts'
 import { NEWEST_PROTOCOL, PROTOCOL_CONTRACT } from '../../../primitives/protocol.ts'
 import type { RpcClusterStatus, RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import type { Signer } from '../../../primitives/signature.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { describeProposal } from './membership-text.ts'
 
@@ -25,7 +26,6 @@ import { describeProposal } from './membership-text.ts'
  * must be filled afterwards.
  */
 const VOTING_BLOCKS = { min: 100, max: 3_200 } as const
-const DAY_MS = 86_400_000
 const POLL_MS = 1_000
 /** Results that mean that another member, or the chain, got there first. */
 const OVERTAKEN: readonly unknown[] = ['PROPOSAL_OPEN', 'PROPOSAL_CLOSED', 'ALREADY_VOTED']

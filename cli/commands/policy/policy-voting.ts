@@ -17,6 +17,7 @@ import type { VoteReason } from '../../../primitives/calls/membership.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { formatPolicyFile } from '../../../primitives/policy-file.ts'
 import type { Signer } from '../../../primitives/signature.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
 import { institutionOptions, integer, openDesk } from '../../support/command-options.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
@@ -36,7 +37,6 @@ interface Options {
 type ProposeOptions = Options & { readonly days: number; readonly replaces?: number }
 type VoteOptions = Options & { readonly against?: boolean; readonly reason?: VoteReason }
 
-const DAY_MS = 86_400_000
 /** The limit of 30 days is in block time, and this clock may be ahead of it. */
 const CLOCK_MARGIN_MS = 60_000
 const PASSPHRASE_HELP =

@@ -9,6 +9,7 @@ import type {
   Rule,
 } from '../../../primitives/calls/directives.ts'
 import { errorCode } from '../../../primitives/error.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
 import { isAboutDates, TOPIC_CODES } from '../../directives/data-choices.ts'
 import { meansTheSame } from '../../directives/stored.ts'
@@ -17,7 +18,6 @@ import type { Period } from '../../fhir-consent/periods.ts'
 import { compileSharing, SHARING_PURPOSES, SHARING_TOPICS } from './choices.ts'
 import type { Grantee, SharingChoices } from './choices.ts'
 
-const DAY_MS = 86_400_000
 /** A later end, in the year 10000 or beyond, counts as none. */
 const LAST_MS = 253_402_300_800_000n
 

@@ -1,5 +1,6 @@
 /** FHIR's rules for comparing tokens and dates (R4 §3.1.1.4). */
 import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
 
 /** An undefined part matches anything. An empty system matches only a value that has none. */
 export interface Token {
@@ -59,7 +60,7 @@ export function parseRange(text: string): Range | undefined {
   if (Number.isNaN(midnight.getTime()) || !midnight.toISOString().startsWith(date)) return undefined
   if (hour === undefined) {
     const start = midnight.getTime()
-    if (day !== undefined) return { start, end: start + 86_400_000 }
+    if (day !== undefined) return { start, end: start + DAY_MS }
     return { start, end: midnight.setUTCMonth(midnight.getUTCMonth() + (month ? 1 : 12)) }
   }
   const digits = fraction?.slice(1, 4) ?? ''

@@ -1,5 +1,6 @@
 /** A subscription as the gateway keeps it, and its form as a FHIR R4 resource. */
 import { asObject } from '../../../interop/fhir/json.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
 import { requireScope, type Caller, type Grant } from '../../auth/caller.ts'
 import { profileOf } from '../../auth/tokens.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -12,7 +13,7 @@ import { SEARCH_LIMITS, type Query } from '../search/query.ts'
 import { allowedEndpoint, headersOf, invalidSubscription } from './endpoints.ts'
 
 /** Criteria may name a patient, so no subscription is kept for ever. */
-const LIFETIME_MS_MAX = 365 * 86_400_000
+const LIFETIME_MS_MAX = 365 * DAY_MS
 const TEXT_LENGTH_MAX = 8000
 const PAYLOADS = ['application/fhir+json', 'application/json']
 

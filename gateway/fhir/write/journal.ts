@@ -1,6 +1,7 @@
 /** Remembers a transaction that changes several charts until all of them have changed. */
 import { randomUUID } from 'node:crypto'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import type { Store } from '../../core/store.ts'
 
@@ -20,7 +21,7 @@ interface Entry {
 
 const ENTRY_BYTES_MAX = 400 * 1024 * 1024
 /** An entry holds patient data, so it is not kept for ever. */
-const KEPT_MS = 7 * 86_400_000
+const KEPT_MS = 7 * DAY_MS
 
 export class Journal {
   readonly #context: GatewayContext
