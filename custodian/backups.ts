@@ -13,6 +13,7 @@ import type { ChartEntry } from '../primitives/calls/chart-log.ts'
 import { CHART_LIMITS } from '../primitives/calls/charts.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
+import { retry } from '../primitives/retry.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
 import {
   copiesOf,
@@ -180,14 +181,10 @@ export class Backups {
       this.#due.delete(name)
       let isDone = false
       try {
-        for (let attempt = 1; ; attempt++) {
-          try {
-            isDone = await this.#attempt(subject, mayInterrupt)
-            return
-          } catch (error) {
-            if (resultOf(error) !== 'CHART_CHANGED' || attempt === ATTEMPTS) throw error
-          }
-        }
+        isDone = await retry(() => this.#attempt(subject, mayInterrupt), {
+          when: (error) => resultOf(error) === 'CHART_CHANGED',
+          attempts: ATTEMPTS,
+        })
       } finally {
         if (!isDone) this.#due.set(name, since)
       }

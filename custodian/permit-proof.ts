@@ -1,5 +1,4 @@
 /** Decides a format 1 permit again, on proven state, before the custodian releases its keys. */
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client, SignedOptions } from '../client/create-client.ts'
 import { recheck } from '../contracts/access/recheck.ts'
 import { heads, marks } from '../contracts/charts/tables.ts'
@@ -11,6 +10,7 @@ import { records, sections } from '../contracts/records/tables.ts'
 import type { StateView } from '../contracts/runtime/ports.ts'
 import type { DecisionEvent } from '../primitives/calls/access.ts'
 import { errorCode } from '../primitives/error.ts'
+import { retry } from '../primitives/retry.ts'
 import { readProven } from './proven-state.ts'
 
 /** The newest block of a signed head is usually committed a few milliseconds later. */
@@ -32,14 +32,13 @@ export async function provenVerdict(
     const verdict = recheck(view, permit, blockMs > nowMs ? blockMs : nowMs)
     return verdict === 'ok' ? 'OK' : verdict.gone
   }
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await readProven(client, judge, { ...signed, minHeight, expected: keysOf(permit) })
-    } catch (error) {
-      if (errorCode(error) !== 'CUSTODIAN_PROOF_STALE' || attempt === CATCH_UP.attempts) throw error
-    }
-    await sleep(CATCH_UP.pauseMs)
-  }
+  return retry(
+    () => readProven(client, judge, { ...signed, minHeight, expected: keysOf(permit) }),
+    {
+      ...CATCH_UP,
+      when: (error) => errorCode(error) === 'CUSTODIAN_PROOF_STALE',
+    },
+  )
 }
 
 function keysOf(permit: DecisionEvent): Uint8Array[] {

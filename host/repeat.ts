@@ -20,10 +20,19 @@ export const CLEANUP_SCHEDULE: Schedule = {
   retryMs: 10 * 60_000,
 }
 
-/** Resolves when `signal` has aborted and no pass runs. A pass that throws is logged as `failure`. */
+export interface RepeatContext {
+  readonly signal: AbortSignal
+  readonly logger: Logger
+  /** The log message for a pass that throws. */
+  readonly failure: string
+  /** What to log of the error. Default: all of it. */
+  readonly fieldsOf?: (error: unknown) => Parameters<Logger['warn']>[0]
+}
+
+/** Resolves when `signal` has aborted and no pass runs. */
 export async function repeat(
   { firstMs, intervalMs, retryMs }: Schedule,
-  { signal, logger, failure }: { signal: AbortSignal; logger: Logger; failure: string },
+  { signal, logger, failure, fieldsOf = (error) => ({ error }) }: RepeatContext,
   pass: () => Promise<void>,
 ): Promise<void> {
   let [waitMs, loggedAt] = [firstMs, -Infinity]
@@ -36,7 +45,8 @@ export async function repeat(
       waitMs = retryMs
       if (signal.aborted || performance.now() - loggedAt < LOG_MS) continue
       loggedAt = performance.now()
-      logger[error instanceof SteleError && error.retryable ? 'warn' : 'error']({ error }, failure)
+      const level = error instanceof SteleError && error.retryable ? 'warn' : 'error'
+      logger[level](fieldsOf(error), failure)
     }
   }
 }

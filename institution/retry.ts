@@ -1,8 +1,8 @@
 /** Repeats the steps of an import through a node's restart or an election. */
-import { setTimeout as sleep } from 'node:timers/promises'
 import { COMMIT_WAIT_MS } from '../client/actions/commit-transaction.ts'
 import type { Client } from '../client/create-client.ts'
 import { isRetryable } from '../client/errors.ts'
+import { retry as retryStep } from '../primitives/retry.ts'
 
 /** Times in ms. */
 export const IMPORT_DEFAULTS = {
@@ -13,17 +13,11 @@ export const IMPORT_DEFAULTS = {
 } as const
 
 /** Repeats `attempt` while it fails with a retryable error, until the deadline. */
-export async function retry<T>(
+export function retry<T>(
   client: Client,
   attempt: () => Promise<T>,
   deadline: number = client.nowMs() + IMPORT_DEFAULTS.patienceMs,
 ): Promise<T> {
-  for (;;) {
-    try {
-      return await attempt()
-    } catch (error) {
-      if (!isRetryable(error) || client.nowMs() >= deadline) throw error
-    }
-    await sleep(IMPORT_DEFAULTS.pauseMs)
-  }
+  const when = (error: unknown): boolean => isRetryable(error) && client.nowMs() < deadline
+  return retryStep(attempt, { when, pauseMs: IMPORT_DEFAULTS.pauseMs })
 }

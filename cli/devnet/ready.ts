@@ -1,5 +1,5 @@
 /** Waits for the nodes of a development network to serve. */
-import { setTimeout as sleep } from 'node:timers/promises'
+import { poll } from '../../primitives/retry.ts'
 
 const POLL_MS = 50
 
@@ -11,11 +11,8 @@ export async function allReady(
 ): Promise<boolean> {
   const deadline = performance.now() + timeoutMs
   for (const { metrics } of nodes) {
-    while (!(await isReady(metrics))) {
-      signal?.throwIfAborted()
-      if (performance.now() > deadline) return false
-      await sleep(POLL_MS)
-    }
+    const until = (ready: boolean): boolean => ready || performance.now() > deadline
+    if (!(await poll(() => isReady(metrics), { until, pauseMs: POLL_MS, signal }))) return false
   }
   return true
 }

@@ -2,7 +2,6 @@
 import { existsSync, mkdirSync, realpathSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { replaceFile } from '../../host/durable-file.ts'
 import { takeLock } from '../../host/lock.ts'
 import { readTextFile } from '../../host/text.ts'
@@ -19,6 +18,7 @@ import {
 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { retry } from '../../primitives/retry.ts'
 
 export const CONTEXTS_VARIABLE = 'STELE_CONTEXTS'
 export const NAME_PATTERN = /^[a-z0-9][a-z0-9._-]{0,63}$/
@@ -114,14 +114,10 @@ export async function changeContexts(
   }
 }
 
-async function lock(path: string): Promise<() => Promise<void>> {
+function lock(path: string): Promise<() => Promise<void>> {
   const deadline = performance.now() + LOCK_WAIT_MS
-  for (;;) {
-    try {
-      return await takeLock(path)
-    } catch (error) {
-      if (errorCode(error) !== 'LEDGER_LOCKED' || performance.now() > deadline) throw error
-    }
-    await sleep(LOCK_POLL_MS)
-  }
+  return retry(() => takeLock(path), {
+    when: (error) => errorCode(error) === 'LEDGER_LOCKED' && performance.now() <= deadline,
+    pauseMs: LOCK_POLL_MS,
+  })
 }

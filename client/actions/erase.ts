@@ -6,10 +6,10 @@ import { memberRow } from '../../primitives/calls/membership.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { poll } from '../../primitives/retry.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { collectConfirmations } from '../packs/erasure-receipts.ts'
-import { sleep } from '../platform.ts'
 import { hasEffect } from '../directives/stored.ts'
 import { listConsents, revokeConsent } from './consent.ts'
 import { listDirectives } from './directives.ts'
@@ -163,35 +163,34 @@ export async function getErasureStatus(
   { waitMs = 0, ...options }: SignedOptions & { readonly waitMs?: number } = {},
 ): Promise<ErasureStatus> {
   const deadline = client.nowMs() + waitMs
-  for (;;) {
-    const { row, receipts, missing, custodians } = await collectConfirmations(
-      client,
-      erasure,
-      options,
-    )
+  const collect = async () => {
+    const found = await collectConfirmations(client, erasure, options)
+    const { row, missing, custodians } = found
     const complete =
       missing.length === 0 && custodians.every((member) => row.custodians.includes(member))
-    if (!complete && client.nowMs() < deadline) {
-      await sleep(POLL_MS, options.signal)
-      continue
-    }
-    const nodeState = (node: number): MemberConfirmation['node'] => {
-      const lack = missing.find((each) => each.node === node)
-      if (lack !== undefined) return lack.code === 'UNREACHABLE' ? 'unreachable' : 'pending'
-      return receipts.some((each) => each.node === node) ? 'signed' : 'recorded'
-    }
-    const custodianState = (member: number): MemberConfirmation['custodian'] => {
-      if (row.custodians.includes(member)) return 'recorded'
-      return custodians.includes(member) ? 'pending' : null
-    }
-    const members = client.chain.members.voters.map(async ({ node, member }) => ({
-      member,
-      name: await nameOf(client, member, options),
-      node: nodeState(node),
-      custodian: custodianState(member),
-    }))
-    return { by: row.by, complete, members: await Promise.all(members) }
+    return { ...found, complete }
   }
+  const { row, receipts, missing, custodians, complete } = await poll(collect, {
+    until: (found) => found.complete || client.nowMs() >= deadline,
+    pauseMs: POLL_MS,
+    signal: options.signal,
+  })
+  const nodeState = (node: number): MemberConfirmation['node'] => {
+    const lack = missing.find((each) => each.node === node)
+    if (lack !== undefined) return lack.code === 'UNREACHABLE' ? 'unreachable' : 'pending'
+    return receipts.some((each) => each.node === node) ? 'signed' : 'recorded'
+  }
+  const custodianState = (member: number): MemberConfirmation['custodian'] => {
+    if (row.custodians.includes(member)) return 'recorded'
+    return custodians.includes(member) ? 'pending' : null
+  }
+  const members = client.chain.members.voters.map(async ({ node, member }) => ({
+    member,
+    name: await nameOf(client, member, options),
+    node: nodeState(node),
+    custodian: custodianState(member),
+  }))
+  return { by: row.by, complete, members: await Promise.all(members) }
 }
 
 async function nameOf(client: Client, id: number, options: SignedOptions): Promise<string> {

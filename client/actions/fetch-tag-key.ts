@@ -6,6 +6,7 @@ import { memberRow } from '../../primitives/calls/membership.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
+import { poll } from '../../primitives/retry.ts'
 import { isAnswerTo, openTagKey, tagKeyDelivery } from '../../privacy/tag-key-delivery.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
@@ -16,7 +17,6 @@ import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { withCommonMeanings } from '../fhir-consent/export-conditions.ts'
 import { bytesOf } from '../hex.ts'
-import { sleep } from '../platform.ts'
 import { listConsents } from './consent.ts'
 import { listDirectives } from './directives.ts'
 import { getStateProof } from './get-state-proof.ts'
@@ -53,22 +53,21 @@ export async function fetchTagKey(
   const unavailable = (reason: string, retryable: boolean): Error =>
     clientError('CLIENT_TAG_KEY_UNAVAILABLE', { details: { reason }, retryable })
   const deadline = client.nowMs() + waitMs
-  for (;;) {
-    const fresh = { ...params, consistency: 'linearizable' } as const
-    const { delivery: hex } = await client.callSigned('family_tagKey', fresh, signed)
-    if (hex !== null) {
-      const delivery = decode(tagKeyDelivery, bytesOf('delivery', hex))
-      const operatorKey = await custodianKey(client, subject, signed)
-      if (!isAnswerTo(client.chain.id, request, delivery, operatorKey))
-        throw wrong("must be signed by the patient's institution")
-      const tagKey = await openTagKey(client.chain.id, delivery, sealKeys.secretKey)
-      if (tagKey === undefined) throw unavailable('the custodian has none', false)
-      await checkAgainstRecords(client, subject, createTagDictionary(tagKey), signed)
-      return tagKey
-    }
-    if (client.nowMs() >= deadline) throw unavailable('the custodian did not answer', true)
-    await sleep(WAIT.pauseMs, options.signal)
-  }
+  const fresh = { ...params, consistency: 'linearizable' } as const
+  const { delivery: hex } = await poll(() => client.callSigned('family_tagKey', fresh, signed), {
+    until: ({ delivery }) => delivery !== null || client.nowMs() >= deadline,
+    pauseMs: WAIT.pauseMs,
+    signal: options.signal,
+  })
+  if (hex === null) throw unavailable('the custodian did not answer', true)
+  const delivery = decode(tagKeyDelivery, bytesOf('delivery', hex))
+  const operatorKey = await custodianKey(client, subject, signed)
+  if (!isAnswerTo(client.chain.id, request, delivery, operatorKey))
+    throw wrong("must be signed by the patient's institution")
+  const tagKey = await openTagKey(client.chain.id, delivery, sealKeys.secretKey)
+  if (tagKey === undefined) throw unavailable('the custodian has none', false)
+  await checkAgainstRecords(client, subject, createTagDictionary(tagKey), signed)
+  return tagKey
 }
 
 const wrong = (rule: string): Error => clientError('CLIENT_TAG_KEY_WRONG', { details: { rule } })

@@ -2,6 +2,7 @@
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { PetitionAim } from '../../primitives/calls/guardians.ts'
 import { errorCode } from '../../primitives/error.ts'
+import { retry } from '../../primitives/retry.ts'
 import { signedOf } from '../charts/sources.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
@@ -112,17 +113,16 @@ export async function completePetition(
     })
   const petition = wait ? await waitForPetition(client, id, options) : await look()
   if (petition?.state === 'completed' || petition?.aim === 'access') return
-  for (let attempt = 1; ; attempt++) {
+  const complete = async (): Promise<void> => {
     try {
       await sendFamilyCall(client, 'complete', { petition: id }, options)
-      return
     } catch (error) {
-      if (isRefusal(error, 'PETITION_CLOSED') && (await look())?.state === 'completed') return
-      const isEarly = petition !== undefined && isRefusal(error, 'PETITION_NOT_READY')
-      if (!isEarly || attempt === EARLY.attempts) throw error
+      if (!isRefusal(error, 'PETITION_CLOSED') || (await look())?.state !== 'completed') throw error
     }
-    await sleep(EARLY.pauseMs, options.signal)
   }
+  const isEarly = (error: unknown): boolean =>
+    petition !== undefined && isRefusal(error, 'PETITION_NOT_READY')
+  await retry(complete, { ...EARLY, when: isEarly, signal: options.signal })
 }
 
 function requireReady(petition: PetitionView): PetitionView {

@@ -1,12 +1,12 @@
 /** Changes, signs and publishes an institution's staff directory. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { retry } from '../../primitives/retry.ts'
 import { openDirectory, signDirectory } from '../../primitives/staff-directory.ts'
 import type { StaffDirectory } from '../../primitives/staff-directory.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'
 import { atOwnNode } from '../packs/own-node.ts'
-import { sleep } from '../platform.ts'
 import { changeDirectory } from '../staff/change-directory.ts'
 import type { DirectoryChange } from '../staff/change-directory.ts'
 
@@ -42,14 +42,13 @@ export async function publishDirectory(
   }
   const empty = { member: own.member, sequence: 0, name: own.name, staff: [] }
   const mayResign = resign && client.transport.nodes().length === 1
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await atOwnNode(client, (node) => publish(node, { empty, change, mayResign }, options))
-    } catch (error) {
-      if (errorCode(error) !== 'DIRECTORY_STALE' || attempt === ATTEMPTS_MAX) throw error
-      await sleep(client.random.jitter(25 * attempt), options.signal)
-    }
-  }
+  const publication = { empty, change, mayResign }
+  return retry(() => atOwnNode(client, (node) => publish(node, publication, options)), {
+    when: (error) => errorCode(error) === 'DIRECTORY_STALE',
+    attempts: ATTEMPTS_MAX,
+    pauseMs: (attempt) => client.random.jitter(25 * attempt),
+    signal: options.signal,
+  })
 }
 
 interface Publication {

@@ -1,11 +1,11 @@
 /** Finds the patient accounts of a wallet, and runs one step at each so that none stops the others. */
 import { toHex } from '../../primitives/bytes.ts'
-import { SteleError } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import { retry } from '../../primitives/retry.ts'
 import type { Account } from '../account.ts'
 import { checkAccount } from '../actions/check-account.ts'
 import type { Client } from '../create-client.ts'
 import { clientError, isRetryable } from '../errors.ts'
-import { sleep } from '../platform.ts'
 import type { Wallet } from '../wallet.ts'
 import { provenAccount } from './sources.ts'
 
@@ -28,14 +28,13 @@ export async function attempt<T>(
   step: () => Promise<T>,
   { signal, attempts = 3 }: Retrying,
 ): Promise<T | SteleError> {
-  for (let n = 1; ; n++) {
-    try {
-      return await step()
-    } catch (error) {
-      if (signal?.aborted === true || !(error instanceof SteleError)) throw error
-      if (n >= attempts || !(isRetryable(error) || error.code === 'CLIENT_TX_EXPIRED')) return error
-    }
-    await sleep(n * RETRY_MS, signal)
+  const when = (error: unknown): boolean =>
+    isRetryable(error) || errorCode(error) === 'CLIENT_TX_EXPIRED'
+  try {
+    return await retry(step, { when, attempts, pauseMs: (n) => n * RETRY_MS, signal })
+  } catch (error) {
+    if (signal?.aborted === true || !(error instanceof SteleError)) throw error
+    return error
   }
 }
 

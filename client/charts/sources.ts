@@ -3,10 +3,10 @@ import { accountRow } from '../../primitives/calls/identity.ts'
 import type { Account as AccountRow } from '../../primitives/calls/identity.ts'
 import { memberRow } from '../../primitives/calls/membership.ts'
 import { decode } from '../../primitives/codec.ts'
+import { poll } from '../../primitives/retry.ts'
 import { getStateProof } from '../actions/get-state-proof.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
-import { sleep } from '../platform.ts'
 import type { ChartSource } from './types.ts'
 
 const LAGGING = { attempts: 20, pauseMs: 100 } as const
@@ -23,11 +23,12 @@ export async function provenAccount(
   id: Uint8Array,
   signed: SignedOptions,
 ): Promise<AccountRow> {
-  for (let attempt = 1; attempt <= LAGGING.attempts; attempt++) {
-    const { value } = await getStateProof(client, { kind: 'account', id }, signed)
-    if (value !== undefined) return decode(accountRow, value)
-    await sleep(LAGGING.pauseMs, signed.signal)
-  }
+  const { value } = await poll(() => getStateProof(client, { kind: 'account', id }, signed), {
+    ...LAGGING,
+    until: (proof) => proof.value !== undefined,
+    signal: signed.signal,
+  })
+  if (value !== undefined) return decode(accountRow, value)
   throw clientError('CLIENT_RESPONSE_INVALID', {
     retryable: true,
     details: { field: 'proof', rule: 'must show the account' },

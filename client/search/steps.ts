@@ -1,5 +1,6 @@
 /** A search up to its handles: the permit, the tokens and the pages (docs/reference/spec/search.md). */
 import { SteleError } from '../../primitives/error.ts'
+import { retry } from '../../primitives/retry.ts'
 import { searchError } from '../../privacy/search/errors.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
 import { queryBytes } from '../../privacy/search/messages.ts'
@@ -30,14 +31,10 @@ export async function runSteps(
     const { field } = misfit
     throw searchError('SEARCH_TERM_INVALID', `the ${field} ${rule}`, { field, rule })
   }
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await openOnce(client, input, query, options)
-    } catch (error) {
-      const hasChanged = error instanceof SteleError && error.details['result'] === 'INDEX_CHANGED'
-      if (!hasChanged || attempt === ATTEMPTS) throw error
-    }
-  }
+  return retry(() => openOnce(client, input, query, options), {
+    when: (error) => error instanceof SteleError && error.details['result'] === 'INDEX_CHANGED',
+    attempts: ATTEMPTS,
+  })
 }
 
 async function openOnce(

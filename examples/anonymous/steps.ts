@@ -1,7 +1,6 @@
 /** The steps of the anonymous demo. Each throws if the network does anything else than it says. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { switchOnFeatures } from '../../cli/demo/features.ts'
 import { INSTITUTIONS } from '../../cli/demo/people.ts'
 import type { SampleNetwork } from '../../cli/demo/sample-network.ts'
@@ -12,6 +11,7 @@ import { certifyStaff, type PortalAddress } from '../../client/portal/index.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { poll } from '../../primitives/retry.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { commandsOn, type NetworkScene } from '../shared/network-demo.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
@@ -64,11 +64,12 @@ async function untilIndexed(scene: Scene): Promise<void> {
   const asked = { where: [{ type: ['Observation'] }], purpose: 'TREAT', details: DETAILS } as const
   const toRao = ['--account', 'rao', '--purpose', 'TREAT', '--days', '1']
   await scene.stele.run('consent', 'grant', ...toRao, '--as', 'ben')
-  for (let attempt = 0; attempt < 240; attempt++) {
-    if ((await search(doctor, { ...asked, limit: 1 })).hits.length > 0) return
-    await sleep(500)
-  }
-  assert.fail("the hospital has not indexed Ben's records")
+  const { hits } = await poll(() => search(doctor, { ...asked, limit: 1 }), {
+    until: (found) => found.hits.length > 0,
+    attempts: 240,
+    pauseMs: 500,
+  })
+  assert.ok(hits.length > 0, "the hospital has not indexed Ben's records")
 }
 
 export const STEPS: readonly Step<Scene>[] = [

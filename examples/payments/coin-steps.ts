@@ -1,10 +1,10 @@
 /** The coin's steps of the payments demo: a fee, payments, the pool and a study's reward. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { parse } from 'csv-parse/sync'
 import { addVolunteers } from '../../cli/demo/volunteers.ts'
 import type { HeldPayment, Voucher } from '../../client/portal/index.ts'
+import { retry } from '../../primitives/retry.ts'
 import type { Step } from '../shared/run-demo.ts'
 import type { Scene } from './scene.ts'
 
@@ -16,17 +16,13 @@ const stele = (scene: Scene, who: string, line: string, ...more: string[]) =>
   scene.stele.json(...line.split(' '), ...more, '--as', who)
 
 /** Another member's node can be a block behind, so this asks until the answer is as expected. */
-async function until<T>(ask: () => Promise<T>, check: (answer: T) => void): Promise<T> {
-  for (let left = 10; ; left--) {
-    try {
-      const answer = await ask()
-      check(answer)
-      return answer
-    } catch (error) {
-      if (left === 0) throw error
-      await sleep(1_000)
-    }
+function until<T>(ask: () => Promise<T>, check: (answer: T) => void): Promise<T> {
+  const checked = async (): Promise<T> => {
+    const answer = await ask()
+    check(answer)
+    return answer
   }
+  return retry(checked, { when: () => true, attempts: 11, pauseMs: 1_000 })
 }
 
 interface Balance {

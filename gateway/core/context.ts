@@ -1,9 +1,9 @@
 /** What every part of the gateway shares: the institution, its stores, and background work. */
 import { hkdfSync } from 'node:crypto'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Account } from '../../client/account.ts'
 import { createClient, type Client } from '../../client/create-client.ts'
+import { repeat } from '../../host/repeat.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
@@ -18,6 +18,14 @@ export interface ContextParts {
   readonly masterKey: Uint8Array
   readonly logger: Logger
 }
+
+const FAILURE = 'background work failed'
+
+/** Leaves out the error's text, which may quote a patient's data. */
+const failureFields = (task: string, error: unknown): { task: string; code: string } => ({
+  task,
+  code: errorCode(error) ?? (error instanceof Error ? error.name : typeof error),
+})
 
 export class GatewayContext {
   readonly config: GatewayConfig
@@ -72,12 +80,10 @@ export class GatewayContext {
 
   /** Runs `task` now and then after every pause. A failure is logged, and tried again. */
   every(name: string, pauseMs: number, task: () => Promise<void>): void {
-    this.spawn(name, async () => {
-      for (;;) {
-        await task().catch((error: unknown) => this.#report(name, error))
-        await sleep(pauseMs, undefined, { signal: this.signal })
-      }
-    })
+    const schedule = { firstMs: 0, intervalMs: pauseMs, retryMs: pauseMs }
+    const { signal, logger } = this
+    const fieldsOf = (error: unknown) => failureFields(name, error)
+    this.spawn(name, () => repeat(schedule, { signal, logger, failure: FAILURE, fieldsOf }, task))
   }
 
   /** Runs `task` in the background. It must end when `signal` aborts; `stop` waits for it. */
@@ -94,9 +100,7 @@ export class GatewayContext {
   }
 
   #report(task: string, error: unknown): void {
-    if (this.signal.aborted) return
-    const code = errorCode(error) ?? (error instanceof Error ? error.name : typeof error)
-    this.logger.warn({ task, code }, 'background work failed')
+    if (!this.signal.aborted) this.logger.warn(failureFields(task, error), FAILURE)
   }
 
   #once<T>(key: unknown, make: () => T): T {

@@ -1,8 +1,8 @@
 // Sends signed S3 requests with timeouts and bounded retries, and turns failures into typed errors.
 import { createHash } from 'node:crypto'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { AwsV4Signer } from 'aws4fetch'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { retry } from '../../primitives/retry.ts'
 import { bucketUrl, invalid, readCredentials } from './config.ts'
 import type { S3Config, S3Credentials } from './config.ts'
 import type { S3_ERRORS } from './errors.ts'
@@ -64,17 +64,16 @@ export class S3Transport {
 
   async send(request: S3Request): Promise<S3Response> {
     const { attempts = 4, signal } = this.#options
-    for (let attempt = 1; ; attempt++) {
-      const used = this.#credentials
-      try {
-        return await this.#attempt(request)
-      } catch (error) {
-        const rotated = errorCode(error) === 'S3_DENIED' && this.#reload(used)
-        const retry = rotated || errorCode(error) === 'S3_UNAVAILABLE'
-        if (!retry || attempt >= attempts || signal?.aborted) throw error
-        await sleep(2 ** attempt * (50 + Math.random() * 100))
-      }
+    let used = this.#credentials
+    const send = (): Promise<S3Response> => {
+      used = this.#credentials
+      return this.#attempt(request)
     }
+    const when = (error: unknown): boolean => {
+      const rotated = errorCode(error) === 'S3_DENIED' && this.#reload(used)
+      return (rotated || errorCode(error) === 'S3_UNAVAILABLE') && signal?.aborted !== true
+    }
+    return retry(send, { when, attempts, pauseMs: (n) => 2 ** n * (50 + Math.random() * 100) })
   }
 
   error(code: keyof typeof MESSAGES, reason: string, status?: number): SteleError {

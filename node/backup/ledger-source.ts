@@ -1,8 +1,8 @@
 /** Reads the certified blocks of a ledger that a running node may be writing. It takes no lock. */
 import { basename, join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { poll } from '../../primitives/retry.ts'
 import { nodeFileSystem } from '../../state/fs/node-file-system.ts'
 import { hasLedger, readLedger, type LedgerImage } from '../../state/ledger/image.ts'
 import { RecordReader, SMALL_RECORD_BYTES } from '../../state/ledger/reader.ts'
@@ -56,17 +56,18 @@ export async function cutLedger(dataDir: string, chain: Uint8Array): Promise<Led
 async function scan(dataDir: string, chain: Uint8Array): Promise<LedgerImage> {
   const directory = join(dataDir, 'ledger')
   if (!(await hasLedger(nodeFileSystem, directory))) throw unusable('there is no ledger', dataDir)
-  for (let attempt = 1; attempt <= SCANS.attempts; attempt++) {
-    const image = await readLedger(nodeFileSystem, directory, chain).catch((error: unknown) => {
+  const read = () =>
+    readLedger(nodeFileSystem, directory, chain).catch((error: unknown) => {
       if (errorCode(error) !== 'ENOENT') throw error // Otherwise the node has just pruned a file.
+      return undefined
     })
-    // A torn tail is not certified, and copies of headers hold no record.
-    const isIntact = image?.damaged.every(
+  // A torn tail is not certified, and copies of headers hold no record.
+  const isIntact = (image: LedgerImage | undefined): image is LedgerImage =>
+    image?.damaged.every(
       ({ durable, fix, lastOrdinal }) => !durable || (fix === 'local' && lastOrdinal === 0),
-    )
-    if (isIntact === true) return image!
-    await sleep(SCANS.pauseMs)
-  }
+    ) === true
+  const image = await poll(read, { ...SCANS, until: isIntact })
+  if (isIntact(image)) return image
   throw unusable('the ledger is damaged', dataDir)
 }
 

@@ -15,6 +15,7 @@ import { ballotBytes, membershipChange } from '../../../primitives/calls/members
 import { fromJson } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { NEWEST_PROTOCOL, PROTOCOL_CONTRACT } from '../../../primitives/protocol.ts'
+import { poll } from '../../../primitives/retry.ts'
 import type { RpcClusterStatus, RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import type { Signer } from '../../../primitives/signature.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
@@ -110,13 +111,11 @@ export async function upgradeProtocol(
 }
 
 /** A node's state may lag a commit that it has just reported. */
-async function membershipFrom(client: Client, height: number): Promise<RpcMembership> {
-  for (;;) {
-    const membership = await client.call('cluster_membership', {})
-    if (membership.asOf.height >= height) return membership
-    await sleep(50)
-  }
-}
+const membershipFrom = (client: Client, height: number): Promise<RpcMembership> =>
+  poll(() => client.call('cluster_membership', {}), {
+    until: ({ asOf }) => asOf.height >= height,
+    pauseMs: 50,
+  })
 
 function isNewestProtocol(each: { readonly contract: string; readonly version: number }): boolean {
   return each.contract === PROTOCOL_CONTRACT && each.version >= NEWEST_PROTOCOL

@@ -1,7 +1,7 @@
 /** Reads the charts of one export into its spool. */
-import { setTimeout as sleep } from 'node:timers/promises'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { retry } from '../../../primitives/retry.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { refusalOf } from '../../core/refusal.ts'
@@ -31,17 +31,17 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
   const { request, spool, signal } = run
   const note = (issue: OutcomeIssue, subject?: string): Promise<void> =>
     spool.add(OUTCOMES, { text: JSON.stringify(outcomeOf([issue])), ...(subject && { subject }) })
-  const patiently = async <T>(task: () => Promise<T>, attempt = 0): Promise<T> => {
+  const patiently = <T>(task: () => Promise<T>): Promise<T> => {
     signal.throwIfAborted()
-    try {
-      return await task()
-    } catch (error) {
+    const refused = (error: unknown): never => {
       signal.throwIfAborted()
-      const [refusal, pauseMs] = [refusalOf(error, context.logger), RETRY_PAUSES_MS[attempt]]
-      if (!refusal.retryable || pauseMs === undefined) throw refusal
-      await sleep(pauseMs, undefined, { signal })
-      return patiently(task, attempt + 1)
+      throw refusalOf(error, context.logger)
     }
+    return retry(() => task().catch(refused), {
+      attempts: RETRY_PAUSES_MS.length + 1,
+      pauseMs: (attempt) => RETRY_PAUSES_MS[attempt - 1]!,
+      signal,
+    })
   }
 
   for (const diagnostics of request.ignored)

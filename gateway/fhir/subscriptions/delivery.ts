@@ -1,5 +1,5 @@
 /** Delivers the notifications of one subscription: in order, at least once, with back-off. */
-import { setTimeout as sleep } from 'node:timers/promises'
+import { retry } from '../../../primitives/retry.ts'
 import { callerOf, type Caller } from '../../auth/caller.ts'
 import { Tokens } from '../../auth/tokens.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -99,24 +99,27 @@ export class Delivery {
 
   /** Repeats `task` until it succeeds. Gives up after a day, or at once if repeating cannot help. */
   async #persist<T>(task: () => Promise<T>): Promise<T> {
-    for (let pauseMs: number = PAUSE_MS.first; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS.max)) {
-      this.#signal.throwIfAborted()
-      try {
-        return await task()
-      } catch (error) {
-        this.#signal.throwIfAborted()
-        const { status, code, message } = refusalOf(error, this.#context.logger)
-        const { id, failure: before } = this.#subscription
-        const failure = { message, sinceMs: before?.sinceMs ?? Date.now() }
-        if (status < 500 || Date.now() - failure.sinceMs >= FAILING_MS_MAX) {
-          this.#context.logger.warn({ subscription: id, code }, 'a subscription has stopped')
-          await this.#update({ status: 'error', failure })
-          throw error
-        }
-        if (before?.message !== message) await this.#update({ failure })
-      }
-      await sleep(pauseMs, undefined, { signal: this.#signal })
+    this.#signal.throwIfAborted()
+    return retry(task, {
+      when: (error) => this.#recordFailure(error),
+      pauseMs: (attempt) => Math.min(PAUSE_MS.first * 2 ** (attempt - 1), PAUSE_MS.max),
+      signal: this.#signal,
+    })
+  }
+
+  /** Returns whether the subscription goes on. */
+  async #recordFailure(error: unknown): Promise<boolean> {
+    this.#signal.throwIfAborted()
+    const { status, code, message } = refusalOf(error, this.#context.logger)
+    const { id, failure: before } = this.#subscription
+    const failure = { message, sinceMs: before?.sinceMs ?? Date.now() }
+    if (status < 500 || Date.now() - failure.sinceMs >= FAILING_MS_MAX) {
+      this.#context.logger.warn({ subscription: id, code }, 'a subscription has stopped')
+      await this.#update({ status: 'error', failure })
+      return false
     }
+    if (before?.message !== message) await this.#update({ failure })
+    return true
   }
 
   async #update(change: Partial<Subscription>): Promise<void> {
