@@ -4,41 +4,30 @@ import { SteleError } from '../../primitives/error.ts'
 import type { RpcConsent } from '../../primitives/rpc-types.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { NOTE_LIMITS } from '../../privacy/patient-note.ts'
+import {
+  grantOnce,
+  grantsOf,
+  outcomeOf,
+  revokeFound,
+  storeAtEach,
+} from '../charts/consent-steps.ts'
+import type { AccountOutcome, EverywhereOptions } from '../charts/consent-steps.ts'
 import { attempt, ownAccounts } from '../charts/own-accounts.ts'
 import type { OwnAccount, Retrying } from '../charts/own-accounts.ts'
 import { asListed, counterpartTest, hasSameTerms, isOpen } from '../charts/same-consent.ts'
-import { signedOf } from '../charts/sources.ts'
 import { compileConsent } from '../consent-choices.ts'
 import type { ConsentChoices } from '../consent-choices.ts'
-import { sendUnlessWithdrawn } from '../consent-sequence.ts'
 import type { Client } from '../create-client.ts'
 import { storedDirectives, storedGrant } from '../directives/stored.ts'
 import { matchTarget } from '../directives/targets.ts'
 import type { AccountConsents, ConsentTarget } from '../directives/targets.ts'
 import { clientError } from '../errors.ts'
-import { collectPages } from '../pages.ts'
 import { checkHolder } from '../wallet-holder.ts'
 import type { Holder } from '../wallet-holder.ts'
 import type { Wallet } from '../wallet.ts'
-import { revokeConsent, termsOf } from './consent.ts'
-import { sendPatientNote } from './send-patient-note.ts'
-import { sendAndWait } from './wait-for-receipt.ts'
+import { termsOf } from './consent.ts'
 
-export interface EverywhereOptions extends Retrying {
-  /** The longest wait for one transaction, in ms. */
-  readonly waitMs?: number
-}
-
-/** What happened at one account. */
-export interface AccountOutcome {
-  readonly relation: number
-  readonly member: number
-  readonly account: Uint8Array
-  /** The consent that is in force after a grant, or those that a revocation ended. */
-  readonly consents: readonly Uint8Array[]
-  /** Why this account is not finished. After a grant that has `consents`, only the note is missing. */
-  readonly error?: SteleError
-}
+export type { AccountOutcome, EverywhereOptions }
 
 export interface Everywhere {
   /** If false, make the same call again. It repeats nothing that is done. */
@@ -76,19 +65,14 @@ export async function grantConsentEverywhere(
     .filter(({ relation }) => wallet.relations[relation]!.accountChecked)
     .map(({ account }) => account.id)
   const fixed = withFirstDay(choices, own, wallet, client.nowMs())
-  const { grantee } = choices
-  const outcomes = await Promise.all(
-    own.map(async (each) => {
-      if (each.error !== undefined) return outcomeOf(each, [], each.error)
-      const consent = await attempt(() => grantOnce(client, wallet, each, fixed, options), options)
-      if (consent instanceof SteleError) return outcomeOf(each, [], consent)
-      if (!('account' in grantee)) return outcomeOf(each, [consent])
-      const note = { consent, grantee: grantee.account, holder, accounts }
-      const signed = { ...options, account: each.account }
-      const sent = await attempt(() => sendPatientNote(client, note, signed), options)
-      return outcomeOf(each, [consent], sent instanceof SteleError ? sent : undefined)
-    }),
-  )
+  const grantee = 'account' in choices.grantee ? choices.grantee.account : undefined
+  const store = async ({ relation, account, consents }: Listed) => {
+    const signed = { ...options, account }
+    const terms = await termsOf(client, fixed, wallet.tags(relation), signed)
+    const revoked = consents.filter(({ status }) => status === 'revoked').map(({ id }) => id)
+    return { consent: await grantOnce(client, terms, revoked, signed), grantee }
+  }
+  const outcomes = await storeAtEach(client, own, { store, holder, accounts }, options)
   if (outcomes.every(({ consents }) => consents.length === 0)) throw outcomes[0]!.error
   return summaryOf(outcomes)
 }
@@ -105,17 +89,7 @@ export async function revokeConsentEverywhere(
 ): Promise<Everywhere> {
   const found = await findConsents(client, wallet, target, options)
   const outcomes = await Promise.all(
-    found.map(async ({ relation, member, account, consents, error: unlisted }) => {
-      const signed = { ...options, account: wallet.account(relation) }
-      const revoked: Uint8Array[] = []
-      let error = unlisted
-      for (const consent of consents) {
-        const result = await attempt(() => revokeConsent(client, consent, signed), options)
-        if (result instanceof SteleError) error = result
-        else revoked.push(consent)
-      }
-      return { relation, member, account, consents: revoked, ...(error && { error }) }
-    }),
+    found.map((each) => revokeFound(client, wallet.account(each.relation), each, options)),
   )
   return summaryOf(outcomes)
 }
@@ -177,29 +151,10 @@ async function withStored(
   return { ...own, tags, stored: [...grants, ...listed] }
 }
 
-function outcomeOf(
-  { relation, member, account }: OwnAccount,
-  consents: readonly Uint8Array[],
-  error?: SteleError,
-): AccountOutcome {
-  return { relation, member, account: account.id, consents, ...(error && { error }) }
-}
-
 const summaryOf = (accounts: readonly AccountOutcome[]): Everywhere => ({
   complete: accounts.every(({ error }) => error === undefined),
   accounts,
 })
-
-/** A lagging node would hide the very consent that is looked for. */
-function consentsOf(
-  client: Client,
-  { account }: OwnAccount,
-  options: Retrying,
-): Promise<RpcConsent[]> {
-  const params = { patient: toHex(account.id), consistency: 'linearizable' } as const
-  const signed = signedOf({ ...options, account })
-  return collectPages((page) => client.callSigned('consent_list', { ...params, ...page }, signed))
-}
 
 async function listAll(
   client: Client,
@@ -208,7 +163,8 @@ async function listAll(
 ): Promise<Listed[]> {
   return Promise.all(
     (await ownAccounts(client, wallet, options)).map(async (each) => {
-      const listed = each.error ?? (await attempt(() => consentsOf(client, each, options), options))
+      const listed =
+        each.error ?? (await attempt(() => grantsOf(client, each.account, options), options))
       if (listed instanceof SteleError) return { ...each, consents: [], error: listed }
       return { ...each, consents: listed }
     }),
@@ -239,37 +195,4 @@ function withFirstDay(
   if (choices.days === undefined || reached(today!) > 0) return today!
   const count = reached(yesterday!)
   return count > 0 && count < usable.length ? yesterday! : today!
-}
-
-/**
- * Looks for the consent after the sequence number is chosen. If an earlier attempt lands later
- * still, it takes that number, and the next round finds it.
- */
-async function grantOnce(
-  client: Client,
-  wallet: Wallet,
-  own: Listed,
-  choices: ConsentChoices,
-  options: EverywhereOptions,
-): Promise<Uint8Array> {
-  const signed = { ...options, account: own.account }
-  const terms = await termsOf(client, choices, wallet.tags(own.relation), signed)
-  const revokedBefore = new Set(
-    own.consents.filter(({ status }) => status === 'revoked').map(({ id }) => id),
-  )
-  return sendUnlessWithdrawn(client, signed, async (seq, waitMs) => {
-    const nowMs = client.nowMs()
-    const same = (await consentsOf(client, own, options)).filter(
-      (each) => !revokedBefore.has(each.id) && hasSameTerms(each, asListed(terms), nowMs),
-    )
-    const existing = same.find((each) => isOpen(each, nowMs))
-    if (existing !== undefined) return fromHex(existing.id)
-    if (same.some(({ status }) => status === 'revoked')) {
-      throw clientError('CLIENT_CONSENT_INVALID', {
-        details: { field: 'consent', rule: 'was revoked while it was being granted' },
-      })
-    }
-    const call = { contract: 'consent', call: 'grant', args: { seq, ...terms } } as const
-    return (await sendAndWait(client, call, { ...signed, waitMs })).id
-  })
 }

@@ -1,13 +1,12 @@
 /** Gives, changes and extends a consent at all of a patient's hospitals. Each call is safe to repeat. */
+import { toHex } from '../../../primitives/bytes.ts'
 import { soleGrantee } from '../../../primitives/calls/directive-grantee.ts'
 import { conditionsOf, type DirectiveTerms } from '../../../primitives/calls/directives.ts'
 import { checkAccount } from '../../actions/check-account.ts'
 import { revokeConsent } from '../../actions/consent.ts'
 import { ensureDirective, findOverrides, replaceConsent } from '../../actions/patient-consents.ts'
-import { sendPatientNote } from '../../actions/send-patient-note.ts'
-import { sendAndWait } from '../../actions/wait-for-receipt.ts'
+import { grantOnce, storeAtEach } from '../../charts/consent-steps.ts'
 import { invalid } from '../../consent-choices.ts'
-import { sendUnlessWithdrawn } from '../../consent-sequence.ts'
 import type { Client } from '../../create-client.ts'
 import { asGrant } from '../../directives/amend.ts'
 import { isCurrent, meansTheSame, storedConsents, translated } from '../../directives/stored.ts'
@@ -106,16 +105,16 @@ async function storeEverywhere(
   })
   await saveWallet()
   const linked = [...ready.keys()].map(({ patient }) => patient)
+  const storing = {
+    store: async (at: SharerAccount) => {
+      const terms = ready.get(at)!
+      return { consent: await store(client, at, terms, replaced), grantee: soleGrantee(terms) }
+    },
+    holder,
+    accounts: linked,
+  }
   // One attempt: sending a permit again by itself could undo a revocation from another device.
-  const stored = await atEach([...ready.keys()], 1, async (at, done) => {
-    const terms = ready.get(at)!
-    const consent = await store(client, at, terms, replaced)
-    done.push(consent)
-    const grantee = soleGrantee(terms)
-    if (grantee === undefined) return
-    const note = { consent, grantee, holder, accounts: linked }
-    await sendPatientNote(client, note, { account: at.account })
-  })
+  const stored = await storeAtEach(client, [...ready.keys()], storing, { attempts: 1 })
   return [...stored, ...prepared.filter(({ error }) => error !== undefined)]
 }
 
@@ -148,11 +147,10 @@ async function store(
   else if (kept) id = (await replaceConsent(client, at, { consent: kept, terms })).consent
   else if (grant === undefined) id = (await ensureDirective(client, at, terms)).consent
   else {
-    const receipt = await sendUnlessWithdrawn(client, signed, (seq, waitMs) => {
-      const call = { contract: 'consent', call: 'grant', args: { seq, ...grant } } as const
-      return sendAndWait(client, call, { ...signed, waitMs })
-    })
-    id = receipt.id
+    const revoked = stored
+      .filter(({ status }) => status === 'revoked')
+      .map((each) => toHex(each.id))
+    id = await grantOnce(client, grant, revoked, signed)
   }
   for (const each of earlier) if (each !== kept) await revokeConsent(client, each.id, signed)
   return id

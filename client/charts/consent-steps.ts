@@ -1,0 +1,129 @@
+/** Stores and revokes consents at each of a patient's accounts, for the SDK and the portal alike. */
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import type { ConsentTerms } from '../../primitives/calls/index.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { RpcConsent } from '../../primitives/rpc-types.ts'
+import type { Account } from '../account.ts'
+import { revokeConsent } from '../actions/consent.ts'
+import { sendPatientNote } from '../actions/send-patient-note.ts'
+import { sendAndWait } from '../actions/wait-for-receipt.ts'
+import { sendUnlessWithdrawn } from '../consent-sequence.ts'
+import type { Client } from '../create-client.ts'
+import { clientError } from '../errors.ts'
+import { collectPages } from '../pages.ts'
+import type { Holder } from '../wallet-holder.ts'
+import { attempt, type OwnAccount, type Retrying } from './own-accounts.ts'
+import { asListed, hasSameTerms, isOpen } from './same-consent.ts'
+import { signedOf } from './sources.ts'
+
+export interface EverywhereOptions extends Retrying {
+  /** The longest wait for one transaction, in ms. */
+  readonly waitMs?: number
+}
+
+/** What happened at one account. */
+export interface AccountOutcome {
+  readonly relation: number
+  readonly member: number
+  readonly account: Uint8Array
+  /** The consent that is in force after a grant, or those that a revocation ended. */
+  readonly consents: readonly Uint8Array[]
+  /** Why this account is not finished. After a grant that has `consents`, only the note is missing. */
+  readonly error?: SteleError
+}
+
+export interface Storing<At> {
+  /** Stores the consent at one account, and names the person who gets a note, if there is one. */
+  readonly store: (at: At) => Promise<{ consent: Uint8Array; grantee: Uint8Array | undefined }>
+  /** For the note: the patient's name, and the accounts that it links. */
+  readonly holder: Holder | undefined
+  readonly accounts: readonly Uint8Array[]
+}
+
+export function outcomeOf(
+  { relation, member, account }: OwnAccount,
+  consents: readonly Uint8Array[],
+  error?: SteleError,
+): AccountOutcome {
+  return { relation, member, account: account.id, consents, ...(error && { error }) }
+}
+
+/** An account that comes with an `error` is only reported. */
+export function storeAtEach<At extends OwnAccount & { readonly error?: SteleError }>(
+  client: Client,
+  own: readonly At[],
+  { store, holder, accounts }: Storing<At>,
+  options: EverywhereOptions,
+): Promise<AccountOutcome[]> {
+  return Promise.all(
+    own.map(async (at) => {
+      const stored = at.error ?? (await attempt(() => store(at), options))
+      if (stored instanceof SteleError) return outcomeOf(at, [], stored)
+      const { consent, grantee } = stored
+      if (grantee === undefined) return outcomeOf(at, [consent])
+      const note = { consent, grantee, holder, accounts }
+      const signed = { ...options, account: at.account }
+      const sent = await attempt(() => sendPatientNote(client, note, signed), options)
+      return outcomeOf(at, [consent], sent instanceof SteleError ? sent : undefined)
+    }),
+  )
+}
+
+/** Revokes the consents that a search found at one account. A failure does not stop the others. */
+export async function revokeFound(
+  client: Client,
+  account: Account,
+  found: AccountOutcome,
+  options: EverywhereOptions,
+): Promise<AccountOutcome> {
+  const revoked: Uint8Array[] = []
+  let { error } = found
+  for (const consent of found.consents) {
+    const result = await attempt(
+      () => revokeConsent(client, consent, { ...options, account }),
+      options,
+    )
+    if (result instanceof SteleError) error = result
+    else revoked.push(consent)
+  }
+  return { ...found, consents: revoked, ...(error && { error }) }
+}
+
+/** A lagging node would hide the very consent that is looked for. */
+export function grantsOf(
+  client: Client,
+  account: Account,
+  options: Retrying,
+): Promise<RpcConsent[]> {
+  const params = { patient: toHex(account.id), consistency: 'linearizable' } as const
+  const signed = signedOf({ ...options, account })
+  return collectPages((page) => client.callSigned('consent_list', { ...params, ...page }, signed))
+}
+
+/**
+ * Looks for the consent after the sequence number is chosen. If an earlier attempt lands later
+ * still, it takes that number, and the next round finds it. `revokedBefore` has the ids, in hex, of
+ * the grants that were revoked when the caller began.
+ */
+export function grantOnce(
+  client: Client,
+  terms: ConsentTerms,
+  revokedBefore: readonly string[],
+  signed: EverywhereOptions & { readonly account: Account },
+): Promise<Uint8Array> {
+  return sendUnlessWithdrawn(client, signed, async (seq, waitMs) => {
+    const nowMs = client.nowMs()
+    const same = (await grantsOf(client, signed.account, signed)).filter(
+      (each) => !revokedBefore.includes(each.id) && hasSameTerms(each, asListed(terms), nowMs),
+    )
+    const existing = same.find((each) => isOpen(each, nowMs))
+    if (existing !== undefined) return fromHex(existing.id)
+    if (same.some(({ status }) => status === 'revoked')) {
+      throw clientError('CLIENT_CONSENT_INVALID', {
+        details: { field: 'consent', rule: 'was revoked while it was being granted' },
+      })
+    }
+    const call = { contract: 'consent', call: 'grant', args: { seq, ...terms } } as const
+    return (await sendAndWait(client, call, { ...signed, waitMs })).id
+  })
+}
