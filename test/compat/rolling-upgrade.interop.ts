@@ -1,4 +1,4 @@
-// Upgrades running nodes of the release one at a time, as docs/operators/installation.md says, while a program
+// Upgrades running nodes of the release one at a time, as docs/operators/upgrading.md says, while a program
 // that uses the release's SDK keeps writing.
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'

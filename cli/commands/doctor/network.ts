@@ -121,7 +121,7 @@ export function checkVersions(answer: Answer<RpcClusterStatus>): Finding[] {
     return others.map(({ node, version, newestProtocol }) =>
       found.warn(
         `node ${node} runs ${version} with protocol ${newestProtocol ?? 1}; this program is ${own}`,
-        'Upgrade the older one: docs/operators/installation.md#upgrade.',
+        'Upgrade the older one: docs/operators/upgrading.md#upgrade-the-software.',
       ),
     )
   }
