@@ -1,24 +1,33 @@
 import { Command, CommanderError } from 'commander'
 import { errorCode, SteleError } from '../primitives/error.ts'
+import { SUMMARIES } from './command-summaries.ts'
 import { EXIT, explain, printJson, say } from './support/output.ts'
 import { STELE_VERSION } from '../host/version.ts'
 
 /**
- * Every command, under its heading in `stele --help`. Each name is a path in `commands/` to a module that
- * registers itself and loads heavy modules only when it runs, so that `--help` stays quick.
+ * Every command, under its heading in `stele --help`. Each is the path of a module in `commands/`,
+ * and ends in the command's name. Run `npm run docs` after adding one or changing its description.
  */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   'Getting started:': ['up', 'demo', 'dev', 'context'],
-  'Patients:': ['wallet/wallet', 'consent/consent', 'audit/audit', 'guardian/guardian', 'representative', 'notices', 'claim/claim', 'patient/patient', 'prove/prove', 'device/device', 'coin/coin'],
+  'Patients:': ['wallet/wallet', 'consent/consent', 'audit/audit', 'guardian/guardian', 'representative', 'notices', 'patient/patient'],
   'Clinicians:': ['patients', 'chart', 'emergency/emergency', 'record/record', 'access/access'],
-  'Hospital staff:': ['invite', 'identity/identity', 'staff/staff', 'custodian', 'custody/custody', 'genome/genome', 'drug/drug', 'gateway'],
-  'Researchers and data stewards:': ['study/study', 'search/search', 'credential/credential', 'trial/trial', 'dataset/dataset', 'deidentify/deidentify', 'anonymize'],
+  'Hospital staff:': ['invite', 'identity/identity', 'staff/staff', 'custodian', 'custody/custody', 'gateway'],
+  'Researchers and data stewards:': ['search/search', 'credential/credential', 'dataset/dataset', 'deidentify/deidentify', 'anonymize'],
   'Node operators:': ['keygen', 'backup/key', 'init', 'start', 'status/status', 'doctor/doctor', 'member/member', 'policy/policy', 'feature/feature', 'backup/backup', 'backup/restore', 'vault/vault', 'snapshot', 'archive', 'hold', 'recovery'],
   'Auditors and developers:': ['alerts', 'verify/verify', 'proof', 'tx/tx'],
+  'Add-ons:': ['claim/claim', 'coin/coin', 'device/device', 'drug/drug', 'genome/genome', 'prove/prove', 'study/study', 'trial/trial'],
 }
-const COMMANDS = Object.entries(GROUPS).flatMap(([group, names]) => names.map((name) => ({ name, group })))
+export const COMMANDS = Object.entries(GROUPS).flatMap(([group, paths]) =>
+  paths.map((path) => ({ name: path.split('/').at(-1)!, path, group })),
+)
 
 type CommandModule = { readonly register: (program: Command) => void }
+
+export async function registerCommand(program: Command, path: string): Promise<void> {
+  const { register } = (await import(`./commands/${path}.ts`)) as CommandModule
+  register(program)
+}
 
 /** Runs the command line; returns the exit code. 0 ok, 1 failure, 2 usage, 3 not ready or no quorum, 4 verification failed. */
 export async function runCli(argv: readonly string[]): Promise<number> {
@@ -44,9 +53,12 @@ New to Stele? Run \`stele up\` and try the commands that it prints, or watch \`s
 
 Exit codes: 0 ok, 1 failure, 2 usage, 3 not ready or no quorum, 4 verification failed, 5 incomplete`)
   program.commandsGroup('Help:').helpCommand(true)
-  for (const { name, group } of modulesFor(argv[2])) {
-    const { register } = (await import(`./commands/${name}.ts`)) as CommandModule
-    register(program.commandsGroup(group))
+  // Only the named command is loaded. The overview and suggestions need just the others' summaries.
+  const [first, second] = argv.slice(2).filter((argument) => argument !== '--')
+  for (const { name, path, group } of COMMANDS) {
+    program.commandsGroup(group)
+    if (name === (first === 'help' ? second : first)) await registerCommand(program, path)
+    else program.command(name).description(SUMMARIES[name]!)
   }
   try {
     refuseEmpty(argv.slice(2))
@@ -55,13 +67,6 @@ Exit codes: 0 ok, 1 failure, 2 usage, 3 not ready or no quorum, 4 verification f
   } catch (error) {
     return await report(error, argv.includes('--json'))
   }
-}
-
-/** One command needs one module and the version none; help and suggestions need them all. */
-function modulesFor(first: string | undefined): typeof COMMANDS {
-  if (first === '--version' || first === '-V') return []
-  const named = COMMANDS.filter(({ name }) => name.split('/').at(-1) === first)
-  return named.length > 0 ? named : COMMANDS
 }
 
 /** A variable of a script that holds nothing would otherwise mean the present folder, or zero. */

@@ -1,4 +1,5 @@
 import { writeFile } from 'node:fs/promises'
+import { renderCommandSummaries, renderErrorTables } from './generate/cli.ts'
 import { renderConfiguration } from './generate/configuration.ts'
 import { renderErrors } from './generate/errors.ts'
 import { renderMetrics } from './generate/metrics.ts'
@@ -9,6 +10,8 @@ export const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   'reference/configuration.md': renderConfiguration,
   'errors.md': renderErrors,
   'reference/metrics.md': renderMetrics,
+  '../cli/command-summaries.ts': renderCommandSummaries,
+  '../cli/support/error-tables.ts': renderErrorTables,
   '../primitives/rpc-types.ts': renderRpcTypes,
 }
 

@@ -12,7 +12,7 @@ function advice({ next, kind, event, subject }: DescribedNotice): string | undef
   if (kind === 'emergency.declared' && next === 'review')
     return `see the reason with \`stele emergency reviews\`, then \`stele emergency review ${short(event.emergency)} justified|unjustified\``
   if (kind === 'search.claimed' && next === 'answer')
-    return `answer with \`stele claim confirm ${short(event.claim)}\`, or \`stele claim dispute ${short(event.claim)}\` if it was someone else`
+    return `answer with \`stele identity confirm ${short(event.claim)}\`, or \`stele identity dispute ${short(event.claim)}\` if it was someone else`
   if (next === 'check') {
     return kind === 'emergency.declared'
       ? 'see what was opened, and why, with `stele audit`'

@@ -163,7 +163,7 @@ t.test("another hospital's patient is told, and a dispute reaches the review que
   const prefix = toHex(claim).slice(0, 12)
   t.match(
     (await ana.run('notices')).stdout,
-    new RegExp(`lake-clinic[^]*claim dispute ${prefix}`, 'i'),
+    new RegExp(`lake-clinic[^]*identity dispute ${prefix}`, 'i'),
   )
   await t.rejects(stele.answerClaim(eve.client, { claim, answer: 'confirmed' }), {
     details: { result: 'CLAIM_UNKNOWN' },
@@ -172,7 +172,7 @@ t.test("another hospital's patient is told, and a dispute reaches the review que
   t.same(await lake.reviews(), [])
 
   t.match(await ana.run('claim', 'dispute', prefix), { code: 0, stdout: /disputed.*lake-clinic/ })
-  t.notMatch((await ana.run('notices')).stdout, /stele claim/)
+  t.notMatch((await ana.run('notices')).stdout, /stele identity/)
   const reviews = await lake.reviews()
   t.match(reviews, { length: 1, 0: { reason: 'disputed', account: eve.id } })
   t.same(await city.reviews(), [])

@@ -25,6 +25,7 @@ import { print, printJson, say, suggest, table } from '../../support/output.ts'
 import { identityText, patientOptions, statedIdentity } from '../../support/patient-options.ts'
 import type { PatientOptions } from '../../support/patient-options.ts'
 import { nameToPublish } from '../../support/staff-options.ts'
+import { registerEnrolmentAnswers } from './enrolment-answers.ts'
 import { registerGroup } from './group.ts'
 import { accountId } from '../../support/references.ts'
 import { checkElsewhere } from '../../../institution/identity-elsewhere.ts'
@@ -36,7 +37,7 @@ const DAY_MS = 86_400_000
 interface DeskOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean }
 
 export function register(program: Command): void {
-  const identity = program.command('identity').description('enrol, certify and suspend the accounts of patients and staff').addHelpText('after', `
+  const identity = program.command('identity').description('enrol, certify and suspend accounts; patients confirm or dispute an enrolment').addHelpText('after', `
 Examples:
   stele identity enrol --config city-hospital/custodian.yaml --kind patient --card ana.card
   stele identity certify --config city-hospital/custodian.yaml --account HEX --attribute role --value physician
@@ -104,6 +105,7 @@ Examples:
 
 Suspend every account that you do not recognise, or that someone else certified or resumed.`)
     .action(history)
+  registerEnrolmentAnswers(identity.commandsGroup('For a patient whose identifier another institution has enrolled:'))
 }
 
 /** The help lists the built-in attributes. The parser also takes any name that a policy could declare. */

@@ -1,4 +1,4 @@
-/** `stele claim confirm` and `dispute`: is another institution's enrolment the patient's own? */
+/** `stele identity confirm` and `dispute`: is another institution's enrolment the patient's own? */
 import type { Command } from 'commander'
 import { answerClaim } from '../../../client/actions/find-patient.ts'
 import type { ClaimAnswer } from '../../../client/actions/find-patient.ts'
@@ -12,21 +12,21 @@ import { onlyMatch, prefixOf, Reference } from '../../support/references.ts'
 
 const HELP = `
 Examples:
-  stele claim confirm 3fa85c01d2e7 --as ana
-  stele claim dispute 3fa85c01d2e7 --wallet ana.json
+  stele identity confirm 3fa85c01d2e7 --as ana
+  stele identity dispute 3fa85c01d2e7 --wallet ana.json
 
 \`stele notices\` tells you when another institution enrols someone under your identifier. A dispute
 goes to that institution for review. Neither answer gives anyone access. A later answer
 replaces the earlier one.`
 
-export function registerEnrolmentAnswers(claim: Command): void {
+export function registerEnrolmentAnswers(parent: Command, { hidden = false } = {}): void {
   const add = (name: string, description: string, answer: ClaimAnswer['answer']): Command =>
-    personOptions(claim.command(name))
+    personOptions(parent.command(name, { hidden }))
       .description(description)
       .argument('<claim>', 'its id or id prefix, from `stele notices`')
       .addHelpText('after', HELP)
       .action((text: string, options: PersonOptions) => run(text, answer, options))
-  add('confirm', 'say that the person who was enrolled is you', 'confirmed')
+  add('confirm', 'say that the person whom another institution enrolled is you', 'confirmed')
   add('dispute', 'say that it was someone else', 'disputed')
 }
 
