@@ -72,9 +72,9 @@ export function formatTable({ machine, quick, rows, notes }: Report): string {
   return [machineLine(machine), ...quickNote(quick), '', ...table, '', ...notes].join('\n')
 }
 
-/** The same for docs/reference/performance.md. */
+/** The same for docs/reference/performance.md, without the last column: the page gives no verdicts on goals. */
 export function formatMarkdown({ machine, quick, rows, notes }: Report): string {
-  const line = (parts: readonly string[]): string => `| ${parts.join(' | ')} |`
+  const line = (parts: readonly string[]): string => `| ${parts.slice(0, -1).join(' | ')} |`
   return [machineLine(machine), ...quickNote(quick), '', line(HEAD), line(HEAD.map(() => '---')), ...rows.map((row) => line(cells(row))), '', ...notes.map((note) => `- ${note}`)].join('\n')
 }
 

@@ -36,6 +36,6 @@ t.test('the table names machine, spread, ratio and goal; what is missing is said
   t.match(table, /puts +1,000\/s \(900 to 1,100\) +theirs: 2,000\/s +0\.50 × +≥ 0\.6 × missed/)
   t.match(table, /etcd is not installed/)
   t.match(table, /Quick run/)
-  t.match(formatMarkdown(report), '| puts | 1,000/s (900 to 1,100) | theirs: 2,000/s | 0.50 × | ≥ 0.6 × missed |')
+  t.match(formatMarkdown(report), '| puts | 1,000/s (900 to 1,100) | theirs: 2,000/s | 0.50 × |\n')
   t.end()
 })
