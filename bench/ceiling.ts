@@ -6,7 +6,7 @@ import { createTransaction, signatureItems } from '../primitives/transaction.ts'
 import { packItems } from '../node/signatures/packing.ts'
 import { random, validUntil } from './transactions.ts'
 
-/** Signatures that the nodes' worker is given at once: it checks few of them one by one, many together (docs/contributors/adr/0026). */
+/** Signatures that the nodes' worker is given at once: it checks few of them one by one, many together (docs/contributors/adr/0026-signatures-are-checked-together.md). */
 export const VERIFIED = { oneByOne: 15, together: 256 } as const
 
 /**
