@@ -1,4 +1,4 @@
-/** Lists the uses of break-glass that concern an account, and reviews them (docs/clinicians/emergency.md). */
+/** Lists the uses of break-glass that concern an account, and reviews them (docs/staff/emergency.md). */
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { ReviewOutcome } from '../../primitives/calls/emergency.ts'

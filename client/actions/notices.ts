@@ -1,4 +1,4 @@
-/** Lists, follows and words the notices about emergencies and family (docs/clinicians/emergency.md). */
+/** Lists, follows and words the notices about emergencies and family (docs/staff/emergency.md). */
 import { groupBy } from '../../primitives/group-by.ts'
 import { REQUEST_TOLERANCE_MS } from '../../primitives/request.ts'
 import { DAY_MS } from '../../primitives/time.ts'
