@@ -1,6 +1,6 @@
 /** Makes requests with a proof of a credential instead of the person's account. */
 import { loadLibrary } from '#bbs'
-import { fromHex, toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { anonymousAccountId, presentation } from '../../primitives/calls/credentials.ts'
 import type { AnonymousUse } from '../../primitives/calls/credentials.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
@@ -14,8 +14,6 @@ import { keysFromSeeds, type Account } from '../account.ts'
 import { waitForReceipt } from '../actions/wait-for-receipt.ts'
 import { createClient, type Client } from '../create-client.ts'
 import { callPortal, type PortalAddress } from '../gateway/call.ts'
-import { requestStudy, type StudyRequest } from '../studies/studies.ts'
-import type { StudyStatus } from '../studies/study-types.ts'
 import { holderSecret, renewCredentials, type Credentials } from './credentials.ts'
 
 export interface AnonymousOptions {
@@ -36,13 +34,18 @@ export type AnonymousRequest =
 /** After a change of the policy or of a key, credentials from before it fail with one of these. */
 const OUTDATED = ['PRESENTATION_INVALID', 'PRESENTATION_INCOMPLETE', 'CREDENTIAL_EXPIRED']
 
-function oneTimeClient({ transport, chain, random, nowMs }: Client, seed: Uint8Array): Client {
+/** A client whose keys and account follow from `seed`. */
+export function oneTimeClient(
+  { transport, chain, random, nowMs }: Client,
+  seed: Uint8Array,
+): Client {
   const keys = keysFromSeeds(seed, hash('anonymous-key', seed))
   const account: Account = { id: anonymousAccountId(ed25519KeyId(keys.signer.publicKey)), ...keys }
   return createClient({ transport, chain, random, nowMs, account })
 }
 
-async function authorise(
+/** Presents the person's credential, which permits `oneTime` this one use. */
+export async function authorise(
   client: Client,
   oneTime: Client,
   use: AnonymousUse,
@@ -96,31 +99,4 @@ export async function anonymousClient(
     options,
   )
   return oneTime
-}
-
-/** The client that follows, fetches or cancels the person's anonymous study of this name. */
-export const anonymousStudyClient = (client: Client, name: string): Client =>
-  oneTimeClient(client, hash('anonymous-key', holderSecret(client), utf8Bytes(name)))
-
-/** As `requestStudy`, for a table. The study's account ends after 30 days. Safe to repeat. */
-export async function requestStudyAnonymously(
-  client: Client,
-  file: StudyRequest,
-  options: AnonymousOptions,
-): Promise<StudyStatus> {
-  type Checked = { readonly text: string; readonly name: string; readonly purpose: Purpose }
-  const { own } = options
-  const { text, name, purpose } = await callPortal<Checked>(own, 'study_check', { text: file.text })
-  const oneTime = anonymousStudyClient(client, name)
-  const { id, sealKeys } = oneTime.signer()
-  const salt = hash('anonymous-key', sealKeys!.secretKey)
-  const asked = { ...file, text, salt: toHex(salt) }
-  try {
-    return await requestStudy(oneTime, own, asked)
-  } catch (error) {
-    if (errorCode(error) !== 'GATEWAY_UNAUTHENTICATED') throw error
-  }
-  const target = hash('study', salt, u32Bytes(own.member), id, utf8Bytes(text))
-  await authorise(client, oneTime, { kind: 'study', purpose, target }, { ...options, relay: own })
-  return requestStudy(oneTime, own, asked)
 }

@@ -1,4 +1,5 @@
 /** The entry `stele/credentials`: anonymous requests, and their opening (docs/clinicians/credentials.md). */
-export * from './anonymous.ts'
+export * from '../studies/anonymous.ts'
+export { anonymousClient, type AnonymousOptions, type AnonymousRequest } from './anonymous.ts'
 export { renewCredentials, type Credentials } from './credentials.ts'
 export * from './opening.ts'
