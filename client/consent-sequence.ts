@@ -3,11 +3,12 @@
  * another one took the number first. The ledger accepts only increasing numbers from each sender.
  */
 import { toHex } from '../primitives/bytes.ts'
-import { errorCode, SteleError } from '../primitives/error.ts'
+import { errorCode } from '../primitives/error.ts'
 import type { RpcConsent } from '../primitives/rpc-types.ts'
 import { WAIT_DEFAULTS } from './actions/wait-for-receipt.ts'
 import type { Client, SignedOptions } from './create-client.ts'
 import { isRetryable } from './errors.ts'
+import { resultOf } from './failed-call.ts'
 import { beginningWith } from './node-order.ts'
 import { sleep } from './platform.ts'
 
@@ -120,11 +121,6 @@ function newestConsents(
 }
 
 const lastNumber = ({ seq, items }: Listed): bigint => BigInt(seq ?? items[0]?.seq ?? 0)
-
-const resultOf = (error: unknown): unknown =>
-  error instanceof SteleError && error.code === 'CLIENT_TX_FAILED'
-    ? error.details['result']
-    : undefined
 
 const isTaken = (error: unknown): boolean => resultOf(error) === 'SEQ_TOO_LOW'
 

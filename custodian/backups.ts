@@ -6,12 +6,13 @@ import { getChartLog, storeEntries } from '../client/actions/store-entries.ts'
 import type { ChartLog } from '../client/actions/store-entries.ts'
 import { sendAndWait } from '../client/actions/wait-for-receipt.ts'
 import type { Client } from '../client/create-client.ts'
+import { causeOf, resultOf } from '../client/failed-call.ts'
 import { repeat } from '../host/repeat.ts'
 import { equalBytes, fromHex, toHex } from '../primitives/bytes.ts'
 import { recordIdOf } from '../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../primitives/calls/chart-log.ts'
 import { CHART_LIMITS } from '../primitives/calls/charts.ts'
-import { errorCode, SteleError } from '../primitives/error.ts'
+import { errorCode } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import { retry } from '../primitives/retry.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
@@ -62,11 +63,6 @@ const contentOf = (tagKey: Uint8Array, file: PatientFile): Content => ({
   tagKey,
   file: encodePatientFile(file),
 })
-
-const resultOf = (error: unknown): unknown =>
-  error instanceof SteleError && error.code === 'CLIENT_TX_FAILED'
-    ? error.details['result']
-    : undefined
 
 export class Backups {
   readonly #member: number
@@ -164,7 +160,7 @@ export class Backups {
       const isQuiet = now - Math.max(this.#busyAt, since) >= quietMs
       if (!this.#due.has(name) || !(isQuiet || isOverdue)) continue
       await this.#update(fromHex(name), isOverdue).catch((error: unknown) => {
-        if (!LASTING.has(resultOf(error) ?? errorCode(error))) throw error
+        if (!LASTING.has(causeOf(error))) throw error
         // A full chart or an account that was never enrolled must not hold up the others.
         this.#due.delete(name)
         this.#parts.logger.warn({ account: name, error }, 'a patient file was not backed up')

@@ -4,6 +4,7 @@ import { commitTransaction } from '../client/actions/commit-transaction.ts'
 import { storeEntries, type StoreOptions } from '../client/actions/store-entries.ts'
 import type { Client } from '../client/create-client.ts'
 import { isRetryable } from '../client/errors.ts'
+import { resultOf } from '../client/failed-call.ts'
 import { divideEntries, packLabelsOf, type EntryInput } from '../client/packs/plan-packs.ts'
 import { buildTransaction } from '../client/transaction.ts'
 import { equalBytes, toHex } from '../primitives/bytes.ts'
@@ -23,12 +24,6 @@ const OUTDATED: ReadonlySet<unknown> = new Set([
   'DEALING_INVALID',
   'PACK_NOT_STORED',
 ])
-
-/** The result code of a transaction that failed. */
-export const resultOf = (error: unknown): unknown =>
-  error instanceof SteleError && error.code === 'CLIENT_TX_FAILED'
-    ? error.details['result']
-    : undefined
 
 /**
  * Runs `change` on the current chart until it succeeds, or has failed for `patienceMs` while the

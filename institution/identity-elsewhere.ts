@@ -6,6 +6,7 @@ import { listNotices } from '../client/actions/notices.ts'
 import { sendRawTransaction } from '../client/actions/send-transaction.ts'
 import { waitForReceipt } from '../client/actions/wait-for-receipt.ts'
 import type { Client } from '../client/create-client.ts'
+import { causeOf, resultOf } from '../client/failed-call.ts'
 import { allHandles } from '../client/search/all-handles.ts'
 import { provenHospitals } from '../client/search/indexes.ts'
 import { openSearch } from '../client/search/open-search.ts'
@@ -46,10 +47,6 @@ export interface CheckResult {
   readonly deferred: string | undefined
 }
 
-/** The result of a failed transaction says more than `CLIENT_TX_FAILED`. */
-const codeOf = ({ code, details }: SteleError): string =>
-  code === 'CLIENT_TX_FAILED' ? String(details['result']) : code
-
 /** Searches for the identifiers that were not checked for this account. A failure only defers. */
 export async function lookElsewhere(
   { member: own, client, door }: CheckParts,
@@ -78,7 +75,7 @@ export async function lookElsewhere(
   }
   const onFailure = (error: unknown): string => {
     if (signal.aborted) return 'CLIENT_TIMED_OUT'
-    if (error instanceof SteleError) return codeOf(error)
+    if (error instanceof SteleError) return causeOf(error)
     throw error
   }
   const deferred = terms.length === 0 ? undefined : await look().catch(onFailure)
@@ -110,10 +107,10 @@ export async function tellPatients(
       claims++
     } catch (error) {
       if (!(error instanceof SteleError)) throw error
-      if (error.code === 'CLIENT_TX_FAILED') await keep(before)
+      if (resultOf(error) !== undefined) await keep(before)
       const wasTold =
-        codeOf(error) === 'CLAIM_PENDING' && before.claims.some((each) => each.member === member)
-      if (!wasTold) deferred ??= codeOf(error)
+        causeOf(error) === 'CLAIM_PENDING' && before.claims.some((each) => each.member === member)
+      if (!wasTold) deferred ??= causeOf(error)
     }
   }
   if (deferred === undefined && terms.length > 0)

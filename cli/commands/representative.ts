@@ -9,7 +9,7 @@ import type { FamilyOutcome } from '../../client/actions/family-everywhere.ts'
 import { dismissRepresentative } from '../../client/actions/guardians.ts'
 import { attempt } from '../../client/charts/own-accounts.ts'
 import type { Client } from '../../client/create-client.ts'
-import { isRefusal } from '../../client/family/send.ts'
+import { resultOf } from '../../client/failed-call.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { personOptions, signingAs } from '../support/command-options.ts'
@@ -109,7 +109,7 @@ async function end(
   parties: Parameters<typeof dismissRepresentative>[1],
 ): Promise<void> {
   await dismissRepresentative(client, parties).catch((error: unknown) => {
-    if (!isRefusal(error, 'REPRESENTATIVE_UNKNOWN')) throw error
+    if (resultOf(error) !== 'REPRESENTATIVE_UNKNOWN') throw error
   })
 }
 

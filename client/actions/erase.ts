@@ -5,10 +5,10 @@ import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
 import { memberRow } from '../../primitives/calls/membership.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
-import { SteleError } from '../../primitives/error.ts'
 import { poll } from '../../primitives/retry.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { resultOf } from '../failed-call.ts'
 import { collectConfirmations } from '../packs/erasure-receipts.ts'
 import { hasEffect } from '../directives/stored.ts'
 import { listConsents, revokeConsent } from './consent.ts'
@@ -127,7 +127,7 @@ async function erase(
   try {
     await send()
   } catch (error) {
-    const result = error instanceof SteleError ? error.details['result'] : undefined
+    const result = resultOf(error)
     if (result !== 'ALREADY_DONE' && result !== 'CHART_ERASED') throw error
     isNew = false
   }

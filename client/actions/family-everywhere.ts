@@ -6,8 +6,8 @@ import type { OwnAccount, Retrying } from '../charts/own-accounts.ts'
 import { provenAccount, signedOf } from '../charts/sources.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { resultOf } from '../failed-call.ts'
 import { assignAccounts } from '../family/assign-accounts.ts'
-import { isRefusal } from '../family/send.ts'
 import type { Wallet } from '../wallet.ts'
 import { getFamily } from './get-family.ts'
 import type { FamilyView } from './get-family.ts'
@@ -111,7 +111,7 @@ export async function vetoPetitionsEverywhere(
   const outcomes = await atEach(chosenOf(enrolled, options), options, async ({ account }) => {
     return (await vetoPetitions(client, signedOf({ ...options, account }))).height
   })
-  const ofPatient = outcomes.filter(({ error }) => !isRefusal(error, 'PATIENT_ONLY'))
+  const ofPatient = outcomes.filter(({ error }) => resultOf(error) !== 'PATIENT_ONLY')
   return ofPatient.length > 0 ? ofPatient : outcomes
 }
 

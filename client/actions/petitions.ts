@@ -6,9 +6,10 @@ import { retry } from '../../primitives/retry.ts'
 import { signedOf } from '../charts/sources.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { resultOf } from '../failed-call.ts'
 import { fingerprintOf, parseFingerprint } from '../family/fingerprint.ts'
 import type { PublicKeys } from '../family/fingerprint.ts'
-import { isRefusal, sendFamilyCall } from '../family/send.ts'
+import { sendFamilyCall } from '../family/send.ts'
 import type { FamilyOptions } from '../family/send.ts'
 import { sleep } from '../platform.ts'
 import { getFamily, getPetition } from './get-family.ts'
@@ -117,11 +118,12 @@ export async function completePetition(
     try {
       await sendFamilyCall(client, 'complete', { petition: id }, options)
     } catch (error) {
-      if (!isRefusal(error, 'PETITION_CLOSED') || (await look())?.state !== 'completed') throw error
+      if (resultOf(error) !== 'PETITION_CLOSED' || (await look())?.state !== 'completed')
+        throw error
     }
   }
   const isEarly = (error: unknown): boolean =>
-    petition !== undefined && isRefusal(error, 'PETITION_NOT_READY')
+    petition !== undefined && resultOf(error) === 'PETITION_NOT_READY'
   await retry(complete, { ...EARLY, when: isEarly, signal: options.signal })
 }
 

@@ -1,8 +1,8 @@
 /** Withdraws misfiled records of either format. For the institution that keeps the chart. */
 import { CHART_LIMITS, type WithdrawalReason } from '../../primitives/calls/charts.ts'
-import { SteleError } from '../../primitives/error.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { resultOf } from '../failed-call.ts'
 import { getChartLog } from './store-entries.ts'
 import { sendAndWait, type ConfirmedReceipt, type WaitOptions } from './wait-for-receipt.ts'
 
@@ -35,7 +35,7 @@ export async function withdrawRecords(
   try {
     return await sendAndWait(client, call, { ...signed, ...waiting, everywhere: true })
   } catch (error) {
-    const result = error instanceof SteleError ? error.details['result'] : undefined
+    const result = resultOf(error)
     if (result === 'ALREADY_DONE' || result === 'CHART_ERASED') return undefined
     throw error
   }

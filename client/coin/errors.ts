@@ -1,5 +1,5 @@
 /** The codes of the SDK's and the gateway's work with coins. The contract has its own. */
-import { errorCode, SteleError } from '../../primitives/error.ts'
+import { SteleError } from '../../primitives/error.ts'
 
 export const COIN_ERRORS = {
   COIN_ADDRESS_INVALID:
@@ -14,9 +14,3 @@ export const COIN_ERRORS = {
 
 export const coinError = (code: keyof typeof COIN_ERRORS, message: string): SteleError =>
   new SteleError({ code, message, retryable: code === 'COIN_NODE_BEHIND' })
-
-/** The contract's code for a transaction that it refused, else the error's own. */
-export const resultOf = (error: unknown): string | undefined =>
-  error instanceof SteleError && error.code === 'CLIENT_TX_FAILED'
-    ? String(error.details['result'])
-    : errorCode(error)

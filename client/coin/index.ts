@@ -1,6 +1,6 @@
 /** The health coin (docs/add-ons/coin.md). */
 export { coinAddress, coinClient, parseCoinAddress } from './account.ts'
-export { resultOf as coinResultOf } from './errors.ts'
+export { causeOf as coinResultOf } from '../failed-call.ts'
 export * from './gateway.ts'
 export {
   burnCoins,

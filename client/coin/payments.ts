@@ -5,9 +5,10 @@ import type { CallArgs, CallName } from '../../primitives/calls/index.ts'
 import { hash } from '../../primitives/hash.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { Client } from '../create-client.ts'
+import { causeOf } from '../failed-call.ts'
 import { provenMembers, type MemberRow } from '../proven-rows.ts'
 import { parseCoinAddress, secretOf } from './account.ts'
-import { coinError, resultOf } from './errors.ts'
+import { coinError } from './errors.ts'
 
 export interface CoinOutcome {
   readonly isNew: boolean
@@ -34,7 +35,7 @@ export async function sendCoinCall<N extends CallName<'coin'>>(
     await sendAndWait(client, { contract: 'coin', call, args })
     return { isNew: true }
   } catch (error) {
-    const result = resultOf(error)
+    const result = causeOf(error)
     if (result === 'COIN_DONE_ALREADY') return { isNew: false }
     throw result === 'ACCOUNT_UNKNOWN' ? notOpen() : error
   }
@@ -56,7 +57,7 @@ function termsOf(
 /** A node does not know the signature of an account that is not open. */
 export const whileOpen = <T>(client: Client, reading: Promise<T>): Promise<T> =>
   reading.catch((error: unknown) => {
-    throw resultOf(error) === 'RPC_UNAUTHENTICATED' && secretOf(client) ? notOpen() : error
+    throw causeOf(error) === 'RPC_UNAUTHENTICATED' && secretOf(client) ? notOpen() : error
   })
 
 export async function provenMember(client: Client, member: number): Promise<MemberRow> {
@@ -122,7 +123,7 @@ export async function confirmFee(
   try {
     return await sendCoinCall(client, 'confirmFee', args)
   } catch (error) {
-    if (resultOf(error) !== 'COIN_ACCOUNT_INVALID') throw error
+    if (causeOf(error) !== 'COIN_ACCOUNT_INVALID') throw error
     await openCoinAccount(client, address)
     return sendCoinCall(client, 'confirmFee', args)
   }

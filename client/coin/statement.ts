@@ -6,9 +6,10 @@ import type { Movement, MovementReason } from '../../primitives/calls/coin.ts'
 import { decode, type Schema } from '../../primitives/codec.ts'
 import { formatCsvRecord } from '../../primitives/csv-writer.ts'
 import type { Client } from '../create-client.ts'
+import { causeOf } from '../failed-call.ts'
 import { provenRow } from '../features/index.ts'
 import { provenAccounts, provenValues } from '../proven-rows.ts'
-import { coinError, resultOf } from './errors.ts'
+import { coinError } from './errors.ts'
 import { whileOpen } from './payments.ts'
 
 /** A member's number, `pool`, a coin account in hex, or null for coins that are made or burned. */
@@ -51,7 +52,7 @@ async function rows<T>(client: Client, keys: Uint8Array[], schema: Schema<T>): P
   const behind = (): Error => coinError('COIN_NODE_BEHIND', 'a node is behind')
   // A node refuses to prove a movement that it does not have yet.
   const valueOf = await provenValues(client, keys, {}).catch((error: unknown) => {
-    throw resultOf(error) === 'RPC_NOT_FOUND' ? behind() : error
+    throw causeOf(error) === 'RPC_NOT_FOUND' ? behind() : error
   })
   if (keys.some((key) => valueOf(key) === undefined)) throw behind()
   return keys.map((key) => decode(schema, valueOf(key)!))

@@ -1,6 +1,5 @@
 /** Sends a call of the `guardians` contract, and waits until it is final. */
 import type { CallArgs, CallName } from '../../primitives/calls/index.ts'
-import { SteleError } from '../../primitives/error.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { ConfirmedReceipt } from '../actions/wait-for-receipt.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
@@ -23,9 +22,3 @@ export function sendFamilyCall<N extends CallName<'guardians'>>(
     explainMissingVote,
   )
 }
-
-/** Whether the contract refused a transaction with this result. */
-export const isRefusal = (error: unknown, result: string): boolean =>
-  error instanceof SteleError &&
-  error.code === 'CLIENT_TX_FAILED' &&
-  error.details['result'] === result

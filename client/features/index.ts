@@ -15,6 +15,7 @@ import type { Signer } from '../../primitives/signature.ts'
 import { getStateProof } from '../actions/index.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
+import { resultOf } from '../failed-call.ts'
 import { provenPolicyRows } from '../policy-rows.ts'
 
 export { FEATURES } from '../../primitives/calls/features.ts'
@@ -99,7 +100,7 @@ export async function voteOnFeature(
     return { change: id, inForce: votes >= needed, tally: { votes, needed } }
   } catch (error) {
     // The others may have passed this very change meanwhile.
-    const isLate = error instanceof SteleError && error.details['result'] === 'FEATURE_CHANGED'
+    const isLate = resultOf(error) === 'FEATURE_CHANGED'
     const passed = isLate ? await getFeature(client, wanted.settings.kind) : undefined
     if (passed && equalBytes(changeId(passed), id)) return { change: id, inForce: true }
     throw error

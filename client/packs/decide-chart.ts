@@ -12,6 +12,7 @@ import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { WaitOptions } from '../actions/wait-for-receipt.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { resultOf } from '../failed-call.ts'
 
 /** The caller must run `deposit`, also for a denial. No key share is released before it. */
 export async function decideChart(
@@ -75,7 +76,7 @@ export async function decideChart(
 
 /** Under protocol 1 the contract only says that it does not know the call. */
 export function explainMissingVote(cause: unknown): never {
-  if (!(cause instanceof SteleError) || cause.details['result'] !== 'CALL_UNKNOWN') throw cause
+  if (resultOf(cause) !== 'CALL_UNKNOWN') throw cause
   throw new SteleError({
     code: 'UPGRADE_VOTE_MISSING',
     message:

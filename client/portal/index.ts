@@ -4,6 +4,7 @@ export type { PortalInstitution, PortalSettings, SamplePerson } from '../gateway
 export { provenStanding, type Standing } from './standing.ts'
 export type { Role } from '../../primitives/calls/attributes.ts'
 export { errorCode } from '../../primitives/error.ts'
+export { causeOf } from '../failed-call.ts'
 export {
   cancelInvitation,
   createInvitation,

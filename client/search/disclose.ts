@@ -1,11 +1,11 @@
 /** Has the ledger open one handle, which enters the search in that patient's audit trail. */
-import { SteleError } from '../../primitives/error.ts'
 import { detailsHash } from '../../privacy/audit-details.ts'
 import { createSealKeyPair } from '../../privacy/seal.ts'
 import { checkAuditors, decisionOf, depositDetails, openedOf } from '../actions/request-access.ts'
 import type { ChartDecision } from '../actions/request-chart.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { Client } from '../create-client.ts'
+import { resultOf } from '../failed-call.ts'
 import type { DisclosureInput, SearchHandle, SearchOptions } from './types.ts'
 
 /**
@@ -25,7 +25,7 @@ export async function discloseHandle(
   const call = { contract: 'access', call: 'requestHit', args } as const
   const receipt = await sendAndWait(client, call, { ...options, until: 'final' }).catch(
     (error: unknown) => {
-      if (!(error instanceof SteleError) || error.details['result'] !== 'HIT_CLOSED') throw error
+      if (resultOf(error) !== 'HIT_CLOSED') throw error
     },
   )
   if (receipt === undefined) return undefined

@@ -1,5 +1,4 @@
 /** A search up to its handles: the permit, the tokens and the pages (docs/reference/spec/search.md). */
-import { SteleError } from '../../primitives/error.ts'
 import { retry } from '../../primitives/retry.ts'
 import { searchError } from '../../privacy/search/errors.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
@@ -7,6 +6,7 @@ import { queryBytes } from '../../privacy/search/messages.ts'
 import { signedOf } from '../charts/sources.ts'
 import type { ChartSource } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
+import { resultOf } from '../failed-call.ts'
 import { cursorsOf } from './cursor.ts'
 import { provenHospitals } from './indexes.ts'
 import { cursorText, lookUp, parsePage } from './look-up.ts'
@@ -32,7 +32,7 @@ export async function runSteps(
     throw searchError('SEARCH_TERM_INVALID', `the ${field} ${rule}`, { field, rule })
   }
   return retry(() => openOnce(client, input, query, options), {
-    when: (error) => error instanceof SteleError && error.details['result'] === 'INDEX_CHANGED',
+    when: (error) => resultOf(error) === 'INDEX_CHANGED',
     attempts: ATTEMPTS,
   })
 }

@@ -1,8 +1,9 @@
 /** Decides when the custodian indexes, merges and deals its search keys (docs/operators/storage.md#the-search-index). */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { causeOf } from '../../client/failed-call.ts'
 import { repeat } from '../../host/repeat.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { errorCode, SteleError } from '../../primitives/error.ts'
+import { SteleError } from '../../primitives/error.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
@@ -276,9 +277,7 @@ export class Indexer {
       await work()
       this.#failure = null
     } catch (error) {
-      const isFailedCall = error instanceof SteleError && error.code === 'CLIENT_TX_FAILED'
-      const code = isFailedCall ? String(error.details['result']) : errorCode(error)
-      this.#failure = (code ?? 'INTERNAL').slice(0, 64)
+      this.#failure = (causeOf(error) ?? 'INTERNAL').slice(0, 64)
       throw error
     }
   }

@@ -1,8 +1,8 @@
 /** The coin's API: vouchers for patients, and fees and the statement for staff. */
 import { Type } from 'typebox'
-import { resultOf } from '../../client/coin/errors.ts'
 import { confirmFee } from '../../client/coin/payments.ts'
 import { getStatement } from '../../client/coin/statement.ts'
+import { causeOf } from '../../client/failed-call.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { PortalApi } from '../core/api.ts'
@@ -19,7 +19,7 @@ const address = Type.String({ maxLength: 200 })
 
 /** The coin's own refusals name nobody, so the caller may read them. */
 function explain(error: unknown): never {
-  const code = resultOf(error) ?? ''
+  const code = causeOf(error) ?? ''
   if (!(error instanceof SteleError) || error.retryable || !/^(COIN|FEATURE)_/.test(code))
     throw error
   throw new Refusal(422, code, code === error.code ? error.message : `the ledger refused: ${code}`)

@@ -1,5 +1,6 @@
 /** Puts anyone's presentation on the ledger, under the institution's own account. */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import { resultOf } from '../../client/failed-call.ts'
 import { CREDENTIALS_CODES, type CredentialsCode } from '../../contracts/credentials/codes.ts'
 import { claimFault } from '../../contracts/credentials/presenting.ts'
 import { remoteState } from '../../datasets/federated/remote-state.ts'
@@ -46,7 +47,7 @@ async function send({ institution }: GatewayContext, args: Presentation): Promis
     if (error.code === 'TX_PROOF_INVALID') throw refusal('PRESENTATION_INVALID')
     if (error.code === 'CONSENSUS_BUSY')
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', error.message)
-    const result = String(error.details['result'])
+    const result = resultOf(error) ?? ''
     throw Object.hasOwn(CREDENTIALS_CODES, result) ? refusal(result as CredentialsCode) : error
   }
 }

@@ -1,6 +1,7 @@
 /** What an invitation does on the ledger. Every step is safe to repeat. */
 import { certifyAttribute } from '../../client/actions/identity.ts'
 import { publishDirectory } from '../../client/actions/publish-directory.ts'
+import { resultOf } from '../../client/failed-call.ts'
 import type { Invitee } from '../../client/portal/invitations.ts'
 import { toIdentity } from '../../custodian/patient-identity.ts'
 import { enrol, type EnrolledKind } from '../../institution/enrolment.ts'
@@ -9,7 +10,7 @@ import type { Institution } from '../../institution/institution.ts'
 import { claimAccount, findOrEnrolPatient } from '../../institution/unclaimed.ts'
 import { equalBytes, fromHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
-import { errorCode, SteleError } from '../../primitives/error.ts'
+import { SteleError } from '../../primitives/error.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
@@ -66,13 +67,10 @@ export async function claimPatient(
 ): Promise<Uint8Array> {
   await requireOwnPatient(institution, account)
   await claimAccount(institution.client, { account, ...keys }).catch((error: unknown) => {
-    const isTaken = errorCode(error) === 'CLIENT_TX_FAILED' && resultOf(error) === 'ACCOUNT_CLAIMED'
-    throw isTaken ? alreadyClaimed() : error
+    throw resultOf(error) === 'ACCOUNT_CLAIMED' ? alreadyClaimed() : error
   })
   return account
 }
-
-const resultOf = (error: unknown): unknown => (error as SteleError).details['result']
 
 export async function enrolStaff(
   institution: Institution,

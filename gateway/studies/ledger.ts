@@ -1,6 +1,7 @@
 /** The reads and writes on the ledger that the coordinator and the sites share. */
 import { getDirectories } from '../../client/actions/get-directories.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import { causeOf } from '../../client/failed-call.ts'
 import { datasets, datasetVersions } from '../../contracts/anonymization/tables.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { remoteState } from '../../datasets/federated/remote-state.ts'
@@ -9,7 +10,7 @@ import { studyError } from '../../datasets/studies/errors.ts'
 import { equalBytes, fromHex } from '../../primitives/bytes.ts'
 import { datasetTerms } from '../../primitives/calls/anonymization.ts'
 import { encode } from '../../primitives/codec.ts'
-import { errorCode, SteleError } from '../../primitives/error.ts'
+import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { studyOf } from './stores.ts'
 
@@ -31,12 +32,6 @@ export async function awaitLedger<T>(
   const message = 'the node does not have the previous step yet'
   throw new SteleError({ code: 'DATASET_NOT_FOUND', message, retryable: true })
 }
-
-/** The contract's code for a failed transaction, else the error's own. */
-export const causeOf = (error: unknown): string | undefined =>
-  error instanceof SteleError && error.code === 'CLIENT_TX_FAILED'
-    ? String(error.details['result'])
-    : errorCode(error)
 
 /** Sends what an earlier attempt may have sent already. The contract says so with one of `done`. */
 export async function sendOnce(sending: Promise<unknown>, ...done: string[]): Promise<void> {

@@ -1,6 +1,6 @@
 /** A study's reward on the ledger: the sponsor locks it, sites check it, and anyone settles it. */
-import { resultOf } from '../../client/coin/errors.ts'
 import { sendCoinCall } from '../../client/coin/payments.ts'
+import { causeOf } from '../../client/failed-call.ts'
 import type { Study } from '../../client/studies/study-types.ts'
 import { rewards } from '../../contracts/coin/tables.ts'
 import { releaseRequests } from '../../contracts/anonymization/tables.ts'
@@ -34,7 +34,7 @@ export async function lockReward(
   await (await lockedRewards(context)).put(request, { untilMs: Number(until) })
   const args = { request: id, amount: BigInt(reward.coins) }
   await sendCoinCall(context.institution.client, 'offerReward', args).catch((error: unknown) => {
-    const cause = CAUSES[resultOf(error) ?? '']
+    const cause = CAUSES[causeOf(error) ?? '']
     throw cause === undefined ? error : studyError('STUDY_REWARD_REFUSED', cause)
   })
 }
@@ -59,7 +59,7 @@ export async function settleReward(context: GatewayContext, request: string): Pr
     if (reward?.settled === false)
       await sendCoinCall(context.institution.client, 'settleReward', { request: id })
   } catch (error) {
-    if (resultOf(error) === 'COIN_NOT_DUE') return
+    if (causeOf(error) === 'COIN_NOT_DUE') return
     throw error
   }
   await (await lockedRewards(context)).delete(request)

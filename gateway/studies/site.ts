@@ -1,10 +1,10 @@
 /** Carries out one step of a study for the institution that coordinates it. */
+import { causeOf, resultOf } from '../../client/failed-call.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { checked } from '../core/api.ts'
 import { badRequest, forbidden, Refusal } from '../core/refusal.ts'
 import { approvedStudy, receiveOffer } from './approvals.ts'
-import { causeOf } from './ledger.ts'
 import { attest, compare, overlap } from './site-checks.ts'
 import { answer, contribute } from './site-series.ts'
 import { claim, compute, select } from './site-table.ts'
@@ -64,15 +64,14 @@ function parse(body: string): unknown {
 /** The cause reaches the researcher, so it goes without details, which can hold counts and rows. */
 export function asRefusal(error: unknown): unknown {
   if (!(error instanceof SteleError) || error instanceof Refusal || error.retryable) return error
-  const cause = causeOf(error)!
+  const cause = causeOf(error)
   if (cause === 'RELEASE_AWAITS_VERDICT')
     return new Refusal(503, cause, 'an earlier try is pending')
   if (cause === 'ANONYMIZATION_UNSATISFIABLE')
     return new Refusal(422, cause, 'too many groups have fewer than l different values')
   if (cause === 'DATASET_CONSENT_ENDED')
     return new Refusal(422, cause, 'a selected patient has just withdrawn; request the study again')
-  if (error.code === 'CLIENT_TX_FAILED')
-    return new Refusal(422, cause, `the ledger refused: ${cause}`)
+  if (resultOf(error) !== undefined) return new Refusal(422, cause, `the ledger refused: ${cause}`)
   const isExplained = /^(STUDY|DATASET|ANONYMIZATION|JOINT|AGGREGATE|DEFINITION)_/.test(cause)
   return isExplained ? new Refusal(422, cause, error.message) : error
 }

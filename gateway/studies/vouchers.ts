@@ -3,9 +3,10 @@
  * own MAC, and the ledger accepts the payment under its reference only once.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
+import { causeOf } from '../../client/failed-call.ts'
 import { getSettings, provenRow } from '../../client/features/index.ts'
 import { parseCoinAddress } from '../../client/coin/account.ts'
-import { coinError, resultOf } from '../../client/coin/errors.ts'
+import { coinError } from '../../client/coin/errors.ts'
 import type { Voucher } from '../../client/coin/gateway.ts'
 import { notOpen, openCoinAccount, sendCoinCall } from '../../client/coin/payments.ts'
 import type { CoinOutcome } from '../../client/coin/payments.ts'
@@ -82,7 +83,7 @@ export async function redeem(
   try {
     return await sendCoinCall(client, 'transfer', args)
   } catch (error) {
-    if (resultOf(error) !== 'COIN_ACCOUNT_INVALID') throw error
+    if (causeOf(error) !== 'COIN_ACCOUNT_INVALID') throw error
     if (!(await getSettings(client, 'coin')).confirmers.includes(member)) throw notOpen()
     await openCoinAccount(client, params.address)
     return sendCoinCall(client, 'transfer', args)

@@ -7,6 +7,7 @@ import { chartBundle } from '../../../client/charts/bundle.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { parseEmergencyCard } from '../../../client/emergency/card.ts'
 import type { Declaration } from '../../../client/emergency/declaration.ts'
+import { causeOf } from '../../../client/failed-call.ts'
 import { mustBeWritable } from '../../../host/files.ts'
 import { equalBytes, fromHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
@@ -98,7 +99,7 @@ function report(chart: EmergencyChart, { out, json }: OpenOptions): void {
   const { resources, missing, faults, requests, emergencies, caution, identityConflict } = chart
   const failed = chart.failed.map(({ subject, error }) => ({
     subject,
-    code: (error.code === 'CLIENT_TX_FAILED' && String(error.details['result'])) || error.code,
+    code: causeOf(error),
   }))
   const problems = [
     ...chartWarnings(chart),

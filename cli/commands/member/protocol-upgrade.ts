@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { sendAndWait } from '../../../client/actions/index.ts'
 import type { ConfirmedReceipt } from '../../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../../client/create-client.ts'
+import { resultOf } from '../../../client/failed-call.ts'
 import { buildTransaction } from '../../../client/transaction.ts'
 import { ACTIVATION_NOTICE_BLOCKS } from '../../../contracts/index.ts'
 import { PROPOSAL_MS_MAX } from '../../../contracts/membership/contract.ts'
@@ -99,9 +100,9 @@ export async function upgradeProtocol(
         : propose(client, membership, report)
       lastSent = (await sending).height
     } catch (error) {
-      if (!(error instanceof SteleError) || error.code !== 'CLIENT_TX_FAILED') throw error
-      const { result, height } = error.details
-      lastSent = Number(height)
+      const result = resultOf(error)
+      if (result === undefined) throw error
+      lastSent = Number((error as SteleError).details['height'])
       if (wait && result === 'PROPOSER_WAITS') {
         report('waiting for another member to propose')
         await sleep(10 * POLL_MS)

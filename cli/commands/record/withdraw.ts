@@ -1,7 +1,7 @@
 /** `stele record withdraw`: closes misfiled records, with a reason that the patient sees. */
 import { Option, type Command } from 'commander'
 import { withdrawRecords, type WithdrawalInput } from '../../../client/actions/withdraw-records.ts'
-import { resultOf } from '../../../institution/chart-writes.ts'
+import { resultOf } from '../../../client/failed-call.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { CHART_LIMITS, WITHDRAWAL_REASONS } from '../../../primitives/calls/charts.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
