@@ -1,5 +1,6 @@
 /** The `admin` section of the custodian's and the gateway's configuration. */
 import { Type, type Static } from 'typebox'
+import { CLOSED } from '../primitives/closed-object.ts'
 import { serverTlsSchema } from './tls-config.ts'
 
 export const adminSchema = Type.Object(
@@ -21,7 +22,7 @@ export const adminSchema = Type.Object(
     }),
     tls: Type.Optional(serverTlsSchema),
   },
-  { additionalProperties: false },
+  CLOSED,
 )
 
 export type AdminConfig = Static<typeof adminSchema>

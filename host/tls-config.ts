@@ -1,7 +1,7 @@
 /** The TLS, token and proxy settings that the configuration files share. */
 import { Type } from 'typebox'
+import { CLOSED } from '../primitives/closed-object.ts'
 
-const CLOSED = { additionalProperties: false } as const
 const path = (description: string) => Type.String({ minLength: 1, description })
 
 export const serverTlsSchema = Type.Object(

@@ -12,8 +12,8 @@ import { asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { CallerAccounts } from '../auth/accounts.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { hex } from '../core/staff-methods.ts'
 import { askMember } from '../core/peers.ts'
+import { hex32 } from '../core/schemas.ts'
 import { citationOf, resourceIdOf } from './chart.ts'
 import { parsing, refusal } from './errors.ts'
 import { TEXT_BYTES_MAX, type ClaimCopy } from './files.ts'
@@ -31,9 +31,9 @@ const STARTS = ['period.start', 'performedPeriod.start', 'performedDateTime']
 const ENDS = ['period.end', 'performedPeriod.end']
 
 const located = Type.Object({
-  patient: hex(32),
-  claim: hex(32),
-  services: Type.Array(hex(32), { maxItems: 1024 }),
+  patient: hex32,
+  claim: hex32,
+  services: Type.Array(hex32, { maxItems: 1024 }),
 })
 
 const notReadable = (what: string): Error =>

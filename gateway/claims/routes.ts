@@ -6,8 +6,9 @@ import { equalBytes, fromHex, maybeFromHex, toHex } from '../../primitives/bytes
 import type { Role } from '../../primitives/calls/attributes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { PortalApi } from '../core/api.ts'
+import { CLOSED, hex, hex32 } from '../core/schemas.ts'
 import type { Signer } from '../core/signatures.ts'
-import { admit, CLOSED, hex, methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
+import { admit, methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
 import { badRequest } from '../core/refusal.ts'
 import { refusal } from './errors.ts'
 import { billOf, ClaimCopies } from './files.ts'
@@ -137,7 +138,7 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
     const bills = await Promise.all((await proveClaims(context, await idsOf(signer))).map(current))
     return { bills: bills.filter(({ details }) => details !== undefined) }
   })
-  const dispute = fields({ claim: hex(32), reason: Type.Enum(DISPUTE_REASONS) })
+  const dispute = fields({ claim: hex32, reason: Type.Enum(DISPUTE_REASONS) })
   api.signed('claim_dispute', dispute, async ({ claim: own, reason }, signer) => {
     if (!(await idsOf(signer)).includes(own)) throw ruleBroken('CLAIM_NOT_FOUND')
     return change(
@@ -152,7 +153,7 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
     if (row?.[party] === signer.member && !signer.isOwn) return row
     throw ruleBroken('CLAIM_NOT_FOUND')
   }
-  const whole = fields({ claim: hex(32) })
+  const whole = fields({ claim: hex32 })
   api.signed('claim_locate', whole, async (params, signer) => {
     const row = await askedBy('payer', params.claim, signer)
     return (await provider()).locate(context, row)

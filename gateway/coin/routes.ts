@@ -6,7 +6,8 @@ import { causeOf } from '../../client/failed-call.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { PortalApi } from '../core/api.ts'
-import { CLOSED, hex, methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
+import { CLOSED, hex, nothing } from '../core/schemas.ts'
+import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
 import { forbidden, Refusal } from '../core/refusal.ts'
 import { lockedRewards } from '../studies/stores.ts'
 
@@ -14,7 +15,6 @@ const LINES_MAX = 1_000
 const REDEMPTIONS_PER_MINUTE = 120
 const SWEEP_PAUSE_MS = 3_600_000
 
-const nothing = Type.Object({}, CLOSED)
 const address = Type.String({ maxLength: 200 })
 
 /** The coin's own refusals name nobody, so the caller may read them. */

@@ -1,10 +1,10 @@
 /** The systems and the staff that may call the FHIR API. */
 import { Type } from 'typebox'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
+import { CLOSED } from '../../primitives/closed-object.ts'
 import { beaconClientSchema } from './genomics.ts'
 import { endpointsSchema } from './subscriptions.ts'
 
-const CLOSED = { additionalProperties: false } as const
 const ROLE_NAMES = Object.keys(ROLES) as Role[]
 
 const keys = (whose: string) =>

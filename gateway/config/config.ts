@@ -5,12 +5,12 @@ import { Compile } from 'typebox/compile'
 import { adminSchema } from '../../host/admin-config.ts'
 import { serverTlsSchema, trustedProxiesSchema } from '../../host/tls-config.ts'
 import { deepFreeze, parseYaml, readText } from '../../host/yaml.ts'
+import { CLOSED } from '../../primitives/closed-object.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { clientsSchema, openIdSchema } from './auth.ts'
 import { beaconSchema } from './genomics.ts'
 import { mllpSchema } from './mllp.ts'
 
-const CLOSED = { additionalProperties: false } as const
 const path = (description: string) => Type.String({ minLength: 1, description })
 const origin = (description: string) =>
   Type.String({ pattern: '^https?://[A-Za-z0-9.:\\[\\]-]+$', description })

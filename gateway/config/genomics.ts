@@ -1,8 +1,8 @@
 /** The Beacon's part of the gateway's configuration. */
 import { Type } from 'typebox'
 import { CONFIRMABLE } from '../../interop/genomics/data-use.ts'
+import { CLOSED } from '../../primitives/closed-object.ts'
 
-const CLOSED = { additionalProperties: false } as const
 const epsilon = (value: number, maximum: number, description: string) =>
   Type.Number({ minimum: 0.001, maximum, default: value, description })
 

@@ -1,5 +1,6 @@
 /** The configuration of the MLLP listener. */
 import { Type, type Static } from 'typebox'
+import { CLOSED } from '../../primitives/closed-object.ts'
 
 export const mllpSchema = Type.Object(
   {
@@ -19,7 +20,7 @@ export const mllpSchema = Type.Object(
       }),
     ),
   },
-  { additionalProperties: false },
+  CLOSED,
 )
 
 export type MllpConfig = Static<typeof mllpSchema>

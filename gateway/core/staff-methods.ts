@@ -1,15 +1,12 @@
 /** Methods that the gateway carries out with the operator key for staff with a certified role. */
-import { Type, type Static, type TSchema, type TString } from 'typebox'
+import { type Static, type TSchema } from 'typebox'
 import { toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import type { GatewayContext } from './context.ts'
 import type { PortalApi } from './api.ts'
 import { requireRole, type Signer } from './signatures.ts'
 
-export const CLOSED = { additionalProperties: false } as const
 export const RECORDS_OFFICE: readonly Role[] = ['administrator', 'clerk']
-
-export const hex = (bytes: number): TString => Type.String({ pattern: `^[0-9a-f]{${2 * bytes}}$` })
 
 /** The ledger shows only the institution, so the log must say who acted. */
 export function admit(

@@ -3,8 +3,8 @@ import { Type } from 'typebox'
 import { fromHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { PortalApi } from '../core/api.ts'
+import { CLOSED, hex, nothing } from '../core/schemas.ts'
 import { requireRole } from '../core/signatures.ts'
-import { CLOSED, hex } from '../core/staff-methods.ts'
 
 const hexUpTo = (bytes: number) => Type.String({ pattern: `^(?:[0-9a-f]{2}){1,${bytes}}$` })
 
@@ -28,7 +28,7 @@ export function serveCredentials(api: PortalApi, context: GatewayContext): void 
     },
     { perMinute: 60 },
   )
-  api.signed('credential_replaceKeys', Type.Object({}, CLOSED), async (_params, signer) => {
+  api.signed('credential_replaceKeys', nothing, async (_params, signer) => {
     requireRole(signer, ['administrator'])
     await context.service((await import('./issuer.ts')).Issuer).replaceKeys()
     return {}

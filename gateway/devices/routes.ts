@@ -9,10 +9,9 @@ import { MEASURES, type Measure } from '../../primitives/measures.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { PortalApi } from '../core/api.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
+import { CLOSED, hex, hex32, nothing } from '../core/schemas.ts'
 import type { DeviceSettings } from './settings.ts'
 
-const CLOSED = { additionalProperties: false } as const
-const hex = (bytes: number) => Type.String({ pattern: `^[0-9a-f]{${2 * bytes}}$` })
 const measure = Type.Enum(Object.keys(MEASURES) as [Measure, ...Measure[]])
 const decimal = Type.Optional(Type.String({ pattern: '^\\d{1,9}(\\.\\d{1,20})?$' }))
 const line = (maxLength: number) =>
@@ -20,11 +19,11 @@ const line = (maxLength: number) =>
 
 const batchSchema = Type.Object(
   {
-    key: hex(32),
+    key: hex32,
     measure,
     unit: Type.String({ maxLength: 16 }),
     source: Type.Optional(line(BATCH_LIMITS.sourceCharsMax)),
-    seed: hex(32),
+    seed: hex32,
     // Each is checked later, so that a refusal can list all faults.
     points: Type.Array(Type.Unknown(), { minItems: 1, maxItems: BATCH_LIMITS.pointsMax }),
     signature: hex(64),
@@ -58,7 +57,7 @@ export function serveDevices(api: PortalApi, context: GatewayContext): void {
   const loadSettings = async (): Promise<DeviceSettings> =>
     context.service((await import('./settings.ts')).DeviceSettings)
 
-  api.signed('device_watched', Type.Object({}, CLOSED), async (_, { account }) => ({
+  api.signed('device_watched', nothing, async (_, { account }) => ({
     patients: await (await loadSettings()).watchedBy(toHex(account)),
   }))
 
@@ -75,7 +74,7 @@ export function serveDevices(api: PortalApi, context: GatewayContext): void {
   }
 
   const label = line(DEVICE_LABEL_CHARS_MAX)
-  forPatient('device_register', { key: hex(32), label }, (settings, patient, params) => {
+  forPatient('device_register', { key: hex32, label }, (settings, patient, params) => {
     if (params.label.trim() === '') throw badRequest('label must not be empty')
     return settings.register(patient, params.key, params.label.trim())
   })
@@ -83,12 +82,12 @@ export function serveDevices(api: PortalApi, context: GatewayContext): void {
   forPatient('device_flush', {}, (settings, patient) => settings.flush(patient))
   forPatient(
     'device_stolen',
-    { key: hex(32), sinceMs: Type.Integer({ minimum: 0 }) },
+    { key: hex32, sinceMs: Type.Integer({ minimum: 0 }) },
     (settings, patient, { key, sinceMs }) => settings.reportStolen(patient, key, sinceMs),
   )
   forPatient(
     'device_alert_set',
-    { measure, carer: hex(32), above: decimal, below: decimal },
+    { measure, carer: hex32, above: decimal, below: decimal },
     (settings, patient, { above, below, ...rest }) =>
       settings.setRule(patient, {
         ...rest,

@@ -5,6 +5,7 @@ import { parseLimits, TERMS_MAX } from '../../interop/genomics/data-use.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { PortalApi } from '../core/api.ts'
+import { CLOSED } from '../core/schemas.ts'
 import type { Signer } from '../core/signatures.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import { BeaconBudget } from './budget.ts'
@@ -12,7 +13,7 @@ import { asPassing } from './errors.ts'
 
 const setParams = Type.Object(
   { limits: Type.Array(Type.String({ maxLength: 128 }), { maxItems: TERMS_MAX }) },
-  { additionalProperties: false },
+  CLOSED,
 )
 
 export function serveGenomeChoices(api: PortalApi, context: GatewayContext): void {

@@ -9,25 +9,25 @@ import { SHARING_PURPOSES } from '../../client/portal/sharing/choices.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { forbidden } from '../core/refusal.ts'
+import { CLOSED } from '../core/schemas.ts'
 import { AccessRequestStore } from './access-requests-store.ts'
 import type { PortalApi } from '../core/api.ts'
 import type { Signer } from '../core/signatures.ts'
 
 const SWEEP_PAUSE_MS = 5 * 60_000
-const STRICT = { additionalProperties: false }
 
 const identifierPart = Type.String({ maxLength: LIMITS.identifierMax, pattern: '\\S' })
 const sendParams = Type.Object(
   {
     identifier: Type.Object(
       { value: identifierPart, system: Type.Optional(identifierPart) },
-      STRICT,
+      CLOSED,
     ),
     purpose: Type.Enum([...SHARING_PURPOSES]),
     days: Type.Integer({ minimum: 1, maximum: LIMITS.daysMax }),
     message: Type.String({ maxLength: LIMITS.messageMax }),
   },
-  STRICT,
+  CLOSED,
 )
 const closeParams = Type.Object({ id: Type.String({ maxLength: 64 }), declined: Type.Boolean() })
 

@@ -8,9 +8,10 @@ import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { notFound, Refusal, refusalOf, tooLarge } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
+import { CLOSED, hex, hex32 } from '../core/schemas.ts'
 import { requireRole } from '../core/signatures.ts'
 import { readSignedBody, signedParamsOf } from '../core/signed-body.ts'
-import { admit, CLOSED, hex, methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
+import { admit, methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
 
 /** Each holds a file and its plan in memory. */
 const UPLOADS_AT_ONCE = 2
@@ -22,9 +23,9 @@ const uploadParams = Type.Object(
   {
     name: Type.String({ minLength: 1, maxLength: 255 }),
     size: Type.Integer({ minimum: 0 }),
-    sha256: hex(32),
+    sha256: hex32,
     enrol: Type.Optional(Type.Boolean()),
-    account: Type.Optional(hex(32)),
+    account: Type.Optional(hex32),
   },
   CLOSED,
 )

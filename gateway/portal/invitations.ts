@@ -13,6 +13,7 @@ import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, unauthenticated } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
+import { CLOSED, hex, hex32, nothing } from '../core/schemas.ts'
 import { Invitations } from './invitations-store.ts'
 import { requireRole, type Signer } from '../core/signatures.ts'
 
@@ -20,8 +21,6 @@ const INVITERS = { patient: ['administrator', 'clerk'], staff: ['administrator']
 const SWEEP_PAUSE_MS = 3_600_000
 const OPEN = { bodyBytesMax: 1024, perMinute: 120 }
 
-const CLOSED = { additionalProperties: false } as const
-const hex = (bytes: number) => Type.String({ pattern: `^[0-9a-f]{${2 * bytes}}$` })
 const date = Type.String({ pattern: '^\\d{4}-\\d\\d-\\d\\d$' })
 const text = Type.String({ pattern: '\\S', maxLength: 256 })
 const secret = { token: Type.String({ maxLength: 64 }), birthDate: Type.Optional(date) }
@@ -32,7 +31,7 @@ const patient = Type.Object(
     name: text,
     birthDate: date,
     identifier: Type.Optional(Type.Object({ system: text, value: text }, CLOSED)),
-    account: Type.Optional(hex(32)),
+    account: Type.Optional(hex32),
   },
   CLOSED,
 )
@@ -47,7 +46,7 @@ const staff = Type.Object(
   CLOSED,
 )
 const redemption = Type.Object(
-  { ...secret, signKey: hex(33), sealKey: hex(32), signature: hex(64) },
+  { ...secret, signKey: hex(33), sealKey: hex32, signature: hex(64) },
   CLOSED,
 )
 
@@ -68,13 +67,13 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
   api.signed('invitePatient', patient, invite)
   api.signed('inviteStaff', staff, invite)
 
-  api.signed('listInvitations', Type.Object({}, CLOSED), async (_, signer) => {
+  api.signed('listInvitations', nothing, async (_, signer) => {
     requireRole(signer, INVITERS.patient)
     const all = await invitations.list()
     return { items: all.filter(({ kind }) => kind === 'patient' || signer.role !== 'clerk') }
   })
 
-  api.signed('cancelInvitation', Type.Object({ id: hex(32) }, CLOSED), async ({ id }, signer) => {
+  api.signed('cancelInvitation', Type.Object({ id: hex32 }, CLOSED), async ({ id }, signer) => {
     requireRole(signer, INVITERS.patient)
     await invitations.cancel(id, (kind) => requireRole(signer, INVITERS[kind]))
     return {}

@@ -18,13 +18,14 @@ import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
-import { CLOSED, hex, methodsFor } from '../core/staff-methods.ts'
+import { CLOSED, hex32, nothing } from '../core/schemas.ts'
+import { methodsFor } from '../core/staff-methods.ts'
 
 const CERTIFIED_MS_MAX = 3650 * DAY_MS
 
 const change = Type.Object(
   {
-    account: hex(32),
+    account: hex32,
     attribute: Type.Enum([...STAFF_ATTRIBUTES]),
     certified: Type.Union([
       Type.Null(),
@@ -38,7 +39,7 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
   const { client, member } = context.institution
   const define = methodsFor(['administrator'], api, context)
 
-  define('listStaff', Type.Object({}, CLOSED), async () => {
+  define('listStaff', nothing, async () => {
     const [directory] = await getDirectories(client, { members: [member] })
     const entries = directory?.staff ?? []
     const ids = entries.map(({ account }) => account)

@@ -16,12 +16,13 @@ import { verify } from '../../primitives/signature.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
-import { CLOSED, hex, methodsFor } from '../core/staff-methods.ts'
+import { CLOSED, hex, hex32 } from '../core/schemas.ts'
+import { methodsFor } from '../core/staff-methods.ts'
 
 const ballotParams = Type.Object(
   {
     kind: Type.Enum(['policy', 'membership']),
-    proposal: hex(32),
+    proposal: hex32,
     vote: Type.Enum(['yes', 'no']),
     reason: Type.Enum([...VOTE_REASONS]),
     signature: hex(64),

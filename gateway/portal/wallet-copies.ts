@@ -6,6 +6,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { forbidden, Refusal } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
+import { CLOSED, hex32, nothing } from '../core/schemas.ts'
 import type { Signer } from '../core/signatures.ts'
 
 interface Copy {
@@ -24,9 +25,8 @@ const COPY_BYTES_MAX = COPY_LIMITS.bytesMax + 28
 const WRITE = { bodyBytesMax: 2 * COPY_BYTES_MAX + 1024 }
 const READ = { bodyBytesMax: 1024, perMinute: 30 }
 
-const CLOSED = { additionalProperties: false } as const
 const hex = (bytesMax: number) => Type.String({ pattern: '^[0-9a-f]+$', maxLength: 2 * bytesMax })
-const byId = Type.Object({ id: Type.String({ pattern: '^[0-9a-f]{64}$' }) }, CLOSED)
+const byId = Type.Object({ id: hex32 }, CLOSED)
 const offer = Type.Object({ ...byId.properties, copy: hex(COPY_BYTES_MAX) }, CLOSED)
 const put = Type.Object(
   { ...offer.properties, codeBox: hex(128), version: Type.Integer({ minimum: 0 }) },
@@ -102,7 +102,7 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
     WRITE,
   )
 
-  api.signed('ownWalletCopy', Type.Object({}, CLOSED), async (_, signer) => {
+  api.signed('ownWalletCopy', nothing, async (_, signer) => {
     const { version = 0, copy, codeBox } = (await copies.get(await livingOwnerOf(signer))) ?? {}
     return { version, copy, codeBox }
   })

@@ -3,12 +3,10 @@ import { Type } from 'typebox'
 import type { GatewayContext } from '../core/context.ts'
 import type { PortalApi } from '../core/api.ts'
 import { forbidden } from '../core/refusal.ts'
+import { CLOSED } from '../core/schemas.ts'
 
 const hex = (maxLength: number) => Type.String({ pattern: '^(?:[0-9a-f]{2})+$', maxLength })
-const params = Type.Object(
-  { topic: Type.Unknown(), commitment: hex(96), proof: hex(1024) },
-  { additionalProperties: false },
-)
+const params = Type.Object({ topic: Type.Unknown(), commitment: hex(96), proof: hex(1024) }, CLOSED)
 
 export function serveProofs(api: PortalApi, context: GatewayContext): void {
   api.signed(

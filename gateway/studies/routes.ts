@@ -5,9 +5,9 @@ import type { StudyFile } from '../../client/studies/study-types.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { MethodOptions, PortalApi } from '../core/api.ts'
+import { CLOSED, hex32, nothing } from '../core/schemas.ts'
 import { requireRole, type Signer } from '../core/signatures.ts'
 import { readSignedBody, signedParamsOf } from '../core/signed-body.ts'
-import { CLOSED, hex } from '../core/staff-methods.ts'
 import { forbidden } from '../core/refusal.ts'
 import { forgetErased } from './erased.ts'
 import { Jobs } from './jobs.ts'
@@ -19,7 +19,6 @@ const load = (): Promise<Methods> => import('./methods.ts')
 
 const SWEEP_PAUSE_MS = 3_600_000
 const study = Type.String({ minLength: 1, maxLength: 64 })
-const nothing = Type.Object({}, CLOSED)
 const named = Type.Object({ study }, CLOSED)
 
 function requireResearcher(signer: Signer): void {
@@ -88,7 +87,7 @@ function serveResearchers(api: PortalApi, context: GatewayContext): void {
   const method = methodsOf(api, requireResearcher, { openTo: 'anonymous' })
   const text = Type.String({ maxLength: STUDY_FILE_CHARACTERS_MAX })
   const asked = Type.Object(
-    { text, again: Type.Optional(Type.Boolean()), salt: Type.Optional(hex(32)) },
+    { text, again: Type.Optional(Type.Boolean()), salt: Type.Optional(hex32) },
     CLOSED,
   )
   const check = async (params: { readonly text: string }): Promise<object> => {
@@ -101,7 +100,7 @@ function serveResearchers(api: PortalApi, context: GatewayContext): void {
   }
   api.open('study_check', Type.Object({ text }, CLOSED), check, { perMinute: 60 })
   method('study_prepare', asked, (m, params, signer) => m.prepare(context, signer, params))
-  const started = Type.Object({ study: hex(32), request: hex(32) }, CLOSED)
+  const started = Type.Object({ study: hex32, request: hex32 }, CLOSED)
   method('study_start', started, (m, params, signer) => m.start(context, signer, params))
   method('study_list', nothing, async (m, _params, signer) => {
     const own = await m.ownStudies(context, signer)
@@ -162,7 +161,7 @@ function servePatients(api: PortalApi, context: GatewayContext): void {
   method('study_mine', nothing, async (m, _params, { account }) => ({
     items: await m.studiesOfPatient(context, toHex(account)),
   }))
-  const choice = Type.Object({ study: hex(32), optOut: Type.Boolean() }, CLOSED)
+  const choice = Type.Object({ study: hex32, optOut: Type.Boolean() }, CLOSED)
   method('study_optOut', choice, (m, params, { account }) =>
     m.setOptOut(context, toHex(account), params),
   )
@@ -171,7 +170,7 @@ function servePatients(api: PortalApi, context: GatewayContext): void {
 async function serveMembers(api: PortalApi, context: GatewayContext): Promise<void> {
   const size = Type.Integer({ minimum: 0, maximum: STEP_BYTES_MAX })
   const step = Type.Enum(Object.keys(STEPS) as Step[])
-  const schema = Type.Object({ step, size, sha256: hex(32) }, CLOSED)
+  const schema = Type.Object({ step, size, sha256: hex32 }, CLOSED)
   await api.app.register(async (app) => {
     app.removeAllContentTypeParsers()
     app.addContentTypeParser('application/octet-stream', (_request, _body, done) => done(null))

@@ -1,14 +1,14 @@
 /** The steps that the researcher's institution asks of the others. Each is safe to repeat. */
 import { Type, type Static } from 'typebox'
 import type { OfferedStudy } from '../../client/studies/study-types.ts'
-import { CLOSED, hex } from '../core/staff-methods.ts'
+import { CLOSED, hex32 } from '../core/schemas.ts'
 
 export const STEP_METHOD = 'study_step'
 export const STEP_BYTES_MAX = 128 * 1024 * 1024
 /** A step that takes longer goes on, and the caller asks again. */
 export const STEP_WAIT_MS = 15_000
 
-const id = hex(32)
+const id = hex32
 const files = Type.Array(Type.String())
 const week = Type.Integer({ minimum: 1, maximum: 1_000_000 })
 const comparing = { release: id, document: Type.String(), earlier: files, parts: files }

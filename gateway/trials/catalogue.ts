@@ -13,6 +13,7 @@ import { protocolHashes, saltedHash, trialName } from '../../primitives/trial-pr
 import type { ProtocolDocument, ResultsDocument } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, notFound } from '../core/refusal.ts'
+import { CLOSED, hex32 } from '../core/schemas.ts'
 import type { Store } from '../core/store.ts'
 import { refusal } from './errors.ts'
 import { catchUp, oneTo, prove, proveAll } from './ledger.ts'
@@ -20,8 +21,6 @@ import { askMember } from '../core/peers.ts'
 
 const STORED_BYTES_MAX = 2 * DOCUMENT_BYTES_MAX
 
-export const CLOSED = { additionalProperties: false }
-export const hex32 = Type.String({ pattern: '^[0-9a-f]{64}$' })
 export const reasonSchema = Type.String({ maxLength: 2_000, pattern: '\\S' })
 
 const protocolDocument = Type.Object(

@@ -3,8 +3,9 @@ import { Type, type Static } from 'typebox'
 import { toHex } from '../../primitives/bytes.ts'
 import { saltedHash } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { CLOSED, hex32 } from '../core/schemas.ts'
 import type { Store } from '../core/store.ts'
-import { CLOSED, hex32, reasonSchema } from './catalogue.ts'
+import { reasonSchema } from './catalogue.ts'
 import { erasedAmong } from './ledger.ts'
 
 const LINKS_BYTES_MAX = 4 * 1024 * 1024

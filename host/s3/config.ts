@@ -1,6 +1,7 @@
 // The settings of an S3 bucket, and the credentials that open it.
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
+import { CLOSED } from '../../primitives/closed-object.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { readTextFile } from '../text.ts'
 
@@ -41,7 +42,7 @@ export const s3Schema = Type.Object(
       Type.Boolean({ description: 'Allow plain HTTP to an endpoint beyond loopback.' }),
     ),
   },
-  { additionalProperties: false },
+  CLOSED,
 )
 export type S3Config = Static<typeof s3Schema>
 

@@ -1,5 +1,6 @@
 /** A payer's plan: its fee schedule, coverage rules and members. See docs/add-ons/claims.md#claim-formats. */
 import { Type, type Static } from 'typebox'
+import { CLOSED } from '../../primitives/closed-object.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { refusal } from './errors.ts'
 import type { Cents, Payer } from './model.ts'
@@ -41,7 +42,6 @@ export const comparable = (text: string): string =>
     .replaceAll(/[^\p{L}\p{N}]/gu, '')
     .toUpperCase()
 
-const CLOSED = { additionalProperties: false }
 const text = Type.String({ maxLength: 80, pattern: '[\\p{L}\\p{N}]' })
 const optional = Type.Optional(text)
 const texts = Type.Optional(Type.Array(text))

@@ -1,13 +1,13 @@
 /** The shapes and limits of a protocol, of reported outcomes, and of Stele's own trial file. */
 import { Type, type Static } from 'typebox'
 import { TRIAL_LIMITS } from '../../primitives/calls/trials.ts'
+import { CLOSED } from '../../primitives/closed-object.ts'
 import { OUTCOME_RANKS } from '../../primitives/trial-protocol.ts'
 
 /** Of a protocol or of results, as JSON. */
 export const DOCUMENT_BYTES_MAX: number = 900 * 1024
 export const NAME_PATTERN = '^[\\p{L}\\p{N}][^@\\p{C}]{0,63}$'
 
-const CLOSED = { additionalProperties: false }
 const OUTCOMES_MAX = 2_000
 
 const words = (maxLength: number) => Type.String({ maxLength, pattern: '\\S' })

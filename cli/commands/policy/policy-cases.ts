@@ -5,6 +5,7 @@ import { Compile } from 'typebox/compile'
 import { compile } from '../../../contracts/policy/compiled.ts'
 import type { PolicyFacts } from '../../../contracts/policy/compiled.ts'
 import { parseYaml } from '../../../host/yaml.ts'
+import { CLOSED } from '../../../primitives/closed-object.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import type { ConsortiumPolicy } from '../../../primitives/policy.ts'
 import { NONE, vocabulary } from '../../../primitives/policy-schema.ts'
@@ -50,9 +51,8 @@ function casesSchema(policy: ConsortiumPolicy): TSchema {
     /^(?:true|false|0|[1-9]\d{0,8})$/.test(value) ? [value, JSON.parse(value)] : [value]
   const word = (name: string): TSchema => Type.Unsafe({ enum: words.get(name)!.flatMap(unquoted) })
   const member = Type.Integer({ minimum: 1, maximum: 0xffff_ffff })
-  const closed = { additionalProperties: false }
   const section = (fields: Record<string, TSchema>): TSchema =>
-    Type.Optional(Type.Partial(Type.Object(fields), closed))
+    Type.Optional(Type.Partial(Type.Object(fields), CLOSED))
   const one = Type.Object(
     {
       name: Type.String({ minLength: 1, maxLength: 200 }),
@@ -73,9 +73,9 @@ function casesSchema(policy: ConsortiumPolicy): TSchema {
       expect: Type.Enum(['allow', 'deny']),
       rules: Type.Optional(Type.Array(Type.String({ pattern: '^[\\w.:+-]{1,64}$' }))),
     },
-    closed,
+    CLOSED,
   )
-  return Type.Object({ cases: Type.Array(one, { minItems: 1, maxItems: CASES_MAX }) }, closed)
+  return Type.Object({ cases: Type.Array(one, { minItems: 1, maxItems: CASES_MAX }) }, CLOSED)
 }
 
 function invalid(details: Readonly<Record<string, unknown>>, cause?: unknown): SteleError {
