@@ -5,8 +5,8 @@ import { orders } from '../../contracts/drugs/tables.ts'
 import { canonicalLink } from '../../interop/epcis/links.ts'
 import { orderId, textHash } from '../../primitives/calls/drugs.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { memberNumbers } from '../core/members.ts'
 import { badRequest, notFound } from '../core/refusal.ts'
-import { Catalogue } from '../trials/catalogue.ts'
 import { gtinText, parseKey } from './codes.ts'
 import { openLedger, refusal, send } from './ledger.ts'
 
@@ -24,7 +24,7 @@ interface Terms extends Pick<DrugOrder, 'gtin' | 'quantity' | 'amount'> {
 const STATES = { held: 'open', released: 'paid', refunded: 'refunded' } as const
 
 const memberOf = async (context: GatewayContext, name: string): Promise<number> =>
-  (await context.service(Catalogue).members([name]))[0]!
+  (await memberNumbers(context, [name]))[0]!
 
 /** In the form in which an event's `bizTransaction` is read. */
 const numberHash = (number: string): Uint8Array => textHash(canonicalLink(number))

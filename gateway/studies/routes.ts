@@ -3,20 +3,22 @@ import { Type, type Static, type TSchema } from 'typebox'
 import { STUDY_FILE_CHARACTERS_MAX } from '../../client/studies/studies.ts'
 import type { StudyFile } from '../../client/studies/study-types.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { address, explain } from '../coin/routes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { MethodOptions, PortalApi } from '../core/api.ts'
-import { CLOSED, hex32, nothing } from '../core/schemas.ts'
+import { CLOSED, hex, hex32, nothing } from '../core/schemas.ts'
 import { requireRole, type Signer } from '../core/signatures.ts'
 import { readSignedBody, signedParamsOf } from '../core/signed-body.ts'
 import { forbidden } from '../core/refusal.ts'
 import { forgetErased } from './erased.ts'
 import { Jobs } from './jobs.ts'
 import { STEP_BYTES_MAX, STEP_METHOD, STEPS, type Step } from './steps.ts'
-import { requestedStudies, studyRows, toBase64, valuesIn } from './stores.ts'
+import { lockedRewards, requestedStudies, studyRows, toBase64, valuesIn } from './stores.ts'
 
 type Methods = typeof import('./methods.ts')
 const load = (): Promise<Methods> => import('./methods.ts')
 
+const REDEMPTIONS_PER_MINUTE = 120
 const SWEEP_PAUSE_MS = 3_600_000
 const study = Type.String({ minLength: 1, maxLength: 64 })
 const named = Type.Object({ study }, CLOSED)
@@ -66,6 +68,7 @@ export async function serveStudies(api: PortalApi, context: GatewayContext): Pro
   serveResearchers(api, context)
   serveStewards(api, context)
   servePatients(api, context)
+  serveRewards(api, context)
   await serveMembers(api, context)
   context.spawn('resuming studies', async () => {
     for (const each of await valuesIn(requestedStudies(context))) {
@@ -165,6 +168,25 @@ function servePatients(api: PortalApi, context: GatewayContext): void {
   method('study_optOut', choice, (m, params, { account }) =>
     m.setOptOut(context, toHex(account), params),
   )
+}
+
+function serveRewards(api: PortalApi, context: GatewayContext): void {
+  const vouchers = () => import('./vouchers.ts')
+  api.signed('coin_vouchers', nothing, async (_params, signer) => {
+    requirePatient(signer)
+    return { items: await (await vouchers()).vouchersOf(context, signer.account) }
+  })
+  api.open(
+    'coin_redeem',
+    Type.Object({ code: hex(64), address }, CLOSED),
+    async (params) => (await vouchers()).redeem(context, params).catch(explain),
+    { perMinute: REDEMPTIONS_PER_MINUTE },
+  )
+
+  context.every('taking back the rewards of expired requests', SWEEP_PAUSE_MS, async () => {
+    for await (const [request, { untilMs }] of (await lockedRewards(context)).entries())
+      if (untilMs < Date.now()) await (await import('./rewards.ts')).settleReward(context, request)
+  })
 }
 
 async function serveMembers(api: PortalApi, context: GatewayContext): Promise<void> {

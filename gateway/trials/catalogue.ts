@@ -1,7 +1,6 @@
 /** The institution's trials: their proven state, and the documents that match it. */
 import { Type, type Static, type TSchema } from 'typebox'
 import { Value } from 'typebox/value'
-import { getDirectories } from '../../client/actions/get-directories.ts'
 import type { TrialSummary } from '../../client/trials/types.ts'
 import { DOCUMENT_BYTES_MAX, outcomesSchema, protocolSchema } from '../../interop/trials/schema.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
@@ -12,7 +11,8 @@ import { hash32 } from '../../primitives/ids.ts'
 import { protocolHashes, saltedHash, trialName } from '../../primitives/trial-protocol.ts'
 import type { ProtocolDocument, ResultsDocument } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { badRequest, notFound } from '../core/refusal.ts'
+import { memberNumbers } from '../core/members.ts'
+import { notFound } from '../core/refusal.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'
 import type { Store } from '../core/store.ts'
 import { refusal } from './errors.ts'
@@ -93,7 +93,7 @@ export class Catalogue {
   async find(text: string): Promise<Trial> {
     if (/^[0-9a-f]{64}$/.test(text)) return this.get(fromHex(text))
     const [name, at] = text.trim().normalize('NFC').toLowerCase().split('@')
-    const [sponsor] = at === undefined ? [] : await this.members([at])
+    const [sponsor] = at === undefined ? [] : await memberNumbers(this.#context, [at])
     const named = (await this.list()).flatMap((trial) => {
       const protocol = newestDocument(trial)?.protocol
       const names = [protocol?.nct, protocol?.name].map((each) => each?.toLowerCase())
@@ -108,20 +108,6 @@ export class Catalogue {
       ? `several trials are named "${text}"; give one of ${choices}`
       : `the institution has no trial named "${text}"; \`stele trial list\` shows its trials`
     throw refusal('TRIAL_NOT_FOUND', message)
-  }
-
-  /** The numbers of members that are given by number or by their name on the ledger. */
-  async members(names: readonly string[]): Promise<number[]> {
-    const { institution, signal } = this.#context
-    const all = await getDirectories(institution.client, { filter: () => false, signal })
-    return names.map((name) => {
-      const found = all.find(({ member, memberName }) =>
-        [String(member), memberName].includes(name.toLowerCase()),
-      )
-      if (found !== undefined) return found.member
-      const known = all.map(({ memberName }) => memberName).join(', ')
-      throw badRequest(`no member is named "${name}"; the members are ${known}`)
-    })
   }
 
   /** The sponsor stores a document before it commits the hash. Returns that hash. */

@@ -6,6 +6,7 @@ import { canonicalJson } from '../../primitives/request.ts'
 import { protocolHashes, trialName } from '../../primitives/trial-protocol.ts'
 import type { Outcome, TrialProtocol } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { memberNumbers } from '../core/members.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import { Catalogue, newestDocument, summaryOf, type Trial } from './catalogue.ts'
 import { refused } from './errors.ts'
@@ -38,7 +39,7 @@ export class Sponsor {
       if ((protocol.nct ?? protocol.name) === undefined)
         throw badRequest('the protocol needs an NCT number or a name')
       const { member } = this.#context.institution
-      const sites = distinct(named ? await this.#catalogue.members(named) : [member])
+      const sites = distinct(named ? await memberNumbers(this.#context, named) : [member])
       const name = trialName(protocol)
       const seed = this.#context.secret(`trial seed ${name.toLowerCase()}`)
       const id = trialId(member, seed)
@@ -84,7 +85,7 @@ export class Sponsor {
         throw refused(`${trialName(protocol)} is another trial`)
       if ((terms.windowDays ?? windowDays) !== windowDays)
         throw refused(`the reporting window is fixed at ${windowDays} days`)
-      const added = terms.sites ? await this.#catalogue.members(terms.sites) : []
+      const added = terms.sites ? await memberNumbers(this.#context, terms.sites) : []
       const sites = distinct([...trial.sites, ...added])
       if (isSame(protocol, before) && sites.length === trial.sites.length) return false
       if (trial.lockedMs !== null) throw refused('the data are locked, so the protocol is final')
