@@ -6,8 +6,8 @@ import type { Adjudication, Claim, Payer } from '../../interop/claims/model.ts'
 import { comparable } from '../../interop/claims/plan.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { erasedAmong } from '../core/ledger.ts'
 import type { Store } from '../core/store.ts'
-import { erasedAmong } from '../trials/ledger.ts'
 import { decisionHash, type Proven } from './ledger.ts'
 
 export const TEXT_BYTES_MAX: number = 1024 * 1024

@@ -1,5 +1,4 @@
 /** Proves rows of the `claims` contract, and sends its calls as the institution. */
-import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { claims as contract } from '../../contracts/claims/contract.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import {
@@ -7,14 +6,12 @@ import {
   insuranceClaimRow,
   type InsuranceClaimRow,
 } from '../../primitives/calls/claims.ts'
-import type { CallArgs, CallName } from '../../primitives/calls/index.ts'
 import { u32 } from '../../primitives/codec.ts'
-import { SteleError } from '../../primitives/error.ts'
 import { hash } from '../../primitives/hash.ts'
 import { hash32 } from '../../primitives/ids.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { catchUp, prove, proveAll, senderFor } from '../core/ledger.ts'
 import { badRequest, Refusal } from '../core/refusal.ts'
-import { catchUp, prove, proveAll } from '../trials/ledger.ts'
 
 const PAGE_SIZE = 100
 /** An id prefix finds only the newest claims. */
@@ -72,16 +69,4 @@ export async function findClaim(context: GatewayContext, prefix: string): Promis
   throw ruleBroken('CLAIM_NOT_FOUND')
 }
 
-/** Returns once the call is final. */
-export async function send<N extends CallName<'claims'>>(
-  { institution, signal }: GatewayContext,
-  call: N,
-  args: CallArgs<'claims', N>,
-): Promise<void> {
-  try {
-    await sendAndWait(institution.client, { contract: 'claims', call, args }, { signal })
-  } catch (error) {
-    const isRefused = error instanceof SteleError && error.code === 'CLIENT_TX_FAILED'
-    throw isRefused ? ruleBroken(String(error.details['result'])) : error
-  }
-}
+export const send = senderFor('claims', ruleBroken)

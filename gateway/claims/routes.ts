@@ -6,7 +6,7 @@ import { equalBytes, fromHex, maybeFromHex, toHex } from '../../primitives/bytes
 import type { Role } from '../../primitives/calls/attributes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { PortalApi } from '../core/api.ts'
-import { CLOSED, hex, hex32 } from '../core/schemas.ts'
+import { CLOSED, hex32 } from '../core/schemas.ts'
 import type { Signer } from '../core/signatures.ts'
 import { admit, methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
 import { badRequest } from '../core/refusal.ts'

@@ -1,16 +1,13 @@
 /** Reads the `drugs` contract's rows with proofs, and sends its calls as the institution. */
-import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { provenValues } from '../../client/proven-rows.ts'
 import { DRUGS_CODES, type DrugCode } from '../../contracts/drugs/codes.ts'
 import type { Sender } from '../../contracts/drugs/steps.ts'
 import { settingsOf } from '../../contracts/features/tables.ts'
 import { readerOf, type Reader } from '../../contracts/runtime/table.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import type { CallArgs, CallName } from '../../primitives/calls/index.ts'
-import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { catchUp, senderFor } from '../core/ledger.ts'
 import { Refusal } from '../core/refusal.ts'
-import { catchUp } from '../trials/ledger.ts'
 
 export const refusal = (code: DrugCode, message: string = DRUGS_CODES[code]): Refusal =>
   new Refusal(409, code, message)
@@ -69,16 +66,6 @@ export async function openLedger(context: GatewayContext): Promise<Ledger> {
   return { rows, settings, member, nowMs: BigInt(client.nowMs()) }
 }
 
-/** Returns once the call is final. Throws the contract's refusal under its code. */
-export async function send<N extends CallName<'drugs'>>(
-  { institution, signal }: GatewayContext,
-  call: N,
-  args: CallArgs<'drugs', N>,
-): Promise<void> {
-  try {
-    await sendAndWait(institution.client, { contract: 'drugs', call, args }, { signal })
-  } catch (error) {
-    const code = error instanceof SteleError ? String(error.details['result']) : ''
-    throw Object.hasOwn(DRUGS_CODES, code) ? refusal(code as DrugCode) : error
-  }
-}
+export const send = senderFor('drugs', (code) =>
+  Object.hasOwn(DRUGS_CODES, code) ? refusal(code as DrugCode) : undefined,
+)

@@ -4,9 +4,9 @@ import type { Reader } from '../../contracts/runtime/table.ts'
 import type { Unit } from '../../interop/epcis/model.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { erasedAmong } from '../core/ledger.ts'
 import { notFound } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
-import { erasedAmong } from '../trials/ledger.ts'
 import { idOf } from './codes.ts'
 
 const PACKS_BYTES_MAX = 4 * 1024 * 1024

@@ -11,12 +11,12 @@ import { hash32 } from '../../primitives/ids.ts'
 import { protocolHashes, saltedHash, trialName } from '../../primitives/trial-protocol.ts'
 import type { ProtocolDocument, ResultsDocument } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { oneTo, catchUp, prove, proveAll } from '../core/ledger.ts'
 import { memberNumbers } from '../core/members.ts'
 import { notFound } from '../core/refusal.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'
 import type { Store } from '../core/store.ts'
 import { refusal } from './errors.ts'
-import { catchUp, oneTo, prove, proveAll } from './ledger.ts'
 import { askMember } from '../core/peers.ts'
 
 const STORED_BYTES_MAX = 2 * DOCUMENT_BYTES_MAX

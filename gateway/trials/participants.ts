@@ -6,11 +6,12 @@ import { participantRow, trialKeys, type ParticipantRow } from '../../primitives
 import { DAY_MS } from '../../primitives/time.ts'
 import { saltedHash } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { catchUp, prove, erasedAmong } from '../core/ledger.ts'
 import { findPatientAccount } from '../core/own-patients.ts'
 import { forbidden } from '../core/refusal.ts'
 import { Catalogue, newestDocument, type ProvenTrial, type Trial } from './catalogue.ts'
 import { refusal, refused } from './errors.ts'
-import { catchUp, erasedAmong, prove, send } from './ledger.ts'
+import { send } from './ledger.ts'
 import { SiteStore, type ConsentTerms, type Link } from './site-store.ts'
 
 const INVITATION_MS = 90 * DAY_MS

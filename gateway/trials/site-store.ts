@@ -3,10 +3,10 @@ import { Type, type Static } from 'typebox'
 import { toHex } from '../../primitives/bytes.ts'
 import { saltedHash } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { erasedAmong } from '../core/ledger.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'
 import type { Store } from '../core/store.ts'
 import { reasonSchema } from './catalogue.ts'
-import { erasedAmong } from './ledger.ts'
 
 const LINKS_BYTES_MAX = 4 * 1024 * 1024
 export const ENTRY_BYTES_MAX: number = 64 * 1024

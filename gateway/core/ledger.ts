@@ -1,0 +1,76 @@
+/** Proves rows of the ledger, and sends calls as the institution. */
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import { resultOf } from '../../client/failed-call.ts'
+import { provenValues } from '../../client/proven-rows.ts'
+import { concatBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { chartHead } from '../../primitives/calls/chart-log.ts'
+import type { CallArgs, CallName, ContractName } from '../../primitives/calls/index.ts'
+import { decode, type Schema } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { GatewayContext } from './context.ts'
+import type { Refusal } from './refusal.ts'
+
+/** The table `heads` of the `charts` contract. */
+const CHART_HEADS = Uint8Array.of(7, 1)
+
+export const oneTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
+
+/** Waits until the node has every committed block, so that the proofs that follow are current. */
+export async function catchUp({ institution: { client }, signal }: GatewayContext): Promise<void> {
+  const params = { account: toHex(client.signer().id), consistency: 'linearizable' } as const
+  await client.callSigned('identity_account', params, { signal })
+}
+
+/** One row for each key, or undefined where the ledger proves that there is none. */
+export async function prove<T>(
+  { institution, signal }: GatewayContext,
+  schema: Schema<T>,
+  keys: readonly Uint8Array[],
+): Promise<(T | undefined)[]> {
+  const valueOf = await provenValues(institution.client, keys, { signal })
+  return keys.map(valueOf).map((value) => value && decode(schema, value))
+}
+
+/** For rows that an earlier proof has counted. Only a node that is behind lacks them. */
+export async function proveAll<T>(
+  context: GatewayContext,
+  schema: Schema<T>,
+  keys: readonly Uint8Array[],
+): Promise<T[]> {
+  const rows = await prove(context, schema, keys)
+  if (rows.every((row) => row !== undefined)) return rows
+  const message = 'a node is behind'
+  throw new SteleError({ code: 'GATEWAY_UNAVAILABLE', message, retryable: true })
+}
+
+/** Patients are account ids in hex. */
+export async function erasedAmong(
+  context: GatewayContext,
+  patients: readonly string[],
+): Promise<Set<string>> {
+  const keys = patients.map((patient) => concatBytes(CHART_HEADS, fromHex(patient)))
+  const heads = await prove(context, chartHead, keys)
+  return new Set(patients.filter((_, at) => heads[at]?.erased))
+}
+
+/** Sends a call of one contract, and returns once the call is final. */
+type Send<C extends ContractName> = <N extends CallName<C>>(
+  context: GatewayContext,
+  call: N,
+  args: CallArgs<C, N>,
+) => Promise<void>
+
+/** `ruleBroken` turns the contract's code into the caller's error. Undefined keeps the SDK's error. */
+export const senderFor =
+  <C extends ContractName>(
+    contract: C,
+    ruleBroken: (code: string) => Refusal | undefined,
+  ): Send<C> =>
+  async ({ institution, signal }, call, args) => {
+    try {
+      await sendAndWait(institution.client, { contract, call, args }, { signal })
+    } catch (error) {
+      const code = resultOf(error)
+      throw code === undefined ? error : (ruleBroken(code) ?? error)
+    }
+  }
