@@ -59,9 +59,18 @@ const tsc = (project, ...args) =>
     ...args,
   )
 
+// npm installs from a git URL by packing the commit and installing that tarball, so one installation
+// covers both ways. Uncommitted changes are packed from the folder instead.
+const git = (...args) => run(ROOT, 'git', ...args)
+const isCommitted =
+  existsSync(join(ROOT, '.git')) &&
+  (await git('status', '--porcelain', '-uno', '--', '.', ':!package-lock.json')) === ''
+const commit = isCommitted ? (await git('rev-parse', 'HEAD')).trim() : undefined
+
 t.test('installed from a tarball', async (t) => {
+  const source = isCommitted ? `git+file://${ROOT}#${commit}` : '.'
   const [packed] = Object.values(
-    JSON.parse(await run(ROOT, 'npm', 'pack', '--json', '--pack-destination', folder)),
+    JSON.parse(await run(ROOT, 'npm', 'pack', source, '--json', '--pack-destination', folder)),
   )
   const paths = packed.files.map(({ path }) => path)
   t.ok(paths.includes('docs/errors.md'), 'the manual is shipped')
@@ -98,7 +107,10 @@ t.test('installed from a tarball', async (t) => {
   )
 
   const project = await install('tarball', join(folder, packed.filename))
-  t.equal(await stele(project, '--version'), `${versionOfSources(ROOT)}\n`)
+  const built = await stele(project, '--version')
+  t.equal(built, `${versionOfSources(ROOT)}\n`)
+  const skip = !isCommitted && 'this copy has uncommitted changes, or is no git checkout'
+  t.ok(built.endsWith(`+g${commit?.slice(0, 10)}\n`), 'a git URL builds its commit', { skip })
   t.match(await stele(project, '--help'), /^ +demo\b/m)
 
   await t.test('the demo runs on the bundle that is shipped', async (t) => {
@@ -181,12 +193,4 @@ t.test('installed from a tarball', async (t) => {
     t.match(inputs, 'stele/dist/primitives/signature-browser.js')
     t.notMatch(inputs, /-native/)
   })
-})
-
-const skip = existsSync(join(ROOT, '.git')) ? false : 'this copy is not a git checkout'
-t.test('installed from a git URL, which takes the last commit', { skip }, async (t) => {
-  const commit = (await run(ROOT, 'git', 'rev-parse', 'HEAD')).trim()
-  const project = await install('git', `git+file://${ROOT}#${commit}`)
-  t.match(await stele(project, '--version'), new RegExp(`\\+g${commit.slice(0, 10)}\\n$`))
-  t.match(await stele(project, 'demo', '--patients', '1'), /the whole demo took/)
 })
