@@ -162,8 +162,8 @@ export class Finality {
     const { content, node } = attestation
     const { sets } = this.#options
     const height = Number(content.height)
-    const known = (this.#gathered.get(height) ?? this.#past.get(height))?.byNode.get(node)
-    if (known === undefined && height <= this.finalHeight) return this.#receiveLate(attestation)
+    const known = this.#known(attestation)
+    if (known === undefined && height <= this.finalHeight) return this.#receiveLate(attestation, bytes)
     if (height > this.#newestCommitted + AHEAD_MAX || (known !== undefined && (sameContent(known.content, content) || this.#told.has(`${height}:${node}`)))) return 'ignore'
     const voter = sets.membersAt(content.height).voters.find((candidate) => candidate.node === node)
     if (content.v !== 1) return 'reject'
@@ -176,7 +176,15 @@ export class Finality {
     // What came late was kept unchecked: anybody may have said it in this node's name.
     const [valid, holds] = await this.#ports.verifyBatch([attestation, ...(known === undefined ? [] : [known])].map((word) => this.#signedBy(voter, word)))
     if (valid !== true) return 'reject'
+    // During the check the height may have become final, or another attestation of this node may have been kept. Dropping this one would lose half of the evidence.
+    if (this.#known(attestation) !== known || (known === undefined && height <= this.finalHeight)) return this.receive(bytes)
     return holds === false ? this.#compareLate(attestation) : this.#keep(attestation)
+  }
+
+  /** The attestation that is kept for the same node and height. */
+  #known({ content, node }: Attestation): Attestation | undefined {
+    const height = Number(content.height)
+    return (this.#gathered.get(height) ?? this.#past.get(height))?.byNode.get(node)
   }
 
   #signedBy({ attestationKey }: Voter, { content, signature }: Attestation): SignatureItem {
@@ -193,7 +201,7 @@ export class Finality {
    * A node's first word at a height that is final already. One that says the same is kept unchecked: should its node say something else too, both signatures are checked then. One that says
    * something else contradicts the node's own word in the certificate, which is evidence, or what this node holds, and then its node follows another history, or lies.
    */
-  async #receiveLate(attestation: Attestation): Promise<'ignore' | 'reject'> {
+  async #receiveLate(attestation: Attestation, bytes: Uint8Array): Promise<'accept' | 'ignore' | 'reject'> {
     const { content, node } = attestation
     const height = Number(content.height)
     const past = this.#past.get(height)
@@ -211,7 +219,8 @@ export class Finality {
     const left = this.#late.get(node)?.left ?? LATE_MAX
     if (left === 0) return 'ignore'
     this.#late.set(node, { left: left - 1, last: content })
-    return this.#compareLate(attestation)
+    // An attestation of this node that was kept during the check must be compared with this one, not replaced by it.
+    return this.#known(attestation) === undefined ? this.#compareLate(attestation) : this.receive(bytes)
   }
 
   /** Holds a checked word about a final height against what is final there, and remembers it: the node's next word is held against this one. */
@@ -276,7 +285,6 @@ export class Finality {
       if (height > this.finalHeight) this.#lookElsewhere(attestation)
       return 'ignore'
     }
-    if (height <= this.finalHeight) return 'ignore' // Certified while the signature was checked.
     gathering.byNode.set(attestation.node, attestation)
     this.#gathered.set(height, gathering)
     if (this.#gathered.size > GATHERED_HEIGHTS_MAX) this.#forgetGathered()

@@ -112,6 +112,33 @@ t.test('a second attestation is evidence although the height is final meanwhile,
   t.same(b.evidence, [3, 4])
 })
 
+t.test('two attestations of one member are evidence in any order, also when the height becomes final while a signature is checked', async (t) => {
+  const messages = { quorum: attest(3, content(1)), honest: attest(4, content(1)), conflicting: attest(4, content(1, 77)) }
+  // The messages of one group arrive together, so each of them arrives before the first is checked.
+  const orders: (keyof typeof messages)[][][] = [
+    [['quorum', 'honest'], ['conflicting']], [['quorum', 'conflicting'], ['honest']],
+    [['quorum'], ['conflicting', 'honest']], [['quorum'], ['honest', 'conflicting']],
+    [['quorum', 'honest', 'conflicting']], [['quorum', 'conflicting', 'honest']], [['conflicting', 'quorum', 'honest']],
+  ]
+  for (const order of orders) {
+    const b = bench()
+    b.finality.committed(content(1))
+    await b.settle()
+    await b.finality.receive(attest(2, content(1)))
+    for (const group of order) await Promise.all(group.map((name) => b.finality.receive(messages[name])))
+    t.same([b.finality.finalHeight, b.evidence], [1, [4]], order.join(' then '))
+  }
+})
+
+t.test('a conflicting attestation raises the alarm although the height becomes final while its signature is checked', async (t) => {
+  const b = bench()
+  b.finality.committed(content(1))
+  await b.settle()
+  await b.finality.receive(attest(2, content(1)))
+  await Promise.all([attest(3, content(1)), attest(4, content(1, 77))].map((bytes) => b.finality.receive(bytes)))
+  t.same([b.finality.finalHeight, b.contradictions], [1, [4]])
+})
+
 t.test('a member that attests to another block than the one committed here is told, and so is a quorum that certifies another', async (t) => {
   const b = bench()
   b.finality.committed(content(1))

@@ -38,8 +38,9 @@ t.test('two votes and two attestations of one member reach all members as eviden
   const { term } = driver.status
   const equivocate = (): void => {
     for (const candidate of [1, 3]) lines.broadcastVote(encode(signedVote, signVote(chain, signer, { term: term + 3, node, candidate })))
-    const { header, hash } = store.block(1)!
-    lines.broadcastAttestation(encode(attestationSchema, signAttestation(chain, node, signer, { ...contentOf({ header, hash }), block: new Uint8Array(32).fill(7) })))
+    // Both are sent from here: a node does not attest to a block that the others have certified before it, and one attestation is no evidence.
+    const content = contentOf(store.block(1)!)
+    for (const block of [content.block, new Uint8Array(32).fill(7)]) lines.broadcastAttestation(encode(attestationSchema, signAttestation(chain, node, signer, { ...content, block })))
   }
   // A frame is lost if its connection is not open yet, or is being replaced.
   equivocate()
