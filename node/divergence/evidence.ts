@@ -1,5 +1,6 @@
 import { appendFile, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Schedule } from '../../host/repeat.ts'
 import type { GossipVerdict } from '../../p2p/gossip.ts'
 import { TokenBucket } from '../../p2p/token-bucket.ts'
 import { maybeFromHex, toHex } from '../../primitives/bytes.ts'
@@ -16,6 +17,11 @@ const PIECES_PER_NODE_MAX = 100
 const RELAYED = { perSecond: 5, burst: 20 } as const
 /** Pieces told again to a node that comes back; gossip reaches only who is there. */
 const REPEATED_MAX = 16
+/**
+ * When to call `repeat`, besides when a peer connects. Gossip does not publish a message twice within 30 s, so a peer that returns sooner gets nothing on connecting.
+ * A peer also misses evidence when its gossip stream breaks, or when it does not know the accused node yet.
+ */
+export const REPEAT_SCHEDULE: Schedule = { firstMs: 40_000, intervalMs: 40_000, retryMs: 40_000 }
 
 export interface KeptEvidence { readonly proven: ProvenEvidence; readonly evidence: Evidence; readonly seenAtMs: number }
 

@@ -24,6 +24,8 @@ import { keepRoster } from '../membership/roster.ts'
 import { OwnKeys, REMOVED } from '../membership/own-keys.ts'
 import { RosterServer } from '../membership/roster-proof.ts'
 import { mustNotBeOutdated } from '../membership/start-check.ts'
+import { repeat } from '../../host/repeat.ts'
+import { REPEAT_SCHEDULE } from '../divergence/evidence.ts'
 import { servePeers } from './serve-peers.ts'
 import { verifyNow } from '../signatures/batch.ts'
 import { systemClock } from '../../host/system.ts'
@@ -126,6 +128,7 @@ export class SteleNode {
     parts.applier.onFlushed(() => members.final())
     await network.start()
     servePeers(parts, logger)
+    void repeat(REPEAT_SCHEDULE, { signal: this.#stopping.signal, logger, failure: 'evidence could not be gossiped again' }, async () => parts.evidence.repeat())
     pursuit.start()
     rosterPursuit.start()
     presence.start()
