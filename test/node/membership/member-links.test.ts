@@ -33,6 +33,8 @@ import { inSmallSegments } from '../../helpers/told-ledger.ts'
 
 t.setTimeout(290_000)
 
+const SNAPSHOT_BLOCKS = 5
+
 /** What a node tells whose members changed in some of `length` blocks, and whose chain went on from the last of them by a recovery. `certified`: heights that have certificates of their own. */
 function told(length: number, certified: readonly number[], changes: readonly (readonly [number, MemberSet])[] = [[4, setOf(1, 2, 3, 5)]]): { readonly chain: ChangingChain; readonly periods: readonly MemberPeriod[]; readonly links: readonly MemberSetLink[]; readonly store: ChainStore } {
   const chain = new ChangingChain(length, changes)
@@ -90,7 +92,7 @@ t.test('who has pruned a change of members, and lost the snapshots that prove it
 })
 
 t.test('after a recovery, and with the blocks of that time pruned, everything is still proved from genesis on', async (t) => {
-  const cluster = await createCluster(testDirectory(t), 4, { parameters: { snapshotBlocks: 5 } })
+  const cluster = await createCluster(testDirectory(t), 4, { parameters: { snapshotBlocks: SNAPSHOT_BLOCKS } })
   t.teardown(() => cluster.stop())
   await Promise.all([0, 1, 2, 3].map((i) => cluster.startNode(i)))
   const before = await cluster.leader()
@@ -100,11 +102,17 @@ t.test('after a recovery, and with the blocks of that time pruned, everything is
   await recovered(cluster)
   await Promise.all([0, 1].map((i) => cluster.startNode(i)))
   const node = await cluster.leader()
-  const { parts: { rules, maker, snapshots, ledger, world, store } } = node
+  const { parts: { rules, maker, snapshots, ledger, world, store, executor } } = node
   await until(() => rules.members.epoch === 1 && maker.newestHeight > 0)
   t.equal(maker.newestHeight, Number(rules.periods.at(-1)!.from), 'who joins now needs nobody of those before to vouch for a snapshot')
-  // At least one is made again upon an earlier one. A busy machine leaves some out.
-  while (maker.newestHeight < 12) await settled(node, cluster.enrolment())
+  // Leaves no snapshot under way. If one is deleted below before it is proved, the maker pauses for 30 s.
+  const makeSnapshot = async (): Promise<void> => {
+    do await settled(node, cluster.enrolment())
+    while (executor.committedHeight % SNAPSHOT_BLOCKS !== 0)
+    await until(() => maker.newestHeight === executor.committedHeight)
+  }
+  // At least one is made again upon an earlier one.
+  while (maker.newestHeight < 12) await makeSnapshot()
   const newest = maker.newestHeight
   t.match(rules.periods, [{ set: { epoch: 0 } }, { set: { epoch: 1, voters: { length: 2 } } }])
   const { links } = checkProof(await snapshots.manifest(newest), (await snapshots.proof(newest))!, rules.chain, rules.periods[0]!)
@@ -112,7 +120,7 @@ t.test('after a recovery, and with the blocks of that time pruned, everything is
 
   const prune = (): Promise<number | undefined> => pruneBlocks({ keepBlocks: 2, lifetimeMsMax: 0 }, { folder: snapshots, ledger, world, store, rules, logger: silentLogger, signal: new AbortController().signal })
   // Until the block of the recovery is gone: a snapshot above it needs a certificate and two blocks more.
-  while (store.floor <= Number(rules.periods[1]!.from)) if (await prune() === undefined) await settled(node, cluster.enrolment())
+  while (store.floor <= Number(rules.periods[1]!.from)) if (await prune() === undefined) await makeSnapshot()
   await settled(node, cluster.enrolment())
   const told = await new NodeChain(node, new Head(node)).memberLinks()
   const periods = followLinks(rules.chain, rules.periods[0]!, told.links.map((link) => decode(memberSetLink, fromHex(link))))
@@ -120,8 +128,7 @@ t.test('after a recovery, and with the blocks of that time pruned, everything is
   t.same(periods.at(-1)!.set, rules.members)
 
   for (const height of await snapshots.heights()) await snapshots.remove(height)
-  const lost = maker.newestHeight
-  while (maker.newestHeight === lost) await settled(node, cluster.enrolment())
+  await makeSnapshot()
   const again = checkProof(await snapshots.manifest(maker.newestHeight), (await snapshots.proof(maker.newestHeight))!, rules.chain, rules.periods[0]!)
   t.match(again.links, [{ kind: 'recovery' }], 'without the snapshots that told of it the node has it from the other one')
 
@@ -129,7 +136,7 @@ t.test('after a recovery, and with the blocks of that time pruned, everything is
   const other = cluster.nodes.findIndex((each) => each !== undefined && each !== node)
   const { dataDir } = cluster.nodes[other]!.parts.config
   await cluster.stopNode(other)
-  t.match(await verifyData({ dataDir, genesis: cluster.files.genesis, threads: 0 }), { sound: true, findings: [] })
+  t.match(await verifyData({ dataDir, genesis: cluster.files.genesis, threads: 0 }), { sound: true, findings: { length: 0 } })
 
   // A backup of its ledger alone, from which the change of members is pruned.
   rmSync(join(dataDir, 'snapshots'), { recursive: true })
@@ -142,6 +149,6 @@ t.test('after a recovery, and with the blocks of that time pruned, everything is
   t.ok(opened.ledger.firstHeight() > Number(rules.periods[1]!.from))
   await opened.ledger.close()
   const backup = await verifyData({ dataDir, genesis: cluster.files.genesis, threads: 0 })
-  t.match(backup, { sound: true, findings: [], certificates: { checked: 0, finalHeight: 0 } }, 'what cannot be checked is no damage')
+  t.match(backup, { sound: true, findings: { length: 0 }, certificates: { checked: 0, finalHeight: 0 } }, 'what cannot be checked is no damage')
   t.ok(backup.skipped.some(({ part, why }) => part === 'certificates' && /not checked/.test(why)), 'and is told')
 })
