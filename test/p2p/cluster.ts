@@ -51,11 +51,12 @@ export interface NodeSettings {
   readonly seed?: number
   readonly p2p?: Partial<P2pOptions>
   readonly logger?: Logger
+  readonly clock?: Clock
 }
 
-export async function createNode({ node, members, chain = CHAIN, seed = node, p2p = {}, logger = silentLogger }: NodeSettings): Promise<TestNode> {
+export async function createNode({ node, members, chain = CHAIN, seed = node, p2p = {}, logger = silentLogger, clock = systemClock }: NodeSettings): Promise<TestNode> {
   const metrics = countingMetrics()
-  const network = await createNetwork({ chain, self: node, secret: secretOf(seed), members, p2p: { ...FAST, ...p2p } }, { logger, metrics: metrics.register, clock: systemClock, random: seededRandom })
+  const network = await createNetwork({ chain, self: node, secret: secretOf(seed), members, p2p: { ...FAST, ...p2p } }, { logger, metrics: metrics.register, clock, random: seededRandom })
   return { node, network, metrics }
 }
 

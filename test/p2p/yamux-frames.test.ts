@@ -24,7 +24,9 @@ function header(type: number, stream: number, length: number, flags = SYN): Uint
 }
 
 async function attacked(t: { teardown(end: () => unknown): void }): Promise<{ victim: TestNode; theirs: Connection; own: Connection }> {
-  const victim = await createNode({ node: 1, members: [await recordOf(1, []), await recordOf(2, [])] })
+  // The clock stands still. On a busy machine the guard's allowance would otherwise refill as fast as the frames are read.
+  const clock = { nowMs: () => Date.now(), monotonicMs: () => 0 }
+  const victim = await createNode({ node: 1, members: [await recordOf(1, []), await recordOf(2, [])], clock })
   await victim.network.start()
   const rogue = await startRogue(2)
   t.teardown(() => Promise.all([victim.network.stop(), rogue.stop()]))
