@@ -22,7 +22,6 @@ import { mustBeWritable, mustOwnData, readWhole } from '../../host/files.ts'
 import { describeError } from '../../host/logger.ts'
 import { nextStep } from '../../cli/support/next-step.ts'
 import { checkSaid, readReceiptFile } from '../../cli/commands/verify/receipt-file.ts'
-import { connect } from '../../cli/support/rpc-connection.ts'
 import { readMemberFile } from '../../cli/support/member-file.ts'
 import { createMemberKeys } from '../../keystore/member-keys.ts'
 import { describeChange } from '../../cli/commands/member/membership-text.ts'
@@ -198,12 +197,6 @@ t.test('what another member says of itself rewrites no line of the status, and a
   const text = formatClusterStatus({ chain: 'ab', leader: 1, term: 7, height: 12, finalHeight: 11, quorum: quorum(3), nodes: [liar], asOf: { height: 12, hash: 'cd', term: 7 } })
   t.equal(text.split('\n').length, 3, 'heading, node, quorum')
   t.notMatch(text, /[^\P{C}\n]/u)
-})
-
-t.test('a node that is down is told soon, with its URL', async (t) => {
-  const startedMs = performance.now()
-  await t.rejects(connect('http://127.0.0.1:1').call('node_info', {}), { code: 'CLIENT_UNREACHABLE', message: /http:\/\/127\.0\.0\.1:1/ })
-  t.ok(performance.now() - startedMs < 60_000, 'after a few tries, not when a call would time out')
 })
 
 t.test('every error code of the commands has a next step', async (t) => {

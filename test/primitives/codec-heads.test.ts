@@ -1,6 +1,6 @@
 // Goal: bytes of a stranger cost their length, not what the library behind the codec would build of them; and nothing that the format has is refused that was not refused before.
 import fc from 'fast-check'
-import { Packr } from 'msgpackr'
+import { Packr, Unpackr } from 'msgpackr'
 import t from 'tap'
 import { isPlain } from '../../primitives/codec-heads.ts'
 import { array, bytes as byteString, decode, encode, struct, text, u32 } from '../../primitives/codec.ts'
@@ -14,12 +14,13 @@ t.test('nothing is built of extension types, nor of what more bytes follow', asy
   const regExp = concatBytes(fromHex('d4780092da'), u32Bytes(pattern.length).subarray(2), pattern, fromHex('a176'))
   const integer = concatBytes(fromHex('c9'), u32Bytes(1_000_000), fromHex('42'), new Uint8Array(1_000_000).fill(0x7f), fromHex('00'))
   const raw = concatBytes(fromHex('c6'), u32Bytes(1_000_000), new Uint8Array(1_000_001))
+  const unpacked = t.capture(Unpackr.prototype, 'unpack', Unpackr.prototype.unpack)
   for (const [what, input] of Object.entries({ regExp, integer, raw, deep: new Uint8Array(1_000_000).fill(0x91) })) {
-    const startedMs = performance.now()
     t.throws(() => decode(schema, input), { code: 'CODEC_MALFORMED', message: 'the bytes are not msgpack' }, what)
-    // Each took seconds; the bound leaves room for a busy machine.
-    t.ok(performance.now() - startedMs < 500, `${what} is refused at once`)
+    t.equal(unpacked().length, 0, `${what} does not reach the library, which takes seconds for it`)
   }
+  t.throws(() => decode(schema, fromHex('01')), { code: 'CODEC_VALUE_INVALID' })
+  t.equal(unpacked().length, 1, 'plain bytes that do not fit the schema reach it')
 })
 
 t.test('every extension type and the reserved head are refused, wherever they stand', async (t) => {

@@ -116,8 +116,9 @@ t.test('the texts of ids are those of the requests alone, and cost far less than
   t.strictSame([...rawIds('[1,{"id":2.50},[{"id":3}],{"a":{"id":4},"\\u0069d" : 5e4 , "id2":1},{"params":[{"id":7}]}]')], [undefined, '2.50', undefined, '5e4'])
   t.strictSame(rawIds(' {"params":{"id":1},"id":-0.10,"x,\\"{":"id"}'), ['-0.10'])
   const text = `{"id":1.5,"params":[${Array(60_000).fill(0).join()}]}`
-  const costOf = (read: () => unknown): number => Math.min(...Array.from({ length: 5 }, () => { const before = process.cpuUsage(); read(); return process.cpuUsage(before).user }))
-  t.ok(costOf(() => rawIds(text)) * 3 < costOf(() => JSON.parse(text, (_key, value: unknown) => value)))
+  const parsed = t.capture(JSON, 'parse', JSON.parse)
+  t.strictSame(rawIds(text), ['1.5'])
+  t.strictSame(parsed.args(), [['"id"']], 'only the key is parsed, not the parameters')
   t.end()
 })
 

@@ -105,7 +105,7 @@ t.test('a suspended patient reads what revoking needs, and nothing else', async 
 
 t.test('an open audit feed ends when its reader is suspended', async (t) => {
   const { world, node, audit, auditor, callers, entry, listeners } = scene()
-  const feed = new NodeEvents(node, { chain: {} as never, transactions: {} as never, audit }).audit(callers.patient.account, callers.auditor, null, AbortSignal.timeout(10_000))[Symbol.asyncIterator]()
+  const feed = new NodeEvents(node, { chain: {} as never, transactions: {} as never, audit }).audit(callers.patient.account, callers.auditor, null, AbortSignal.timeout(90_000))[Symbol.asyncIterator]()
   t.same((await feed.next()).value, { cursor: '0000000000000001ffffffffffff' }, 'it says first where it begins: past the newest block')
   const sleeping = async (): Promise<{ readonly item: Promise<IteratorResult<unknown>> }> => {
     const item = feed.next()

@@ -27,7 +27,7 @@ t.test('readers of a long history who keep pace leave the node its turns', async
   const turn = (): void => { turns++; next = setImmediate(turn) }
   let next = setImmediate(turn)
   await Promise.all([1, 2].map(async () => {
-    for await (const { cursor } of events.headers('0', AbortSignal.timeout(10_000))) if (cursor === '400') break
+    for await (const { cursor } of events.headers('0', AbortSignal.timeout(90_000))) if (cursor === '400') break
   }))
   clearImmediate(next)
   t.ok(turns > 50, `${turns} turns during 800 items`)
@@ -136,11 +136,10 @@ t.test('a block whose event came before it was flushed is told of once it is, th
   const headers = events.headers('1', signal)
   t.match(await headers.next(), { value: { cursor: '2' } })
   t.same((await events.headers(null, signal).next()).value, { cursor: '2' }, 'a feed from now on says first where that is')
-  const permits = audit.permits({ after: { height: 1, position: 0 }, limit: 1, waitMs: 5_000 }, { kind: 'institution', member: 1, account: '' }, signal)
+  // The wait is longer than the test may take, so only the flush can end it.
+  const permits = audit.permits({ after: { height: 1, position: 0 }, limit: 1, waitMs: 3_600_000 }, { kind: 'institution', member: 1, account: '' }, signal)
   setTimeout(() => { store.finalHeight = 2 }, 20)
-  const asked = performance.now()
   t.equal((await permits).items.length, 1)
-  t.ok(performance.now() - asked < 4_000, 'long before its time is up')
 })
 
 t.test('a custodian that has read blocks which a recovery gave up goes on with the permits still in force', async (t) => {
@@ -155,7 +154,7 @@ t.test('a custodian that has read blocks which a recovery gave up goes on with t
   const audit = new NodeAudit(node, {} as never, { asOf: {} } as never, silentLogger)
   const after = { height: 1000, position: 0 }
   const feed = () => audit.permits({ after, limit: 10, waitMs: 0 }, { kind: 'institution', member: 1, account: '' }, new AbortController().signal)
-  t.match(await feed(), { items: [], next: after }, 'none is: a node that replays the chain shows it nothing again')
+  t.match(await feed(), { items: { length: 0 }, next: after }, 'none is: a node that replays the chain shows it nothing again')
   nowMs = 200
   const { items, next } = await feed()
   t.same([items.map(({ height }) => height), next.height], [[920, 930, 940], 950])

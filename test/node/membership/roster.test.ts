@@ -260,8 +260,9 @@ t.test('who reaches a single member for half a minute goes by that one: it may b
 })
 
 t.test('members that all start at once hear one another though none can prove anything', async (t) => {
+  t.capture(globalThis, 'setInterval', () => ({ unref: () => undefined })) // No timer fires: the answers alone must be enough.
   const { pursuit, seen, hear } = returned(t, new Map([1, 2, 3].map((node) => [node, undefined])))
-  await until(() => pursuit.knowsMembers, 900)
+  await until(() => pursuit.knowsMembers)
   hear(2)
   t.same(seen.heard, [2])
 })

@@ -1,9 +1,9 @@
 // Goal: the quorum check refuses what a custodian must not release, and no single member decides it (DESIGN §5.13).
 // Method: the real check over a chain in memory; the other members are played by the test, with real signatures, and lie where they can.
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import { ROLES } from '../../../primitives/calls/index.ts'
 import type { SignedHeadContent } from '../../../primitives/signed-head.ts'
-import { RELEASE_LIMITS } from '../../../node/records/release-check.ts'
 import { bytes32, sectionOf, tagOf } from '../../helpers/contract-world.ts'
 import type { Actor } from '../../helpers/contract-world.ts'
 import { ReleaseScene } from '../../helpers/release-scene.ts'
@@ -39,12 +39,10 @@ const LIES = { 'a height that nobody has': () => ({ height: 1n << 60n }), 'a blo
 for (const [what, lie] of Object.entries(LIES)) {
   t.test(`a member that signs ${what} counts as one that is silent`, async (t) => {
     const { scene, permit } = sceneWithPermit(4)
-    const started = performance.now()
     for (const word of [lie(scene), 'silent'] as const) {
       scene.words.set(4, word)
-      t.equal(await scene.code(permit), 'OK')
+      t.equal(await Promise.race([scene.code(permit), nextTurn('waited')]), 'OK', 'the check waits for no timer')
     }
-    t.ok(performance.now() - started < RELEASE_LIMITS.reachMs, 'neither is waited for')
     scene.words.set(4, lie(scene))
     scene.words.set(3, null)
     t.match(await scene.code(permit), /^RELEASE_(?:TOO_FEW_HEADS|HEAD_NOT_REACHED)$/, 'with a second one away the custodian waits, and does not give the permit up')

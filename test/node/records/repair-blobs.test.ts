@@ -62,7 +62,7 @@ t.test('a vault without room for what it lacks is read back all the same', async
   const repair = { scrub: () => Promise.resolve({ blobs: ++scrubs, repaired: [], unrepaired: [] }) }
   const blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubFirstMs: 0, scrubIntervalMs: 1 }, { copies: full, repair, clock, logger: { ...silentLogger, error: (fields: unknown) => told.push(fields) } } as unknown as BlobRepairPorts)
   blobs.start()
-  await until(() => scrubs > 1, 5_000)
+  await until(() => scrubs > 1)
   await blobs.stop()
   t.ok(told.length > 0)
   for (const each of told) t.match(each, { error: { code: 'VAULT_QUOTA' } })
@@ -81,7 +81,7 @@ t.test('copies are completed while a scrub goes on, and the scrub begins elsewhe
     }
     const blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubFirstMs: 0, scrubIntervalMs: 1 }, { copies, repair, clock, logger: silentLogger } as unknown as BlobRepairPorts)
     blobs.start()
-    await until(() => completed > 1, 5_000)
+    await until(() => completed > 1)
     await blobs.stop()
   }
   t.equal(new Set(places).size, 2)

@@ -29,7 +29,7 @@ t.test('a member that may not post is refused everywhere but at home, and given 
   t.equal(office.waiting, 0)
   t.equal(await cluster.vaults[0]!.mailbox.get(address), undefined)
   const other = { ...address, section: 5 }
-  t.match(await office.delete(other), { found: false, delivered: [] })
+  t.match(await office.delete(other), { found: false, delivered: { length: 0 } })
   t.match(await cluster.vaults[2]!.office.put({ ...entry, section: 5 }), { delivered: [1] }, 'a stranger cannot forbid an entry beforehand')
 })
 
@@ -48,7 +48,7 @@ t.test('only the node that posted an entry deletes it elsewhere', async (t) => {
   const cluster = await createCluster(t.testdir({}), 3)
   t.teardown(() => cluster.stop())
   await cluster.vaults[0]!.office.put(entry)
-  t.match(await cluster.vaults[1]!.office.delete(address), { delivered: [] })
+  t.match(await cluster.vaults[1]!.office.delete(address), { delivered: { length: 0 } })
   t.match(await cluster.vaults[0]!.mailbox.get(address), { origin: 1 })
   t.match(await cluster.vaults[2]!.mailbox.get(address), { origin: 1 })
 })
@@ -187,7 +187,7 @@ t.test('an entry is at every member once posted, and nowhere on disk once delete
   const directory = t.testdir({})
   const cluster = await createCluster(directory, 4)
   t.teardown(() => cluster.stop())
-  t.match(await cluster.vaults[0]!.office.put(entry), { delivered: [2, 3, 4], waiting: [], refused: [] })
+  t.match(await cluster.vaults[0]!.office.put(entry), { delivered: [2, 3, 4], waiting: { length: 0 }, refused: { length: 0 } })
   for (const vault of cluster.vaults) t.same(Buffer.from((await vault.office.get(address)).sealed), entry.sealed)
   t.equal(filesWith(directory, 'canary-sealed-bytes').length, 4)
   t.match(await cluster.vaults[0]!.office.delete(address), { found: true, delivered: [2, 3, 4] })
@@ -237,17 +237,16 @@ t.test('an entry is taken from a member that may post it; what only others have 
 })
 
 t.test('a member that never answers holds up neither who reads, nor who posts, nor what waits for others', async (t) => {
-  const cluster = await createCluster(t.testdir({}), 4)
+  // A request may take longer than this test, so a call that waits for the silent member fails the test.
+  const cluster = await createCluster(t.testdir({}), 4, undefined, { requestTimeoutMs: 3_600_000 })
   t.teardown(() => cluster.stop())
   const [first, second] = cluster.vaults
   cluster.silent.add(3)
   cluster.down.add(4)
   const alive = setInterval(() => undefined, 1_000) // Timeouts of requests alone do not keep a process running.
   t.teardown(() => clearInterval(alive))
-  const started = performance.now()
   await t.rejects(second!.office.get(address), { code: 'MAILBOX_NOT_FOUND' })
   t.match(await first!.office.put(entry), { delivered: [2], waiting: [3, 4] })
-  t.ok(performance.now() - started < 10_000, 'a request to a member may take thirty seconds')
   const asked = cluster.requests.length
   t.match(await first!.office.put({ ...entry, section: 1 }), { delivered: [2], waiting: [3, 4] })
   t.equal(cluster.requests.length - asked, 2, 'the silent one is not waited for twice')

@@ -4,7 +4,6 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { storageReceiptBytes } from '../../../primitives/calls/records.ts'
 import { verify } from '../../../primitives/signature.ts'
 import { decodeAnswer, encodeAnswer } from '../../../vault/replication/messages.ts'
-import { REPLICATION_DEFAULTS } from '../../../vault/options.ts'
 import type { ReplicationOptions } from '../../../vault/options.ts'
 import { createCluster } from '../cluster.ts'
 import type { Cluster } from '../cluster.ts'
@@ -140,12 +139,17 @@ t.test('a member that takes long over each request holds a record up once: then 
     const { replicator, store } = cluster.vaults[0]!
     const alive = setInterval(() => {}, 1_000)
     t.teardown(() => { clearInterval(alive) })
-    cluster.onRequest = (node, { kind }) => { cluster.silent[kind === 'offer' ? 'delete' : 'add'](2) }
     const outcomes: string[] = []
     for (let i = 0; i < 15; i++) {
+      // The caller gives up only on the slow member. The others may take as long as they need.
+      const caller = new AbortController()
+      cluster.onRequest = (node, { kind }) => {
+        cluster.silent[kind === 'offer' ? 'delete' : 'add'](2)
+        if (node === 2 && kind !== 'offer') setTimeout(() => caller.abort(), 3_000)
+      }
       const blob = makeBlob(chunks, 100)
       await putAll(store, blob)
-      const attempt = replicator.replicate(random.bytes(32), 1, [blob.ref], { signal: AbortSignal.timeout(3_000) })
+      const attempt = replicator.replicate(random.bytes(32), 1, [blob.ref], { signal: caller.signal })
       outcomes.push(await attempt.then((signed) => signed.map(({ node }) => node).join(), () => 'given up'))
     }
     t.equal(outcomes.filter((outcome) => outcome === 'given up').length, 1)
@@ -194,17 +198,16 @@ t.test('a node reads what only others have, every byte proved, and a liar is pas
 })
 
 t.test('a member that answers everything but chunks holds a reader up once, and not for as long as a request may take', async (t) => {
-  const cluster = await clusterWith(t, 4, [])
+  // A request may take longer than this test, so a reader that waits for the silent member fails the test.
+  const cluster = await clusterWith(t, 4, [], { requestTimeoutMs: 3_600_000 })
   for (const { store } of cluster.vaults.slice(1)) await putAll(store, large[0]!)
   const asked: number[] = []
   cluster.onRequest = (node, { kind }) => {
     if (kind === 'read') asked.push(node)
     cluster.silent[kind === 'read' ? 'add' : 'delete'](2)
   }
-  const startMs = performance.now()
   for (const [i, chunk] of large[0]!.chunks.entries()) t.ok(Buffer.from(chunk).equals(await cluster.vaults[0]!.reader.chunk(large[0]!.ref.blob, i)))
   t.same(asked, [2, 3, 3, 3, 3])
-  t.ok(performance.now() - startMs < REPLICATION_DEFAULTS.requestTimeoutMs / 2)
 })
 
 t.test('how many copies there must be is asked for each record: members change it by vote', async (t) => {
