@@ -38,7 +38,7 @@ t.test('--json lists every resource of standard input, under the options given',
   t.equal(code, 0)
   t.match(JSON.parse(stdout), {
     resources: [
-      { type: 'Patient', id: 'nora', confidentiality: 'N', topics: [], patient: 0 },
+      { type: 'Patient', id: 'nora', confidentiality: 'N', topics: { length: 0 }, patient: 0 },
       { type: 'Condition', id: 'dx', confidentiality: 'V', topics: ['hiv'] },
       { type: 'Procedure', id: 'rx', confidentiality: 'V', topics: ['hiv'] },
       { type: 'DocumentReference', id: 'scan', confidentiality: 'V' },

@@ -78,11 +78,11 @@ t.test('a read says who read what of whom, why, and on which consent', async (t)
       { what: { identifier: { value: toHex(id(7)) } } },
       {
         securityLabel: [{ code: 'N' }],
-        detail: [{ valueString: 'Observation' }, {}, { valueString: '2' }],
+        detail: [{ valueString: 'Observation' }, { type: 'class' }, { valueString: '2' }],
       },
       {
         securityLabel: [{ code: 'R' }],
-        detail: [{ valueString: 'Condition' }, {}, { valueString: '1' }],
+        detail: [{ valueString: 'Condition' }, { type: 'class' }, { valueString: '1' }],
       },
     ],
   })

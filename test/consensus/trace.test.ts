@@ -35,7 +35,7 @@ t.test('an election and a block are traced event by event, with the state at tha
     'BecomeLeader', 'Replicate', 'SendAppendEntriesResponse', 'SendAppendEntriesRequest', 'SendAppendEntriesRequest', 'ReceiveAppendEntriesResponse',
     'Replicate', 'SendAppendEntriesResponse', 'ReceiveAppendEntriesResponse', 'ReceiveAppendEntriesResponse', 'Commit', 'SendAppendEntriesRequest',
   ])
-  t.match(lines[1]?.event, { nid: '1', role: 'StateCandidate', state: { term: 2, vote: '1', commit: 0 }, log: 1, conf: [['1', '2', '3'], []] })
+  t.match(lines[1]?.event, { nid: '1', role: 'StateCandidate', state: { term: 2, vote: '1', commit: 0 }, log: 1, conf: [['1', '2', '3'], { length: 0 }] })
   const commit = lines.findIndex(({ event }) => event.name === 'Commit')
   t.match(lines[commit]?.event, { role: 'StateLeader', state: { term: 2, commit: 3 }, log: 3 })
 })

@@ -30,7 +30,7 @@ t.test('an unknown contract, an unknown call and bad arguments fail with a code 
     const world = new ContractWorld()
     const before = world.state.entries.size
     const receipt = world.run(raw(world, contract, name, args))
-    t.match(receipt, { code, events: [], position: 0 }, `${contract}.${name}`)
+    t.match(receipt, { code, events: { length: 0 }, position: 0 }, `${contract}.${name}`)
     t.ok(receipt.cost > 0)
     t.equal(world.state.entries.size, before + 1)
   }
@@ -70,7 +70,7 @@ t.test('a failed call leaves no write behind, also when it follows one that took
   const caller = world.institution(1)
   const enrol = world.transaction(caller, 'identity', 'enroll', { kind: 'patient', signKey: new Uint8Array(33).fill(1), sealKey: bytes32('s') })
   const outcome = world.block([enrol, world.transaction(caller, 'identity', 'enroll', { kind: 'patient', signKey: new Uint8Array(33), sealKey: bytes32('s') })])
-  t.match(outcome, { receipts: [{ code: 'OK', position: 0 }, { code: 'KEY_ALGORITHM_UNKNOWN', position: 1, events: [] }] })
+  t.match(outcome, { receipts: [{ code: 'OK', position: 0 }, { code: 'KEY_ALGORITHM_UNKNOWN', position: 1, events: { length: 0 } }] })
   t.ok(readerOf(world.state).get(accounts, enrol.id))
 })
 

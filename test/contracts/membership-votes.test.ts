@@ -112,7 +112,7 @@ t.test('a newcomer that never catches up is given up; its numbers are not given 
   world.activate()
   t.equal(world.call(world.institution(1), 'membership', 'withdraw', { proposal: id }).code, 'OK')
   t.match(world.activate(), { changes: [{ changes: [{ kind: 'remove', node: 5 }] }] })
-  t.match(readRoster(world.reader), { nodes: [1, 2, 3, 4], learners: [] })
+  t.match(readRoster(world.reader), { nodes: [1, 2, 3, 4], learners: { length: 0 } })
   t.equal(readNode(world.reader, 5), undefined)
   t.equal(readAccount(world.reader, readMember(world.reader, 5)!.account)!.suspended, true)
   t.equal(world.propose(1, addition(5, 5)).code, 'NUMBER_NOT_NEXT')
@@ -143,9 +143,9 @@ t.test('a member leaves as a learner first; a replacement goes through a joint c
   world.activate()
   t.match(world.activate(), { set: { voters: [{ node: 1 }, { node: 2 }, { node: 5, member: 3 }] }, changes: [{ transition: 'explicit', changes: [{ kind: 'voter', node: 5 }, { kind: 'learner', node: 3 }] }] })
   t.match(readRoster(world.reader), { nodes: [1, 2, 5], outgoing: [1, 2, 3], learners: [3] })
-  t.match(world.activate(), { changes: [{ transition: 'auto', changes: [] }] })
+  t.match(world.activate(), { changes: [{ transition: 'auto', changes: { length: 0 } }] })
   t.match(world.activate(), { changes: [{ changes: [{ kind: 'remove', node: 3 }] }] })
-  t.match(readRoster(world.reader), { members: [1, 2, 3], nodes: [1, 2, 5], outgoing: [], learners: [] })
+  t.match(readRoster(world.reader), { members: [1, 2, 3], nodes: [1, 2, 5], outgoing: { length: 0 }, learners: { length: 0 } })
 })
 
 t.test('rotated keys are in force after their activation, old ones are not; parameters follow a vote at once', async (t) => {
@@ -154,7 +154,7 @@ t.test('rotated keys are in force after their activation, old ones are not; para
   const { transportKey, attestationKey } = readNode(world.reader, 2)!
   world.agree({ kind: 'rotateMember', value: { member: 2, governanceKey: governance.publicKey, operatorKey: signerOf('operator 2 new').publicKey, operatorSealKey: bytes32('seal new'), certification: governance.sign(nodeCertificationBytes({ member: 2, node: 2, transportKey, attestationKey })) } })
   const outcome = world.activate()
-  t.match(outcome, { set: { voters: [{}, { governanceKey: governance.publicKey }] } })
+  t.match(outcome, { set: { voters: [{ node: 1 }, { governanceKey: governance.publicKey }] } })
   const { id } = world.propose(1, { kind: 'parameters', value: { ...DEFAULT_PARAMETERS, replication: 2 } })
   t.match(world.block([world.transaction(world.institution(2), 'membership', 'withdraw', { proposal: id })]), { refused: { code: 'SIGNER_NOT_ACTIVE' } })
   t.same([world.vote(1, id), world.vote(3, id), world.vote(4, id)], ['OK', 'OK', 'OK'])

@@ -435,7 +435,10 @@ t.test('one patient, two hospitals', async (t) => {
   })
   const choices = { ...toRao, types: ['Observation'] }
   const partial = await grantConsentEverywhere(failing, ana.wallet, choices)
-  t.match(partial, { complete: false, accounts: [{}, { error: { code: 'CLIENT_UNREACHABLE' } }] })
+  t.match(partial, {
+    complete: false,
+    accounts: [{ error: undefined }, { error: { code: 'CLIENT_UNREACHABLE' } }],
+  })
   t.ok(attempts > 1, 'it was retried')
   t.match(await named(), [{ name: '', accounts: { length: 1 }, unconfirmed: 1 }])
 

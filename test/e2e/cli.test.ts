@@ -89,7 +89,7 @@ t.test('a running network: status, a transaction from the shell, its receipt, an
   t.match(stranger, { code: 2, err: /no active member has number 99; active are 1, 2, 3/ })
   t.match(undecided, { code: 1, err: /PROPOSAL_NOT_OPEN[^]*→ .*stele member list/ })
   t.match(unknownVersion, { code: 2, err: /waiting are none/ })
-  t.match(json(await stele(['member', 'list', '--json', ...rpc(0)])), { open: null, proposals: [], asOf: { height: 1 } }, 'none of it cost a block')
+  t.match(json(await stele(['member', 'list', '--json', ...rpc(0)])), { open: null, proposals: { length: 0 }, asOf: { height: 1 } }, 'none of it cost a block')
 
   const receipt = join(directory, 'receipt.json')
   t.match(await stele(['tx', 'receipt', id, '--out', receipt, ...rpc(1)]), { code: 0, out: /stele verify receipt/ })

@@ -42,7 +42,7 @@ t.test('it is tried again once, then held: nothing is served, node_info and read
   const first = process.node
   const ask = async (method: string): Promise<{ readonly result?: { readonly mode?: string }; readonly error?: { readonly data?: { readonly code?: string } } }> =>
     (await (await fetch(`${rpc}/rpc`, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ jsonrpc: '2.0', id: 1, method }) })).json()) as never
-  t.match(await ask('chain_head'), { result: {} }, 'at first it serves')
+  t.match(await ask('chain_head'), { result: { committed: { height: Number } } }, 'at first it serves')
   const transaction = cluster.enrolment()
   await leader.parts.admission.admit(transaction.bytes)
   leader.parts.driver.kick()

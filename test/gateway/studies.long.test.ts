@@ -147,7 +147,7 @@ await t.test('nobody gets further than their role and the approval allow', LONG,
   t.match(await ended('undecided'), {
     state: 'failed',
     message: /Lakeside Clinic declined/,
-    tables: [],
+    tables: { length: 0 },
   })
   await t.rejects(api.fetchStudy(researcher, at(4), { study: 'undecided', format: 'csv' }), {
     code: 'STUDY_NO_RESULT',
@@ -174,7 +174,7 @@ await t.test(
     t.match(await run(regrouped), {
       code: 'STUDY_BUDGET_SPENT',
       message: /^Nothing was released.*privacy.overlaps/,
-      tables: [],
+      tables: { length: 0 },
     })
   },
 )

@@ -129,7 +129,7 @@ t.test('a routed patient gets the shared medications that their resources cite',
     { subject: undefined },
   )
   t.same(stored, ['1 1N', 'B 2 1N', 'm 1N', 'rx 1N'])
-  t.match(unrouted, [{ patient: { identifiers: [mrn('3')] }, accounts: [] }])
+  t.match(unrouted, [{ patient: { identifiers: [mrn('3')] }, accounts: { length: 0 } }])
   t.match(warnings, [/belong to no patient.*\b1\b/])
 })
 

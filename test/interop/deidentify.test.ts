@@ -100,7 +100,7 @@ t.test('rows of one person have one random word, another in every table', async 
 t.test('with a person who is passed over go their rows, and who has no number is nobody else', async (t) => {
   const conditions = createDeidentifier(mappingOf([{ name: 'gender', from: 'Patient', path: 'gender', role: 'quasi-identifier' }], { rows: 'Condition' }), { asOf: AS_OF, duplicates: 'first' })
   const visit = bundle(patient(), { resourceType: 'Condition', subject: { reference: 'Patient/p1' } })
-  t.match([conditions.addBundle(visit), conditions.addBundle(visit)], [[['female', /^[0-9a-f]{16}$/]], []])
+  t.match([conditions.addBundle(visit), conditions.addBundle(visit)], [[['female', /^[0-9a-f]{16}$/]], { length: 0 }])
   t.match(conditions.report(), { persons: 1, rows: 1, orphans: 0 })
   const column = { name: 'gender', path: 'gender', role: 'quasi-identifier' }
   const nameless = createDeidentifier(mappingOf([column]), { asOf: AS_OF })

@@ -8,10 +8,10 @@ const icd = (code: string): ReturnType<typeof sensitivityOf> => sensitivityOf({ 
 t.test('a label never lowers what a code raises, and a code never lowers a label', async (t) => {
   const label = (code: string): object => ({ security: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code }] })
   t.match(judgeSensitivity('Condition', { meta: label('N'), code: snomed('86406008') }), { confidentiality: 'V', sensitivities: ['HIV'] })
-  t.match(judgeSensitivity('Condition', { meta: label('V'), code: snomed('38341003') }), { confidentiality: 'V', sensitivities: [] })
+  t.match(judgeSensitivity('Condition', { meta: label('V'), code: snomed('38341003') }), { confidentiality: 'V', sensitivities: { length: 0 } })
   t.match(judgeSensitivity('Condition', { meta: label('U'), code: snomed('38341003') }), { confidentiality: 'N' })
   t.match(judgeSensitivity('Condition', { meta: { security: [{ system: 'urn:typo', code: 'ETH' }] } }), { confidentiality: 'V', sensitivities: ['SUD'] }, 'a label counts with any system')
-  t.match(judgeSensitivity('Condition', { meta: { security: [{ code: 'toString' }] } }), { confidentiality: 'R', sensitivities: [] }, 'an unknown label closes')
+  t.match(judgeSensitivity('Condition', { meta: { security: [{ code: 'toString' }] } }), { confidentiality: 'R', sensitivities: { length: 0 } }, 'an unknown label closes')
 })
 
 t.test('a sender\'s label counts wherever R4 has a place for it, and in words that are not in the table', async (t) => {

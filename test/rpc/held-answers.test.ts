@@ -55,7 +55,7 @@ t.test('a caller that does not read holds so much and no more; small calls are a
     }
   }
   await until(true)
-  t.match(await post('{"jsonrpc":"2.0","id":1,"method":"chain_head"}'), { result: {} }, 'a small call')
+  t.match(await post('{"jsonrpc":"2.0","id":1,"method":"chain_head"}'), { result: { committed: { height: Number } } }, 'a small call')
   socket.destroy()
   await until(false)
 })
@@ -119,5 +119,5 @@ t.test('a WebSocket that sends many calls at once gets refusals instead of filli
   t.ok(overloaded(answers) > 0 && overloaded(answers) < 100, `${overloaded(answers)} of 100 refused`)
   const next = new Promise<Answer>((resolve) => { socket.onmessage = ({ data }) => resolve(JSON.parse(String(data)) as Answer) })
   socket.send(discover)
-  t.match(await next, { result: {} }, 'the next one is answered')
+  t.match(await next, { result: { openrpc: String } }, 'the next one is answered')
 })

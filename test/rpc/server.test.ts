@@ -233,9 +233,9 @@ t.test('too many open calls of one address answer "overloaded", others are serve
   const first = from('10.0.0.2', call('tx_status', { id: SAMPLE.transaction }))
   while (waiting.length === 0) await new Promise((resolve) => setImmediate(resolve))
   t.equal(errorOf(await from('10.0.0.2')).data.code, 'RPC_OVERLOADED')
-  t.match(await from('10.0.0.3'), { result: {} })
+  t.match(await from('10.0.0.3'), { result: { committed: { height: Number } } })
   waiting[0]!()
-  t.match([await first, await from('10.0.0.2')], [{ result: {} }, { result: {} }])
+  t.match([await first, await from('10.0.0.2')], [{ result: { id: SAMPLE.transaction } }, { result: { committed: { height: Number } } }])
 })
 
 t.test('a client that goes away ends its wait', async (t) => {

@@ -88,7 +88,7 @@ t.test('no message ends the process: a deep one is answered', async (t) => {
   const socket = await reader()
   socket.socket.send(`{"jsonrpc":"2.0","id":12345678901234567890,"method":"x","params":${'['.repeat(20_000)}${']'.repeat(20_000)}}`)
   t.equal(errorOf(await socket.until(() => socket.frames.find(({ id }) => id === Number('12345678901234567890')))).code, -32700)
-  t.match(await socket.call(1, 'chain_head', {}), { result: {} })
+  t.match(await socket.call(1, 'chain_head', {}), { result: { committed: { height: Number } } })
 })
 
 t.test('a mistake of the node costs the connection that met it, never the process', async (t) => {
@@ -223,7 +223,7 @@ t.test('a feed that fails ends with an error that leaks nothing, and the socket 
   t.strictSame([failed?.error?.data.code, failed?.cursor], ['RPC_INTERNAL', '5'])
   t.notMatch(JSON.stringify(socket.frames), /ENOENT|secret/)
   t.ok(logger.lines.some(({ phrase }) => phrase === 'feed failed inside the node'))
-  t.match(await socket.call(2, 'chain_head', {}), { result: {} })
+  t.match(await socket.call(2, 'chain_head', {}), { result: { committed: { height: Number } } })
 })
 
 /** A WebSocket client that shakes hands and then reads only when told. */

@@ -24,7 +24,7 @@ t.test('with TLS the listener may leave this machine, and answers', async (t) =>
   t.teardown(() => server.stop())
   const url = (await server.start()).replace('0.0.0.0', '127.0.0.1')
   t.match(url, /^https:/)
-  t.match(await post(url), { status: 200, body: { result: {} } })
+  t.match(await post(url), { status: 200, body: { result: { committed: { height: Number } } } })
 })
 
 t.test('with an authority only its clients are admitted; others get an error they can read rather than a TLS alert', async (t) => {
@@ -35,5 +35,5 @@ t.test('with an authority only its clients are admitted; others get an error the
   t.strictSame([without.status, errorOf(without.body).code, errorOf(without.body).data.code], [401, 4100, 'RPC_CLIENT_CERTIFICATE_REQUIRED'])
   const stranger = await post(url, { key: file('stranger.key'), cert: file('stranger.pem') })
   t.equal(stranger.status, 401)
-  t.match(await post(url, { key: file('client.key'), cert: file('client.pem') }), { status: 200, body: { result: {} } })
+  t.match(await post(url, { key: file('client.key'), cert: file('client.pem') }), { status: 200, body: { result: { committed: { height: Number } } } })
 })

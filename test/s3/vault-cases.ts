@@ -127,7 +127,11 @@ export async function vaultCases(t: Test, seaweed: Seaweed): Promise<void> {
     await putAll(first.store, shared)
     t.equal((await replicate(first, shared)).length, 3)
     await storedFile(places[1], shared.ref.blob).flip(5)
-    t.match(await second.repair.scrub(), { blobs: 1, repaired: [{ index: 0 }], unrepaired: [] })
+    t.match(await second.repair.scrub(), {
+      blobs: 1,
+      repaired: [{ index: 0 }],
+      unrepaired: { length: 0 },
+    })
     t.strictSame(await second.store.verify(shared.ref.blob), [])
     await putAll(first.store, own)
     await first.store.begin(late.ref, late.hashes)

@@ -49,7 +49,7 @@ t.test('a candidate of an earlier term is told the present one, or a newcomer wo
   for (const answerOldTerms of [true, false]) {
     const node = new BareNode({ terms: [3], preVote: false, answerOldTerms })
     node.receive('voteRequest', { from: 2, term: 2, lastIndex: 9, lastTerm: 1, transfer: false })
-    t.match(node.take('voteAnswer').map(({ to, term, granted }) => [to, term, granted]), answerOldTerms ? [[2, 3, false]] : [])
+    t.same(node.take('voteAnswer').map(({ to, term, granted }) => [to, term, granted]), answerOldTerms ? [[2, 3, false]] : [])
   }
 })
 

@@ -35,7 +35,7 @@ t.test('a leader without a place in a joint configuration does not append the ch
   node.lead(2)
   node.receive('appendAck', { from: 2, term: 2, index: 2 })
   node.step({ type: 'reconfigured', change: { transition: 'auto', changes: [{ kind: 'learner', node: 1 }] } })
-  t.match(node.status, { role: 'leader', configuration })
+  t.same([node.status.role, node.status.configuration], ['leader', configuration])
   node.step({ type: 'reconfigured', change: removal })
   node.step({ type: 'applied', index: 2 })
   t.match(node.status, { configuration: { autoLeave: true }, lastIndex: 2 })

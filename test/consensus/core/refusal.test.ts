@@ -68,11 +68,11 @@ t.test('a report about an entry that was replaced meanwhile counts for nothing',
 t.test('a refusal cuts the tail, is durable before it is told, and names index, code and root', async (t) => {
   const node = follower()
   node.executeTo(1)
-  t.match(node.take('appendAck').map(({ index }) => index), [], 'the acknowledgement of three entries covers an unexecuted one')
+  t.same(node.take('appendAck').map(({ index }) => index), [], 'the acknowledgement of three entries covers an unexecuted one')
   node.holdDisk = true
   node.step({ type: 'refused', index: 2, term: 1, code: 'ROOT_MISMATCH', root: ROOT })
   const { persist, truncatedFrom } = node.effects.at(-1) ?? {}
-  t.match(persist, { truncateFrom: 2, entries: [], refusals: [{ index: 2, term: 1, code: 'ROOT_MISMATCH', root: ROOT }], tail: { index: 1, term: 1 } })
+  t.match(persist, { truncateFrom: 2, entries: { length: 0 }, refusals: [{ index: 2, term: 1, code: 'ROOT_MISMATCH', root: ROOT }], tail: { index: 1, term: 1 } })
   t.equal(truncatedFrom, 2)
   t.same(node.take('appendRefusal'), [], 'not durable yet')
   node.sync()
@@ -115,7 +115,7 @@ t.test('a leader goes on while a minority refuses, and is fenced when no majorit
   t.match(node.status, { role: 'leader', fence: undefined })
   node.sent = []
   node.receive('heartbeatAnswer', { from: 3, term: 1, read: 0 })
-  t.match(node.take('append'), [{ to: 3, entries: [] }], 'the refuser is not sent the entry again')
+  t.match(node.take('append'), [{ to: 3, entries: { length: 0 } }], 'the refuser is not sent the entry again')
   node.step({ type: 'submit', term: 1, data: [new Uint8Array(1)] })
   node.receive('appendRefusal', { from: 2, term: 1, index: 3, entryTerm: 1, code: 'BLOCK_INVALID', root: ROOT })
   t.match(node.status, { role: 'follower', fence: { refusals: [{ peer: 2, index: 3, code: 'BLOCK_INVALID' }, { peer: 3, index: 2, root: ROOT }] } })

@@ -104,7 +104,7 @@ t.test('a release keeps its policy, leaves out identifiers and unnamed columns, 
   const before = readFileSync(place.input)
   const { summary } = await make(place, { ...OPTIONS, l: '2' })
   t.same(readFileSync(place.input), before, 'the original is as it was')
-  t.match(summary, { counts: { released: 60, suppressed: 0 }, input: { leftOut: [], rows: 60 }, statistics: ['cost'] })
+  t.match(summary, { counts: { released: 60, suppressed: 0 }, input: { leftOut: { length: 0 }, rows: 60 }, statistics: ['cost'] })
   t.ok(summary.counts.smallest >= 4)
   t.match(summary.utility, { queries: { count: 200, dimensions: 2, medianError: /^\d\.\d{4}$/ }, classifiers: [{ target: 'disease', original: /^0\./, released: /^0\./, baseline: /^0\./ }] })
   t.ok(summary.rules.every(({ ok }) => ok))
@@ -125,7 +125,7 @@ t.test('what was written is sound when read again, as CSV and as Parquet, and an
     const { ok, findings } = await checkFile(path, manifest, prepared.plan, prepared.loaded.table)
     return { ok, found: findings.map(({ code, rule }) => `${code} ${rule}`) }
   }
-  t.match(await check(place.out), { ok: true, found: [] })
+  t.match(await check(place.out), { ok: true, found: { length: 0 } })
   const lines = readFileSync(place.out, 'utf8').split('\r\n')
   const tampered = async (name: string, change: (lines: string[]) => string[]): Promise<string> => {
     const path = join(place.directory, name)

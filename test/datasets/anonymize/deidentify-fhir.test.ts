@@ -425,7 +425,7 @@ t.test('a flat table has a level, a ceiling and bounds too', async (t) => {
   const files = { 'a.csv': 'dx,crp\nI10,<0.5\nF32.9,7\nJ45,12\n' }
   t.match(await run(t, files, options), {
     rows: [/^I10,$/, 'F32.9,7', 'J45,12'],
-    report: { confidentiality: { highest: 'R' }, columns: [{}, { comparators: 1 }] },
+    report: { confidentiality: { highest: 'R' }, columns: [{ name: 'dx' }, { comparators: 1 }] },
   })
   await t.test('with a ceiling', async (t) =>
     t.strictSame((await run(t, files, { ...options, ceiling: 'N' })).rows, ['I10,', 'J45,12']),

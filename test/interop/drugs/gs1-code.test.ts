@@ -64,7 +64,7 @@ t.test('a refusal names the application identifier', async (t) => {
     ['aspirin', undefined, /expected/],
     ['9'.repeat(2049), undefined, /at most 2048/],
   ] as const)
-    t.throws(() => parse(text), { code: 'GS1_CODE_INVALID', message, details: ai ? { ai } : {} })
+    t.throws(() => parse(text), { code: 'GS1_CODE_INVALID', message, details: { ai } })
   t.throws(() => parse('0109506000134353'), { code: 'GS1_CHECK_DIGIT', details: { ai: '01' } })
   t.throws(() => parse('00106141412345678909'), { code: 'GS1_CHECK_DIGIT', details: { ai: '00' } })
 })

@@ -273,5 +273,5 @@ t.test('below what was pruned a node answers by name, and who needs more is sent
   const { dataDir } = cluster.nodes[1]!.parts.config
   await until(() => cluster.nodes[1]!.parts.store.finalHeight === 26)
   await cluster.stopNode(1)
-  t.match(await verifyData({ dataDir, genesis: cluster.files.genesis, threads: 0 }), { sound: true, findings: [], blocks: { executedHeight: 26 } })
+  t.match(await verifyData({ dataDir, genesis: cluster.files.genesis, threads: 0 }), { sound: true, findings: { length: 0 }, blocks: { executedHeight: 26 } })
 })

@@ -111,7 +111,7 @@ t.test('damage in a block\'s record names height, entry, segment, offset and rul
   const report = await verify(folder)
   t.match(report.findings[0], { part: 'ledger', code: 'LEDGER_DAMAGED', height: 4, index: index.indexOfHeight(4), segment: 1, offset: place.offset, rule: /checksum/ })
   t.match(report, { sound: false, blocks: { checked: 7, executedHeight: 3 } }, 'the blocks after it are linked and their signatures checked')
-  t.match(report.skipped, [{ part: 'chain', why: /not executed/ }, {}])
+  t.match(report.skipped, [{ part: 'chain', why: /not executed/ }, { part: 'state', why: /not counted/ }])
   t.equal(report.findings.filter(({ part }) => part === 'state').length, 0, 'the state is sound')
 })
 
@@ -264,7 +264,7 @@ t.test('kept evidence is checked: two signatures of one node over different bloc
   t.match(await verify(folder), { sound: true, evidence: [{ kind: 'attestation', node: 2, member: 2, at: Number(content.height) }] })
   const forged = { ...attested(1, new Uint8Array(32)), signature: new Uint8Array(64) }
   keep(line(attested(2, content.block), attested(2, content.block)), line(attested(2, content.block), attested(3, new Uint8Array(32))), { kind: 'attestation' }, line(attested(1, content.block), forged))
-  t.match(await verify(folder), { sound: false, evidence: [], findings: [1, 2, 3, 4].map((line) => ({ code: 'EVIDENCE_DAMAGED', details: { line } })) })
+  t.match(await verify(folder), { sound: false, evidence: { length: 0 }, findings: [1, 2, 3, 4].map((line) => ({ code: 'EVIDENCE_DAMAGED', details: { line } })) })
 })
 
 t.test('a blob that this node signed for and no longer has is found, by record and block', async (t) => {

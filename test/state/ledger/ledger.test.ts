@@ -53,7 +53,7 @@ t.test('too many waiting bytes are refused, retryably, and the log goes on after
 t.test('all that was appended is there after a restart, and the start is counted', async (t) => {
   const disk = new CrashFileSystem()
   const ledger = await openNormal(disk)
-  t.match(ledger.recovered, { hardState: { term: 0, vote: 0, commit: 0 }, firstIndex: 1, lastIndex: 0, refusals: [], bootCounter: 1 })
+  t.match(ledger.recovered, { hardState: { term: 0, vote: 0, commit: 0 }, firstIndex: 1, lastIndex: 0, refusals: { length: 0 }, bootCounter: 1 })
   const root = new Uint8Array(32).fill(4)
   for (let index = 1; index <= 20; index++) await ledger.append({ hardState: { term: 1, vote: 2, commit: index - 1 }, entries: [testEntry(index)] })
   await ledger.append({ refusals: [{ index: 20, term: 1, code: 'ROOT_MISMATCH', root }] })
@@ -192,7 +192,7 @@ t.test('a scan tells every record in order and takes no lock', async (t) => {
   const types: string[] = []
   const report = await scanLedger(disk, DIRECTORY, (record) => types.push(record.type))
   t.same(types, ['boot', 'entry', 'entry', 'attestation'])
-  t.match(report, { segments: 1, records: 4, lastIndex: 2, lastHeight: 2, damaged: [] })
+  t.match(report, { segments: 1, records: 4, lastIndex: 2, lastHeight: 2, damaged: { length: 0 } })
   await t.rejects(scanLedger(disk, '/nowhere'), { code: 'LEDGER_MISSING' })
 })
 
