@@ -1,4 +1,5 @@
 /** Reads many accounts or members from the ledger, with proofs, in few requests. */
+import type { BlockHeader } from '../primitives/block.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import { fromHex, toHex } from '../primitives/bytes.ts'
 import { accountRow } from '../primitives/calls/identity.ts'
@@ -16,6 +17,34 @@ export type MemberRow = Infer<typeof memberRow>
 
 const SINGLES_AT_ONCE = 4
 
+/** `value` is undefined where the block with this header proves that there is none. */
+export type OnProven = (key: Uint8Array, value: Uint8Array | undefined, header: BlockHeader) => void
+
+/** Waits until the node has every committed block, so that the proofs that follow are current. */
+export async function catchUp(client: Client, options: SignedOptions): Promise<void> {
+  const params = { account: toHex(client.signer().id), consistency: 'linearizable' } as const
+  await client.callSigned('identity_account', params, options)
+}
+
+/** As `getStateProofs`, for any caller. `onProven` may see a key twice. */
+export async function proveEach(
+  client: Client,
+  keys: readonly Uint8Array[],
+  onProven: OnProven,
+  options: SignedOptions,
+): Promise<void> {
+  try {
+    await getStateProofs(client, keys, onProven, options)
+  } catch (error) {
+    // A node proves most keys several at once only to institutions.
+    if (errorCode(error) !== 'RPC_FORBIDDEN') throw error
+    await forEachBounded(keys, SINGLES_AT_ONCE, async (key) => {
+      const { value, header } = await getStateProof(client, { key }, options)
+      onProven(key, value, header)
+    })
+  }
+}
+
 /** Proves the keys, and returns a lookup of their values. */
 export async function provenValues(
   client: Client,
@@ -24,15 +53,7 @@ export async function provenValues(
 ): Promise<(key: Uint8Array) => Uint8Array | undefined> {
   const values = new Map<string, Uint8Array | undefined>()
   const distinct = [...new Set(keys.map(toHex))].map(fromHex)
-  try {
-    await getStateProofs(client, distinct, (key, value) => values.set(toHex(key), value), options)
-  } catch (error) {
-    // A node of release 0.1.0 proves several keys at once only to institutions.
-    if (errorCode(error) !== 'RPC_FORBIDDEN') throw error
-    await forEachBounded(distinct, SINGLES_AT_ONCE, async (key) => {
-      values.set(toHex(key), (await getStateProof(client, { key }, options)).value)
-    })
-  }
+  await proveEach(client, distinct, (key, value) => values.set(toHex(key), value), options)
   return (key) => values.get(toHex(key))
 }
 

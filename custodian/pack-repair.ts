@@ -6,7 +6,7 @@ import { dealKeys, findHolders } from '../client/packs/deal-keys.ts'
 import type { Holders, PackKeys } from '../client/packs/deal-keys.ts'
 import { keptPacks } from '../contracts/charts/read.ts'
 import type { KeptPack } from '../contracts/charts/read.ts'
-import { readerOf } from '../contracts/runtime/table.ts'
+import { remoteState } from '../datasets/remote-state.ts'
 import { repeat } from '../host/repeat.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import { equalBytes, toHex } from '../primitives/bytes.ts'
@@ -18,7 +18,6 @@ import type { RpcPackRepairs } from '../primitives/rpc-types.ts'
 import { HOUR_MS } from '../primitives/time.ts'
 import { unlessBeforeUpgrade } from './before-upgrade.ts'
 import type { PackKeyStore } from './pack-key-store.ts'
-import { readProven } from './proven-state.ts'
 
 const POLL_MS = 2_000
 /** Packs that could not be repaired are tried again after a delay that doubles; ms. */
@@ -156,9 +155,9 @@ export class PackRepair {
     const subject = toHex(held.subject)
     const proving =
       charts.get(subject) ??
-      readProven(client, (view) => keptPacks(readerOf(view), held.subject), {
-        signal: this.#stop.signal,
-      })
+      remoteState(client, 'final', { signal: this.#stop.signal }).read((reader) =>
+        keptPacks(reader, held.subject),
+      )
     charts.set(subject, proving)
     const slots = (await proving).find(({ pack }) => equalBytes(pack, held.pack))?.slots
     const keys = keysToDeal(held, slots)

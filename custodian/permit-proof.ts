@@ -7,11 +7,10 @@ import { liveLists } from '../contracts/consent/directives.ts'
 import { activations } from '../contracts/membership/tables.ts'
 import { accounts } from '../contracts/identity/accounts.ts'
 import { records, sections } from '../contracts/records/tables.ts'
-import type { StateView } from '../contracts/runtime/ports.ts'
+import { remoteState } from '../datasets/remote-state.ts'
 import type { DecisionEvent } from '../primitives/calls/access.ts'
 import { errorCode } from '../primitives/error.ts'
 import { retry } from '../primitives/retry.ts'
-import { readProven } from './proven-state.ts'
 
 /** The newest block of a signed head is usually committed a few milliseconds later. */
 const CATCH_UP = { attempts: 10, pauseMs: 20 } as const
@@ -19,7 +18,7 @@ const CATCH_UP = { attempts: 10, pauseMs: 20 } as const
 /**
  * `OK`, or why the permit no longer holds at `minHeight` or above. The contract's own check runs
  * here, so it covers consent, policy, suspension, corrections, withdrawal and erasure.
- * Throws what `readProven` throws.
+ * Throws what `remoteState` throws.
  */
 export async function provenVerdict(
   client: Client,
@@ -27,18 +26,18 @@ export async function provenVerdict(
   minHeight: bigint,
   signed: SignedOptions = {},
 ): Promise<string> {
-  const judge = (view: StateView, blockMs: bigint): string => {
-    const nowMs = BigInt(client.nowMs())
-    const verdict = recheck(view, permit, blockMs > nowMs ? blockMs : nowMs)
+  const judge = async (): Promise<string> => {
+    const state = remoteState(client, { minHeight }, signed)
+    const verdict = await state.read(
+      () => recheck(state.view, permit, state.notBefore(client.nowMs())),
+      keysOf(permit),
+    )
     return verdict === 'ok' ? 'OK' : verdict.gone
   }
-  return retry(
-    () => readProven(client, judge, { ...signed, minHeight, expected: keysOf(permit) }),
-    {
-      ...CATCH_UP,
-      when: (error) => errorCode(error) === 'CUSTODIAN_PROOF_STALE',
-    },
-  )
+  return retry(judge, {
+    ...CATCH_UP,
+    when: (error) => errorCode(error) === 'CUSTODIAN_PROOF_STALE',
+  })
 }
 
 function keysOf(permit: DecisionEvent): Uint8Array[] {

@@ -10,13 +10,12 @@ import {
   sections,
   versions,
 } from '../contracts/records/tables.ts'
-import { readerOf } from '../contracts/runtime/table.ts'
 import type { Reader } from '../contracts/runtime/table.ts'
+import { remoteState } from '../datasets/remote-state.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import { toHex } from '../primitives/bytes.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { RpcCustodySubjects } from '../primitives/rpc-types.ts'
-import { readProven } from './proven-state.ts'
 import { restoreChart } from './restore-chart.ts'
 import type { RestoreParts } from './restore-chart.ts'
 
@@ -77,7 +76,9 @@ async function restoreSubject(
   report.packs += packs
   report.failed.push(...failed.map((each) => ({ subject, ...each })))
   if (lacksTagKey) report.withoutTagKey.push(subject)
-  const unpacked = await readProven(client, (view) => formatOneOnly(readerOf(view), id, member))
+  const unpacked = await remoteState(client, 'final').read((reader) =>
+    formatOneOnly(reader, id, member),
+  )
   for (const { record, version, commitment } of unpacked) {
     if ((await keys.sections.find(record, version, [commitment])) === undefined)
       report.lostRecords.push({ subject, record: toHex(record) })

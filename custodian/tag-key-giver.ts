@@ -2,7 +2,7 @@
 import type { Client } from '../client/create-client.ts'
 import { bytesOf } from '../client/hex.ts'
 import { tagKeyGiver } from '../contracts/guardians/tag-key.ts'
-import { readerOf } from '../contracts/runtime/table.ts'
+import { remoteState } from '../datasets/remote-state.ts'
 import { repeat } from '../host/repeat.ts'
 import { toHex } from '../primitives/bytes.ts'
 import { decode, encode } from '../primitives/codec.ts'
@@ -10,7 +10,6 @@ import type { Logger } from '../primitives/ports.ts'
 import { sealTagKey, tagKeyDelivery, tagKeyRequest } from '../privacy/tag-key-delivery.ts'
 import { unlessBeforeUpgrade } from './before-upgrade.ts'
 import type { CustodianKeys } from './master-key.ts'
-import { readProven } from './proven-state.ts'
 
 const POLL_MS = 2_000
 
@@ -54,11 +53,9 @@ export class TagKeyGiver {
     const { items } = await client.callSigned('family_tagKeyRequests', {}, { signal, retries: 0 })
     for (const item of items) {
       const request = decode(tagKeyRequest, bytesOf('items', item))
-      const nowMs = BigInt(client.nowMs())
-      const giver = await readProven(
-        client,
-        (view, timeMs) => tagKeyGiver(readerOf(view), request, timeMs > nowMs ? timeMs : nowMs),
-        { signal },
+      const state = remoteState(client, 'final', { signal })
+      const giver = await state.read((reader) =>
+        tagKeyGiver(reader, request, state.notBefore(client.nowMs())),
       )
       if (giver !== this.#member) continue
       await erasuresApplied()

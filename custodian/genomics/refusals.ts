@@ -5,7 +5,7 @@ import { clientError } from '../../client/errors.ts'
 import { directivesAsOf, refusesExport } from '../../contracts/anonymization/person-directives.ts'
 import { accounts, readAccount } from '../../contracts/identity/accounts.ts'
 import { prefetchDirectives } from '../../datasets/federated/prefetch-directives.ts'
-import { remoteState, type RemoteState } from '../../datasets/federated/remote-state.ts'
+import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
 import type { ResearchUse } from '../../interop/genomics/data-use.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { PURPOSES, purposeCovers, type Purpose } from '../../primitives/calls/purposes.ts'
@@ -64,7 +64,8 @@ export class Refusals {
       head = await client.call('chain_head', {})
     }
     const { height } = head.final
-    if (this.#proven?.height !== height) this.#proven = { height, state: remoteState(client) }
+    if (this.#proven?.height !== height)
+      this.#proven = { height, state: remoteState(client, 'final') }
     return this.#proven.state
   }
 }

@@ -5,13 +5,12 @@
 import type { Client } from '../../client/create-client.ts'
 import { bytesOf } from '../../client/hex.ts'
 import { keptPacks } from '../../contracts/charts/read.ts'
-import { readerOf } from '../../contracts/runtime/table.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { repeat } from '../../host/repeat.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { unlessBeforeUpgrade } from '../before-upgrade.ts'
 import type { PackKeyStore } from '../pack-key-store.ts'
-import { readProven } from '../proven-state.ts'
 import type { HealthCheck } from './checks.ts'
 
 /** Charts compared at each end of the list: a new folder lacks the oldest, an old copy the newest. */
@@ -90,7 +89,9 @@ export class KeyCheck {
     let compared = 0
     for (const each of subjects.slice(0, READ_MAX)) {
       const subject = bytesOf('items', each, 32)
-      const all = await readProven(client, (view) => keptPacks(readerOf(view), subject), this.#call)
+      const all = await remoteState(client, 'final', this.#call).read((reader) =>
+        keptPacks(reader, subject),
+      )
       const kept = all.filter(({ slots }) => slots.length > 0)
       for (const { pack } of kept) if ((await packs.getIntact(pack)) === undefined) return true
       if (kept.length > 0 && ++compared === SAMPLE) break

@@ -4,7 +4,7 @@ import { getChartLog } from '../../client/actions/store-entries.ts'
 import type { Study } from '../../client/studies/study-types.ts'
 import type { ReleaseUse } from '../../contracts/anonymization/person-consent.ts'
 import { releaseRequests } from '../../contracts/anonymization/tables.ts'
-import { remoteState, type RemoteState } from '../../datasets/federated/remote-state.ts'
+import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
 import { findWilling } from '../../datasets/federated/selection.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { FACT_TYPES, factsOf, type StoredResource } from '../../datasets/studies/facts.ts'
@@ -48,7 +48,7 @@ async function variantsOf({ genomes }: Parts, account: Uint8Array, { columns }: 
 
 export async function studyRows(parts: Parts, asked: RowsRequest): Promise<RowsAnswer> {
   const study = parseStudy(asked.study)
-  const state = remoteState(parts.client)
+  const state = remoteState(parts.client, 'final')
   const use = await useOf(parts, state, study, asked.request)
   const people = asked.accounts.map((account) => ({ account, row: [] }))
   const willing = await findWilling(state, people, use)

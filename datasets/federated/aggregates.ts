@@ -37,8 +37,8 @@ import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 import { countPersons } from './linked.ts'
 import type { PersonRow } from './selection.ts'
 import { findWilling } from './selection.ts'
-import { remoteState } from './remote-state.ts'
-import type { RemoteState } from './remote-state.ts'
+import { remoteState } from '../remote-state.ts'
+import type { RemoteState } from '../remote-state.ts'
 
 const people = array(struct({ account: fixedBytes(32), row: cells }), { max: 10_000_000 })
 /** What a site keeps behind its commitment: its people with their rows. For nobody else. */

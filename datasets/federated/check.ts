@@ -16,8 +16,8 @@ import { SteleError } from '../../primitives/error.ts'
 import { committedRows } from './committed.ts'
 import { demandFiles } from './overlaps.ts'
 import { prefetchDirectives } from './prefetch-directives.ts'
-import { remoteState } from './remote-state.ts'
-import type { RemoteState } from './remote-state.ts'
+import { remoteState } from '../remote-state.ts'
+import type { RemoteState } from '../remote-state.ts'
 
 /**
  * Checks a claimed release as a member: reads the state by proofs and judges; a sound one is held against earlier ones of the same persons. Throws `DATASET_NOT_FOUND`,

@@ -4,7 +4,7 @@ import type { RowsFile } from '../../contracts/anonymization/originals.ts'
 import { releaseRequests, selections } from '../../contracts/anonymization/tables.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { RemoteState } from './remote-state.ts'
+import type { RemoteState } from '../remote-state.ts'
 import type { SelectionFile } from './selection.ts'
 
 /** A file of one contributor, opened: how many persons or rows it holds, and their salted root. */

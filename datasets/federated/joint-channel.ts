@@ -8,7 +8,7 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import { genesisAccountId } from '../../primitives/genesis.ts'
 import { keyIdToPublicKey } from '../../primitives/signature.ts'
 import { openMessage, sealMessage } from './joint-messages.ts'
-import type { RemoteState } from './remote-state.ts'
+import type { RemoteState } from '../remote-state.ts'
 
 /** Between two looks into the mailbox, ms. */
 const POLL_MS = 150

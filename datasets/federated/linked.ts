@@ -13,7 +13,7 @@ import type { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 import { openLine } from './joint-channel.ts'
 import { linkedMessage } from './linked-transcript.ts'
 import { runLinked } from './linked-session.ts'
-import type { RemoteState } from './remote-state.ts'
+import type { RemoteState } from '../remote-state.ts'
 
 /**
  * What a site keeps of a question that links persons, under its answer: the seed of all its chance, which rows went in, and what came out. Neither rows nor noise change when the site is cut off and

@@ -1,6 +1,6 @@
 /** Fetches the directives of many people in a few requests, before they are judged one by one. */
 import { directiveCounts, directiveLists, directives } from '../../contracts/consent/directives.ts'
-import type { RemoteState } from './remote-state.ts'
+import type { RemoteState } from '../remote-state.ts'
 
 export async function prefetchDirectives(
   state: RemoteState,

@@ -15,7 +15,7 @@ import { consents, pairKey, pairs } from '../../contracts/consent/tables.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { prefetchDirectives } from './prefetch-directives.ts'
-import type { RemoteState } from './remote-state.ts'
+import type { RemoteState } from '../remote-state.ts'
 import type { OpenRequest } from './steps.ts'
 
 /** What a contributor hands to the author, off the ledger: persons in the order of their leaves. Their rows are a file of their own (`rowsSchema`), in an order that joins nobody to a row. */

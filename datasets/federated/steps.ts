@@ -16,7 +16,7 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { anonymizationEvents, DatasetTerms, Verdict } from '../../primitives/calls/anonymization.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { RemoteState } from './remote-state.ts'
+import type { RemoteState } from '../remote-state.ts'
 
 /** What a definition says about the terms on the ledger; `siteFloor` is k unless it or the definition says less. Bounds are rounded up, as the figures held against them are: a class of three is within a risk of 1/3. */
 export function termsOf(definition: LabelledDefinition, { siteFloor, ...rest }: Pick<DatasetTerms, 'contributorsMin' | 'budget' | 'purposes' | 'recipients' | 'invited' | 'mode' | 'openings'> & { readonly siteFloor?: number | undefined }): DatasetTerms {

@@ -10,7 +10,7 @@ import { u32 } from '../../primitives/codec.ts'
 import { hash } from '../../primitives/hash.ts'
 import { hash32 } from '../../primitives/ids.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { catchUp, prove, proveAll, senderFor } from '../core/ledger.ts'
+import { prove, proveAll, senderFor } from '../core/ledger.ts'
 import { badRequest, Refusal } from '../core/refusal.ts'
 
 const PAGE_SIZE = 100
@@ -34,8 +34,12 @@ export async function proveClaims(
   context: GatewayContext,
   ids: readonly string[],
 ): Promise<Proven[]> {
-  await catchUp(context)
-  const rows = await prove(context, insuranceClaimRow, ids.map(fromHex).map(claimKeys.claims))
+  const rows = await prove(
+    context,
+    insuranceClaimRow,
+    ids.map(fromHex).map(claimKeys.claims),
+    'linearizable',
+  )
   return rows.flatMap((row, at) => (row ? [{ ...row, id: ids[at]! }] : []))
 }
 
@@ -45,8 +49,7 @@ export async function pageOfIds(
   before = Infinity,
 ): Promise<{ ids: string[]; next: number | null }> {
   const { member } = context.institution
-  await catchUp(context)
-  const [count = 0] = await prove(context, u32, [claimKeys.memberCounts(member)])
+  const [count = 0] = await prove(context, u32, [claimKeys.memberCounts(member)], 'linearizable')
   const newest = Math.min(count, before - 1)
   const length = Math.min(newest, PAGE_SIZE)
   const keys = Array.from({ length }, (_, at) => claimKeys.memberClaims(member, newest - at))

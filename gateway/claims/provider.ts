@@ -3,6 +3,7 @@ import { createHmac, randomBytes } from 'node:crypto'
 import { Type } from 'typebox'
 import { getFeature } from '../../client/features/index.ts'
 import type { Bill, Submission } from '../../client/claims/types.ts'
+import { catchUp } from '../../client/proven-rows.ts'
 import { claimFingerprint } from '../../interop/claims/adjudicate.ts'
 import type { Claim } from '../../interop/claims/model.ts'
 import { readClaimFile } from '../../interop/claims/read.ts'
@@ -14,7 +15,7 @@ import { errorCode } from '../../primitives/error.ts'
 import { domainBytes, type Domain } from '../../primitives/hash.ts'
 import { hash32 } from '../../primitives/ids.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { catchUp, prove } from '../core/ledger.ts'
+import { prove } from '../core/ledger.ts'
 import { OpenChart } from '../fhir/write/chart.ts'
 import { badRequest, Refusal, tooLarge } from '../core/refusal.ts'
 import { askMember } from '../core/peers.ts'
@@ -53,7 +54,7 @@ export async function submitFromFile(
 
 async function payerOf(context: GatewayContext, chosen: number | undefined): Promise<number> {
   const { client, member } = context.institution
-  await catchUp(context)
+  await catchUp(client, { signal: context.signal })
   const row = await getFeature(client, 'claims')
   if (row?.on !== true || row.settings.kind !== 'claims') throw ruleBroken('FEATURE_OFF')
   const payers = row.settings.value.payers.filter(
@@ -95,7 +96,12 @@ async function submit(
     let [copy] = await copies.get([id])
     if (known !== undefined) return { claim: billOf(known, copy), isNew: false }
     // The contract would refuse it too, but only after the chart has got the record.
-    const [earlier] = await prove(context, hash32, [claimKeys.fingerprints(member, fingerprint)])
+    const [earlier] = await prove(
+      context,
+      hash32,
+      [claimKeys.fingerprints(member, fingerprint)],
+      'final',
+    )
     const [billed] = await proveClaims(context, earlier ? [toHex(earlier)] : [])
     if (billed !== undefined && !isVoid(billed)) {
       const [first] = await copies.get([billed.id])

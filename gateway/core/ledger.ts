@@ -1,8 +1,8 @@
 /** Proves rows of the ledger, and sends calls as the institution. */
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { resultOf } from '../../client/failed-call.ts'
-import { provenValues } from '../../client/proven-rows.ts'
-import { concatBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { remoteState, type Freshness } from '../../datasets/remote-state.ts'
+import { concatBytes, fromHex } from '../../primitives/bytes.ts'
 import { chartHead } from '../../primitives/calls/chart-log.ts'
 import type { CallArgs, CallName, ContractName } from '../../primitives/calls/index.ts'
 import { decode, type Schema } from '../../primitives/codec.ts'
@@ -15,20 +15,16 @@ const CHART_HEADS = Uint8Array.of(7, 1)
 
 export const oneTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
 
-/** Waits until the node has every committed block, so that the proofs that follow are current. */
-export async function catchUp({ institution: { client }, signal }: GatewayContext): Promise<void> {
-  const params = { account: toHex(client.signer().id), consistency: 'linearizable' } as const
-  await client.callSigned('identity_account', params, { signal })
-}
-
 /** One row for each key, or undefined where the ledger proves that there is none. */
 export async function prove<T>(
   { institution, signal }: GatewayContext,
   schema: Schema<T>,
   keys: readonly Uint8Array[],
+  freshness: Freshness,
 ): Promise<(T | undefined)[]> {
-  const valueOf = await provenValues(institution.client, keys, { signal })
-  return keys.map(valueOf).map((value) => value && decode(schema, value))
+  const state = remoteState(institution.client, freshness, { signal })
+  const values = await state.read(() => keys.map((key) => state.view.get(key)))
+  return values.map((value) => value && decode(schema, value))
 }
 
 /** For rows that an earlier proof has counted. Only a node that is behind lacks them. */
@@ -37,7 +33,7 @@ export async function proveAll<T>(
   schema: Schema<T>,
   keys: readonly Uint8Array[],
 ): Promise<T[]> {
-  const rows = await prove(context, schema, keys)
+  const rows = await prove(context, schema, keys, 'final')
   if (rows.every((row) => row !== undefined)) return rows
   const message = 'a node is behind'
   throw new SteleError({ code: 'GATEWAY_UNAVAILABLE', message, retryable: true })
@@ -49,7 +45,7 @@ export async function erasedAmong(
   patients: readonly string[],
 ): Promise<Set<string>> {
   const keys = patients.map((patient) => concatBytes(CHART_HEADS, fromHex(patient)))
-  const heads = await prove(context, chartHead, keys)
+  const heads = await prove(context, chartHead, keys, 'final')
   return new Set(patients.filter((_, at) => heads[at]?.erased))
 }
 

@@ -4,7 +4,7 @@ import { readParameters } from '../../contracts/membership/members.ts'
 import { policyInForce } from '../../contracts/policy/in-force.ts'
 import { principalOf } from '../../contracts/policy/principal.ts'
 import type { Reader } from '../../contracts/index.ts'
-import { remoteState } from '../../datasets/federated/remote-state.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { ATTRIBUTES, attributeValues } from '../../primitives/calls/attributes.ts'
 import { SLOTS } from '../../primitives/calls/credentials.ts'
@@ -60,7 +60,7 @@ export async function issue(
   if (!knowsSecret(secret, account)) throw badRequest('the proof of the secret does not hold')
 
   const today = Math.floor(Date.now() / DAY_MS)
-  const days = await remoteState(client).read((reader) =>
+  const days = await remoteState(client, 'final').read((reader) =>
     [today, today + 1].map((day) => certifiedOn(reader, account, day)),
   )
   const withRole = days.filter(({ values }) => values[ATTRIBUTES.indexOf('role')]! > 0)

@@ -3,7 +3,7 @@ import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { resultOf } from '../../client/failed-call.ts'
 import { CREDENTIALS_CODES, type CredentialsCode } from '../../contracts/credentials/codes.ts'
 import { claimFault } from '../../contracts/credentials/presenting.ts'
-import { remoteState } from '../../datasets/federated/remote-state.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { presentation, type Presentation } from '../../primitives/calls/credentials.ts'
 import { decode } from '../../primitives/codec.ts'
@@ -32,10 +32,8 @@ export function relay(context: GatewayContext, bytes: Uint8Array): Promise<strin
 }
 
 async function send({ institution }: GatewayContext, args: Presentation): Promise<string> {
-  // Brings the node up to date, for an issuer's key or an account that is only a moment old.
-  const account = toHex(institution.client.signer().id)
-  await institution.client.callSigned('identity_account', { account, consistency: 'linearizable' })
-  const fault = await remoteState(institution.client).read((reader) =>
+  // An issuer's key or an account may be only a moment old.
+  const fault = await remoteState(institution.client, 'linearizable').read((reader) =>
     claimFault(reader, args.claim, BigInt(Date.now())),
   )
   if (fault !== undefined) throw refusal(fault)

@@ -8,7 +8,7 @@ import { documentHash } from '../../contracts/anonymization/document.ts'
 import { releases } from '../../contracts/anonymization/tables.ts'
 import { readForm } from '../../datasets/federated/files.ts'
 import { placed, placesFile, PLACES_ENDING } from '../../datasets/federated/overlaps.ts'
-import { remoteState } from '../../datasets/federated/remote-state.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { keptFile } from '../../datasets/federated/selection.ts'
 import { equalBytes, fromHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { toJson } from '../../primitives/codec.ts'
@@ -50,7 +50,10 @@ async function fromFolder(
   )
   const claimed = await awaitLedger(context, (reader) => reader.get(releases, fromHex(release)))
   try {
-    const persons = await placed(remoteState(client), fromHex(release), member, { documents, kept })
+    const persons = await placed(remoteState(client, 'final'), fromHex(release), member, {
+      documents,
+      kept,
+    })
     const document = documents.find((each) => equalBytes(documentHash(each), claimed.document))!
     return { document: toBase64(document), persons }
   } catch (cause) {

@@ -4,7 +4,7 @@ import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { causeOf } from '../../client/failed-call.ts'
 import { datasets, datasetVersions } from '../../contracts/anonymization/tables.ts'
 import type { Reader } from '../../contracts/index.ts'
-import { remoteState } from '../../datasets/federated/remote-state.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { studyTerms, type Offer } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { equalBytes, fromHex } from '../../primitives/bytes.ts'
@@ -20,14 +20,14 @@ interface Identified {
 }
 
 export const readLedger = <T>(context: GatewayContext, read: (reader: Reader) => T): Promise<T> =>
-  remoteState(context.institution.client).read(read)
+  remoteState(context.institution.client, 'final').read(read)
 
 /** For what another institution has just written. Throws a retryable error if it is not there yet. */
 export async function awaitLedger<T>(
   { institution }: GatewayContext,
   read: (reader: Reader) => T | undefined,
 ): Promise<T> {
-  const found = await remoteState(institution.client).soon(read)
+  const found = await remoteState(institution.client, 'final').soon(read)
   if (found !== undefined) return found
   const message = 'the node does not have the previous step yet'
   throw new SteleError({ code: 'DATASET_NOT_FOUND', message, retryable: true })

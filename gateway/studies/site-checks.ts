@@ -15,7 +15,7 @@ import { releaseOfForm } from '../../contracts/anonymization/release-forms.ts'
 import { releases } from '../../contracts/anonymization/tables.ts'
 import { judgeRemotely } from '../../datasets/federated/check.ts'
 import { claimOverlaps, placed } from '../../datasets/federated/overlaps.ts'
-import { remoteState } from '../../datasets/federated/remote-state.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { attestRelease } from '../../datasets/federated/steps.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
@@ -92,7 +92,7 @@ async function keepPlaces(
   const store = await studyFiles(context, 'placed')
   if ((await store.get(release)) === undefined) {
     const files = { documents: [fromBase64(document)], kept: [await keptRows(context, request)] }
-    const persons = await placed(remoteState(client), fromHex(release), member, files)
+    const persons = await placed(remoteState(client, 'final'), fromHex(release), member, files)
     await (await studyFiles(context, 'document')).put(release, document)
     await changeOffer(context, id, (before) => ({
       releases: [...new Set([...before.releases, release])],

@@ -12,7 +12,7 @@ import { claimRelease, type Origin } from '../../datasets/federated/claim.ts'
 import { openLine, type JointLine } from '../../datasets/federated/joint-channel.ts'
 import { jointMessage } from '../../datasets/federated/joint-messages.ts'
 import { runJoint } from '../../datasets/federated/joint-session.ts'
-import { remoteState } from '../../datasets/federated/remote-state.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { keptFile, sealPersons, selectionFile } from '../../datasets/federated/selection.ts'
 import type { KeptFile } from '../../datasets/federated/selection.ts'
 import { closeSelections } from '../../datasets/federated/steps.ts'
@@ -128,7 +128,13 @@ export async function compute(
   const table = tableOfRows([withoutAccounts(await keptRows(context, request))])!
   const contribution = new JointContribution(table, definition, study.privacy.siteFloor)
   const { contributors, persons } = await closeSelections(client, fromHex(request))
-  const line = await openLine(client, remoteState(client), fromHex(request), member, jointMessage)
+  const line = await openLine(
+    client,
+    remoteState(client, 'final'),
+    fromHex(request),
+    member,
+    jointMessage,
+  )
   try {
     const release = await runJoint({
       line: stoppable(line, context.signal),

@@ -11,7 +11,7 @@ import { hash32 } from '../../primitives/ids.ts'
 import { protocolHashes, saltedHash, trialName } from '../../primitives/trial-protocol.ts'
 import type { ProtocolDocument, ResultsDocument } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { oneTo, catchUp, prove, proveAll } from '../core/ledger.ts'
+import { oneTo, prove, proveAll } from '../core/ledger.ts'
 import { memberNumbers } from '../core/members.ts'
 import { notFound } from '../core/refusal.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'
@@ -67,8 +67,7 @@ export class Catalogue {
 
   /** Throws unless this institution and `member` are both sponsor or site. */
   async proven(id: Uint8Array, member = this.#context.institution.member): Promise<ProvenTrial> {
-    await catchUp(this.#context)
-    const [row] = await prove(this.#context, trialRow, [trialKeys.trials(id)])
+    const [row] = await prove(this.#context, trialRow, [trialKeys.trials(id)], 'linearizable')
     if (row && isParty(row, member) && isParty(row, this.#context.institution.member))
       return { ...row, id }
     throw refusal('TRIAL_NOT_FOUND', 'the institution has no part in such a trial')
@@ -81,8 +80,7 @@ export class Catalogue {
   async list(): Promise<Trial[]> {
     const context = this.#context
     const { member } = context.institution
-    await catchUp(context)
-    const [count = 0] = await prove(context, u32, [trialKeys.memberCounts(member)])
+    const [count = 0] = await prove(context, u32, [trialKeys.memberCounts(member)], 'linearizable')
     const keys = oneTo(count).map((number) => trialKeys.memberTrials(member, number))
     const ids = await proveAll(context, hash32, keys)
     const rows = await proveAll(context, trialRow, ids.map(trialKeys.trials))

@@ -54,7 +54,7 @@ export async function enter(
     const [form, ids, entries] = [given.toLowerCase(), idsOf(link), await store.entries()]
     const slot = context.secret(`trial slot ${link.participant} ${form}`)
     const key = trialKeys.slots(trial.id, ids.participant, slot)
-    const [newest] = await prove(context, slotRow, [key])
+    const [newest] = await prove(context, slotRow, [key], 'final')
     const kept = newest && (await entries.get(entryKey(trial.id, newest.commitment)))
     const [participant, revision] = [row!.number, newest?.revision ?? 0]
     if (

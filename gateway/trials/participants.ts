@@ -1,12 +1,13 @@
 /** A site's invitations, and its patients' consents and withdrawals. */
 import { randomBytes } from 'node:crypto'
 import type { OwnTrial, Participation, TrialDetails } from '../../client/trials/types.ts'
+import { type Freshness } from '../../datasets/remote-state.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { participantRow, trialKeys, type ParticipantRow } from '../../primitives/calls/trials.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { saltedHash } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { catchUp, prove, erasedAmong } from '../core/ledger.ts'
+import { prove, erasedAmong } from '../core/ledger.ts'
 import { findPatientAccount } from '../core/own-patients.ts'
 import { forbidden } from '../core/refusal.ts'
 import { Catalogue, newestDocument, type ProvenTrial, type Trial } from './catalogue.ts'
@@ -62,9 +63,8 @@ export class Participants {
   }
 
   async ownTrials(patient: string): Promise<OwnTrial[]> {
-    await catchUp(this.#context)
     const links = await this.#store.withPatient(patient, async (file) => file.links)
-    const rows = await this.rowsOf(links)
+    const rows = await this.rowsOf(links, 'linearizable')
     const all = links.map(async (link, at): Promise<OwnTrial[]> => {
       const trial = await this.#catalogue.get(fromHex(link.trial))
       const [state, isLocked] = [stateOf(trial, link, rows[at]), trial.lockedMs !== null]
@@ -160,14 +160,16 @@ export class Participants {
     }
   }
 
-  rowsOf(links: readonly Link[]): Promise<(ParticipantRow | undefined)[]> {
+  rowsOf(
+    links: readonly Link[],
+    freshness: Freshness = 'final',
+  ): Promise<(ParticipantRow | undefined)[]> {
     const keys = links.map(idsOf).map((ids) => trialKeys.participants(ids.trial, ids.participant))
-    return prove(this.#context, participantRow, keys)
+    return prove(this.#context, participantRow, keys, freshness)
   }
 
   async #commitWithdrawal(link: Link): Promise<void> {
-    await catchUp(this.#context)
-    const [row] = await this.rowsOf([link])
+    const [row] = await this.rowsOf([link], 'linearizable')
     if (row?.withdrawnMs === null) await send(this.#context, 'withdraw', idsOf(link))
   }
 

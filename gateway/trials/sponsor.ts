@@ -112,7 +112,12 @@ export class Sponsor {
       requireSameTrial(trial, nct)
       if (trial.lockedMs === null) throw refused('lock the data first, with `stele trial lock`')
       const results = await this.#catalogue.keep(id, { salt: this.#saltOf(id), outcomes })
-      const [newest] = await prove(this.#context, resultsRow, [trialKeys.results(id, count)])
+      const [newest] = await prove(
+        this.#context,
+        resultsRow,
+        [trialKeys.results(id, count)],
+        'final',
+      )
       if (newest !== undefined && equalBytes(newest.results, results)) return false
       await send(this.#context, 'results', { trial: id, number: count + 1, results })
       return true

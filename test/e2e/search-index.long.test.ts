@@ -5,12 +5,11 @@ import { join } from 'node:path'
 import t from 'tap'
 import * as stele from '../../client/index.ts'
 import { indexes, segments } from '../../contracts/search/tables.ts'
-import { readerOf } from '../../contracts/runtime/table.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { openMasterKey } from '../../custodian/master-key.ts'
-import { readProven } from '../../custodian/proven-state.ts'
 import { IndexFiles } from '../../custodian/search/index-files.ts'
 import { SMALL_SEGMENTS_MAX } from '../../custodian/search/merge-plan.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
@@ -34,9 +33,9 @@ const group = await loadGroup()
 const [ana, ben] = [await scene.newPatient(), await scene.newPatient()]
 
 const published = () =>
-  readProven(client, (view) => {
-    const row = readerOf(view).get(indexes, 1)
-    return { ...row, blobs: row.segments.map((id) => readerOf(view).get(segments, 1, id).blob) }
+  remoteState(client).read((reader) => {
+    const row = reader.get(indexes, 1)
+    return { ...row, blobs: row.segments.map((id) => reader.get(segments, 1, id).blob) }
   })
 
 function download(who, blob) {

@@ -1,8 +1,8 @@
 // A contract world with drug tracing on, which captures events as a gateway does.
 import { SAMPLE_SETTINGS } from '../../cli/demo/features.ts'
 import { readerOf } from '../../contracts/index.ts'
+import { RemoteState } from '../../datasets/remote-state.ts'
 import { idOf } from '../../gateway/drugs/codes.ts'
-import { ProvenRows } from '../../gateway/drugs/ledger.ts'
 import { plan } from '../../gateway/drugs/plan.ts'
 import { currentItem, judge } from '../../gateway/drugs/verify.ts'
 import { checkDigit } from '../../interop/gs1/elements.ts'
@@ -75,7 +75,9 @@ export class DrugWorld extends ContractWorld {
   }
 
   plan(member, events) {
-    const rows = new ProvenRows(async () => (key) => this.state.get(key))
+    const rows = new RemoteState(async (keys, onProven) => {
+      for (const key of keys) onProven(key, this.state.get(key), { timeMs: this.timeMs })
+    })
     return plan({ rows, settings: this.settings, member, nowMs: this.timeMs }, events)
   }
 

@@ -28,7 +28,7 @@ import { refuseRepeatedPersons } from '../../../datasets/federated/row-spellings
 import { cellsOfRows, demandWithinLevel } from '../../../datasets/federated/table-level.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
 import { labellerOf } from '../../support/import-options.ts'
-import { remoteState } from '../../../datasets/federated/remote-state.ts'
+import { remoteState } from '../../../datasets/remote-state.ts'
 
 interface About { readonly datasetId: Uint8Array; readonly datasetVersion: number }
 export interface ContributeOptions extends DeskOptions, TableOptions, About { readonly dataset: string; readonly table: string; readonly account: string; readonly epsilonMax: number; readonly labelList?: readonly string[]; readonly out: string }

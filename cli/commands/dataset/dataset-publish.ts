@@ -24,7 +24,7 @@ import { readForm, writeBytes, writeForm } from '../../../datasets/federated/fil
 import { formatReading } from '../../support/table-options.ts'
 import type { ReadOptions as TableOptions } from '../../../interop/table/options.ts'
 import { readPeople } from '../../../datasets/federated/people.ts'
-import { remoteState } from '../../../datasets/federated/remote-state.ts'
+import { remoteState } from '../../../datasets/remote-state.ts'
 import { demandReleasable, findWilling, keptFile, sealPersons, selectionFile } from '../../../datasets/federated/selection.ts'
 import type { PersonRow } from '../../../datasets/federated/selection.ts'
 import { cellsOfRows, demandWithinLevel } from '../../../datasets/federated/table-level.ts'

@@ -9,7 +9,7 @@ import type { JointMessage } from '../../../datasets/federated/joint-messages.ts
 import { openLine } from '../../../datasets/federated/joint-channel.ts'
 import type { JointLine } from '../../../datasets/federated/joint-channel.ts'
 import { runJoint } from '../../../datasets/federated/joint-session.ts'
-import type { RemoteState } from '../../../datasets/federated/remote-state.ts'
+import type { RemoteState } from '../../../datasets/remote-state.ts'
 import { systemRandom } from '../../../host/system.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { jointSection } from '../../../primitives/calls/anonymization.ts'

@@ -7,7 +7,7 @@ import type { DatasetDefinition } from '../../../contracts/anonymization/kernel/
 import { sealRows } from '../../../contracts/anonymization/originals.ts'
 import { registry, registrySize } from '../../../contracts/anonymization/tables.ts'
 import { compareInOrder, owedOverlaps, placed } from '../../../datasets/federated/overlaps.ts'
-import type { RemoteState } from '../../../datasets/federated/remote-state.ts'
+import type { RemoteState } from '../../../datasets/remote-state.ts'
 import { anonymizationEvents } from '../../../primitives/calls/index.ts'
 import { decode } from '../../../primitives/codec.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
