@@ -9,7 +9,7 @@ import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 import type { GatewayConfig } from '../config/config.ts'
-import { Store } from './store.ts'
+import { Store, type Migration } from './store.ts'
 
 export interface ContextParts {
   readonly institution: Institution
@@ -61,10 +61,14 @@ export class GatewayContext {
     return new Uint8Array(hkdfSync('sha256', this.#masterKey, 'stele/gateway/v1', label, 32))
   }
 
-  /** Opens the folder `name` of `dataDir`, once. */
-  store<T>(name: string, valueBytesMax?: number): Promise<Store<T>> {
+  /** Opens the folder `name` of `dataDir`, once. The first call's limit and migrations apply. */
+  store<T>(
+    name: string,
+    valueBytesMax?: number,
+    migrations?: readonly Migration[],
+  ): Promise<Store<T>> {
     const directory = join(this.config.file(this.config.dataDir), name)
-    const options = { directory, ...(valueBytesMax !== undefined && { valueBytesMax }) }
+    const options = { directory, valueBytesMax, migrations }
     return this.#once(`store ${name}`, () => Store.open<T>(options, this.secret(`store ${name}`)))
   }
 

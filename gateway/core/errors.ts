@@ -15,5 +15,7 @@ export const GATEWAY_ERRORS = {
   GATEWAY_RATE_LIMITED: 'The caller sent too many requests. Wait, and try again.',
   GATEWAY_UNAVAILABLE:
     'The network or the custodian is not available. It is safe to send the request again.',
+  GATEWAY_STORE_TOO_NEW:
+    "A newer release wrote a value in the gateway's `dataDir`. This release does not read, overwrite or delete it, even for an erasure. Run the newer release again.",
   GATEWAY_INTERNAL: "The gateway failed. Its log has the cause under the response's trace id.",
 } as const

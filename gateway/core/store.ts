@@ -1,51 +1,132 @@
-/** A durable table of JSON values, with keys and values encrypted on disk. */
+/**
+ * A durable table of JSON values, with keys and values encrypted on disk.
+ *
+ * A file holds the JSON `[key, value]`. From version 2 on, a line such as `v2` precedes it. Version 1
+ * has no such line, so release 0.2.0 reads it, and fails on a later one instead of misreading it.
+ */
 import { utf8Bytes } from '../../primitives/bytes.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
-import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { ENCRYPTED_VALUE_BYTES_MAX, EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 
-/** Each value is one file, and each write syncs the disk. */
+/** Turns a value of one version into a value of the next. */
+export type Migration = (value: never) => unknown
+
+export interface StoreOptions {
+  readonly directory: string
+  /** For the JSON of a key and its value. */
+  readonly valueBytesMax?: number | undefined
+  /** The first leads from version 1 to 2, and so on. Only ever append to this list. */
+  readonly migrations?: readonly Migration[] | undefined
+}
+
+/** Reading has no limit of its own, because a newer release may allow larger values. */
+const FILE_BYTES_MAX = 0xffff_ffff
+const VERSION_LINE = /^v(\d{1,9})\n/
+const VERSION_LINE_BYTES_MAX = 11
+
+/**
+ * Each value is one file, and each write syncs the disk. An older value is migrated when it is read,
+ * and its file changes with the next `put`. A newer value throws `GATEWAY_STORE_TOO_NEW`, also in
+ * `put` and `delete`.
+ */
 export class Store<T> {
   readonly #files: EncryptedFiles
-  readonly #locks = new KeyedLock()
+  readonly #options: StoreOptions
+  readonly #version: number
+  readonly #taskLocks = new KeyedLock()
+  /** Keeps the operations on one key in the order of the calls, although a write reads first. */
+  readonly #fileLocks = new KeyedLock()
 
-  private constructor(files: EncryptedFiles) {
+  private constructor(files: EncryptedFiles, options: StoreOptions) {
     this.#files = files
+    this.#options = options
+    this.#version = 1 + (options.migrations?.length ?? 0)
   }
 
-  static async open<T>(
-    options: { readonly directory: string; readonly valueBytesMax?: number },
-    key: Uint8Array,
-  ): Promise<Store<T>> {
-    const files = new EncryptedFiles(options, key)
+  static async open<T>(options: StoreOptions, key: Uint8Array): Promise<Store<T>> {
+    const files = new EncryptedFiles(
+      { directory: options.directory, valueBytesMax: FILE_BYTES_MAX },
+      key,
+    )
     await files.start()
-    return new Store(files)
+    return new Store(files, options)
   }
 
   async get(key: string): Promise<T | undefined> {
-    const found = await this.#files.get(idOf(key))
-    return found && parse<T>(found)[1]
+    const found = await this.#fileLocks.run(key, () => this.#files.get(idOf(key)))
+    return found && this.#parse(found)[1]
   }
 
-  put(key: string, value: T): Promise<void> {
-    return this.#files.put(idOf(key), utf8Bytes(JSON.stringify([key, value])))
+  async put(key: string, value: T): Promise<void> {
+    const json = JSON.stringify([key, value])
+    const bytesMax = this.#options.valueBytesMax ?? ENCRYPTED_VALUE_BYTES_MAX
+    if (Buffer.byteLength(json) > bytesMax) {
+      const message = 'the value is too large for its store'
+      throw new SteleError({ code: 'CODEC_VALUE_INVALID', message, details: { bytesMax } })
+    }
+    const bytes = utf8Bytes(this.#version === 1 ? json : `v${this.#version}\n${json}`)
+    await this.#change(key, (id) => this.#files.put(id, bytes))
   }
 
-  async delete(key: string): Promise<void> {
-    await this.#files.delete(idOf(key))
+  delete(key: string): Promise<void> {
+    return this.#change(key, (id) => this.#files.delete(id))
   }
 
   /** Runs the tasks of one key one after the other, for a read followed by a write. */
   exclusive<R>(key: string, task: () => Promise<R>): Promise<R> {
-    return this.#locks.run(key, task)
+    return this.#taskLocks.run(key, task)
   }
 
-  /** Reads every file. */
+  /**
+   * Reads every file. A newer value throws only after all others were yielded, so a sweep still
+   * erases what it can, and no caller takes a partial list for the whole.
+   */
   async *entries(): AsyncGenerator<readonly [string, T]> {
-    for await (const { value } of this.#files.entries()) yield parse<T>(value)
+    let newest = this.#version
+    for await (const { value } of this.#files.entries()) {
+      const version = versionOf(value)
+      if (version <= this.#version) yield this.#parse(value)
+      else newest = Math.max(newest, version)
+    }
+    this.#requireKnown(newest)
+  }
+
+  #change(key: string, write: (id: Uint8Array) => Promise<unknown>): Promise<void> {
+    const id = idOf(key)
+    return this.#fileLocks.run(key, async () => {
+      const found = await this.#files.get(id).catch((error: unknown) => {
+        // No release can read a damaged file, and an erasure must be able to remove it.
+        if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      })
+      if (found) this.#requireKnown(versionOf(found))
+      await write(id)
+    })
+  }
+
+  #parse(bytes: Uint8Array): [string, T] {
+    const version = versionOf(bytes)
+    this.#requireKnown(version)
+    const json = new TextDecoder().decode(bytes).replace(VERSION_LINE, '')
+    const [key, stored] = JSON.parse(json) as [string, unknown]
+    const due = this.#options.migrations?.slice(version - 1) ?? []
+    return [key, due.reduce((value, migrate) => migrate(value as never), stored) as T]
+  }
+
+  #requireKnown(version: number): void {
+    if (version <= this.#version) return
+    throw new SteleError({
+      code: 'GATEWAY_STORE_TOO_NEW',
+      message: 'a newer release of the gateway wrote this value; run that release again',
+      details: { directory: this.#options.directory, version, known: this.#version },
+    })
   }
 }
 
 const idOf = (key: string): Uint8Array => sha256(utf8Bytes(key))
-const parse = <T>(bytes: Uint8Array): [string, T] =>
-  JSON.parse(new TextDecoder().decode(bytes)) as [string, T]
+
+function versionOf(bytes: Uint8Array): number {
+  const start = new TextDecoder().decode(bytes.subarray(0, VERSION_LINE_BYTES_MAX))
+  return Number(VERSION_LINE.exec(start)?.[1] ?? 1)
+}
