@@ -1,28 +1,13 @@
 /** Goal: imports run one way. Method: read the imports of every source file and compare them with the table in layout.ts. */
 import { readFile } from 'node:fs/promises'
-import { posix } from 'node:path'
 import t from 'tap'
 import { ROOT, readSources } from '../docs/generate/sources.ts'
 import type { Source } from '../docs/generate/sources.ts'
+import { importsOf, type Import } from './imports.ts'
 import { PUBLIC_PATHS, folderOf, hasRules, mayImport } from './layout.ts'
 
 /** Users of the house, not rooms of it: they may import everything, and nobody imports them. */
 const USERS = ['examples', 'bench', 'test']
-
-interface Import { readonly from: Source; readonly line: number; readonly specifier: string; readonly typeOnly: boolean; readonly target: string | undefined }
-
-/** Import and export declarations, and dynamic imports of a literal. */
-const IMPORT = /(?:^|[;}\s])(import|export)(\s+type)?\s*(\*(?:\s+as\s+\w+)?|\{[^}]*\}|\w+(?:\s*,\s*(?:\{[^}]*\}|\*\s+as\s+\w+))?)\s*from\s*['"]([^'"]+)['"]|(?:^|\n)\s*import\s*['"]([^'"]+)['"]|\bimport\(\s*[`'"]([^`'"]+)[`'"]\s*\)/g
-
-function importsOf(source: Source): Import[] {
-  return [...source.code.matchAll(IMPORT)].map((match) => {
-    const specifier = match[4] ?? match[5] ?? match[6] ?? ''
-    const names = match[3] ?? ''
-    const typeOnly = match[2] !== undefined || (names.startsWith('{') && names.slice(1, -1).split(',').filter((name) => name.trim() !== '').every((name) => name.trim().startsWith('type ')))
-    const target = specifier.startsWith('.') ? posix.normalize(posix.join(posix.dirname(source.path), specifier)) : undefined
-    return { from: source, line: source.code.slice(0, match.index).split('\n').length, specifier, typeOnly, target }
-  })
-}
 
 const sources = await readSources()
 const imports = sources.flatMap(importsOf)

@@ -119,3 +119,69 @@ export function mayImport(from: string, target: string, typeOnly: boolean): bool
   const allowed = `${ALLOWED[own] ?? ''} ${typeOnly ? (ALLOWED_TYPES[own] ?? '') : ''}`.split(/\s+/)
   return allowed.includes(other) || allowed.includes(`${target.split('/')[0]}/*`)
 }
+
+/** Each add-on, and its folder in `cli/commands/`. Everything else is the core. */
+const ADD_ONS: Record<string, string> = {
+  claims: 'claim',
+  coin: 'coin',
+  devices: 'device',
+  drugs: 'drug',
+  genomics: 'genome',
+  'record-proofs': 'prove',
+  studies: 'study',
+  trials: 'trial',
+}
+const PAID_IN_COINS = ['claims', 'drugs', 'studies']
+const GUARDED = /^(?:contracts|client|gateway|portal|cli\/commands)\/[^/]+\//
+
+/** Besides the package's entries, only these files of the core may import an add-on. */
+const LISTS_OF_ADD_ONS = [
+  'contracts/protocols.ts',
+  'gateway/portal-routes.ts',
+  'gateway/fhir-routes.ts',
+  'cli/main.ts',
+  'cli/support/error-tables.ts',
+  'portal/home/decisions.tsx',
+]
+const STUDY_FORMAT = 'client/studies/study-types.ts'
+
+/** A file belongs to the add-on that names its folder. A screen's words are named by their file. */
+function addOnOf(path: string): string | undefined {
+  const [, command] = /^cli\/commands\/([^/]+)\//.exec(path) ?? []
+  const [, words] = /^portal\/text\/([^/]+)\.ts$/.exec(path) ?? []
+  const folder = words ?? path.split('/').slice(0, -1)[1]
+  return Object.keys(ADD_ONS).find((name) => name === folder || ADD_ONS[name] === command)
+}
+
+/** For any file but an entry of the package. `target` is the file that defines what it imports. */
+export function keepsAddOnsApart(from: string, target: string, typeOnly: boolean): boolean {
+  const own = addOnOf(from)
+  const other = GUARDED.test(target) ? addOnOf(target) : undefined
+  if (other === undefined || other === own) return true
+  if (own !== undefined) return other === 'coin' && PAID_IN_COINS.includes(own)
+  return LISTS_OF_ADD_ONS.includes(from) || (target === STUDY_FORMAT && typeOnly)
+}
+
+/** Each row may import only the rows below it. */
+const GATEWAY_ROWS = [
+  ['gateway.ts'],
+  ['portal-routes.ts', 'fhir-routes.ts', 'health.ts', 'metrics.ts'],
+  Object.keys(ADD_ONS),
+  ['credentials', 'mllp'],
+  ['portal', 'fhir'],
+  ['auth'],
+  ['core'],
+  ['config'],
+]
+
+/** -1 for a file of `gateway/` that lies in no row. */
+export const gatewayRowOf = (path: string): number =>
+  GATEWAY_ROWS.findIndex((row) => row.includes(path.split('/')[1]!))
+
+/** Imports between two add-ons are left to `keepsAddOnsApart`. */
+export function keepsGatewayOrder(from: string, target: string): boolean {
+  if (!from.startsWith('gateway/') || !target.startsWith('gateway/')) return true
+  if (from.split('/')[1] === target.split('/')[1]) return true
+  if (addOnOf(from) !== undefined && addOnOf(target) !== undefined) return true
+  return gatewayRowOf(from) < gatewayRowOf(target)
+}

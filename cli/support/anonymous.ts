@@ -89,6 +89,6 @@ export async function goAnonymous(
   request: AnonymousRequest,
   options: AnonymousFlags,
 ): Promise<Client> {
-  const { anonymousClient } = await import('../../client/credentials/index.ts')
+  const { anonymousClient } = await import('../../client/credentials/anonymous.ts')
   return anonymousClient(person.client, request, await anonymousOptionsOf(person, options))
 }
