@@ -1,7 +1,7 @@
 import { countPlan, GENERATED, planFromDirectory, planFromGenerator } from './import-plan.ts'
 import { perform } from './perform.ts'
 import type { Progress } from './progress.ts'
-import type { Stage } from './stage.ts'
+import { Stage } from './stage.ts'
 import { Story } from './story.ts'
 
 export interface Options { readonly fhir?: string; readonly keep?: boolean; readonly nodes: number; readonly patients?: number }
@@ -31,7 +31,7 @@ async function tell(stage: Stage, progress: Progress, { fhir, keep = false, node
 /** Runs the demo and returns its exit code. */
 export async function runDemo(options: Options): Promise<number> {
   let waiting = false
-  return perform({
+  return perform(new Stage(), {
     tell: (stage, progress, interrupted) => tell(stage, progress, options, async ({ nodes, folder }) => {
       waiting = true
       progress.say(`\nThe network is still running. Ctrl-C stops everything\n${nodes.map(({ name, rpc }) => `  ${name.padEnd(20)} ${rpc}\n`).join('')}  folder ${folder}`)

@@ -1,14 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { explain } from '../support/output.ts'
 import { Progress } from './progress.ts'
-import { Stage } from './stage.ts'
 import { sayDuration } from './words.ts'
 
 /** How long an interrupted story may take to notice, ms. */
 const END_MS_MAX = 15_000
 
+/** The processes of a demo, and their temporary folder. */
+export interface DemoNetwork {
+  stop(): Promise<void>
+  removeFolder(): void
+}
+
 /** A story told on a stage of real processes. */
-export interface Performance {
+export interface Performance<Stage> {
   /** `interrupted` resolves at the first signal. */
   readonly tell: (stage: Stage, progress: Progress, interrupted: Promise<void>) => Promise<void>
   /** True while the story itself waits for the interruption and goes on after it. */
@@ -18,10 +23,9 @@ export interface Performance {
 }
 
 /** Tells the story to its end or to a signal, stops all processes and removes their folder. Returns the exit code: 0 told, 1 failed, 130 interrupted. */
-export async function perform({ tell, awaitsInterruption = () => false, end = () => {} }: Performance): Promise<number> {
+export async function perform<Stage extends DemoNetwork>(stage: Stage, { tell, awaitsInterruption = () => false, end = () => {} }: Performance<Stage>): Promise<number> {
   const startedMs = performance.now()
   const progress = new Progress(process.stdout)
-  const stage = new Stage()
   const interruption = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => interruption.abort()) // A second signal changes nothing: leaving at once would leave processes behind.
   process.on('SIGUSR1', () => {}) // No debugger, also in the examples, which start without the launcher.

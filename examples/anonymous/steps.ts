@@ -13,7 +13,7 @@ import { openWallet } from '../../keystore/wallet-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { poll } from '../../primitives/retry.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { commandsOn, type NetworkScene } from '../shared/network-demo.ts'
+import { commandsOn, type NetworkScene } from '../shared/sample-scene.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
 import { PROOF_STEPS } from './proof-steps.ts'
 

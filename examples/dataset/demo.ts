@@ -1,4 +1,5 @@
 import { perform } from '../../cli/demo/perform.ts'
+import { Stage } from '../../cli/demo/stage.ts'
 import { Story } from './story.ts'
 
 const HELP = `A researcher asks for a table; patients' consent decides who is in it; three of four institutions make it together without showing each other a row.
@@ -13,7 +14,7 @@ async function main(): Promise<number> {
     return 2
   }
   let story: Story | undefined
-  return perform({
+  return perform(new Stage(), {
     tell: (stage, progress) => {
       story = new Story(stage, progress, { showCommands: args.includes('--show') })
       return story.tell()

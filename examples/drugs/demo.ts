@@ -1,5 +1,6 @@
 /** `npm run demo:drugs`: a medicine from the manufacturer to the patient, on a real network. */
-import { runNetworkDemo } from '../shared/network-demo.ts'
+import { ON_SAMPLE_NETWORK } from '../shared/sample-scene.ts'
+import { runDemo } from '../shared/run-demo.ts'
 import { setScene, STEPS } from './steps.ts'
 
 const help = `Follows a medicine from a manufacturer through a wholesaler and two pharmacies to two patients.
@@ -9,4 +10,9 @@ a check fails. It takes no options.
   npm run demo:drugs
 `
 
-await runNetworkDemo({ help, setUp: ['switching on drugs and coins', setScene], steps: STEPS })
+await runDemo({
+  ...ON_SAMPLE_NETWORK,
+  help,
+  setUp: ['switching on drugs and coins', setScene],
+  steps: STEPS,
+})

@@ -12,7 +12,7 @@ import { callPortalSigned, type PortalAddress } from '../../client/gateway/call.
 import * as drugs from '../../client/drugs/index.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { textHash } from '../../primitives/calls/drugs.ts'
-import { commandsOn, type NetworkScene } from '../shared/network-demo.ts'
+import { commandsOn, type NetworkScene } from '../shared/sample-scene.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
 
 const [PHARMACY, CLINIC, WHOLESALER, MAKER] = [1, 2, 3, 4]

@@ -1,5 +1,5 @@
 /** `npm run demo:emergency`: policy, refusals, break-glass and guardians on a real network. */
-import type { Stage } from '../../cli/demo/stage.ts'
+import { Stage } from '../../cli/demo/stage.ts'
 import { runDemo } from '../shared/run-demo.ts'
 import { setScene } from './scene.ts'
 import { STEPS } from './steps.ts'
@@ -15,11 +15,10 @@ async function start(stage: Stage): Promise<void> {
   await stage.restartCustodian(1)
 }
 
-process.exit(
-  await runDemo({
-    help: HELP,
-    start: ['starting four nodes and a custodian', start],
-    setUp: ["enrolling people and importing Ana's chart", setScene],
-    steps: STEPS,
-  }),
-)
+await runDemo({
+  help: HELP,
+  network: Stage,
+  start: ['starting four nodes and a custodian', start],
+  setUp: ["enrolling people and importing Ana's chart", setScene],
+  steps: STEPS,
+})

@@ -1,4 +1,5 @@
 /** `npm run demo:operations`: TLS, a backup under load, a lost disk and a restore. */
+import { Stage } from '../../cli/demo/stage.ts'
 import { runDemo } from '../shared/run-demo.ts'
 import { setScene, startNetwork } from './scene.ts'
 import { STEPS } from './steps.ts'
@@ -10,11 +11,10 @@ and takes no options.
   npm run demo:operations
 `
 
-process.exit(
-  await runDemo({
-    help: HELP,
-    start: ['starting four nodes with mutual TLS, and a custodian', startNetwork],
-    setUp: ['enrolling a physician and two patients', setScene],
-    steps: STEPS,
-  }),
-)
+await runDemo({
+  help: HELP,
+  network: Stage,
+  start: ['starting four nodes with mutual TLS, and a custodian', startNetwork],
+  setUp: ['enrolling a physician and two patients', setScene],
+  steps: STEPS,
+})

@@ -1,5 +1,6 @@
 /** `npm run demo:payments`: fees, payments, claims and a study's reward, on a real network. */
-import { runNetworkDemo } from '../shared/network-demo.ts'
+import { ON_SAMPLE_NETWORK } from '../shared/sample-scene.ts'
+import { runDemo } from '../shared/run-demo.ts'
 import { setScene } from './scene.ts'
 import { STEPS } from './steps.ts'
 
@@ -9,4 +10,9 @@ It checks each step, and exits with 1 if a check fails. It takes no options.
   npm run demo:payments
 `
 
-await runNetworkDemo({ help, setUp: ['the members vote', setScene], steps: STEPS })
+await runDemo({
+  ...ON_SAMPLE_NETWORK,
+  help,
+  setUp: ['the members vote', setScene],
+  steps: STEPS,
+})

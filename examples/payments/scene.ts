@@ -1,7 +1,7 @@
 /** What the steps of the payments demo share: a sample network, and its command line. */
 import { switchOnFeatures } from '../../cli/demo/features.ts'
 import type { SampleNetwork } from '../../cli/demo/sample-network.ts'
-import { commandsOn, type NetworkScene } from '../shared/network-demo.ts'
+import { commandsOn, type NetworkScene } from '../shared/sample-scene.ts'
 import type { Say } from '../shared/run-demo.ts'
 
 export type Scene = NetworkScene

@@ -1,5 +1,5 @@
 /** `npm run demo:search`: encrypted search and patient identity on a real network. */
-import type { Stage } from '../../cli/demo/stage.ts'
+import { Stage } from '../../cli/demo/stage.ts'
 import { runDemo } from '../shared/run-demo.ts'
 import { startNodesWithLiar } from './liar.ts'
 import { HOSPITALS, setScene } from './scene.ts'
@@ -16,11 +16,10 @@ async function start(stage: Stage): Promise<void> {
   await Promise.all(HOSPITALS.map((member) => stage.restartCustodian(member)))
 }
 
-process.exit(
-  await runDemo({
-    help: HELP,
-    start: ['starting four nodes and two custodians', start],
-    setUp: ['enrolling people and importing four charts', setScene],
-    steps: STEPS,
-  }),
-)
+await runDemo({
+  help: HELP,
+  network: Stage,
+  start: ['starting four nodes and two custodians', start],
+  setUp: ['enrolling people and importing four charts', setScene],
+  steps: STEPS,
+})

@@ -1,39 +1,50 @@
-/** Runs a demo's steps on four nodes, as a program that takes no options. */
-import { perform } from '../../cli/demo/perform.ts'
-import type { Stage } from '../../cli/demo/stage.ts'
+/** Runs an example's steps on a temporary network, as a program that takes no options. */
+import { perform, type DemoNetwork } from '../../cli/demo/perform.ts'
+import type { Commands } from '../dataset/commands.ts'
 
 export type Say = (line: string) => void
 /** A title, and a function that throws if a check fails. */
 export type Step<Scene> = readonly [string, (scene: Scene, say: Say) => Promise<void>]
 
-export interface Demo<Scene> {
+/** What a scene may hold that must end with the demo. */
+interface Resources {
+  readonly stele?: Commands
+  close?(): Promise<void>
+}
+
+export interface Demo<Network, Scene> {
   readonly help: string
-  readonly start: readonly [title: string, (stage: Stage) => Promise<void>]
-  readonly setUp: readonly [title: string, (stage: Stage) => Promise<Scene>]
+  readonly network: new () => Network
+  readonly start: readonly [title: string, (network: Network, say: Say) => Promise<void>]
+  readonly setUp: readonly [title: string, (network: Network, say: Say) => Promise<Scene>]
   readonly steps: readonly Step<Scene>[]
 }
 
-/** Returns the exit code. */
-export async function runDemo<Scene extends { close(): Promise<void> }>({
-  help,
-  start: [starting, start],
-  setUp: [settingUp, setUp],
-  steps,
-}: Demo<Scene>): Promise<number> {
+/** Ends the process: with 1 if a check fails, and with 130 on a signal. */
+export async function runDemo<Network extends DemoNetwork, Scene extends Resources>(
+  demo: Demo<Network, Scene>,
+): Promise<never> {
   if (process.argv.length > 2) {
-    process.stderr.write(help)
-    return process.argv[2] === '--help' ? 0 : 2
+    process.stderr.write(demo.help)
+    process.exit(process.argv[2] === '--help' ? 0 : 2)
   }
-  return perform({
-    async tell(stage, progress) {
-      await progress.step(starting, () => start(stage))
-      const scene = await progress.step(settingUp, () => setUp(stage))
+  const [starting, start] = demo.start
+  const [settingUp, setUp] = demo.setUp
+  let stele: Commands | undefined
+  const code = await perform(new demo.network(), {
+    async tell(network, progress) {
+      const say: Say = (line) => progress.say(line)
+      await progress.step(starting, () => start(network, say))
+      const scene = await progress.step(settingUp, () => setUp(network, say))
+      stele = scene.stele
       try {
-        for (const [title, step] of steps)
-          await progress.step(title, () => step(scene, (line) => progress.say(`    ${line}`)))
+        for (const [title, step] of demo.steps)
+          await progress.step(title, () => step(scene, (line) => say(`    ${line}`)))
       } finally {
-        await scene.close()
+        await scene.close?.()
       }
     },
+    end: () => stele?.stop(),
   })
+  process.exit(code)
 }

@@ -1,8 +1,10 @@
 /** `npm run demo:study`: one request, three approvals and a k-anonymous table, on a real network. */
-import { runNetworkDemo } from '../shared/network-demo.ts'
+import { ON_SAMPLE_NETWORK } from '../shared/sample-scene.ts'
+import { runDemo } from '../shared/run-demo.ts'
 import { setScene, STEPS, VOLUNTEERS } from './steps.ts'
 
-await runNetworkDemo({
+await runDemo({
+  ...ON_SAMPLE_NETWORK,
   help: `Imports FHIR bundles at three hospitals, and runs a study on them from the request to the table.
 It checks each step, and exits with 1 if a check fails. It takes no options.
 

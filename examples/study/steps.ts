@@ -15,7 +15,7 @@ import { listConsents, revokeConsent } from '../../client/actions/consent.ts'
 import type { Client } from '../../client/create-client.ts'
 import { listPatientStudies, type StudyStatus } from '../../client/portal/index.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { commandsOn, type NetworkScene } from '../shared/network-demo.ts'
+import { commandsOn, type NetworkScene } from '../shared/sample-scene.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
 
 export const VOLUNTEERS = 9
