@@ -74,7 +74,9 @@ t.test('installed from a tarball', async (t) => {
   )
   const paths = packed.files.map(({ path }) => path)
   t.ok(paths.includes('docs/errors.md'), 'the manual is shipped')
-  t.strictSame(paths.filter((path) => !/^dist\/|^docs\/.*\.md$/.test(path)).sort(), [
+  const WHOLE_FOLDERS = /^(dist|ops|docs\/examples|docs\/images)\/|^docs\/.*\.md$/
+  t.strictSame(paths.filter((path) => !WHOLE_FOLDERS.test(path)).sort(), [
+    'CHANGELOG.md',
     'LICENSE',
     'README.md',
     'docs/policy.cedarschema',
