@@ -19,6 +19,7 @@ import { importFrom } from './release.ts'
 import { input, path, present, schemaEntries, type Entry } from './surface-items.ts'
 
 const logger = createLogger('error')
+const UNSIGNED = new Error('the call has no signature')
 
 export async function httpEntries(checkout: string): Promise<Entry[]> {
   const routes = new Map<FastifyInstance, string[]>()
@@ -80,8 +81,9 @@ async function gatewayEntries(
   const { PortalApi } = await importFrom(checkout, 'gateway/core/api.ts', 'gateway/portal/api.ts')
   await buildPortalIfChanged()
   const directory = mkdtempSync(join(tmpdir(), 'stele-surface-'))
+  // `signed` also registers its method through `open`.
   const open = mock.method(PortalApi.prototype, 'open')
-  const signed = mock.method(PortalApi.prototype, 'signed')
+  mock.method(PortalApi.prototype, 'signerOf', () => Promise.reject(UNSIGNED))
   try {
     const { members } = await createNetwork({
       network: 'surface',
@@ -100,15 +102,22 @@ async function gatewayEntries(
     await gatewayKeyOf(config, passphrase, KEYSTORE_TEST_COST)
     const gateway = await startGateway(config, { passphrase, logger })
     const routes = ['portal', 'fhir'].flatMap((name) => routesAt(name, config[name].port))
-    await gateway.stop()
-
-    // `signed` registers its method through `open`.
-    const signedNames = new Set(signed.mock.calls.map((call) => call.arguments[0]))
-    const methods = open.mock.calls.flatMap(({ arguments: [name, schema] }) => [
-      present('gateway', name),
-      input(path('gateway', name, 'signature'), signedNames.has(name)),
-      ...schemaEntries(path('gateway', name, 'params'), schema, 'input'),
-    ])
+    const methods: Entry[] = []
+    try {
+      for (const {
+        arguments: [name, schema, answer],
+      } of open.mock.calls) {
+        // A method needs a signature if an empty call gets as far as checking one.
+        const error = await (async () => answer({}, { headers: {} }))().catch((cause) => cause)
+        methods.push(
+          present('gateway', name),
+          input(path('gateway', name, 'signature'), error === UNSIGNED),
+          ...schemaEntries(path('gateway', name, 'params'), schema, 'input'),
+        )
+      }
+    } finally {
+      await gateway.stop()
+    }
     const keys = schemaEntries(path('config', 'gateway'), gatewayConfigSchema, 'input')
     return [...routes, ...methods, ...keys]
   } finally {
