@@ -20,8 +20,8 @@ export function buildVersion(): string {
 }
 
 /**
- * `0.1.0+g<commit>` for a clean checkout, `0.1.0+g<commit>.modified.<hash>` for a changed one,
- * and `0.1.0+src.<hash>` where git cannot tell, as in the container image.
+ * `0.2.0+g<commit>` for a clean checkout, `0.2.0+g<commit>.modified.<hash>` for a changed one,
+ * and `0.2.0+src.<hash>` where git cannot tell, as in the container image.
  */
 export function versionOfSources(root: string): string {
   const git = gitState(root)
