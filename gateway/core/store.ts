@@ -7,6 +7,7 @@
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
+import { isUnreadable } from '../../vault/disk/disk.ts'
 import { ENCRYPTED_VALUE_BYTES_MAX, EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 
@@ -98,7 +99,8 @@ export class Store<T> {
     return this.#fileLocks.run(key, async () => {
       const found = await this.#files.get(id).catch((error: unknown) => {
         // No release can read a damaged file, and an erasure must be able to remove it.
-        if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+        const isBadSector = error instanceof Error && isUnreadable(error.cause)
+        if (!isBadSector && errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       })
       if (found) this.#requireKnown(versionOf(found))
       await write(id)

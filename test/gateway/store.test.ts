@@ -1,5 +1,6 @@
 // The versions of stored values: old ones are migrated, and newer ones are left alone.
-import { readdir, writeFile } from 'node:fs/promises'
+import fs, { readdir, writeFile } from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import t from 'tap'
 import { Store } from '../../gateway/core/store.ts'
@@ -105,5 +106,26 @@ t.test('a damaged value can still be deleted', async (t) => {
   await writeFile(join(file.parentPath, file.name), 'damaged')
   await t.rejects(store.get('k'), { code: 'KEY_STORE_DAMAGED' })
   await store.delete('k')
+  t.equal(await store.get('k'), undefined)
+})
+
+t.test('a bad sector stops no write or deletion, but a passing fault does', async (t) => {
+  const store = await open(t.testdir())
+  const { readFile } = fs
+  async function whileReadsFail(code, work) {
+    fs.readFile = () => Promise.reject(Object.assign(new Error('read failed'), { code }))
+    syncBuiltinESMExports()
+    try {
+      await work()
+    } finally {
+      fs.readFile = readFile
+      syncBuiltinESMExports()
+    }
+  }
+  await store.put('k', 1)
+  await whileReadsFail('EMFILE', () => t.rejects(store.delete('k'), { code: 'VAULT_IO' }))
+  await whileReadsFail('EIO', () => store.put('k', 2))
+  t.equal(await store.get('k'), 2)
+  await whileReadsFail('EIO', () => store.delete('k'))
   t.equal(await store.get('k'), undefined)
 })
