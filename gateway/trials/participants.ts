@@ -1,5 +1,6 @@
 /** A site's invitations, and its patients' consents and withdrawals. */
 import { randomBytes } from 'node:crypto'
+import { catchUp } from '../../client/proven-rows.ts'
 import type { OwnTrial, Participation, TrialDetails } from '../../client/trials/types.ts'
 import { type Freshness } from '../../datasets/remote-state.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
@@ -63,8 +64,10 @@ export class Participants {
   }
 
   async ownTrials(patient: string): Promise<OwnTrial[]> {
+    // Before the store, which checks whether the patient was erased.
+    await catchUp(this.#context.institution.client, { signal: this.#context.signal })
     const links = await this.#store.withPatient(patient, async (file) => file.links)
-    const rows = await this.rowsOf(links, 'linearizable')
+    const rows = await this.rowsOf(links)
     const all = links.map(async (link, at): Promise<OwnTrial[]> => {
       const trial = await this.#catalogue.get(fromHex(link.trial))
       const [state, isLocked] = [stateOf(trial, link, rows[at]), trial.lockedMs !== null]
