@@ -1,5 +1,4 @@
 /** Opens a network that the released code created, and reads all of it with today's code. */
-import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,6 +20,7 @@ import {
 } from './fixture.ts'
 import type { Expected } from './fixture.ts'
 import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil } from './network.ts'
+import { unpackFolder } from './archive.ts'
 import { RELEASE, RELEASE_FOLDER, THIS_CHECKOUT } from './release.ts'
 
 const TIMEOUT = { timeout: 290_000 }
@@ -35,9 +35,7 @@ t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'stele-compat-'))
   const stele = new Stele(THIS_CHECKOUT, folder)
   t.teardown(() => stele.stop().finally(() => rmSync(folder, { recursive: true })))
-  // Key files must keep mode 0600 under any umask, and must belong to the current user.
-  const archive = join(RELEASE_FOLDER, 'network.tar.gz')
-  execFileSync('tar', ['-xzpf', archive, '--no-same-owner', '-C', folder])
+  unpackFolder(join(RELEASE_FOLDER, 'network.tar.gz'), folder)
 
   const genesis = readGenesis(join(folder, 'genesis.json'))
   const chain = sdk.chainFromGenesis(genesis)

@@ -4,12 +4,10 @@
  * Usage: node test/compat/generate-fixture.ts CHECKOUT
  */
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { gzipSync } from 'node:zlib'
 import type * as Sdk from '../../client/index.ts'
 import type * as CustodianConfig from '../../node/custodian-config.ts'
 import type * as Institution from '../../node/institution.ts'
@@ -25,8 +23,10 @@ import {
   sha256,
   texts,
 } from './fixture.ts'
+import { packFolder } from './archive.ts'
 import type { Expected } from './fixture.ts'
 import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil } from './network.ts'
+import { setClock } from './past-clock.ts'
 import { RELEASE, RELEASE_FOLDER, importFrom, releasedCheckout } from './release.ts'
 
 const START = '2020-01-01T12:00:00Z'
@@ -36,10 +36,7 @@ const LAST_DAY = '9999-12-30'
 const SCAN_BYTES = 2_000
 
 const checkout = releasedCheckout(RELEASE)
-const pastClock = import.meta.resolve('./past-clock.ts')
-process.env['COMPAT_CLOCK_OFFSET_MS'] = String(Date.parse(START) - Date.now())
-process.env['STELE_NODE_FLAGS'] = `--import=${pastClock}`
-await import(pastClock)
+setClock(Date.parse(START))
 
 const sdk = await importFrom<typeof Sdk>(checkout, 'client/index.ts')
 const { openWallet } = await importFrom<typeof WalletStore>(checkout, 'node/wallet-store.ts')
@@ -243,14 +240,6 @@ async function anonymize(): Promise<void> {
 }
 
 function pack(expected: Expected): void {
-  // LevelDB writes its diagnostics to LOG and LOG.old. Its *.log files hold data and must stay.
-  const excluded = ['--exclude=LOG', '--exclude=LOG.old']
-  const metadata = ['--sort=name', '--owner=0', '--group=0', '--numeric-owner', `--mtime=${START}`]
-  const tar = execFileSync('tar', ['-c', '-C', folder, ...excluded, ...metadata, '.'], {
-    maxBuffer: 256 * 1024 * 1024,
-  })
-  for (const path of [folder, checkout]) assert.ok(!tar.includes(path), `a file mentions ${path}`)
-  mkdirSync(RELEASE_FOLDER, { recursive: true })
-  writeFileSync(join(RELEASE_FOLDER, 'network.tar.gz'), gzipSync(tar, { level: 9 }))
+  packFolder(folder, join(RELEASE_FOLDER, 'network.tar.gz'), { checkout, mtime: START })
   writeFileSync(join(RELEASE_FOLDER, 'expected.json'), `${JSON.stringify(expected, null, 2)}\n`)
 }

@@ -23,7 +23,7 @@ const WAIT_MS_MAX = 120_000
 export class Stele {
   readonly #launcher: string
   readonly #folder: string
-  /** By configuration file. */
+  /** By configuration file, or `up`. */
   readonly #stops = new Map<string, () => Promise<void>>()
 
   constructor(checkout: string, folder: string) {
@@ -94,18 +94,27 @@ export class Stele {
   }
 
   /** Starts a server and returns the line of JSON that it prints once it listens. */
-  async start<T>(command: string, config: string): Promise<T> {
-    const child = spawn(this.#launcher, [command, '--config', config, '--json'], {
+  start<T>(command: string, config: string): Promise<T> {
+    return this.#serve(config, [command, '--config', config])
+  }
+
+  /** Starts `stele up` on the folder, and returns its line of JSON. */
+  up<T>(...flags: string[]): Promise<T> {
+    return this.#serve('up', ['up', '--data', '.', ...flags])
+  }
+
+  async #serve<T>(name: string, args: string[]): Promise<T> {
+    const child = spawn(this.#launcher, [...args, '--json'], {
       cwd: this.#folder,
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     const closed = once(child, 'close')
     let log = ''
     child.stderr.setEncoding('utf8').on('data', (text: string) => (log += text))
-    const failure = (what: string) => new Error(`stele ${command} (${config}) ${what}\n${log}`)
+    const failure = (what: string) => new Error(`stele ${args.join(' ')} ${what}\n${log}`)
 
-    this.#stops.set(config, async () => {
-      this.#stops.delete(config)
+    this.#stops.set(name, async () => {
+      this.#stops.delete(name)
       child.kill('SIGTERM')
       const timer = setTimeout(() => child.kill('SIGKILL'), WAIT_MS_MAX)
       const [code, signal] = await closed.finally(() => clearTimeout(timer))

@@ -1,9 +1,21 @@
 /**
- * Shifts `Date.now()` by `COMPAT_CLOCK_OFFSET_MS`. The fixture generator preloads this module into
- * every process, so that no machine's clock is ever behind the fixture's newest block.
+ * Shifts the clock of this process and of the `stele` processes that it starts, which preload this
+ * module. A fixture then sees the same date whenever it is generated or opened.
  */
-const offsetMs = Number(process.env['COMPAT_CLOCK_OFFSET_MS'])
+let offsetMs = Number(process.env['COMPAT_CLOCK_OFFSET_MS'] ?? 0)
 if (!Number.isSafeInteger(offsetMs)) throw new Error('COMPAT_CLOCK_OFFSET_MS must be an integer')
 
 const realNow = Date.now
 Date.now = () => realNow() + offsetMs
+// `new Date()` does not call `Date.now`.
+globalThis.Date = new Proxy(Date, {
+  construct: (target, args, newTarget) =>
+    Reflect.construct(target, args.length === 0 ? [Date.now()] : args, newTarget),
+})
+
+/** The clock runs on from `nowMs`. Processes that already run keep their own. */
+export function setClock(nowMs: number): void {
+  offsetMs = nowMs - realNow()
+  process.env['COMPAT_CLOCK_OFFSET_MS'] = String(offsetMs)
+  process.env['STELE_NODE_FLAGS'] = `--import=${import.meta.url}`
+}
