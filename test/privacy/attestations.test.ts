@@ -13,10 +13,10 @@ import {
   knowsSecret,
   scalarOf,
 } from '../../privacy/record-proofs/attestation.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { present, termsOf, verifyPresentation } from '../../privacy/record-proofs/presentation.ts'
 import {
   dateNumber,
-  DAY_MS,
   dayOf,
   fixedPoint,
   rangeOf,
