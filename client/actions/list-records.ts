@@ -6,9 +6,9 @@ import { bytesOf } from '../hex.ts'
 import { collectPages } from '../pages.ts'
 
 /** The version of every record of a subject (the signing account unless told) that a request without a number opens, newest first. */
-export function listRecords(client: Client, { subject, ...options }: SignedOptions & { readonly subject?: Uint8Array } = {}): Promise<RpcRecordVersion[]> {
+export function listRecords(client: Client, { subject, consistency, ...options }: SignedOptions & { readonly subject?: Uint8Array; readonly consistency?: 'linearizable' } = {}): Promise<RpcRecordVersion[]> {
   const of = toHex(subject ?? client.signer(options.account).id)
-  return collectPages((page) => client.callSigned('record_list', { subject: of, ...page }, options))
+  return collectPages((page) => client.callSigned('record_list', { subject: of, ...(consistency && { consistency }), ...page }, options))
 }
 
 /** All versions of one record, whoever registered them, newest first. */

@@ -83,7 +83,9 @@ async function olderRecordWarnings(
   terms: DirectiveTerms,
 ): Promise<string[]> {
   if (!needsNewerLabels(terms)) return []
-  const records = await attempt(() => listRecords(client, { subject, account }), ONCE)
+  // A node that lags behind an import would count too few, or none.
+  const asked = { subject, account, consistency: 'linearizable' } as const
+  const records = await attempt(() => listRecords(client, asked), ONCE)
   const count =
     records instanceof SteleError
       ? undefined
