@@ -20,6 +20,7 @@ export function builtInRegistry(dormant: readonly Contract[] = []): Registry {
 }
 
 export * from './access/recheck.ts'
+export * from './access/sources.ts'
 export * from './consent/read.ts'
 export * from './identity/accounts.ts'
 export * from './identity/visibility.ts'

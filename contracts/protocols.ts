@@ -18,33 +18,44 @@ import { membership } from './membership/contract.ts'
 import { parameters } from './membership/tables.ts'
 import { policy } from './policy/contract.ts'
 import { recordsV2 } from './records/version-2.ts'
-import type { Contract } from './runtime/contract.ts'
+import type { Contract, ProofRight } from './runtime/contract.ts'
 import { search } from './search/contract.ts'
 import { trials } from './trials/contract.ts'
 
-/** Each protocol lists the newest version of every contract that has changed since protocol 1. */
+// The default policy is generated from the chain parameters, so they are part of its proof.
+const proofRights: readonly ProofRight[] = [
+  ...membership.proofRights!,
+  { table: parameters, allows: 'anyAccount' },
+]
+
+const SECOND: readonly Contract[] = [
+  identityV2,
+  consentV2,
+  recordsV2,
+  accessV2,
+  charts,
+  policy,
+  emergency,
+  guardians,
+  search,
+  trials,
+  features,
+  credentials,
+  coin,
+  claims,
+  drugs,
+]
+
+/** The versions that protocol 3 adds. */
+const THIRD: readonly Contract[] = []
+
+/** A network may skip a protocol, so each brings the newest version of every changed contract. */
+const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [
+  ...older.filter(({ name }) => newer.every((each) => each.name !== name)),
+  ...newer,
+]
+
 export const PROTOCOLS: readonly Contract[] = [
-  {
-    ...membership,
-    version: 2,
-    // The default policy is generated from the chain parameters, so they are part of its proof.
-    proofRights: [...membership.proofRights!, { table: parameters, allows: 'anyAccount' }],
-    brings: [
-      identityV2,
-      consentV2,
-      recordsV2,
-      accessV2,
-      charts,
-      policy,
-      emergency,
-      guardians,
-      search,
-      trials,
-      features,
-      credentials,
-      coin,
-      claims,
-      drugs,
-    ],
-  },
+  { ...membership, version: 2, proofRights, brings: SECOND },
+  { ...membership, version: 3, proofRights, brings: over(SECOND, THIRD) },
 ]

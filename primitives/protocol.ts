@@ -1,13 +1,16 @@
 /** Protocol versions: the sets of contract versions that a network runs (contracts/protocols.ts). */
 
 /** The protocol that a new network starts with. It is the `v` of the genesis. */
-export const NEWEST_PROTOCOL = 2
+export const NEWEST_PROTOCOL = 3
 
 /** The first protocol with packs, chart requests and key shares. */
 export const CHARTS_PROTOCOL = 2
 
 /** The first protocol whose consortium policy is written in Cedar. */
 export const POLICY_PROTOCOL = 2
+
+/** The first protocol in which no single key or stale role opens or destroys a chart. */
+export const AUTHORITY_PROTOCOL = 3
 
 /** An `activate` proposal for this contract, with a protocol's number, activates the protocol. */
 export const PROTOCOL_CONTRACT = 'membership'

@@ -17,12 +17,12 @@ import { detailsRecipients, readChart } from '../charts/read.ts'
 import { dealings } from '../charts/tables.ts'
 import { unrestrictedRepresentatives } from '../guardians/oversight.ts'
 import { accounts } from '../identity/accounts.ts'
-import { readParameters } from '../membership/members.ts'
 import type { StateView } from '../runtime/ports.ts'
 import { readerOf } from '../runtime/table.ts'
 import { authorityFor } from './authority.ts'
 import type { Authority, ChartUse, UseSources } from './authority.ts'
 import type { GoneCode } from './recheck.ts'
+import { sourcesAt } from './sources.ts'
 import { NOT_FOUND } from './verdict.ts'
 import type { Ground, Verdict } from './verdict.ts'
 
@@ -132,11 +132,7 @@ export function recheckEntries(
   const reader = readerOf(view)
   const { capacity, localPurpose } = opened
   const use = { ...permit, part: partOf(permit), capacity, localPurpose }
-  const authority = authorityFor(
-    { reader, timeMs, parameters: readParameters(reader) },
-    use,
-    opened.bases,
-  )
+  const authority = authorityFor(sourcesAt(reader, timeMs), use, opened.bases)
   if (typeof authority === 'string')
     return { gone: authority === 'CONSENT' ? 'BASIS_GONE' : authority }
   const byPack = groupBy(readChart(reader, permit.subject).entries, ({ pack }) => pack)

@@ -1,8 +1,5 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
-import { NO_END } from '../../primitives/calls/directives.ts'
-import { readParameters } from '../membership/members.ts'
-import { protocolAt } from '../membership/protocol.ts'
 import type { StateView } from '../runtime/ports.ts'
 import { readerOf } from '../runtime/table.ts'
 import { reasonOf } from './authority.ts'
@@ -10,6 +7,7 @@ import { decide } from './decision.ts'
 import type { DenyReason } from './decision.ts'
 import { gatherFacts } from './facts.ts'
 import { decideRecord } from './record-decision.ts'
+import { sourcesAt } from './sources.ts'
 
 /** Why a key may no longer be released on a permit. */
 export const GONE_CODES = {
@@ -29,9 +27,8 @@ export function recheck(view: StateView, permit: DecisionEvent, timeMs: bigint):
   if (permit.decision !== 'permit') return { gone: 'PERMIT_NONE' }
   if (timeMs >= permit.until) return { gone: 'PERMIT_ENDED' }
   const reader = readerOf(view)
-  const sources = { reader, timeMs, parameters: readParameters(reader) }
-  // From the vote on: the newer rules are stricter only, so using them before their first block opens nothing.
-  if (protocolAt(reader, NO_END) >= 2) {
+  const sources = sourcesAt(reader, timeMs)
+  if (sources.protocol >= 2) {
     const { verdict } = decideRecord(sources, permit.requester, permit, [permit.basis])
     if (verdict.ground !== undefined) return equalBytes(verdict.ground.id, permit.basis) ? 'ok' : { gone: 'BASIS_GONE' }
     return { gone: reasonOf(verdict) === 'CONSENT' ? 'BASIS_GONE' : reasonOf(verdict) }

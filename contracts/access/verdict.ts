@@ -7,6 +7,8 @@ export interface UseSources {
   readonly reader: Reader
   readonly timeMs: bigint
   readonly parameters: Pick<ChainParameters, 'policy' | 'permitMsMax'>
+  /** The protocol whose rules decide. */
+  readonly protocol: number
   /** Receives cost units for work other than reads. */
   readonly charge?: (units: number) => void
 }

@@ -120,8 +120,8 @@ export function refuserOf<C extends Readonly<Record<string, string>>>(_codes: C)
 }
 
 /** What a decision needs of a block. Outside a block, nodes and custodians supply the same. */
-export function sourcesOf(context: CheckContext): { readonly reader: Reader; readonly timeMs: bigint; readonly parameters: ChainParameters; readonly charge: (units: number) => void } {
-  return { reader: context, timeMs: context.block.timeMs, parameters: context.block.parameters, charge: (units) => context.compared(units) }
+export function sourcesOf(context: CheckContext): { readonly reader: Reader; readonly timeMs: bigint; readonly parameters: ChainParameters; readonly protocol: number; readonly charge: (units: number) => void } {
+  return { reader: context, timeMs: context.block.timeMs, parameters: context.block.parameters, protocol: context.block.protocol, charge: (units) => context.compared(units) }
 }
 
 export function pass<P>(prepared: P): Checked<P> {

@@ -1,7 +1,7 @@
 /** What a node tells a reader about a chart besides its packs: the reader's rights, and format 1. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { authorityFor } from '../../contracts/access/authority.ts'
-import { readerOf, readParameters } from '../../contracts/index.ts'
+import { readerOf, sourcesAt } from '../../contracts/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
@@ -21,7 +21,7 @@ const TIME_CLASS_MS = 20
 /** The committed state, at this node's clock. */
 export function presentSources({ clock, world }: Pick<PermitParts, 'clock' | 'world'>): UseSources {
   const reader = readerOf(world.view())
-  return { reader, timeMs: BigInt(clock.nowMs()), parameters: readParameters(reader) }
+  return sourcesAt(reader, BigInt(clock.nowMs()))
 }
 
 export class ChartReader {

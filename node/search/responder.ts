@@ -1,7 +1,7 @@
 /** This node's own answers to the two steps of a search. */
 import { LRUCache } from 'lru-cache'
 import { readerOf } from '../../contracts/index.ts'
-import { readParameters } from '../../contracts/membership/members.ts'
+import { sourcesAt } from '../../contracts/access/sources.ts'
 import { indexes, segments } from '../../contracts/search/tables.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
@@ -115,7 +115,7 @@ export class SearchResponder {
     const reader = readerOf(world.view())
     // By the block's time, honest nodes at one height agree on whether a consent has ended.
     const { timeMs } = store.block(height)!.header
-    const sources = { reader, timeMs, parameters: readParameters(reader) }
+    const sources = sourcesAt(reader, timeMs)
     const pause = pacer()
     const matchesOf = (target: number): Promise<Match[] | undefined> =>
       this.#matches(permit, question.query, target, pause)

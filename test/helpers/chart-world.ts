@@ -1,10 +1,11 @@
-// A chain in memory at protocol 2, with a patient, a physician and packs whose receipts are real.
+// A chain in memory at the newest protocol, with a patient, a physician and packs whose receipts are real.
 import { ROLES, storageReceiptBytes } from '../../primitives/calls/index.ts'
 import { openedEvent } from '../../primitives/calls/chart-requests.ts'
 import { shareReceiptBytes } from '../../primitives/calls/charts.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
+import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { packLabelsOf } from '../../client/packs/plan-packs.ts'
 import { readChart } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
@@ -20,7 +21,7 @@ export class ChartWorld extends ContractWorld {
   #count = 0
 
   constructor(genesis = {}) {
-    super(4, DEFAULT_PARAMETERS, 2, genesis)
+    super(4, DEFAULT_PARAMETERS, NEWEST_PROTOCOL, genesis)
     this.certify(2, this.doctor.account, 'role', ROLES.physician, this.timeMs + 365n * DAY_MS)
   }
 

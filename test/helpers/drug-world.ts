@@ -9,6 +9,7 @@ import { checkDigit } from '../../interop/gs1/elements.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { lotId, textHash } from '../../primitives/calls/drugs.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
+import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { bytes32, ContractWorld } from './contract-world.ts'
 import { setFeature } from './features.ts'
 
@@ -54,7 +55,7 @@ export class DrugWorld extends ContractWorld {
 
   /** The cost limit is the lowest that a network can have. */
   constructor() {
-    super(4, { ...DEFAULT_PARAMETERS, blockCostMax: 2_500_000 }, 2)
+    super(4, { ...DEFAULT_PARAMETERS, blockCostMax: 2_500_000 }, NEWEST_PROTOCOL)
     setFeature(this, 'drugs', this.settings)
   }
 

@@ -139,7 +139,7 @@ export function decideCase(found) {
 
 /** Only institutions can register records, so a person's write is put to the contract's own checks. */
 function mayWrite({ reader, genesis }, write, item, timeMs) {
-  const sources = { reader, timeMs, parameters: genesis.parameters }
+  const sources = { reader, timeMs, parameters: genesis.parameters, protocol: genesis.v }
   const isRefused = collectionRefusal(sources, write.subject, write.requester)
   return isWritePermitted(sources, write, [item]) && !isRefused(item)
 }

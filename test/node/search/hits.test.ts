@@ -1,6 +1,6 @@
 // A node's matches in segments, and the pages that it makes of them.
 import t from 'tap'
-import { readParameters } from '../../../contracts/membership/members.ts'
+import { sourcesAt } from '../../../contracts/access/sources.ts'
 import { openSearchOf } from '../../../contracts/search/hits.ts'
 import { handleKeys } from '../../../contracts/search/tables.ts'
 import { pageOf } from '../../../node/search/hit-pages.ts'
@@ -56,7 +56,7 @@ t.test('pages hold permitted, current hits, and one decision opens each handle',
   world.grant()
   const event = world.search()
   const { reader, timeMs, patient } = world
-  const sources = { reader, timeMs, parameters: readParameters(reader) }
+  const sources = sourcesAt(reader, timeMs)
   const permit = { ...event, open: openSearchOf(sources, event.requester, event.search) }
   const item = (name, version = 1) => ({ key: world.recordId(name).subarray(0, 16), version })
   const permitted = names.map((name) => item(name))
