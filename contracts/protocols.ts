@@ -14,6 +14,7 @@ import { emergency } from './emergency/contract.ts'
 import { features } from './features/contract.ts'
 import { guardians } from './guardians/contract.ts'
 import { identityV2 } from './identity/version-2.ts'
+import { identityV3 } from './identity/version-3.ts'
 import { membership } from './membership/contract.ts'
 import { parameters } from './membership/tables.ts'
 import { policy } from './policy/contract.ts'
@@ -47,7 +48,7 @@ const SECOND: readonly Contract[] = [
 ]
 
 /** The versions that protocol 3 adds. */
-const THIRD: readonly Contract[] = []
+const THIRD: readonly Contract[] = [identityV3]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [
