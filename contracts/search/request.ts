@@ -22,7 +22,12 @@ import { accountSpending, indexes, memberSpending, openSearches, segments } from
 import type { OpenSearch } from './tables.ts'
 
 /** Whether a search that is decided at `timeMs` can name the segment. */
-function isSearchable(reader: Reader, member: number, id: Uint8Array, timeMs: bigint): boolean {
+export function isSearchable(
+  reader: Reader,
+  member: number,
+  id: Uint8Array,
+  timeMs: bigint,
+): boolean {
   const row = reader.get(segments, member, id)
   if (row === undefined) return false
   return row.retiredMs === null || timeMs < row.retiredMs + SEARCH_LIMITS.retiredMs

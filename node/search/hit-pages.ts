@@ -7,25 +7,12 @@ import { handleKeys } from '../../contracts/search/tables.ts'
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
-import { SteleError } from '../../primitives/error.ts'
-import { openHandle, sealHandle } from '../../privacy/search/handle.ts'
-import type { Hits } from '../../privacy/search/handle.ts'
-import type { HitPage, LookUpQuestion, PageCursor } from '../../privacy/search/messages.ts'
+import { sealHandle } from '../../privacy/search/handle.ts'
+import type { HitPage } from '../../privacy/search/messages.ts'
+import type { Place } from './cursors.ts'
 import type { Match } from './matches.ts'
 import type { Pause } from './pacer.ts'
 import type { SearchPermit } from './permit.ts'
-
-/** Hits are ordered by member, then by account, then by entry key. */
-interface Place extends Hits {
-  readonly member: number
-}
-
-function placeOf({ reader }: UseSources, { search, member, handle }: PageCursor): Place {
-  const key = reader.get(handleKeys, member)
-  const hits = key && openHandle(key, search, handle)
-  if (hits !== undefined) return { member, ...hits }
-  throw new SteleError({ code: 'RPC_CURSOR_INVALID', message: 'no search gave this cursor' })
-}
 
 /** Splits entries, which are in the order of the chart, so that one decision opens each part. */
 function decisionsOf(sources: UseSources, { authority, entries }: Disclosure): Uint8Array[][] {
@@ -64,6 +51,9 @@ function following(match: Match, after: Place | undefined): Match | undefined {
   return last && { ...match, items: match.items.filter(({ key }) => compareBytes(key, last) > 0) }
 }
 
+/** `next` is the last hit, which the caller seals into a cursor. */
+export type Page = Omit<HitPage, 'next'> & { readonly next: Place | null }
+
 /**
  * The page depends only on the permitted hits: it is full unless it is the last, and has a cursor
  * only if a further permitted hit exists. `matchesOf` is undefined for an index that cannot be read.
@@ -71,21 +61,18 @@ function following(match: Match, after: Place | undefined): Match | undefined {
 export async function pageOf(
   sources: UseSources,
   permit: SearchPermit,
-  { after: cursor, limit }: Pick<LookUpQuestion, 'after' | 'limit'>,
+  { after, limit }: { readonly after: Place | undefined; readonly limit: number },
   matchesOf: (target: number) => Promise<readonly Match[] | undefined>,
   pause: Pause,
-): Promise<HitPage> {
+): Promise<Page> {
   const { search } = permit
-  const after = cursor === null ? undefined : placeOf(sources, cursor)
   const handles: HitPage['handles'] = []
   const skipped: number[] = []
   const seal = ({ member, ...hits }: Place): Uint8Array[] =>
     sealHandle(sources.reader.get(handleKeys, member)!, search, hits)
   let last: Place | undefined
   let room = limit
-  const full = (): HitPage => {
-    return { handles, skipped, next: { search, member: last!.member, handle: seal(last!) } }
-  }
+  const full = (): Page => ({ handles, skipped, next: last! })
 
   for (const [target, { member }] of permit.targets.entries()) {
     if (member < (after?.member ?? 0)) continue

@@ -22,6 +22,8 @@ import type { ReadBarrier } from '../../rpc/ports.ts'
 import type { PermitParts } from '../charts/permits.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import { searchRefusal } from './codes.ts'
+import { SearchCursors } from './cursors.ts'
+import type { IndexQuery } from './cursors.ts'
 import { pageOf } from './hit-pages.ts'
 import type { SearchKeyStore } from './key-store.ts'
 import { matchesIn } from './matches.ts'
@@ -68,6 +70,7 @@ export class SearchResponder {
   readonly #with: ResponderParts
   /** Search id → the query that it was used for. */
   readonly #queries = new LRUCache<string, Uint8Array>({ max: QUERIES_REMEMBERED })
+  readonly #cursors = new SearchCursors()
 
   constructor(collaborators: ResponderParts) {
     this.node = collaborators.parts.config.node
@@ -117,9 +120,14 @@ export class SearchResponder {
     const { timeMs } = store.block(height)!.header
     const sources = sourcesAt(reader, timeMs)
     const pause = pacer()
+    const { after, queries } = this.#cursors.resume(sources, permit, question.query, question.after)
     const matchesOf = (target: number): Promise<Match[] | undefined> =>
-      this.#matches(permit, question.query, target, pause)
-    const page = await pageOf(sources, permit, question, matchesOf, pause)
+      this.#matches(permit.targets[target]!.member, queries[target]!, pause)
+    const found = await pageOf(sources, permit, { after, limit: question.limit }, matchesOf, pause)
+    const last = found.next
+    const target = permit.targets.findIndex(({ member }) => member === last?.member)
+    const next = last && this.#cursors.seal(reader, permit, queries[target]!, last)
+    const page = { ...found, next }
     return { height: world.height === height ? BigInt(height) : null, page }
   }
 
@@ -148,14 +156,12 @@ export class SearchResponder {
   }
 
   async #matches(
-    permit: SearchPermit,
-    { terms, tokens }: SearchQuery,
-    target: number,
+    member: number,
+    query: IndexQuery | null,
     pause: Pause,
   ): Promise<Match[] | undefined> {
-    const { member, segments: ids } = permit.targets[target]!
-    const byTerm = tokens[target]!
-    if (byTerm === null) return []
+    if (query === null) return []
+    const { segments: ids, terms, tokens: byTerm } = query
     const reader = readerOf(this.#with.parts.world.view())
     try {
       const loading = ids.map(async (id, i) => {

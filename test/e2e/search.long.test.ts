@@ -146,11 +146,16 @@ t.test('pages cover the hits once, and a cursor promises a permitted hit', SLOW,
   const { bind, unbind } = cursorsOf(researcher.client.signer(), asked(sugar))
   const forged = bind(unbind(pages[0].next).replace(/.$/, (digit) => (digit === '0' ? '1' : '0')))
   await t.rejects(search(sugar, { after: forged }), { code: 'RPC_CURSOR_INVALID' })
+  const iron = [{ code: IRON }]
+  const rebound = cursorsOf(researcher.client.signer(), asked(iron)).bind(unbind(pages[0].next))
+  await t.rejects(search(iron, { after: rebound }), { code: 'RPC_CURSOR_INVALID' }, 'at the nodes')
 
   await store(
     ana,
     Array.from({ length: 300 }, (_, i) => observation(`s${i}`, LONG, '2025-01-01')),
   )
+  const [before, after] = [pages[2].hits, (await search(sugar, { after: pages[1].next })).hits]
+  t.same(named(after), named(before), 'also after the index has changed')
   const { hits } = await search([{ code: LONG }], { limit: 300, descriptors: false })
   t.equal(new Set(named(hits)).size, 300)
   t.equal(new Set(hits.map(({ request }) => toHex(request))).size, 2, 'in two decisions')

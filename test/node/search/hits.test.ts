@@ -3,6 +3,7 @@ import t from 'tap'
 import { sourcesAt } from '../../../contracts/access/sources.ts'
 import { openSearchOf } from '../../../contracts/search/hits.ts'
 import { handleKeys } from '../../../contracts/search/tables.ts'
+import { SearchCursors } from '../../../node/search/cursors.ts'
 import { pageOf } from '../../../node/search/hit-pages.ts'
 import { matchesIn } from '../../../node/search/matches.ts'
 import { pacer } from '../../../node/search/pacer.ts'
@@ -67,17 +68,50 @@ t.test('pages hold permitted, current hits, and one decision opens each handle',
   const keysOf = ({ handle }) => openHandle(reader.get(handleKeys, 1), event.search, handle).keys
   const all = [...permitted, item('psy'), item('stale', 0)]
   t.same(
-    (await page(all, null, 50)).handles.map((each) => keysOf(each).length),
+    (await page(all, undefined, 50)).handles.map((each) => keysOf(each).length),
     [48, 2],
   )
 
   for (const limit of [1, 7, 25, 50, 51]) {
     const pages = []
-    do pages.push(await page(all, pages.at(-1)?.next ?? null, limit))
+    do pages.push(await page(all, pages.at(-1)?.next, limit))
     while (pages.at(-1).next !== null)
     const keys = pages.flatMap(({ handles }) => handles.flatMap(keysOf)).map(toHex)
     t.same(keys.sort(), permitted.map(({ key }) => toHex(key)).sort())
     t.equal(pages.length, Math.ceil(50 / limit))
-    t.same(pages[0], await page(permitted, null, limit), 'closed matches leave no trace')
+    t.same(pages[0], await page(permitted, undefined, limit), 'closed matches leave no trace')
   }
+})
+
+t.test('a cursor serves only its requester and its query', async (t) => {
+  const world = new SearchWorld()
+  const sources = () => sourcesAt(world.reader, world.timeMs)
+  const permitOf = (...how) => {
+    const event = world.search(...how)
+    return { ...event, open: openSearchOf(sources(), event.requester, event.search) }
+  }
+  const queryOf = ({ targets: [{ segments }] }, code) => {
+    const tokenIn = (id) => ({ key: sha256(termInput(id, code)), dates: null })
+    return { terms: [{ field: 'code', clause: 0 }], tokens: [[segments.map(tokenIn)]] }
+  }
+  const [node, otherNode] = [new SearchCursors(), new SearchCursors()]
+  const resume = (at, permit, code, cursor) =>
+    at.resume(sources(), permit, queryOf(permit, code), cursor)
+  const first = permitOf()
+  const [query] = resume(node, first, 'a', null).queries
+  const last = { member: 1, subject: world.patient.account, keys: [world.fresh(16)] }
+  const cursor = node.seal(world.reader, first, query, last)
+  const refused = { code: 'RPC_CURSOR_INVALID' }
+
+  t.same(resume(otherNode, permitOf(), 'a', cursor).after, last, 'at any node, under a new permit')
+  t.throws(() => resume(node, permitOf(), 'b', cursor), refused, 'another code')
+  t.throws(() => resume(node, permitOf(world.staff('colleague')), 'a', cursor), refused)
+  t.throws(() => resume(node, permitOf(undefined, { purpose: 'ETREAT' }), 'a', cursor), refused)
+  t.throws(() => resume(node, first, 'a', world.handle(first, ['x'])), refused, 'a handle')
+
+  world.publish({ retires: [...world.index.segments] })
+  t.same(resume(node, permitOf(), 'b', cursor).queries, [query], 'a new index: still the old query')
+  t.throws(() => resume(otherNode, permitOf(), 'a', cursor), refused, 'a node that never saw it')
+  world.wait(3_600_000n)
+  t.throws(() => resume(node, permitOf(), 'a', cursor), refused, 'once its segments are gone')
 })
