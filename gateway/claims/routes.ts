@@ -7,8 +7,8 @@ import type { Role } from '../../primitives/calls/attributes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { PortalApi } from '../core/api.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'
-import type { Signer } from '../core/signatures.ts'
-import { admit, methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
+import { requireRole, type Signer } from '../core/signatures.ts'
+import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
 import { badRequest } from '../core/refusal.ts'
 import { refusal } from './errors.ts'
 import { billOf, ClaimCopies } from './files.ts'
@@ -69,7 +69,7 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
     }
   })
 
-  const staff = methodsFor([...RECORDS_OFFICE, 'payer'], api, context)
+  const staff = methodsFor([...RECORDS_OFFICE, 'payer'], api)
   const page = fields({ before: Type.Optional(Type.Integer({ minimum: 1 })) })
   staff('claim_list', page, async ({ before }): Promise<BillPage> => {
     const { ids, next } = await pageOfIds(context, before)
@@ -94,12 +94,12 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
     'claim_submit',
     submission,
     async (params, signer) => {
-      admit(context, signer, 'claim_submit', RECORDS_OFFICE)
+      requireRole(signer, RECORDS_OFFICE)
       return (await provider()).submitFromFile(context, { ...params, file: bytesOf(params.file) })
     },
     UPLOAD,
   )
-  methodsFor(RECORDS_OFFICE, api, context)('claim_withdraw', fields({ claim }), (params) =>
+  methodsFor(RECORDS_OFFICE, api)('claim_withdraw', fields({ claim }), (params) =>
     change(
       params.claim,
       (row, id) => row.state === 'cancelled' || send(context, 'withdraw', { claim: id }),
@@ -110,12 +110,12 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
     'claim_plan',
     fields({ file }),
     async (params, signer) => {
-      admit(context, signer, 'claim_plan', PAYERS)
+      requireRole(signer, PAYERS)
       return (await payer()).setPlan(context, bytesOf(params.file))
     },
     UPLOAD,
   )
-  const payers = methodsFor(PAYERS, api, context)
+  const payers = methodsFor(PAYERS, api)
   payers('claim_adjudicate', fields({ claim }), (params) =>
     change(params.claim, async (row) => (await payer()).adjudicateClaim(context, row)),
   )

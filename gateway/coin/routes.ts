@@ -24,7 +24,7 @@ export function explain(error: unknown): never {
 
 export function serveCoin(api: PortalApi, context: GatewayContext): void {
   const { client } = context.institution
-  const staff = methodsFor(RECORDS_OFFICE, api, context)
+  const staff = methodsFor(RECORDS_OFFICE, api)
   const fee = Type.Object({ address, month: Type.String({ maxLength: 7 }) }, CLOSED)
   staff('coin_confirmFee', fee, (params) => confirmFee(client, params).catch(explain))
   staff('coin_statement', nothing, () => getStatement(client, { last: LINES_MAX }))

@@ -6,6 +6,7 @@ import { signedMethod } from '../../client/gateway/call.ts'
 import type { LimitedKind } from '../../primitives/ids.ts'
 import type { GatewayContext } from './context.ts'
 import { badRequest } from './refusal.ts'
+import { RequestLog } from './request-log.ts'
 import { Signatures, type Signer } from './signatures.ts'
 
 export interface MethodOptions {
@@ -20,10 +21,12 @@ export class PortalApi {
   /** For a route that takes a file. */
   readonly app: FastifyInstance
   readonly #context: GatewayContext
+  readonly #log: RequestLog
 
   constructor(app: FastifyInstance, context: GatewayContext) {
     this.app = app
     this.#context = context
+    this.#log = new RequestLog(app, context.logger)
     // A person with accounts at several institutions uses one portal for all. There are no cookies.
     const origins = new Set(context.config.institutions.map(({ portal }) => portal))
     app.addHook('onRequest', async ({ url, headers: { origin } }, reply) => {
@@ -69,7 +72,7 @@ export class PortalApi {
     this.open(method, schema, withSigner, options)
   }
 
-  signerOf(
+  async signerOf(
     request: FastifyRequest,
     method: string,
     params: unknown,
@@ -77,7 +80,9 @@ export class PortalApi {
   ): Promise<Signer> {
     const name = signedMethod(this.#context.institution.member, method)
     const auth = request.headers['stele-auth']?.toString()
-    return this.#context.service(Signatures).verify(auth, name, params, openTo)
+    const signer = await this.#context.service(Signatures).verify(auth, name, params, openTo)
+    this.#log.signed(request, signer)
+    return signer
   }
 }
 

@@ -11,7 +11,7 @@ import type { PortalApi } from '../core/api.ts'
 import { CLOSED, hex, hex32 } from '../core/schemas.ts'
 import { requireRole } from '../core/signatures.ts'
 import { readSignedBody, signedParamsOf } from '../core/signed-body.ts'
-import { admit, methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
+import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
 
 /** Each holds a file and its plan in memory. */
 const UPLOADS_AT_ONCE = 2
@@ -44,7 +44,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
   async function receive(request: FastifyRequest, method: string) {
     const params = signedParamsOf(request, uploadParams)
     const signer = await api.signerOf(request, method, params)
-    admit(context, signer, method, RECORDS_OFFICE)
+    requireRole(signer, RECORDS_OFFICE)
     if (params.size > UPLOAD_BYTES_MAX)
       throw tooLarge(`a file may have at most ${UPLOAD_BYTES_MAX / 2 ** 20} MiB`)
     if (uploads >= UPLOADS_AT_ONCE)
@@ -107,7 +107,7 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
   })
 
   const search = Type.Object({ text: Type.String({ minLength: 1, maxLength: 200 }) }, CLOSED)
-  methodsFor(RECORDS_OFFICE, api, context)('findOwnPatients', search, async ({ text }) => {
+  methodsFor(RECORDS_OFFICE, api)('findOwnPatients', search, async ({ text }) => {
     const { findOwnPatients } = await import('../core/own-patients.ts')
     return { patients: await findOwnPatients(context.institution, text) }
   })

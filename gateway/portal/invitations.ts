@@ -4,7 +4,7 @@ import { isDate } from '../../client/charts/filter.ts'
 import { redemptionBytes } from '../../client/portal/invitations.ts'
 import type { Invitee, NewInvitation } from '../../client/portal/invitations.ts'
 import { portalLink } from '../../client/portal/links.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { fromHex } from '../../primitives/bytes.ts'
 import { ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
 import type { Role, Specialty } from '../../primitives/calls/attributes.ts'
 import { keyIdToPublicKey, verify } from '../../primitives/signature.ts'
@@ -13,6 +13,7 @@ import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, unauthenticated } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
+import { addToLog } from '../core/request-log.ts'
 import { CLOSED, hex, hex32, nothing } from '../core/schemas.ts'
 import { Invitations } from './invitations-store.ts'
 import { requireRole, type Signer } from '../core/signatures.ts'
@@ -57,9 +58,8 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
   async function invite(invitee: Invitee, signer: Signer): Promise<NewInvitation> {
     requireRole(signer, INVITERS[invitee.kind])
     const { token, invitation } = await invitations.create(checkedInvitee(invitee))
-    // The inviter holds a link that claims the account, and the ledger shows only the institution.
-    const fields = { account: toHex(signer.account), invited: invitation.account ?? invitee.kind }
-    context.logger.info(fields, 'issued an invitation')
+    // The inviter holds a link that claims the account.
+    addToLog(signer, { invited: invitation.account ?? invitee.kind })
     const { member } = context.institution
     const link = portalLink(context.config.portal!.url, { kind: 'join', member, token })
     return { ...invitation, link }

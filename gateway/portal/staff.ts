@@ -18,6 +18,7 @@ import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
+import { addToLog } from '../core/request-log.ts'
 import { CLOSED, hex32, nothing } from '../core/schemas.ts'
 import { methodsFor } from '../core/staff-methods.ts'
 
@@ -37,7 +38,7 @@ const change = Type.Object(
 
 export function serveStaff(api: PortalApi, context: GatewayContext): void {
   const { client, member } = context.institution
-  const define = methodsFor(['administrator'], api, context)
+  const define = methodsFor(['administrator'], api)
 
   define('listStaff', nothing, async () => {
     const [directory] = await getDirectories(client, { members: [member] })
@@ -53,6 +54,7 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
   })
 
   define('certifyStaff', change, async ({ account: id, attribute, certified }, signer) => {
+    addToLog(signer, { staff: id, attribute, isWithdrawn: certified === null })
     const account = fromHex(id)
     if (!isStaffOf(member, (await provenAccounts(client, [account], {})).get(id)))
       throw forbidden("this is not an account of this institution's staff")

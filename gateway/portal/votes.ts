@@ -38,7 +38,7 @@ interface SignedBallot {
 const refuse = (message: string): Refusal => new Refusal(409, 'GATEWAY_VOTE_REFUSED', message)
 
 export function serveVotes(api: PortalApi, context: GatewayContext): void {
-  methodsFor(['administrator'], api, context)('castBallot', ballotParams, async (params) => {
+  methodsFor(['administrator'], api)('castBallot', ballotParams, async (params) => {
     await context.locks.run('vote', () => cast(context.institution, params))
     return {}
   })

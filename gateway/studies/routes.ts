@@ -10,6 +10,7 @@ import { CLOSED, hex, hex32, nothing } from '../core/schemas.ts'
 import { requireRole, type Signer } from '../core/signatures.ts'
 import { readSignedBody, signedParamsOf } from '../core/signed-body.ts'
 import { forbidden } from '../core/refusal.ts'
+import { addToLog } from '../core/request-log.ts'
 import { forgetErased } from './erased.ts'
 import { Jobs } from './jobs.ts'
 import { STEP_BYTES_MAX, STEP_METHOD, STEPS, type Step } from './steps.ts'
@@ -131,9 +132,6 @@ function serveResearchers(api: PortalApi, context: GatewayContext): void {
 
 function serveStewards(api: PortalApi, context: GatewayContext): void {
   const method = methodsOf(api, requireSteward)
-  // The ledger shows only the institution, so the log must say who acted.
-  const log = (signer: Signer, fields: object, message: string): void =>
-    context.logger.info({ account: toHex(signer.account), ...fields }, message)
   method('study_offers', nothing, async (m) => ({
     items: (await m.listOffers(context)).map(m.viewOf),
   }))
@@ -142,21 +140,16 @@ function serveStewards(api: PortalApi, context: GatewayContext): void {
   )
   method('study_risk', named, async (m, params, signer) => {
     const offered = m.pickOffer(await m.listOffers(context), params.study)
-    return context.service(Jobs).join(`risk ${offered.id}`, () => {
-      log(signer, { study: offered.id }, "a steward asked for a study's risk")
-      return m.assessRisk(context, offered)
-    })
+    addToLog(signer, { study: offered.id })
+    return context.service(Jobs).join(`risk ${offered.id}`, () => m.assessRisk(context, offered))
   })
   const decision = Type.Object({ study, approve: Type.Boolean() }, CLOSED)
   method('study_decide', decision, async (m, { study: wanted, approve }, signer) => {
     const { id } = m.pickOffer(await m.listOffers(context), wanted)
-    log(signer, { study: id, approve }, 'a steward decided on a study')
+    addToLog(signer, { study: id, approve })
     return m.decide(context, id, approve)
   })
-  method('study_export', nothing, async (m, _params, signer) => {
-    log(signer, {}, "a steward exported the files of the studies' tables")
-    return encoded(await m.exportTables(context))
-  })
+  method('study_export', nothing, async (m) => encoded(await m.exportTables(context)))
 }
 
 function servePatients(api: PortalApi, context: GatewayContext): void {
