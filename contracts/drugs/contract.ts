@@ -28,7 +28,8 @@ const partnerCall = <A, P>(definition: {
       if (settings === undefined) return refuse('FEATURE_OFF')
       const { kind, member } = context.caller
       if (kind !== 'institution' || !takesPart(settings, member)) return refuse('DRUG_ROLE_INVALID')
-      return definition.check(context, args, { settings, member, nowMs: context.block.timeMs })
+      const { timeMs: nowMs, protocol } = context.block
+      return definition.check(context, args, { settings, member, nowMs, protocol })
     },
   })
 

@@ -3,6 +3,7 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { DRUG_LIMITS, itemCount, itemId, lotId } from '../../primitives/calls/drugs.ts'
 import { NO_SERIAL, orderId } from '../../primitives/calls/drugs.ts'
 import type { DrugAction, DrugStep } from '../../primitives/calls/drugs.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { isHeld } from '../coin/ledger.ts'
 import type { DrugCode } from './codes.ts'
 import { flaggedNow, merged, within } from './contents.ts'
@@ -16,6 +17,8 @@ export interface Sender {
   readonly settings: DrugSettings
   readonly member: number
   readonly nowMs: bigint
+  /** A gateway's trial run stores nothing, and leaves it out. */
+  readonly protocol?: number
 }
 
 /** `at` is the index of the item at fault. `fulfilled` is an order that the caller must pay. */
@@ -24,6 +27,8 @@ export type StepOutcome =
   | { readonly fulfilled: Uint8Array | undefined }
 
 type Args<K> = Extract<DrugAction, { kind: K }>['value']
+
+const UNITS_MAX = 2 ** 32 - 1
 
 class Fault extends Error {
   readonly code: DrugCode
@@ -200,10 +205,17 @@ class StepRun {
       received += content.count - bad
       spoiled += bad
     }
-    this.#draft.put(orders, [id], { ...order, received, spoiled })
+    const counts = { received: this.#capped(received), spoiled: this.#capped(spoiled) }
+    this.#draft.put(orders, [id], { ...order, ...counts })
     if (received < order.quantity) return
     // One payment for each step bounds the cost of a call.
     demand(equalBytes((this.fulfilled ??= id), id), 'DRUG_TOO_LARGE')
+  }
+
+  /** Goods that go back and forth count each time, so the sums of an order have no other bound. */
+  #capped(units: number): number {
+    const { protocol = AUTHORITY_PROTOCOL } = this.#sender
+    return protocol >= AUTHORITY_PROTOCOL ? Math.min(units, UNITS_MAX) : units
   }
 
   #dispense({ items: ids }: Args<'dispense'>): void {
