@@ -7,9 +7,11 @@ import { accessV2 } from './access/version-2.ts'
 import { charts } from './charts/contract.ts'
 import { claims } from './claims/contract.ts'
 import { coin } from './coin/contract.ts'
+import { coinV2 } from './coin/version-2.ts'
 import { consentV2 } from './consent/version-2.ts'
 import { credentials } from './credentials/contract.ts'
 import { drugs } from './drugs/contract.ts'
+import { drugsV2 } from './drugs/version-2.ts'
 import { emergency } from './emergency/contract.ts'
 import { features } from './features/contract.ts'
 import { guardians } from './guardians/contract.ts'
@@ -48,7 +50,7 @@ const SECOND: readonly Contract[] = [
 ]
 
 /** The versions that protocol 3 adds. */
-const THIRD: readonly Contract[] = [identityV3]
+const THIRD: readonly Contract[] = [coinV2, drugsV2, identityV3]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

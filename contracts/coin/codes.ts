@@ -20,7 +20,8 @@ export const COIN_CODES = {
   COIN_KEY_INVALID: 'the address has a signing key of an unknown algorithm',
   COIN_MONTH_INVALID: 'a fee can be confirmed for this month, the next, or one of the last twelve',
   COIN_SUPPLY_FULL: 'no more coins can be made, because 2^53 - 1 would be exceeded',
-  COIN_PURCHASE_LIMIT: 'the purchase would exceed what one confirmer may confirm in a month',
+  COIN_PURCHASE_LIMIT:
+    'this would exceed the coins that one confirmer may mint in a month; wait for the next month, or ask the members to raise `purchasesPerMonth`',
   COIN_ESCROW_UNKNOWN: 'this account has no held payment with this id',
   COIN_ESCROW_CLOSED: 'the held payment has ended the other way: it was released or refunded',
   COIN_NOT_DUE: 'the coins stay held until the timeout, or until the release is decided',

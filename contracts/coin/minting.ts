@@ -82,6 +82,33 @@ export const confirmFee = call({
   },
 })
 
+/** What the caller will have minted this month with `amount` more. Undefined above its cap. */
+function mintedWith(
+  context: CheckContext,
+  { purchasesPerMonth }: SettingsOf<'coin'>,
+  amount: bigint,
+): { readonly month: number; readonly total: bigint } | undefined {
+  const month = monthAt(context.block.timeMs)
+  const total = (context.get(sold, context.caller.account, month) ?? 0n) + amount
+  return total > BigInt(purchasesPerMonth) ? undefined : { month, total }
+}
+
+/** A fee counts in the month of its confirmation, so confirming earlier months gains nothing. */
+export const confirmCappedFee = call({
+  args: coinCalls.confirmFee,
+  check(context, args) {
+    const checked = confirmFee.check(context, args) as Checked<SettingsOf<'coin'>>
+    if ('code' in checked) return checked
+    const settings = checked.prepared
+    const minted = mintedWith(context, settings, BigInt(settings.coinsPerMonth))
+    return minted === undefined ? refuse('COIN_PURCHASE_LIMIT') : pass({ settings, ...minted })
+  },
+  apply(context, args, { settings, month, total }) {
+    context.put(sold, [context.caller.account, month], total)
+    confirmFee.apply(context, args, settings)
+  },
+})
+
 export const confirmPurchase = call({
   args: coinCalls.confirmPurchase,
   check(context, { buyer, amount, reference }) {
@@ -94,10 +121,9 @@ export const confirmPurchase = call({
     const move: Move = { reason: 'purchase', from: null, to, amount, reference }
     const code = repeatFault(context, id, move)
     if (code !== undefined) return { code }
-    const month = monthAt(context.block.timeMs)
-    const total = (context.get(sold, context.caller.account, month) ?? 0n) + amount
-    if (total > BigInt(found.prepared.purchasesPerMonth)) return refuse('COIN_PURCHASE_LIMIT')
-    return canMint(context, amount) ? pass({ id, move, month, total }) : refuse('COIN_SUPPLY_FULL')
+    const minted = mintedWith(context, found.prepared, amount)
+    if (minted === undefined) return refuse('COIN_PURCHASE_LIMIT')
+    return canMint(context, amount) ? pass({ id, move, ...minted }) : refuse('COIN_SUPPLY_FULL')
   },
   apply(context, _args, { id, move, month, total }) {
     context.put(sold, [context.caller.account, month], total)

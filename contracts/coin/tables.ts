@@ -28,7 +28,7 @@ export const supply = defineTable({
 })
 /** (account, month) → the member that confirmed the fee. */
 export const fees = defineTable({ ...byIdAndNumber, name: 'fees', number: 6, value: u32 })
-/** (confirmer's account, month) → the coins of the purchases that it confirmed. */
+/** (confirmer's account, month) → the coins that it minted. Version 1 counts only purchases. */
 export const sold = defineTable({ ...byIdAndNumber, name: 'sold', number: 7, value: u64 })
 /** (account, year) → the coins that the pool paid for it. */
 export const drawn = defineTable({ ...byIdAndNumber, name: 'drawn', number: 8, value: u64 })

@@ -71,6 +71,8 @@ export const text = {
     COIN_ACCOUNT_CLOSED: 'Your coin address is not open yet. Show it where the fee is paid.',
     COIN_ADDRESS_INVALID: 'This is not a coin address. Check it for a typo.',
     COIN_MONTH_INVALID: 'Choose this month, the next, or one of the last twelve.',
+    COIN_PURCHASE_LIMIT:
+      'Your institution has made all the coins that it may this month. Confirm this fee next month.',
     COIN_REFERENCE_USED: 'This was paid before in another way. Check the statement.',
     COIN_ESCROW_CLOSED: 'These coins are no longer held. Check the statement.',
     COIN_NOT_DUE: 'It is too early to take these coins back.',

@@ -20,7 +20,7 @@ const coin = struct({
   coinsPerMonth: u32,
   /** The part of each month's coins that goes to the pool. */
   poolPercent: where(u32, (percent) => percent <= 100, 'must be at most 100'),
-  /** The coins of institutions' purchases that one confirmer may confirm in a month. */
+  /** The coins that one confirmer may mint in a month. Protocol 2 counts purchases, but no fees. */
   purchasesPerMonth: u32,
   /** They approve the costs that the pool pays. */
   approvers: members,

@@ -23,8 +23,8 @@ export const SETTINGS = {
 export class CoinWorld extends ChartWorld {
   members = [1, 2, 3, 4].map((member) => this.institution(member))
 
-  constructor() {
-    super()
+  constructor(genesis = {}) {
+    super(genesis)
     this.vote()
   }
 
