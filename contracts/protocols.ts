@@ -15,6 +15,7 @@ import { drugsV2 } from './drugs/version-2.ts'
 import { emergency } from './emergency/contract.ts'
 import { features } from './features/contract.ts'
 import { guardians } from './guardians/contract.ts'
+import { adoptConfirmedAccounts } from './identity/read-back-upgrade.ts'
 import { identityV2 } from './identity/version-2.ts'
 import { identityV3 } from './identity/version-3.ts'
 import { membership } from './membership/contract.ts'
@@ -60,5 +61,11 @@ const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[
 
 export const PROTOCOLS: readonly Contract[] = [
   { ...membership, version: 2, proofRights, brings: SECOND },
-  { ...membership, version: 3, proofRights, brings: over(SECOND, THIRD) },
+  {
+    ...membership,
+    version: 3,
+    proofRights,
+    brings: over(SECOND, THIRD),
+    begin: adoptConfirmedAccounts,
+  },
 ]

@@ -937,6 +937,37 @@ export interface RpcNotices {
   readonly asOf: AsOf
 }
 
+export interface RpcReadBackAccount {
+  /** account id */
+  readonly account: string
+  readonly kind: 'institution' | 'patient' | 'clinician' | 'researcher' | 'device' | 'service' | 'auditor' | 'anonymous' | 'coin'
+  readonly suspended: boolean
+  /** block height; 0 is genesis */
+  readonly enrolledAt: number
+  readonly standing: 'approved' | 'carried-over' | 'unapproved' | 'keys-changed' | 'withdrawn'
+  /** ms since the epoch, UTC */
+  readonly until: number | null
+  /** How many signing keys the account has. */
+  readonly signKeys: number
+  /** block height; 0 is genesis */
+  readonly newestKey: number
+  /** The number that the next approval must carry. */
+  readonly nextApproval: number
+}
+
+export interface RpcReadBackAccounts {
+  /** The protocol of the next block. Approvals count from protocol 3 on. */
+  readonly protocol: number
+  /** Accounts that joined before protocol 3 still read back without an approval. */
+  readonly carriesOver: boolean
+  readonly staged: readonly string[]
+  readonly items: readonly RpcReadBackAccount[]
+  /** There are more than the 1,000 accounts listed. */
+  readonly more: boolean
+  /** the committed block whose state the response shows */
+  readonly asOf: AsOf
+}
+
 export interface RpcRecordVersion {
   /** record id */
   readonly record: string
@@ -1284,6 +1315,16 @@ export interface SignedMethods {
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: RpcAccount
+  }
+  /** Lists the read-back accounts of the calling institution, or shows one of its accounts. */
+  identity_readBack: {
+    readonly params: {
+      /** account id */
+      readonly account?: string
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcReadBackAccounts
   }
   /** Returns a member's signed staff directory, or null if the node has none. */
   directory_get: {

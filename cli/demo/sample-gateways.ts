@@ -11,6 +11,7 @@ import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { startChild, type Child } from '../devnet/children.ts'
 import { freePorts, mustBeFree } from '../devnet/free-ports.ts'
+import { approveDevClients } from './approve-clients.ts'
 
 export interface DevGateway {
   readonly member: number
@@ -97,7 +98,8 @@ export async function startDevGateway(folder: string, signal?: AbortSignal): Pro
   const config = pathIn(folder)
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8').trim()
   // The passphrase is stored next to the key, so a slow key derivation would protect nothing.
-  await gatewayKeyOf(loadGatewayConfig(config), read('passphrase'), KEYSTORE_TEST_COST)
+  const key = await gatewayKeyOf(loadGatewayConfig(config), read('passphrase'), KEYSTORE_TEST_COST)
+  await approveDevClients(loadGatewayConfig(config), key)
   const args = ['gateway', '--config', config, '--json']
   const child = await startChild('gateway', args, folder, { signal, tied: true })
   const { member, portal, fhir } = child.ready as Pick<DevGateway, 'member' | 'portal' | 'fhir'>

@@ -1,20 +1,23 @@
 /** What opens another person's chart: consent and policy, an emergency, family, or custody. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { Capacity } from '../../primitives/calls/chart-requests.ts'
-import { groupId, READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
 import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
 import { COARSE_CLASSES } from '../../primitives/calls/labels.ts'
 import type { Action } from '../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
+import { allowsReadBack } from '../../primitives/calls/read-back.ts'
 import { LICENCES } from '../../primitives/calls/attributes.ts'
 import { hash } from '../../primitives/hash.ts'
 import { memoize } from '../../primitives/memoize.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { openEmergency } from '../emergency/tables.ts'
 import { guardianAccessOf, representationOf } from '../guardians/read.ts'
 import { accounts } from '../identity/accounts.ts'
 import { groupsOf } from '../identity/groups.ts'
+import { READ_BACK, readBackStanding } from '../identity/read-back.ts'
+import { takesPart } from '../membership/members.ts'
 import { policyJudge } from '../policy/judge.ts'
 import type { PolicyJudge, PolicyVerdict } from '../policy/judge.ts'
 import { consentJudge, isInSummary, isUpTo } from './consent-judge.ts'
@@ -41,7 +44,6 @@ type Only = readonly Uint8Array[] | undefined
 const READING: readonly Action[] = ['query', 'read']
 const FAMILY_PURPOSES: readonly Purpose[] = ['FAMRQT', 'PWATRNY']
 const READ_BACK_PURPOSES: readonly Purpose[] = ['TREAT', 'HPAYMT', 'HOPERAT']
-const READ_BACK = groupId(READ_BACK_GROUP)
 const READ_BACK_VERDICT: Verdict = {
   cause: 'read-back',
   ground: { id: hash('implicit-basis', READ_BACK), until: undefined },
@@ -186,8 +188,19 @@ export function asCustodian(
     READ_BACK_PURPOSES.some((each) => purposeCovers(each, purpose)) &&
     isAmong(only, READ_BACK_VERDICT.ground!) &&
     groupsOf(sources.reader, use.requester, sources.timeMs).some((id) => equalBytes(id, READ_BACK))
-  if (!isReadBack) return undefined
+  if (!isReadBack || !mayReadBack(sources, use.requester, member)) return undefined
   return unlessNamed(sources, use, { overall: READ_BACK_VERDICT, opens: () => true })
+}
+
+/** Blocks of older protocols ask for neither, but key holders refuse a removed member even then. */
+function mayReadBack(
+  { reader, protocol, isOutsideBlock }: UseSources,
+  requester: Uint8Array,
+  member: number,
+): boolean {
+  if (protocol < AUTHORITY_PROTOCOL) return isOutsideBlock !== true || takesPart(reader, member)
+  const standing = readBackStanding(reader, requester, reader.get(accounts, requester)!)
+  return takesPart(reader, member) && allowsReadBack(standing)
 }
 
 /** Only a refusal that names the requester's account closes what `access` opens. */

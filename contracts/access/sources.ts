@@ -12,11 +12,12 @@ import type { sourcesOf } from '../runtime/contract.ts'
 export function sourcesAt(
   reader: Reader,
   timeMs: bigint,
-): Omit<ReturnType<typeof sourcesOf>, 'charge'> {
+): Omit<ReturnType<typeof sourcesOf>, 'charge'> & { readonly isOutsideBlock: true } {
   return {
     reader,
     timeMs,
     parameters: readParameters(reader),
     protocol: protocolAt(reader, NO_END),
+    isOutsideBlock: true,
   }
 }

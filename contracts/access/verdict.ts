@@ -9,6 +9,8 @@ export interface UseSources {
   readonly parameters: Pick<ChainParameters, 'policy' | 'permitMsMax'>
   /** The protocol whose rules decide. */
   readonly protocol: number
+  /** No receipt depends on the result, so it may be stricter than the protocol. */
+  readonly isOutsideBlock?: boolean
   /** Receives cost units for work other than reads. */
   readonly charge?: (units: number) => void
 }

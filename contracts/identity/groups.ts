@@ -10,7 +10,7 @@ import { IDENTITY_CODES, IDENTITY_V2_CODES } from './codes.ts'
 
 const refuse = refuserOf({ ...IDENTITY_CODES, ...IDENTITY_V2_CODES })
 
-const GROUPS_MAX = 32
+export const GROUPS_MAX = 32
 
 /** account → the groups that its own institution has put it in, each until a block time. */
 export const groups = defineTable({

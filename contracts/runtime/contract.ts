@@ -103,6 +103,8 @@ export interface Contract {
   readonly proofRights?: readonly ProofRight[]
   /** Versions of other contracts that come into force with this one (contracts/protocols.ts). */
   readonly brings?: readonly Contract[]
+  /** Only for a protocol: migrates the state at the start of its first block. Must not fail. */
+  begin?(writer: Writer, height: bigint): void
 }
 
 export function defineContract(contract: Contract): Contract {

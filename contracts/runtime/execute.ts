@@ -2,6 +2,7 @@ import { invariant } from '../../primitives/assert.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { hash } from '../../primitives/hash.ts'
+import { PROTOCOL_CONTRACT } from '../../primitives/protocol.ts'
 import type { Receipt } from '../../primitives/receipt.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
@@ -64,6 +65,7 @@ class BlockExecution {
     this.ports = { ...ports, registry }
     this.block = { height: block.height, timeMs: block.timeMs, chainId: block.chainId, parameters: readParameters(this.reader), protocol: protocolAt(this.reader, block.height) }
     this.parentTimeMs = block.parentTimeMs
+    if (this.block.protocol !== protocolAt(this.reader, block.height - 1n)) registry.contract(PROTOCOL_CONTRACT, block.height)?.begin?.(writerOf(ports.state), block.height)
   }
 
   step(transaction: Transaction): Step {

@@ -22,6 +22,7 @@ export const PERMISSIONS = {
   identity: {
     'membership.members': 'read', 'identity.accounts': 'write', 'identity.attributes': 'write', 'identity.sequences': 'write', 'identity.suspensions': 'write',
     'identity.interventions': 'write', 'identity.groups': 'write', 'charts.auditors': 'write',
+    'identity.readBackApprovals': 'write', 'identity.readBackUpgrades': 'write',
   },
   consent: {
     'membership.members': 'read', 'identity.accounts': 'read', 'identity.sequences': 'write',
@@ -36,7 +37,7 @@ export const PERMISSIONS = {
   },
   access: {
     ...CONSENT_READS, 'emergency.emergencies': 'read', 'emergency.newest': 'read', 'guardians.families': 'read', 'guardians.petitions': 'read',
-    'search.open': 'read', 'search.handleKeys': 'read',
+    'search.open': 'read', 'search.handleKeys': 'read', 'identity.readBackApprovals': 'read', 'identity.readBackUpgrades': 'read',
     'records.records': 'read', 'records.versions': 'read', 'records.sections': 'read', 'records.corrections': 'read',
     'charts.heads': 'read', 'charts.rows': 'read', 'charts.dealings': 'read', 'charts.marks': 'read', 'charts.recoveries': 'read', 'charts.successors': 'read', 'charts.auditors': 'read',
   },

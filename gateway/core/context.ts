@@ -27,6 +27,9 @@ const failureFields = (task: string, error: unknown): { task: string; code: stri
   code: errorCode(error) ?? (error instanceof Error ? error.name : typeof error),
 })
 
+export const deriveSecret = (masterKey: Uint8Array, label: string): Uint8Array =>
+  new Uint8Array(hkdfSync('sha256', masterKey, 'stele/gateway/v1', label, 32))
+
 export class GatewayContext {
   readonly config: GatewayConfig
   readonly institution: Institution
@@ -58,7 +61,7 @@ export class GatewayContext {
 
   /** 32 bytes that depend only on the gateway's key file and `label`. */
   secret(label: string): Uint8Array {
-    return new Uint8Array(hkdfSync('sha256', this.#masterKey, 'stele/gateway/v1', label, 32))
+    return deriveSecret(this.#masterKey, label)
   }
 
   /** Opens the folder `name` of `dataDir`, once. The first call's limit and migrations apply. */

@@ -20,11 +20,13 @@ import type { IdentityReader } from '../../rpc/methods/identity.ts'
 import type { RecordReader } from '../../rpc/methods/record.ts'
 import type { Consent, Directive } from '../../rpc/shapes/consent.ts'
 import type { Account, Members } from '../../rpc/shapes/identity.ts'
+import type { ReadBackAccounts } from '../../rpc/shapes/read-back.ts'
 import type { RecordVersion } from '../../rpc/shapes/record.ts'
 import { maySeeChart, overseesChart, requireCharts } from './chart.ts'
 import { ChartRecords, subjectOfPacked } from './chart-records.ts'
 import type { Head } from './head.ts'
 import { holdsPermit } from './permits.ts'
+import { readBackAccounts } from './read-back.ts'
 import { Turns } from './turns.ts'
 import type { NodeView } from './node-view.ts'
 
@@ -46,6 +48,10 @@ export class NodeReaders implements IdentityReader, RecordReader {
 
   get #reader(): ReturnType<typeof readerOf> {
     return readerOf(this.#node.parts.world.view())
+  }
+
+  async readBack(account: string | undefined, caller: Caller): Promise<ReadBackAccounts> {
+    return { ...await readBackAccounts(this.#node.parts.world, account, caller), asOf: this.#head.asOf }
   }
 
   /** Any account may look up another's public keys and certificates: they are what one seals to. */

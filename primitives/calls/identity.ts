@@ -3,6 +3,7 @@ import type { Infer } from '../codec.ts'
 import { accountId, accountKind, keyId, memberId } from '../ids.ts'
 import { sealKey } from '../seal-key.ts'
 import { attribute } from './attributes.ts'
+import { readBackCalls, readBackEvents } from './read-back.ts'
 
 /** A key of an account: a signing key (algorithm byte ‖ key) or an X25519 key to which others seal. */
 export const accountKey = variant({ sign: keyId, seal: sealKey })
@@ -36,6 +37,7 @@ export const identityCalls = {
   /** `without`: keys that the account has no longer, such as those that a thief added. */
   resume: struct({ account: accountId, without: array(accountKey, { max: 2 * KEYS_PER_ROLE_MAX }) }),
   setGroup: groupMembership,
+  ...readBackCalls,
   enrollUnclaimed: struct({ sealKey }),
   claim: struct({ account: accountId, signKey: keyId, sealKey }),
 } as const
@@ -49,5 +51,6 @@ export const identityEvents = {
   suspended: struct({ account: accountId }),
   resumed: struct({ account: accountId }),
   groupSet: groupMembership,
+  ...readBackEvents,
   claimed: struct({ account: accountId }),
 } as const

@@ -1,8 +1,10 @@
+import { Type } from 'typebox'
 import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF, SAMPLE_TIME_MS } from '../samples.ts'
 import { accountId, auth } from '../schema.ts'
 import { account, members } from '../shapes/identity.ts'
+import { readBackAccounts, type ReadBackAccounts } from '../shapes/read-back.ts'
 import { callerOf } from '../signed.ts'
 import type { Account, Members } from '../shapes/identity.ts'
 import type { Caller, ReadBarrier } from '../ports.ts'
@@ -10,6 +12,7 @@ import type { Caller, ReadBarrier } from '../ports.ts'
 export interface IdentityReader {
   account(id: string, caller: Caller): Promise<Account>
   members(): Promise<Members>
+  readBack(account: string | undefined, caller: Caller): Promise<ReadBackAccounts>
 }
 
 /** What the methods of this namespace need from the node. */
@@ -56,4 +59,25 @@ const identityMembers = defineMethod({
   handle: (ports) => ports.identity.members(),
 })
 
-export const identityMethods = [identityAccount, identityMembers] as const
+const identityReadBack = defineMethod({
+  name: 'identity_readBack',
+  summary: 'Lists the read-back accounts of the calling institution, or shows one of its accounts.',
+  params: { account: Type.Optional(accountId), auth, consistency },
+  result: readBackAccounts,
+  errors: ['RPC_FORBIDDEN', 'RPC_UNAUTHENTICATED', ...FRESHNESS_ERRORS],
+  examples: [{
+    name: 'one approved system', params: { auth: SAMPLE.auth },
+    result: {
+      protocol: 3, carriesOver: false, staged: [], more: false, asOf: SAMPLE_AS_OF,
+      items: [{ account: SAMPLE.account, kind: 'service', suspended: false, enrolledAt: 17, standing: 'approved', until: SAMPLE_TIME_MS, signKeys: 1, newestKey: 18, nextApproval: 2 }],
+    },
+  }],
+  access: 'signed',
+  rateClass: 'read',
+  handle: async (ports, params, context) => {
+    await fresh(ports, params.consistency, context)
+    return ports.identity.readBack(params.account, callerOf(context))
+  },
+})
+
+export const identityMethods = [identityAccount, identityMembers, identityReadBack] as const

@@ -4,6 +4,7 @@ import { accounts } from '../../contracts/identity/accounts.ts'
 import { groupId, READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
 import { DAY_MS } from '../helpers/chart-world.ts'
 import { ConsentWorld, keysOf, person, ruleOf } from '../helpers/consent-world.ts'
+import { approveReadBack } from '../helpers/read-back.ts'
 
 function setGroup(world, member, { account }, until = world.timeMs + DAY_MS) {
   const args = { account, group: groupId(READ_BACK_GROUP), until }
@@ -13,7 +14,9 @@ function setGroup(world, member, { account }, until = world.timeMs + DAY_MS) {
 function stored() {
   const world = new ConsentWorld()
   world.store(['plain', { name: 'closed', confidentiality: 'V' }])
-  return { world, system: world.enroll(1, 'service', 'system') }
+  const system = world.enroll(1, 'service', 'system')
+  approveReadBack(world, 1, system)
+  return { world, system }
 }
 
 t.test(
@@ -38,7 +41,8 @@ t.test(
 
 t.test("another institution's group opens nothing", async (t) => {
   const { world } = stored()
-  setGroup(world, 2, world.doctor)
+  approveReadBack(world, 2, world.doctor)
+  t.equal(setGroup(world, 2, world.doctor), 'OK')
   t.equal(world.reads(), 'deny')
   t.equal(world.reads(world.doctor, { capacity: 'custodian' }), 'deny')
 })

@@ -1,0 +1,54 @@
+/** Refuses a client with `readBack` until the governance key has approved its account. */
+import { listReadBack } from '../../client/actions/read-back.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { allowsReadBack } from '../../primitives/calls/read-back.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { forbidden } from '../core/refusal.ts'
+
+/** The ledger refuses records at once. This bounds how long trails and consents are still served. */
+const APPROVAL_CACHE_MS = 2_000
+
+const REASONS: Readonly<Record<string, string>> = {
+  unapproved: 'its account is not approved',
+  withdrawn: "its account's approval was withdrawn",
+  'keys-changed': 'its account has a key that was not approved',
+}
+
+export class ReadBackApprovals {
+  readonly #context: GatewayContext
+  readonly #approvedAtMs = new Map<string, number>()
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Throws `GATEWAY_FORBIDDEN`. */
+  async require(account: Uint8Array): Promise<void> {
+    const id = toHex(account)
+    const askedAtMs = performance.now()
+    if (askedAtMs - (this.#approvedAtMs.get(id) ?? -Infinity) < APPROVAL_CACHE_MS) return
+    const reason = await this.#reasonToRefuse(account)
+    if (reason !== undefined) {
+      const command = `stele identity read-back approve --account ${id} --config custodian.yaml --governance governance.json`
+      throw forbidden(
+        `this client has readBack, but ${reason}; the operator must run \`${command}\``,
+      )
+    }
+    this.#approvedAtMs.set(id, askedAtMs)
+  }
+
+  async #reasonToRefuse(account: Uint8Array): Promise<string | undefined> {
+    try {
+      const { protocol, items } = await listReadBack(this.#context.institution.client, { account })
+      const standing = items[0]?.standing ?? 'unapproved'
+      const isAllowed = protocol < AUTHORITY_PROTOCOL || allowsReadBack(standing)
+      return isAllowed ? undefined : REASONS[standing]
+    } catch (error) {
+      // A node of release 0.2.0 answers only while the network runs protocol 2.
+      if (errorCode(error) === 'RPC_METHOD_UNKNOWN') return undefined
+      throw error
+    }
+  }
+}
