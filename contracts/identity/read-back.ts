@@ -45,7 +45,7 @@ export const READ_BACK = groupId(READ_BACK_GROUP)
 export const readBackApprovals = defineTable({
   contract: 'identity',
   name: 'readBackApprovals',
-  number: 20,
+  number: 40,
   key: [idPart],
   value: struct({ number: u32, newestKey: optional(u64) }),
 })
@@ -57,7 +57,7 @@ export const readBackApprovals = defineTable({
 export const readBackUpgrades = defineTable({
   contract: 'identity',
   name: 'readBackUpgrades',
-  number: 21,
+  number: 41,
   key: [u32Part],
   value: struct({ height: u64, confirmed: optional(array(fixedBytes(16), { max: GROUPS_MAX })) }),
 })
