@@ -131,5 +131,5 @@ async function defaultRecipients(client: Client, subject: Uint8Array, decidedAt:
   const row = await prove(stateKeyOf({ kind: 'account', id: subject }))
   if (row === undefined) return []
   const { sealKeys, member } = decode(accountRow, row)
-  return [...sealKeys.map(({ key }) => key), ...await auditorSealKeys(prove, member)]
+  return [...sealKeys.map(({ key }) => key), ...await auditorSealKeys(prove, member, client.nowMs())]
 }

@@ -74,15 +74,13 @@ export const permitEnd = ({ timeMs, parameters }: UseSources, grounds: readonly 
   )
 
 /** Representatives get the room that the patient's keys and the auditors leave. */
-function recipientsOf(
-  { reader, timeMs }: UseSources,
-  { subject, subjectId }: Authority,
-): Uint8Array[] {
+function recipientsOf(sources: UseSources, { subject, subjectId }: Authority): Uint8Array[] {
+  const { reader, timeMs } = sources
   const representatives = unrestrictedRepresentatives(reader, subjectId, timeMs)
     .map((id) => reader.get(accounts, id)!)
     .filter(({ suspended }) => !suspended)
     .map(({ sealKeys }) => sealKeys.at(-1)!.key)
-  return [...detailsRecipients(reader, subject), ...representatives].slice(0, RECIPIENTS_MAX)
+  return [...detailsRecipients(sources, subject), ...representatives].slice(0, RECIPIENTS_MAX)
 }
 
 /** The permit for the first page of `entries`, all of which `authority` opens. */

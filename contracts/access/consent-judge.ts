@@ -13,10 +13,12 @@ import { memoize } from '../../primitives/memoize.ts'
 import { liveConsents } from '../consent/basis.ts'
 import type { Basis } from '../consent/basis.ts'
 import { coversUse } from '../consent/coverage.ts'
-import { actorFacts, liveDirectives } from '../consent/directives.ts'
+import { liveDirectives } from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
+import { personFacts } from '../consent/person-facts.ts'
 import { consents } from '../consent/tables.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'
+import { lendersIn, personRowOf } from '../identity/persons.ts'
 import { byPreference, entryMatcher } from './entry-matcher.ts'
 import { NO_CONSENT } from './verdict.ts'
 import type { UseSources, Verdict } from './verdict.ts'
@@ -88,13 +90,15 @@ export function consentJudge(
 }
 
 function grantsJudge(
-  { reader, timeMs, charge }: UseSources,
+  sources: UseSources,
   use: ConsentUse,
   mayRestOn: (id: Uint8Array) => boolean,
 ): ConsentJudge | undefined {
   if (use.scope !== 'all' || use.localPurpose !== null || use.isAnonymous) return undefined
+  const { reader, timeMs, charge } = sources
   const { member } = reader.get(accounts, use.requester)!
-  const grants = liveConsents(reader, use.subject, use.requester, member)
+  const lenders = lendersIn(reader, personRowOf(sources, use.requester))
+  const grants = liveConsents(reader, use.subject, use.requester, member, lenders)
     .filter(({ id, terms }) => coversUse(terms, { ...use, timeMs }) && mayRestOn(id))
     .sort(byPreference)
   if (grants.length === 0) return undefined
@@ -110,13 +114,14 @@ function grantsJudge(
 }
 
 function directivesJudge(
-  { reader, timeMs, charge }: UseSources,
+  sources: UseSources,
   use: ConsentUse,
   directives: readonly ListedDirective[],
   mayRestOn: (id: Uint8Array) => boolean,
 ): ConsentJudge | undefined {
   if (directives.length === 0) return undefined
-  const requester = actorFacts(reader, use.requester, timeMs)
+  const { timeMs, charge } = sources
+  const requester = personFacts(sources, use.requester, directives)
   // An ordinary request must not get around the second step, of which the patient is told.
   const declared = use.emergency !== undefined && (use.emergency.full || use.scope === 'emergency')
   const matcher = directiveMatcher(

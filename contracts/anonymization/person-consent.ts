@@ -1,11 +1,14 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { SelectedPerson } from '../../primitives/calls/anonymization.ts'
 import type { ConsentTerms } from '../../primitives/calls/consent.ts'
+import { NO_END } from '../../primitives/calls/directives.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { coversUse } from '../consent/coverage.ts'
 import { consents, earlierTerms } from '../consent/tables.ts'
 import { readAccount, suspensions } from '../identity/accounts.ts'
+import { personRowOf } from '../identity/persons.ts'
+import { protocolAt } from '../membership/protocol.ts'
 import type { Reader } from '../runtime/table.ts'
 import type { DatasetLevel } from './level.ts'
 import { directivesAsOf, permitsExport, refusesExport, type Party } from './person-directives.ts'
@@ -53,7 +56,7 @@ export function termsAt(reader: Reader, { account, consent, consentVersion }: Se
  * Whether a person may be in a release: enrolled by the contributor and not suspended, with a consent that was live at `readAtHeight`, is in its period, carries the action
  * `export` and the purpose, and serves the contributor, the requester or the requester's institution. A consent that is narrowed to tags, to classes
  * without `research` or below the data set's level does not carry a table. A later suspension does not count, or a contributor could have an honest author named by it.
- * The consent may be a directive. No directive that stood at `readAtHeight` may refuse the requester, or the contributor if the consent serves only that.
+ * The consent may be a directive. No directive that stood at `readAtHeight` may refuse the requester, an account linked to it by then, or the contributor if the consent serves only that.
  */
 export function mayBeReleased(reader: Reader, person: SelectedPerson, use: ReleaseUse): boolean {
   const { contributor, requester, requesterMember, purpose, level, readAtHeight, timeMs } = use
@@ -67,6 +70,9 @@ export function mayBeReleased(reader: Reader, person: SelectedPerson, use: Relea
   const asking = { account: requester, member: requesterMember }
   const couldBeAnyone = use.isForAnyone === true || (directives.length > 0 && readAccount(reader, requester)?.kind === 'anonymous')
   if (isRefused(couldBeAnyone ? {} : asking)) return false
+  // A link that was made after the author read the consents must not put an honest author in the wrong.
+  const links = directives.length === 0 ? [] : personRowOf({ reader, protocol: protocolAt(reader, NO_END) }, requester).links
+  if (links.some((link) => !heldFor(link, readAtHeight, timeMs) && isRefused({ ...asking, account: link.account }))) return false
   const cited = directives.find(({ id, version, sinceHeight }) => equalBytes(id, person.consent) && version === person.consentVersion && sinceHeight <= readAtHeight)
   const terms = cited === undefined ? termsAt(reader, person, readAtHeight, timeMs) : undefined
   const serves = (party: Party): boolean => (cited === undefined ? terms !== undefined && grantCarries(terms, party, use) : permitsExport(cited.terms, { party, purpose, level, timeMs }))

@@ -1,8 +1,10 @@
 /** Reads charts from the state. */
 import { foldChart } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartRow } from '../../primitives/calls/chart-log.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Account } from '../identity/accounts.ts'
+import { actsAsAuditor } from '../identity/auditors.ts'
 import { records } from '../records/tables.ts'
 import type { Caller } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
@@ -46,9 +48,22 @@ export function isCustodianOf(reader: Reader, subject: Uint8Array, caller: Calle
 }
 
 /** The keys that the details of a request must be sealed to: the subject's, then one per auditor. */
-export function detailsRecipients(reader: Reader, subject: Account): Uint8Array[] {
+export function detailsRecipients(
+  {
+    reader,
+    timeMs,
+    protocol,
+  }: { readonly reader: Reader; readonly timeMs: bigint; readonly protocol: number },
+  subject: Account,
+): Uint8Array[] {
   const listed = reader.get(auditors, custodianMember(reader, subject.member)) ?? []
-  const active = listed.map((id) => reader.get(accounts, id)!).filter(({ suspended }) => !suspended)
+  const active = listed.flatMap((id) => {
+    const account = reader.get(accounts, id)!
+    if (account.suspended) return []
+    return protocol < AUTHORITY_PROTOCOL || actsAsAuditor(reader, id, account, timeMs)
+      ? [account]
+      : []
+  })
   const keys = [...subject.sealKeys, ...active.map(({ sealKeys }) => sealKeys.at(-1)!)]
   return keys.map(({ key }) => key)
 }

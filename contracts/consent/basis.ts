@@ -8,10 +8,10 @@ import { consents, pairKey, pairs } from './tables.ts'
 /** A live consent that a decision may rest on. */
 export interface Basis { readonly id: Uint8Array; readonly terms: ConsentTerms }
 
-/** All live consents that `patient` has given to the account itself or to the member that enrolled it. At most 2 × `LIVE_CONSENTS_MAX` point reads. */
-export function liveConsents(reader: Reader, patient: Uint8Array, account: Uint8Array, member: number): Basis[] {
+/** All live consents that `patient` has given to the account itself, to the member that enrolled it, or to `lenders`, other accounts of the same person. At most `LIVE_CONSENTS_MAX` point reads for each. */
+export function liveConsents(reader: Reader, patient: Uint8Array, account: Uint8Array, member: number, lenders: readonly Uint8Array[] = []): Basis[] {
   const found: Basis[] = []
-  for (const grantee of [{ kind: 'account', value: account }, { kind: 'member', value: member }] as const) {
+  for (const grantee of [{ kind: 'account', value: account }, { kind: 'member', value: member }, ...lenders.map((value) => ({ kind: 'account', value }) as const)] as const) {
     for (const id of reader.get(pairs, ...pairKey(patient, grantee)) ?? []) {
       const consent = reader.get(consents, id)
       if (consent?.state === 'live') found.push({ id, terms: consent.terms })

@@ -65,14 +65,20 @@ const extend = call({
 })
 
 /** A privacy officer of the patient's institution or the clinician's, but not the clinician. */
-function mayReview(reader: Reader, parties: Parties, caller: Caller, timeMs: bigint): boolean {
+function mayReview(
+  reader: Reader,
+  parties: Parties,
+  caller: Caller,
+  timeMs: bigint,
+  protocol?: number,
+): boolean {
   const isOfParty = [parties.subject, parties.clinician].some(
     (id) => custodianMember(reader, reader.get(accounts, id)!.member) === caller.member,
   )
   return (
     isOfParty &&
     !equalBytes(caller.account, parties.clinician) &&
-    isPrivacyOfficerOf(reader, caller.account, caller.member, timeMs)
+    isPrivacyOfficerOf(reader, caller.account, caller.member, timeMs, protocol)
   )
 }
 
@@ -81,7 +87,10 @@ const review = call({
   args: emergencyCalls.review,
   check(context, { emergency }) {
     const found = context.get(emergencies, emergency)
-    if (found === undefined || !mayReview(context, found, context.caller, context.block.timeMs))
+    if (
+      found === undefined ||
+      !mayReview(context, found, context.caller, context.block.timeMs, context.block.protocol)
+    )
       return refuse('EMERGENCY_UNKNOWN')
     const { reviews } = found
     const isDone = reviews.length === 2 || reviews[0]?.member === context.caller.member

@@ -1,9 +1,11 @@
 /** Tells who holds an office at an institution. */
 import { ROLES } from '../../primitives/calls/attributes.ts'
+import { AUTHORITY_PROTOCOL, NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { takesPart } from '../membership/members.ts'
 import type { Reader } from '../runtime/table.ts'
 import { accounts, certifiedValue } from './accounts.ts'
 import type { Account } from './accounts.ts'
+import { actsAsAuditor } from './auditors.ts'
 
 function staffOf(reader: Reader, id: Uint8Array, member: number): Account | undefined {
   const account = reader.get(accounts, id)
@@ -26,15 +28,17 @@ export function isOfficerOf(
   return role === ROLES['privacy-officer'] || role === ROLES.administrator
 }
 
-/** A privacy officer has an auditor's account, or the certified role. */
+/** A privacy officer acts as an auditor, or has the certified role. A call passes its block's protocol. */
 export function isPrivacyOfficerOf(
   reader: Reader,
   id: Uint8Array,
   member: number,
   timeMs: bigint,
+  protocol: number = NEWEST_PROTOCOL,
 ): boolean {
   const account = staffOf(reader, id, member)
   if (account === undefined) return false
-  if (account.kind === 'auditor') return true
+  if (account.kind === 'auditor')
+    return protocol < AUTHORITY_PROTOCOL || actsAsAuditor(reader, id, account, timeMs)
   return certifiedValue(reader, id, 'role', member, timeMs) === ROLES['privacy-officer']
 }

@@ -7,6 +7,9 @@ import {
   READ_BACK_CODES,
   withdrawReadBack,
 } from './read-back.ts'
+import { auditorCalls, withdrawn } from './auditors.ts'
+import { LINK_CODES, linkCalls } from './links.ts'
+import { persons } from './persons.ts'
 import { identityV2 } from './version-2.ts'
 
 export const identityV3 = defineContract({
@@ -15,6 +18,7 @@ export const identityV3 = defineContract({
   codes: {
     ...identityV2.codes,
     ...READ_BACK_CODES,
+    ...LINK_CODES,
   },
   calls: {
     ...identityV2.calls,
@@ -22,5 +26,12 @@ export const identityV3 = defineContract({
     approveReadBack,
     withdrawReadBack,
     endCarryOver,
+    ...linkCalls,
+    ...auditorCalls,
   },
+  proofRights: [
+    ...identityV2.proofRights!,
+    { table: persons, allows: 'anyAccount' },
+    { table: withdrawn, allows: 'anyAccount' },
+  ],
 })

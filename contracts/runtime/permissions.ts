@@ -1,6 +1,6 @@
 /** The tables that `policyJudge` reads. */
 export const POLICY_READS = {
-  'membership.members': 'read', 'identity.accounts': 'read', 'identity.attributes': 'read', 'policy.current': 'read', 'policy.certified': 'read', 'credentials.requests': 'read',
+  'membership.members': 'read', 'identity.accounts': 'read', 'identity.attributes': 'read', 'identity.persons': 'read', 'identity.withdrawn': 'read', 'policy.current': 'read', 'policy.certified': 'read', 'credentials.requests': 'read',
 } as const
 
 /** The tables that `consentJudge` reads. */
@@ -23,8 +23,10 @@ export const PERMISSIONS = {
     'membership.members': 'read', 'identity.accounts': 'write', 'identity.attributes': 'write', 'identity.sequences': 'write', 'identity.suspensions': 'write',
     'identity.interventions': 'write', 'identity.groups': 'write', 'charts.auditors': 'write',
     'identity.readBackApprovals': 'write', 'identity.readBackUpgrades': 'write',
+    'identity.persons': 'write', 'identity.withdrawn': 'write',
   },
   consent: {
+    'identity.persons': 'read',
     'membership.members': 'read', 'identity.accounts': 'read', 'identity.sequences': 'write',
     'consent.consents': 'write', 'consent.earlier': 'write', 'consent.pairs': 'write', 'consent.tombstones': 'write', 'consent.counts': 'write', 'consent.lists': 'write',
     'consent.directives': 'write', 'consent.earlierDirectives': 'write', 'consent.liveDirectives': 'write', 'consent.directiveCounts': 'write', 'consent.directiveLists': 'write',
@@ -51,6 +53,7 @@ export const PERMISSIONS = {
     ...POLICY_READS, 'charts.successors': 'read', 'emergency.emergencies': 'write', 'emergency.newest': 'write', 'emergency.unreviewed': 'write',
   },
   guardians: {
+    'identity.persons': 'read',
     'membership.members': 'read', 'identity.attributes': 'read', 'charts.successors': 'read', 'charts.recoveryDelay': 'read',
     'identity.accounts': 'write', 'identity.sequences': 'write', 'guardians.families': 'write', 'guardians.petitions': 'write',
   },

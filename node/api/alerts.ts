@@ -1,5 +1,6 @@
 /** Gives auditors the alerts of their own institution. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { actsAsAuditor } from '../../contracts/identity/auditors.ts'
 import { readAccount, readerOf, takesPart } from '../../contracts/index.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -11,7 +12,7 @@ import { requireCharts } from './chart.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 
-type AlertsNode = NodeView<'executor' | 'world'>
+type AlertsNode = NodeView<'clock' | 'executor' | 'world'>
 
 /** Waking at each commit would cost a busy node more than this delay costs a reader. */
 const POLL_MS = 250
@@ -39,7 +40,7 @@ export class NodeAlerts implements AlertPort {
         : await this.#log.heightBefore(caller.member, sinceMs))
     for (;;) {
       const page = await this.#log.page(caller.member, after)
-      // The caller may have been suspended while it waited.
+      // The caller may have lost its role or been suspended while it waited.
       this.#requireAuditor(caller)
       if (page.items.length > 0 || page.more || performance.now() >= deadline || signal.aborted)
         return { ...page, asOf: this.#head.asOf }
@@ -50,7 +51,11 @@ export class NodeAlerts implements AlertPort {
 
   #requireAuditor({ account, kind, member }: Caller): void {
     const reader = readerOf(this.#node.parts.world.view())
-    if (kind !== 'auditor' || !takesPart(reader, member))
+    const nowMs = BigInt(this.#node.parts.clock.nowMs())
+    if (
+      !actsAsAuditor(reader, fromHex(account), { kind, member }, nowMs) ||
+      !takesPart(reader, member)
+    )
       throw new SteleError({ code: 'RPC_FORBIDDEN', message: 'only auditors may read alerts' })
     if (readAccount(reader, fromHex(account))?.suspended === true)
       throw new SteleError({ code: 'RPC_UNAUTHENTICATED', message: 'the account was suspended' })

@@ -13,6 +13,7 @@ import type { Caller, PageQuery, ProvenPageOf } from '../../rpc/ports.ts'
 import type { AuditedPatients, AuditEntry, Decision, Permit, Permits } from '../../rpc/shapes/access.ts'
 import type { Explained } from '../../rpc/shapes/explanation.ts'
 import type { VaultService } from '../records/vault-service.ts'
+import { actingKind } from './acting-kind.ts'
 import { auditedPatients } from './audited-patients.ts'
 import { isCustodian } from './caller-rights.ts'
 import { capacityOf, explain, maySeeTrail } from './explanations.ts'
@@ -99,10 +100,12 @@ export class NodeAudit implements AuditReader {
     if (!maySeeTrail(this.#node.parts, fromHex(subject), caller)) throw new SteleError({ code: 'RPC_NOT_FOUND', message: 'there is no such thing, or it is not for the caller to know' })
   }
 
-  /** As `mustSee`, for who was let in a while ago: the account may have been suspended since. */
+  /** As `mustSee`, for who was let in a while ago: the account may have been suspended or lost its role since. */
   mustStillSee(subject: string, caller: Caller): void {
-    if (readAccount(readerOf(this.#node.parts.world.view()), fromHex(caller.account))?.suspended === true) throw new SteleError({ code: 'RPC_UNAUTHENTICATED', message: 'the account was suspended' })
-    this.mustSee(subject, caller)
+    const reader = readerOf(this.#node.parts.world.view())
+    const id = fromHex(caller.account)
+    if (readAccount(reader, id)?.suspended === true) throw new SteleError({ code: 'RPC_UNAUTHENTICATED', message: 'the account was suspended' })
+    this.mustSee(subject, caller.kind === 'auditor' ? { ...caller, kind: actingKind(reader, id, caller, this.#node.parts.clock.nowMs()) } : caller)
   }
 
   /** Blocks are pruned long after their permits have ended. But a node that has just joined by a snapshot may lack those of permits still in force: nobody else tells that no key comes. */

@@ -7,7 +7,9 @@ import { readChart } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { liveConsents } from '../../contracts/consent/basis.ts'
 import { coversUse } from '../../contracts/consent/coverage.ts'
-import { actorFacts, liveDirectives } from '../../contracts/consent/directives.ts'
+import { liveDirectives } from '../../contracts/consent/directives.ts'
+import { personFacts } from '../../contracts/consent/person-facts.ts'
+import { lendersIn, personRowOf } from '../../contracts/identity/persons.ts'
 import { consents } from '../../contracts/consent/tables.ts'
 import { readAccount, recordCount } from '../../contracts/index.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
@@ -105,17 +107,33 @@ function requireAuthority(sources: UseSources, use: ChartUse): Authority {
 }
 
 /** While this stays the same, so does the set of permitted packed entries. */
-function stampOf({ reader, timeMs }: UseSources, use: ChartUse): string {
+function stampOf(sources: UseSources, use: ChartUse): string {
+  const { reader, timeMs } = sources
   const { subject, requester } = use
-  const inForce = liveConsents(reader, subject, requester, readAccount(reader, requester)!.member)
+  const lenders = lendersIn(reader, personRowOf(sources, requester))
+  const inForce = liveConsents(
+    reader,
+    subject,
+    requester,
+    readAccount(reader, requester)!.member,
+    lenders,
+  )
     .filter(({ terms }) => coversUse(terms, { ...use, timeMs }))
     .map(({ id }) => `${toHex(id)}/${reader.get(consents, id)!.version}`)
-  const directives = liveDirectives(reader, subject).map(
+  const live = liveDirectives(reader, subject)
+  const directives = live.map(
     ({ id, version, terms }) =>
       `${toHex(id)}/${version}/${terms.rules.map(({ from, until }) => from <= timeMs && timeMs < until).join()}`,
   )
   const counts = [reader.get(heads, subject)?.revision, recordCount(reader, subject)]
   // An exception may name a role, a specialty or a group.
-  const { role, specialty, groups } = actorFacts(reader, requester, timeMs)
-  return [...counts, ...inForce, ...directives, role, specialty, ...groups.map(toHex)].join()
+  const own = personFacts(sources, requester, live)
+  const facts = [own, ...(own.others ?? [])].flatMap(({ role, specialty, groups }) => [
+    role,
+    specialty,
+    ...groups.map(toHex),
+  ])
+  const links = (own.others ?? []).map(({ account, lends }) => `${toHex(account)}/${lends}`)
+  const unmatched = own.isUnmatched === true ? ['unmatched'] : []
+  return [...counts, ...inForce, ...directives, ...facts, ...links, ...unmatched].join()
 }

@@ -7,6 +7,7 @@ import { liveRequest } from '../../contracts/credentials/anonymous.ts'
 import { LIMITED_KINDS } from '../../primitives/ids.ts'
 import { isActiveSignKey } from '../../contracts/identity/accounts.ts'
 import type { Caller, RequestVerifier } from '../../rpc/ports.ts'
+import { actingKind } from './acting-kind.ts'
 import { UsedNonces } from './used-nonces.ts'
 import type { NodeView } from './node-view.ts'
 
@@ -45,7 +46,7 @@ export class NodeRequests implements RequestVerifier {
     const [valid] = await verifier.verifyBatch([{ publicKey, message, signature: request.signature }])
     if (valid !== true) refuse('RPC_UNAUTHENTICATED', 'the signature of the request does not verify')
     if (CLOSED_TO_LIMITED.has(method) && LIMITED_KINDS.some((kind) => kind === account.kind)) refuse('RPC_FORBIDDEN', 'a coin account or an anonymous account cannot do that')
-    const caller = { account: toHex(request.account), kind: account.kind, member: account.member }
+    const caller = { account: toHex(request.account), kind: actingKind(reader, request.account, account, clock.nowMs()), member: account.member }
     // Only after the signature was found valid, so that garbage takes no room; until the request is too old anyway.
     this.#nonces.use(caller, toHex(request.nonce), clock.nowMs(), clock.nowMs() + 2 * REQUEST_TOLERANCE_MS)
     return caller

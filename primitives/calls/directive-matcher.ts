@@ -37,7 +37,17 @@ export interface RuleUse {
     readonly groups: readonly Uint8Array[]
     /** It could be any account of its institution, in any group, and of any hidden specialty. */
     readonly isAnonymous?: boolean
+    /** The other accounts that are, or may be, of the same person. */
+    readonly others?: readonly OtherAccount[]
+    /** It could be in any group of its institution, under another account. */
+    readonly isUnmatched?: boolean
   }
+}
+
+/** A refusal of this account holds for the requester too. */
+export interface OtherAccount extends Omit<RuleUse['requester'], 'others'> {
+  /** A permit for this account, its specialty or its groups also holds for the requester. */
+  readonly lends: boolean
 }
 
 /** What one directive says, and the position of the rule that decided. */
@@ -111,7 +121,7 @@ function treeOf(rules: readonly Rule[], use: RuleUse): Node | undefined {
     if (match === NO) return void nodes.push(undefined)
     const path = pathTo(position)
     const isPersonal = path.some(({ actors }) =>
-      actors.some((each) => each.kind === 'account' && isActor(each, use.requester)),
+      actors.some((each) => each.kind === 'account' && isOfPerson(each, use.requester)),
     )
     const isForEmergencies = path.some(({ purposes }) =>
       purposes.some((each) => purposeCovers('ETREAT', each)),
@@ -160,7 +170,19 @@ function isActor(actor: Actor, requester: RuleUse['requester']): boolean {
   }
 }
 
-function mayBeActor({ kind, value }: Actor, requester: RuleUse['requester']): boolean {
+const isOfPerson = (actor: Actor, requester: RuleUse['requester']): boolean =>
+  isActor(actor, requester) || (requester.others ?? []).some((other) => isActor(actor, other))
+
+/** A role is never lent, because policy judges each account by its own. */
+const isLent = (actor: Actor, { others = [] }: RuleUse['requester']): boolean =>
+  actor.kind !== 'role' &&
+  actor.kind !== 'anonymous' &&
+  others.some((other) => other.lends && isActor(actor, other))
+
+function mayBeActor(actor: Actor, requester: RuleUse['requester']): boolean {
+  const { kind, value } = actor
+  if (isOfPerson(actor, requester)) return true
+  if (kind === 'group' && requester.isUnmatched === true) return value.member === requester.member
   if (requester.isAnonymous !== true) return false
   if (kind === 'group') return value.member === requester.member
   return kind === 'account' || (kind === 'specialty' && requester.specialty === undefined)
@@ -170,7 +192,10 @@ function matchUse(rule: Rule, use: RuleUse): number {
   const { from, until, actors, actions } = rule
   if (use.timeMs < from || use.timeMs >= until) return NO
   if (actions.length > 0 && !actions.includes(use.action)) return NO
-  if (actors.length === 0 || actors.some((each) => isActor(each, use.requester)))
+  if (
+    actors.length === 0 ||
+    actors.some((each) => isActor(each, use.requester) || isLent(each, use.requester))
+  )
     return matchPurpose(rule, use)
   const isPossible = actors.some((each) => mayBeActor(each, use.requester))
   return isPossible ? Math.min(MAYBE, matchPurpose(rule, use)) : NO

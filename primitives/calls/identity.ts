@@ -4,6 +4,7 @@ import { accountId, accountKind, keyId, memberId } from '../ids.ts'
 import { sealKey } from '../seal-key.ts'
 import { attribute } from './attributes.ts'
 import { readBackCalls, readBackEvents } from './read-back.ts'
+import { personCalls, personEvents } from './persons.ts'
 
 /** A key of an account: a signing key (algorithm byte ‖ key) or an X25519 key to which others seal. */
 export const accountKey = variant({ sign: keyId, seal: sealKey })
@@ -40,6 +41,7 @@ export const identityCalls = {
   ...readBackCalls,
   enrollUnclaimed: struct({ sealKey }),
   claim: struct({ account: accountId, signKey: keyId, sealKey }),
+  ...personCalls,
 } as const
 
 export const identityEvents = {
@@ -53,4 +55,5 @@ export const identityEvents = {
   groupSet: groupMembership,
   ...readBackEvents,
   claimed: struct({ account: accountId }),
+  ...personEvents,
 } as const

@@ -95,6 +95,18 @@ t.test('a release is judged by the directives at its height', async (t) => {
   t.notOk(judge({ timeMs: world.timeMs + 2n * HOUR_MS }), 'an old height does not hide them')
 })
 
+t.test('a refusal of a linked account counts from the link on', async (t) => {
+  const { world, now, select } = scene()
+  const other = world.staff('her other account')
+  world.direct([ruleOf('permit', RESEARCH)])
+  world.direct([ruleOf('deny', { actors: [person(other)] })])
+  const [selected, before] = [await select(), now()]
+  const link = { account: world.doctor.account, other: other.account, approval: null }
+  world.call(world.institution(2), 'identity', 'link', link)
+  t.notOk(mayBeReleased(world.reader, selected, now()))
+  t.ok(mayBeReleased(world.reader, selected, before), 'the link does not blame an earlier author')
+})
+
 t.test('a refusal that was revoked later still counts for an earlier release', async (t) => {
   const { world, now, select } = scene()
   world.grant(RESEARCH)
