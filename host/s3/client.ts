@@ -1,5 +1,5 @@
 // A small client for one folder of an S3 bucket. Keys are relative to the configured prefix.
-import { errorCode } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { invalid } from './config.ts'
 import type { S3Config } from './config.ts'
 import { S3Transport } from './transport.ts'
@@ -15,6 +15,13 @@ export interface S3Object {
 
 type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 
+interface Upload {
+  readonly id: string
+  /** By the store's clock. */
+  readonly begunMs: number
+}
+
+const DATE_ROUNDING_MS = 2_000
 const PART_BYTES = 8 * 1024 * 1024
 const PARTS_MAX = 10_000
 
@@ -28,13 +35,18 @@ export class S3Client {
     this.#prefix = config.prefix ? config.prefix.replace(/\/?$/, '/') : ''
   }
 
-  /** With `ifAbsent`, an existing object stays and the error is `S3_CONFLICT`. */
+  /**
+   * With `ifAbsent`, an existing object stays and the error is `S3_CONFLICT`. On a store without
+   * conditional writes, the later of two writers at one moment wins.
+   */
   async put(key: string, body: Uint8Array, { ifAbsent = false } = {}): Promise<void> {
-    await this.#send(key, {
-      method: 'PUT',
-      body,
-      headers: ifAbsent ? { 'if-none-match': '*' } : {},
-    })
+    if (ifAbsent) {
+      const headers = { 'if-none-match': '*' }
+      const { status } = await this.#send(key, { method: 'PUT', body, headers, accept: [501] })
+      if (status !== 501) return
+      if ((await this.head(key)) !== undefined) throw this.#transport.error('S3_CONFLICT', 'exists')
+    }
+    await this.#send(key, { method: 'PUT', body })
   }
 
   /**
@@ -42,7 +54,7 @@ export class S3Client {
    * object appears whole or not at all. Returns its size.
    */
   async upload(key: string, source: Pieces, { partBytes = PART_BYTES } = {}): Promise<number> {
-    let uploadId: string | undefined
+    let upload: Upload | undefined
     const parts: string[] = []
     let size = 0
     try {
@@ -52,22 +64,22 @@ export class S3Client {
           await this.put(key, body)
           return size
         }
-        uploadId ??= await this.#beginUpload(key)
+        upload ??= await this.#beginUpload(key)
         if (parts.length === PARTS_MAX) throw invalid('the object needs more than 10,000 parts')
         const partNumber = String(parts.length + 1)
-        const sent = await this.#send(key, { method: 'PUT', query: { partNumber, uploadId }, body })
+        const sent = await this.#send(key, {
+          method: 'PUT',
+          query: { partNumber, uploadId: upload.id },
+          body,
+        })
         const tag = sent.headers.get('etag')
         parts.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${tag}</ETag></Part>`)
       }
-      const body = Buffer.from(
-        `<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`,
-      )
-      const done = await this.#send(key, { method: 'POST', query: { uploadId: uploadId! }, body })
-      this.#xml(done, 'CompleteMultipartUploadResult')
+      await this.#complete(key, upload!, parts, size)
       return size
     } catch (error) {
       // The first error is the one to report. `abortUploads` removes parts that stay behind.
-      if (uploadId !== undefined) await Promise.allSettled([this.#abort(key, uploadId)])
+      if (upload !== undefined) await Promise.allSettled([this.#abort(key, upload.id)])
       throw error
     }
   }
@@ -167,9 +179,30 @@ export class S3Client {
     )
   }
 
-  async #beginUpload(key: string): Promise<string> {
+  async #beginUpload(key: string): Promise<Upload> {
     const begun = await this.#send(key, { method: 'POST', query: { uploads: '' } })
-    return this.#field(this.#xml(begun, 'InitiateMultipartUploadResult'), 'UploadId')
+    const id = this.#field(this.#xml(begun, 'InitiateMultipartUploadResult'), 'UploadId')
+    return { id, begunMs: Date.parse(begun.headers.get('date') ?? '') }
+  }
+
+  /** If the answer is lost, the store may have made the object anyway, and forgotten the upload. */
+  async #complete(key: string, upload: Upload, parts: string[], size: number): Promise<void> {
+    const body = Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`)
+    try {
+      const request = {
+        method: 'POST',
+        query: { uploadId: upload.id },
+        body,
+        isSlow: true,
+      } as const
+      this.#xml(await this.#send(key, request), 'CompleteMultipartUploadResult')
+    } catch (error) {
+      if (!(error instanceof SteleError)) throw error
+      if (!error.retryable && error.details['reason'] !== 'NoSuchUpload') throw error
+      const found = await this.head(key, { confirm: false })
+      if (found?.size !== size || !(found.modifiedMs >= upload.begunMs - DATE_ROUNDING_MS))
+        throw error
+    }
   }
 
   async #abort(key: string, uploadId: string): Promise<void> {

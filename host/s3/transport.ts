@@ -11,7 +11,7 @@ import { parseXml, textOf } from './xml.ts'
 export interface S3Options {
   /** Limit for one attempt. Each megabyte of the body adds ten seconds. Default: 15 s. */
   readonly timeoutMs?: number
-  /** Default: 4, with waits of about 0.2, 0.4 and 0.8 s between them. */
+  /** Default: 4, with waits of about 0.2, 0.4 and 0.8 s. Requests to slow down do not count. */
   readonly attempts?: number
   /** Ends the requests in flight, and refuses new ones. */
   readonly signal?: AbortSignal
@@ -26,6 +26,8 @@ export interface S3Request {
   readonly body?: Uint8Array
   /** The length of the range that is asked for. */
   readonly responseBytes?: number
+  /** The store may work for minutes while it sends blanks, so only its silence is limited. */
+  readonly isSlow?: boolean
   /** Error statuses that the caller handles. */
   readonly accept?: readonly number[]
 }
@@ -38,6 +40,9 @@ export interface S3Response {
 
 /** Bounds listings and error pages. */
 const XML_BYTES_MAX = 4 * 1024 * 1024
+/** With waits that double from 0.2 s up to 6 s, this gives a busy store about 25 s. */
+const SLOW_DOWNS_MAX = 8
+const SLOW_RESPONSE_MS_MAX = 60 * 60_000
 const TRANSIENT = new Set(['BadDigest', 'RequestTimeout', 'InternalError', 'SlowDown'])
 const MESSAGES = {
   S3_UNAVAILABLE: 'the object store is unavailable',
@@ -47,6 +52,10 @@ const MESSAGES = {
   S3_CONFLICT: 'another writer created or replaced the object',
   S3_REFUSED: 'the object store refused the request, or does not speak S3',
 } satisfies Partial<Record<keyof typeof S3_ERRORS, string>>
+
+const isSlowDown = (error: unknown): boolean =>
+  error instanceof SteleError &&
+  (error.details['reason'] === 'SlowDown' || error.details['status'] === 429)
 
 export class S3Transport {
   readonly #config: S3Config
@@ -69,11 +78,17 @@ export class S3Transport {
       used = this.#credentials
       return this.#attempt(request)
     }
+    let [failures, slowDowns] = [0, 0]
     const when = (error: unknown): boolean => {
+      if (signal?.aborted === true) return false
+      if (isSlowDown(error)) return ++slowDowns <= SLOW_DOWNS_MAX
       const rotated = errorCode(error) === 'S3_DENIED' && this.#reload(used)
-      return (rotated || errorCode(error) === 'S3_UNAVAILABLE') && signal?.aborted !== true
+      return (rotated || errorCode(error) === 'S3_UNAVAILABLE') && ++failures < attempts
     }
-    return retry(send, { when, attempts, pauseMs: (n) => 2 ** n * (50 + Math.random() * 100) })
+    const pauseMs = (n: number): number => 2 ** Math.min(n, 6) * (50 + Math.random() * 100)
+    return retry(send, { when, pauseMs, signal }).catch((error: unknown) => {
+      throw error === signal?.reason ? this.error('S3_UNAVAILABLE', 'stopped') : error
+    })
   }
 
   error(code: keyof typeof MESSAGES, reason: string, status?: number): SteleError {
@@ -120,11 +135,15 @@ export class S3Transport {
     const abort = new AbortController()
     const limitMs = timeoutMs + (responseBytes + (body?.length ?? 0)) / 100
     const timer = setTimeout(() => abort.abort(), limitMs)
+    const endMs = Date.now() + SLOW_RESPONSE_MS_MAX
+    const onPiece = (): void => {
+      if (request.isSlow === true && Date.now() < endMs) timer.refresh()
+    }
     const signal = stop === undefined ? abort.signal : AbortSignal.any([stop, abort.signal])
     let response: S3Response
     try {
       const init = { method, headers, body: body ?? null, signal, redirect: 'manual' } as const
-      response = await this.#read(await fetch(url, init as RequestInit), responseBytes)
+      response = await this.#read(await fetch(url, init as RequestInit), responseBytes, onPiece)
     } catch (error) {
       if (error instanceof SteleError) throw error
       const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
@@ -136,10 +155,12 @@ export class S3Transport {
     return this.#checked(request, response)
   }
 
-  async #read(response: Response, expected: number): Promise<S3Response> {
+  async #read(response: Response, expected: number, onPiece: () => void): Promise<S3Response> {
+    onPiece()
     const pieces: Uint8Array[] = []
     let bytes = 0
     for await (const piece of response.body ?? []) {
+      onPiece()
       pieces.push(piece)
       if ((bytes += piece.length) > expected + XML_BYTES_MAX)
         throw this.error('S3_REFUSED', 'the response is too long', response.status)

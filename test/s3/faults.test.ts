@@ -8,6 +8,7 @@ import t from 'tap'
 import { S3Client } from '../../host/s3/client.ts'
 import { bucketUrl, readCredentials } from '../../host/s3/config.ts'
 import { parseXml } from '../../host/s3/xml.ts'
+import { sleep } from '../../primitives/retry.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 const KEYS = 'aws_access_key_id = id\naws_secret_access_key = secret\n'
@@ -69,6 +70,78 @@ t.test('an upload that ends with an error in a 200 fails, and is aborted', async
     details: { reason: 'InvalidPart' },
   })
   t.strictSame(seen, ['POST', 'PUT', 'PUT', 'POST', 'DELETE'])
+})
+
+const BEGUN =
+  '<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>'
+const upload = (client) => client.upload('key', [Buffer.alloc(15)], { partBytes: 10 })
+
+t.test(
+  'an upload may take longer than the limit to end, while the store sends blanks',
+  async (t) => {
+    const respond = async (response, { method, url }) => {
+      if (url.includes('uploads=') || method !== 'POST') return response.end(BEGUN)
+      for (let blank = 0; blank < 30; blank++) {
+        response.write(' ')
+        await sleep(50)
+      }
+      response.end('<?xml version="1.0"?><CompleteMultipartUploadResult/>')
+    }
+    const { client, seen } = await serve(t, respond, { timeoutMs: 1000 })
+    t.equal(await upload(client), 15)
+    t.strictSame(seen, ['POST', 'PUT', 'PUT', 'POST'])
+  },
+)
+
+t.test('an upload whose last answer is lost counts only if its object is there', async (t) => {
+  const ending = (object) =>
+    serve(t, (response, { method, url }, count) => {
+      if (method === 'HEAD') return response.writeHead(object ? 200 : 404, object).end()
+      if (url.includes('uploads=') || method !== 'POST') return response.end(BEGUN)
+      if (count === 4) return response.destroy()
+      response.writeHead(404).end('<Error><Code>NoSuchUpload</Code></Error>')
+    })
+  const made = {
+    'content-length': 15,
+    'last-modified': new Date(Date.now() + 60_000).toUTCString(),
+  }
+  t.equal(await upload((await ending(made)).client), 15)
+  const older = { ...made, 'last-modified': new Date(0).toUTCString() }
+  for (const object of [undefined, older, { ...made, 'content-length': 14 }])
+    await t.rejects(upload((await ending(object)).client), { details: { reason: 'NoSuchUpload' } })
+})
+
+t.test('a store without conditional writes is asked first', async (t) => {
+  let isStored = false
+  const { client, seen } = await serve(t, (response, { method, headers, url }) => {
+    if ('if-none-match' in headers)
+      return response.writeHead(501).end('<Error><Code>NotImplemented</Code></Error>')
+    if (method === 'PUT') isStored = true
+    if (isStored)
+      return response
+        .writeHead(200, { 'content-length': 0, 'last-modified': new Date().toUTCString() })
+        .end()
+    if (url.includes('list-type'))
+      return response.end('<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>')
+    response.writeHead(404).end('<Error><Code>NoSuchKey</Code></Error>')
+  })
+  await client.put('key', Buffer.from('a'), { ifAbsent: true })
+  t.ok(isStored)
+  await t.rejects(client.put('key', Buffer.from('b'), { ifAbsent: true }), { code: 'S3_CONFLICT' })
+  t.equal(seen.at(-1), 'HEAD')
+})
+
+t.test('a request to slow down uses up no attempt, and stopping ends the wait', async (t) => {
+  const slowDown = (response) => response.writeHead(503).end('<Error><Code>SlowDown</Code></Error>')
+  const busy = await serve(t, (response, _request, count) =>
+    count <= 3 ? slowDown(response) : response.end('whole'),
+  )
+  t.equal(Buffer.from(await busy.client.get('key')).toString(), 'whole')
+  const stop = new AbortController()
+  const respond = (response) =>
+    slowDown(response).on('finish', () => setTimeout(() => stop.abort(), 50))
+  const { client } = await serve(t, respond, { signal: stop.signal })
+  await t.rejects(client.get('key'), { code: 'S3_UNAVAILABLE' })
 })
 
 t.test('credentials come from one profile in a file, or from the environment', async (t) => {
