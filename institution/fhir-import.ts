@@ -31,7 +31,7 @@ const OF_ONE_ACCOUNT: ReadonlySet<string | undefined> = new Set([
   'IMPORT_RESOURCE_TOO_LARGE',
 ])
 
-export interface FhirImportOptions extends RoutingOptions {
+export interface FhirImportOptions extends RoutingOptions, Pick<PackImportOptions, 'by'> {
   /** Default: 2 (packs) where the network takes them and this institution keeps the chart, else 1. */
   readonly format?: 1 | 2 | undefined
   /** Default: true, which returns once the records can be searched. With false, end with `flushIndex`. */
@@ -126,7 +126,7 @@ export async function importChart(
   institution: Parts,
   route: Omit<Route, 'patient'>,
   resources: readonly PlannedResource[],
-  options: Pick<FhirImportOptions, 'source' | 'onStored'>,
+  options: Pick<FhirImportOptions, 'source' | 'by' | 'onStored'>,
 ): Promise<Pick<FhirImportResult, 'stillOpen'>> {
   const run = new ImportRun(institution, options, () => undefined)
   await run.storePacks({ ...route, patient: undefined }, resources)
@@ -237,8 +237,9 @@ class ImportRun {
   }
 
   #callbacks(subject: Uint8Array): PackImportOptions {
-    const { onStored, onProgress } = this.#options
+    const { by, onStored, onProgress } = this.#options
     return {
+      by,
       resolve: this.#resolve,
       onStored: (resource, stored) => onStored?.(subject, resource as PlannedResource, stored),
       onClosed: (_resource, state) => this.skipped[state]++,

@@ -1,4 +1,5 @@
 /** Imports the FHIR resources of one account as packs. */
+import type { Authorship } from '../client/packs/descriptor.ts'
 import type { EntryInput } from '../client/packs/plan-packs.ts'
 import type { FhirResource } from '../interop/fhir/bundle.ts'
 import { resolverOf, type Resolver } from '../interop/fhir/facets.ts'
@@ -28,6 +29,8 @@ export interface PackImportOptions {
   readonly onProgress?: ((sent: number, total: number) => void) | undefined
   /** Resolves references to resources that are not among those given. */
   readonly resolve?: Resolver | undefined
+  /** Who writes. Default: the source. */
+  readonly by?: Authorship | undefined
 }
 
 export interface NewVersion extends Pick<EntryInput, 'record' | 'version'> {
@@ -110,11 +113,11 @@ export async function importPacked(
   parts: PackParts,
   scope: RecordScope,
   resources: readonly KnownResource[],
-  { onStored, onClosed, onProgress, resolve: outer }: PackImportOptions,
+  { onStored, onClosed, onProgress, resolve: outer, by }: PackImportOptions,
 ): Promise<void> {
   const own = resolverOf(resources.map(({ resource }) => resource))
   const resolve: Resolver = (reference) => own(reference) ?? outer?.(reference)
-  const labelling = { source: scope.source, tagOf: taggerOf(scope.tags), resolve }
+  const labelling = { source: scope.source, by, tagOf: taggerOf(scope.tags), resolve }
   const closed = await changeChart(parts, scope.subject, async (chart) => {
     const plan = await planVersions(chart, scope, resources, parts.client.nowMs())
     const entries = plan.versions.map(({ changedMs, ...place }) => {

@@ -1,6 +1,6 @@
 /** Turns a FHIR resource into the labels, descriptor and content of an entry in a pack. */
 import { withCanonicalCodes } from '../client/canonical-codes.ts'
-import { encodeDescriptor } from '../client/packs/descriptor.ts'
+import { encodeDescriptor, type Authorship } from '../client/packs/descriptor.ts'
 import type { EntryInput } from '../client/packs/plan-packs.ts'
 import type { FhirResource } from '../interop/fhir/bundle.ts'
 import { SYSTEM, type Coding } from '../interop/fhir/codings.ts'
@@ -55,10 +55,12 @@ export function resourceEntry(
   resource: FhirResource,
   {
     source,
+    by = source && { writer: source.value },
     tagOf,
     resolve,
   }: {
     readonly source?: RecordScope['source']
+    readonly by?: Authorship | undefined
     readonly tagOf: Tagger
     readonly resolve: Resolver
   },
@@ -93,6 +95,7 @@ export function resourceEntry(
     ...(title !== undefined && { title }),
     confidentiality,
     ...(fullUrl !== undefined && { fullUrl }),
+    ...by,
   })
   if (descriptor.length > PACK_BYTES.descriptorMax) {
     throw tooLarge(`at most ${PACK_BYTES.descriptorMax} bytes of codes and ids`)

@@ -79,12 +79,12 @@ export function summaryOf({ descriptor, bytes }: ChartResource): {
 
 export function chartTable(resources: readonly ChartResource[]): string {
   const rows = resources.map((resource) => {
-    const { date, resourceType, codes } = resource.descriptor
+    const { date, resourceType, codes, writer } = resource.descriptor
     const { title, value } = summaryOf(resource)
     const cells = [date?.slice(0, 10), resourceType, codes[0]?.code, title, value]
-    return [...cells, resource.source.name].map(cell)
+    return [...cells, resource.source.name, writer].map(cell)
   })
-  return table([['DATE', 'TYPE', 'CODE', 'DESCRIPTION', 'VALUE', 'SOURCE'], ...rows])
+  return table([['DATE', 'TYPE', 'CODE', 'DESCRIPTION', 'VALUE', 'SOURCE', 'WRITER'], ...rows])
 }
 
 /** One line for each node that sent a bad share, and for each reason why records are missing. */

@@ -23,7 +23,13 @@ export interface Descriptor {
   readonly confidentiality?: Confidentiality
   /** The `fullUrl` of its bundle entry, by which other resources may refer to it. */
   readonly fullUrl?: string
+  /** The system or person that wrote this version, as the institution named it then. */
+  readonly writer?: string
+  /** That writer's account in hex, if it wrote through the gateway. */
+  readonly writerAccount?: string
 }
+
+export type Authorship = Pick<Descriptor, 'writer' | 'writerAccount'>
 
 export const encodeDescriptor = (descriptor: Descriptor): Uint8Array =>
   utf8Bytes(JSON.stringify(descriptor))
@@ -33,7 +39,15 @@ export function parseDescriptor(bytes: Uint8Array): Descriptor {
   const json = fieldsOf(parseJson(bytes))
   const confidentiality = CONFIDENTIALITIES.find((level) => level === json['confidentiality'])
   return {
-    ...textFields(json, ['resourceType', 'date', 'id', 'title', 'fullUrl']),
+    ...textFields(json, [
+      'resourceType',
+      'date',
+      'id',
+      'title',
+      'fullUrl',
+      'writer',
+      'writerAccount',
+    ]),
     codes: Array.isArray(json['codes']) ? json['codes'].flatMap(toCode) : [],
     ...(confidentiality !== undefined && { confidentiality }),
   }

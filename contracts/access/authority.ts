@@ -15,6 +15,7 @@ import { asClinician, asCustodian, asFamily, inEmergency } from './capacities.ts
 import type { Judgement } from './capacities.ts'
 import { isUpTo } from './consent-judge.ts'
 import type { DenyReason } from './decision.ts'
+import { asOverseer } from './oversight.ts'
 import { NOT_FOUND, RESTRICTED } from './verdict.ts'
 import type { Ground, UseSources, Verdict } from './verdict.ts'
 
@@ -143,6 +144,8 @@ function judgementFor(
   // A stolen wallet must not keep a clinician out in an emergency.
   if (capacity === 'emergency') return inEmergency(sources, asked, subject.suspended, only)
   if (capacity === 'anonymous') return deny('no-capacity')
+  const oversight = asOverseer(sources, asked, requester.member)
+  if (oversight !== undefined) return oversight
   if (subject.suspended) return deny('subject-suspended')
   if (capacity === 'guardian') return asFamily(sources, asked, only)
 

@@ -5,7 +5,7 @@ import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
 import { COARSE_CLASSES } from '../../primitives/calls/labels.ts'
 import type { Action } from '../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { purposeCovers } from '../../primitives/calls/purposes.ts'
+import { isCustodyPurpose } from '../../primitives/calls/oversight.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { allowsReadBack } from '../../primitives/calls/read-back.ts'
 import { LICENCES } from '../../primitives/calls/attributes.ts'
@@ -43,7 +43,6 @@ type Only = readonly Uint8Array[] | undefined
 
 const READING: readonly Action[] = ['query', 'read']
 const FAMILY_PURPOSES: readonly Purpose[] = ['FAMRQT', 'PWATRNY']
-const READ_BACK_PURPOSES: readonly Purpose[] = ['TREAT', 'HPAYMT', 'HOPERAT']
 const READ_BACK_VERDICT: Verdict = {
   cause: 'read-back',
   ground: { id: hash('implicit-basis', READ_BACK), until: undefined },
@@ -184,8 +183,7 @@ export function asCustodian(
     member === use.custodian &&
     READING.includes(use.action) &&
     use.localPurpose === null &&
-    purpose !== 'BTG' &&
-    READ_BACK_PURPOSES.some((each) => purposeCovers(each, purpose)) &&
+    isCustodyPurpose(purpose) &&
     isAmong(only, READ_BACK_VERDICT.ground!) &&
     groupsOf(sources.reader, use.requester, sources.timeMs).some((id) => equalBytes(id, READ_BACK))
   if (!isReadBack || !mayReadBack(sources, use.requester, member)) return undefined

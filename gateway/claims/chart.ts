@@ -66,6 +66,6 @@ export async function storeIn(
   json: string,
 ): Promise<boolean> {
   const file = { name: 'claim.json', bytes: utf8Bytes(json) }
-  const store = () => importFile(context, file, { account }, () => {})
+  const store = () => importFile(context, file, { account, writer: 'Billing office' }, () => {})
   return (await context.locks.run(`billing records of ${account}`, store)).leftOut === 0
 }

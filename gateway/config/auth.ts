@@ -35,6 +35,13 @@ export const clientsSchema = Type.Array(
         default: false,
         description: "Lets it read this institution's own patients without a consent.",
       }),
+      idSpace: Type.Optional(
+        Type.String({
+          pattern: '^[\\w.:-]{1,100}$',
+          description:
+            "Clients with the same value share the FHIR ids that they choose. Default: the client's `id`. Staff share the space `staff`.",
+        }),
+      ),
       endpoints: endpointsSchema,
       beacon: Type.Optional(beaconClientSchema),
       tokenFile: Type.Optional(

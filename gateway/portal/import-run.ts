@@ -1,4 +1,6 @@
 /** Imports an uploaded file as `stele record put` does, and can first enrol its patients. */
+import { getDirectories, type StaffEntry } from '../../client/actions/get-directories.ts'
+import type { Authorship } from '../../client/packs/descriptor.ts'
 import type {
   ImportChoices,
   ImportResult,
@@ -6,6 +8,7 @@ import type {
   Upload,
 } from '../../client/portal/imports.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
+import type { Institution } from '../../institution/institution.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
 import { findOrEnrolPatient } from '../../institution/unclaimed.ts'
 import type { ImportPlan } from '../../interop/fhir/plan.ts'
@@ -18,12 +21,15 @@ import { asRefusal, matchPatients, withUploadPlan } from './import-plan.ts'
 /** The errors that the file or the chosen account causes. */
 const OF_THE_INPUT = /^(?:FHIR|PATIENT|IMPORT|USAGE)_/
 
+/** `writer` is a name, or the account of the member of staff who uploaded the file. */
+type Choices = ImportChoices & { readonly writer: string | Uint8Array }
+
 type Report = (progress: Partial<ImportStatus>) => void
 
 export function importFile(
   context: GatewayContext,
   file: Upload,
-  choices: ImportChoices,
+  choices: Choices,
   report: Report,
 ): Promise<ImportResult> {
   return withUploadPlan(context, file, (plan) =>
@@ -34,10 +40,16 @@ export function importFile(
   )
 }
 
+async function authorshipOf({ client, member }: Institution, account: string): Promise<Authorship> {
+  const filter = (entry: StaffEntry): boolean => toHex(entry.account) === account
+  const [directory] = await getDirectories(client, { members: [member], filter })
+  return { writer: directory?.staff[0]?.name ?? 'Records office', writerAccount: account }
+}
+
 async function store(
   { institution, locks, signal }: GatewayContext,
   plan: ImportPlan,
-  { enrol = false, account }: ImportChoices,
+  { enrol = false, account, writer }: Choices,
   report: Report,
 ): Promise<ImportResult> {
   report({ records: plan.count })
@@ -58,6 +70,7 @@ async function store(
   const sentTo = new Map<string, number>()
   const { unrouted, skipped, refused, stillOpen, warnings } = await importFhir(institution, plan, {
     source: IMPORTER,
+    by: typeof writer === 'string' ? { writer } : await authorshipOf(institution, toHex(writer)),
     subject: account === undefined ? undefined : fromHex(account),
     onAccount(_subject, resources) {
       signal.throwIfAborted()

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { FastifyRequest } from 'fastify'
 import { Type } from 'typebox'
 import { UPLOAD_BYTES_MAX, type ImportStatus, type Upload } from '../../client/portal/imports.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { notFound, Refusal, refusalOf, tooLarge } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
@@ -77,7 +77,9 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
         job.status = { ...job.status, ...change }
       }
       const ended = import('./import-run.ts')
-        .then(({ importFile }) => importFile(context, file, params, report))
+        .then(({ importFile }) =>
+          importFile(context, file, { ...params, writer: fromHex(owner) }, report),
+        )
         .then(
           (result) => report({ result }),
           (error: unknown) => {

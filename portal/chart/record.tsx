@@ -25,8 +25,10 @@ export function RecordView(
   const { item, trends, onOpen } = props
   const { facts, narrative, files, codes, isCut } = useMemo(() => detailsOf(item), [item])
   const negation = item.flags.find(({ negates }) => negates)
+  const { writer } = item.resource.descriptor
   const origin = [
     { label: text.source, words: item.resource.source.name },
+    ...(writer === undefined ? [] : [{ label: text.writer, words: writer }]),
     { label: text.date, words: dateWords(item.date) || text.noDate },
   ]
   return (

@@ -12,7 +12,7 @@ import { createClient } from '../../client/create-client.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
-import { Aliases } from '../../gateway/fhir/ids.ts'
+import { Aliases } from '../../gateway/fhir/aliases.ts'
 import { gatewayKeyOf } from '../../gateway/gateway.ts'
 import { createLogger } from '../../host/logger.ts'
 import { readText } from '../../host/yaml.ts'
@@ -379,7 +379,27 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
       [toHex(own.consent)],
     )
     const events = await get(1, `AuditEvent?${mine}&_count=3`, tokens.officer)
-    t.match(resources(events, 'match')[0], { agent: [{ name: 'ward' }] })
+    const [newest, before] = resources(events, 'match')
+    t.match(
+      newest,
+      { outcome: '0', agent: [{ name: 'officer' }] },
+      'the read itself is in the trail',
+    )
+    t.match(before, { agent: [{ name: 'ward' }] })
+    const marketing = { 'x-purpose-of-use': 'HMARKT' }
+    for (const [path, token] of [
+      [`Consent?${mine}`],
+      [`Consent?_id=${toHex(consent)}`],
+      [`Consent?${mine}`, tokens.ward],
+      [`AuditEvent?${mine}`],
+      [`AuditEvent?${mine}`, tokens.officer],
+    ]) {
+      t.equal((await get(1, path, { ...token, ...marketing })).json.total, 0, path)
+    }
+    t.match((await listAudit(ida.client)).entries[0], {
+      decision: { decision: 'deny', purpose: 'HMARKT' },
+      details: { who: 'officer', reason: /audit trail/ },
+    })
     t.same([...errorsOf(consents), ...errorsOf(events)], [])
     t.ok((await get(1, `AuditEvent?${mine}`)).json.total >= events.json.total, 'with read-back')
     t.match((await get(1, `AuditEvent?${mine}`, tokens.ward)).json, {
@@ -447,14 +467,19 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
         readText(join(net.folderOf(1), 'passphrase')).trim(),
       )
       const logger = createLogger('error')
-      const aliases = new GatewayContext(config, {
+      const context = new GatewayContext(config, {
         institution: net.institution(),
         rpc: '',
         masterKey,
         logger,
-      }).service(Aliases)
-      await aliases.set('Patient', RUN, ida.id)
-      await aliases.set('Observation', RUN, b.id)
+      })
+      const aliases = context.service(Aliases)
+      const caller = { grant: { profile: { id: 'client development' } } }
+      await aliases.setAll(caller, [
+        { type: 'Patient', alias: RUN, id: ida.id },
+        { type: 'Observation', alias: RUN, id: b.id },
+      ])
+      t.equal((await get(1, `Observation/${b.id}`, tokens.narrow)).json.id, b.id, 'only its own')
       t.match((await get(1, `Observation/${c.id}`)).json, {
         subject: { reference: `Patient/${RUN}` },
         hasMember: [{ reference: `Observation/${RUN}` }],
@@ -466,9 +491,9 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
       )
       t.match(resources(found), [{ id: c.id }, { id: RUN }])
       await aliases.dropErased()
-      t.equal(await aliases.resolve('Patient', RUN), ida.id)
+      t.equal(await aliases.resolve(caller, 'Patient', RUN), ida.id)
       await erasePatient(ida.client)
-      const swept = () => aliases.dropErased().then(() => aliases.resolve('Patient', RUN))
+      const swept = () => aliases.dropErased().then(() => aliases.resolve(caller, 'Patient', RUN))
       await eventually(swept, (id) => id === undefined)
       t.equal((await get(1, `Patient/${ida.id}/$everything`)).status, 404)
     },

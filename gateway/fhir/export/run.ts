@@ -7,7 +7,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { refusalOf } from '../../core/refusal.ts'
 import { matching } from '../search/criteria.ts'
 import { outcomeOf, type OutcomeIssue } from '../http.ts'
-import { locate } from '../ids.ts'
+import { locate } from '../locate.ts'
 import { everythingOf } from '../interactions/everything.ts'
 import { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
@@ -68,7 +68,8 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
 async function subjectsOf(context: GatewayContext, { caller, request }: Run): Promise<string[]> {
   if (request.patients !== undefined) {
     const subjects = new Set<string>()
-    for (const id of request.patients) subjects.add((await locate(context, 'Patient', id)).id)
+    for (const id of request.patients)
+      subjects.add((await locate({ context, caller }, 'Patient', id)).id)
     return [...subjects]
   }
   return (await readableCharts(context, caller, {})).map(({ subject }) => subject)

@@ -1,7 +1,7 @@
 /** `Patient/ID/$everything`: a chart, with the directory resources that it cites. */
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, notFound } from '../../core/refusal.ts'
-import { locate } from '../ids.ts'
+import { locate } from '../locate.ts'
 import type { FhirJson } from '../json.ts'
 import { entryOf, MATCH, PageRequest } from '../search/bundle.ts'
 import { parseWantedRange } from '../search/matching.ts'
@@ -74,7 +74,7 @@ export async function everything(
     throw badRequest('_type must list FHIR R4 resource types')
   const types = listed.length === 0 ? undefined : [...new Set(listed)]
 
-  const { subject } = await locate(reading.context, 'Patient', id)
+  const { subject } = await locate(reading, 'Patient', id)
   const all = reading.isDirectory(subject)
     ? undefined
     : await everythingOf(reading, subject, { types, since: asked.get('_since') ?? undefined })

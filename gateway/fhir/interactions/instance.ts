@@ -2,7 +2,8 @@
 import { fromHex } from '../../../primitives/bytes.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, notFound } from '../../core/refusal.ts'
-import { locate } from '../ids.ts'
+import { outcomeOf } from '../http.ts'
+import { locate } from '../locate.ts'
 import type { FhirJson } from '../json.ts'
 import { PageRequest, urlOf } from '../search/bundle.ts'
 import { parseWantedRange } from '../search/matching.ts'
@@ -16,6 +17,11 @@ export const HISTORY_COUNT = { default: 20, max: 100 } as const
 
 export const etagOf = ({ version }: Served): string => `W/"${version}"`
 
+const writtenBy = (writer: string): ReturnType<typeof outcomeOf> =>
+  outcomeOf([
+    { severity: 'information', code: 'informational', diagnostics: `written by ${writer}` },
+  ])
+
 /** Not linked. Version 0 is the newest. */
 async function unlinked(
   reading: Reading,
@@ -25,7 +31,7 @@ async function unlinked(
 ): Promise<Served | undefined> {
   const [consent] = type === 'Consent' ? await consentsNamed(reading, [name]) : []
   if (consent !== undefined) return consent
-  const { id, subject } = await locate(reading.context, type, name)
+  const { id, subject } = await locate(reading, type, name)
   const chart = reading.chart(subject)
   let record = fromHex(id)
   if (type === 'Patient') {
@@ -91,6 +97,7 @@ export async function history(
       status: each.version === 1 ? '201 Created' : '200 OK',
       etag: etagOf(each),
       lastModified: lastUpdatedOf(each),
+      ...(each.writer !== undefined && { outcome: writtenBy(each.writer) }),
     },
   }))
   // The numbers of versions have no gaps, so the newest tells how many there are anyway.

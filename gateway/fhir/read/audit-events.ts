@@ -10,6 +10,7 @@ import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { unlessUnknown } from './consents.ts'
+import { mayOversee } from './oversight.ts'
 import type { Reading } from './reading.ts'
 import { fromLedger, type Served } from './served.ts'
 
@@ -40,6 +41,7 @@ export async function auditEventsOf(reading: Reading, subject: Uint8Array): Prom
     reading.warn('suppressed', `audit trails need \`readBack\` or the role ${AUDIT_ROLE}`)
     return []
   }
+  if (!(await mayOversee(reading, subject, 'AuditEvent'))) return []
   const entries = exportAudit(await auditorOf(context), {
     subject,
     signal: context.signal,

@@ -7,6 +7,7 @@ import { createTagDictionary } from '../../../privacy/tags.ts'
 import { isLedgerId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
 import { patientOfConsent } from '../ledger.ts'
+import { mayOversee } from './oversight.ts'
 import type { Reading } from './reading.ts'
 import { fromLedger, type Served } from './served.ts'
 
@@ -34,6 +35,7 @@ function isOnlyFor(
 export async function consentsOf(reading: Reading, patient: Uint8Array): Promise<Served[]> {
   const { context, caller } = reading
   const { client, door, member } = context.institution
+  if (!(await mayOversee(reading, patient, 'Consent'))) return []
   const at = { patient, member, account: client.signer(), tags: undefined }
   const { readBack } = caller.grant.profile
   const consents = (await storedConsents(client, at, context).catch(unlessUnknown)).filter(

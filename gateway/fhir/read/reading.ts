@@ -10,7 +10,9 @@ import { groupBy } from '../../../primitives/group-by.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import type { OutcomeIssue } from '../http.ts'
-import { Aliases, isLedgerId, locate, prefixOf } from '../ids.ts'
+import { Aliases } from '../aliases.ts'
+import { isLedgerId, prefixOf } from '../ids.ts'
+import { locate } from '../locate.ts'
 import { Chart, unavailable } from './chart.ts'
 import { Names, referencesIn, subjectIn, typeOfReference, type Reference } from './references.ts'
 import type { Served } from './served.ts'
@@ -33,11 +35,12 @@ export class Reading {
   readonly #issues: OutcomeIssue[] = []
   /** The references of each linked resource, as `Type/id` on the ledger. */
   readonly #links = new Map<Served, Map<Reference, string>>()
-  readonly #aliases = new Map<string, Promise<Readonly<Record<string, string>>>>()
+  readonly #aliasOf: ReturnType<Aliases['reader']>
 
   constructor(context: GatewayContext, caller: Caller) {
     this.context = context
     this.caller = caller
+    this.#aliasOf = context.service(Aliases).reader(caller)
   }
 
   chart(subject: Uint8Array): Chart {
@@ -84,7 +87,7 @@ export class Reading {
       const [type, id] = name.split('/') as [string, string]
       const subject =
         type === 'Patient' || !isLedgerId(id) ? undefined : known.get(prefixOf(type, id))
-      const place = subject ? { id, subject } : await locate(this.context, type, id)
+      const place = subject ? { id, subject } : await locate(this, type, id)
       places.push({ type, ...place })
     })
     const found = new Map<string, Served>()
@@ -166,41 +169,36 @@ export class Reading {
       }
       return found
     })
-    const outside = (await resolveIn(chart, open, isDirectory)).filter(({ holder }) => {
-      const type = typeOfReference(holder.reference)
-      return type === undefined || DIRECTORY_TYPES.includes(type)
-    })
+    const outside = (await resolveIn(this.context, chart, open, isDirectory)).filter(
+      ({ holder }) => {
+        const type = typeOfReference(holder.reference)
+        return type === undefined || DIRECTORY_TYPES.includes(type)
+      },
+    )
     if (!isDirectory && outside.length > 0) {
       const { member } = await provenAccount(this.caller.client, chart.subject, {})
-      await resolveIn(this.chart(genesisAccountId(chain.id, member)), outside, true)
+      await resolveIn(this.context, this.chart(genesisAccountId(chain.id, member)), outside, true)
     }
 
     for (const [at, served] of list.entries()) {
       const links = new Map<Reference, string>()
-      served.json['id'] =
-        (await this.#aliasesOf(served.type, served.id))[`${served.type}/${served.id}`] ?? served.id
+      served.json['id'] = (await this.#aliasOf(served.type, served.id)) ?? served.id
       for (const holder of holders[at]!) {
         const [, type, id, version = ''] = LEDGER_REFERENCE.exec(holder.reference) ?? []
         if (id === undefined) continue
         const name = `${type}/${id}`
         links.set(holder, name)
-        const alias = (await this.#aliasesOf(type!, id))[name]
+        const alias = await this.#aliasOf(type!, id)
         if (alias !== undefined) holder.reference = `${type}/${alias}${version}`
       }
       this.#links.set(served, links)
     }
   }
-
-  #aliasesOf(type: string, id: string): Promise<Readonly<Record<string, string>>> {
-    const prefix = prefixOf(type, id)
-    if (!this.#aliases.has(prefix))
-      this.#aliases.set(prefix, this.context.service(Aliases).ofChart(prefix))
-    return this.#aliases.get(prefix)!
-  }
 }
 
 /** Returns the references that name no permitted record of the chart. They stay as written. */
 async function resolveIn(
+  context: GatewayContext,
   chart: Chart,
   open: readonly Open[],
   isDirectory: boolean,
@@ -213,7 +211,15 @@ async function resolveIn(
   )
   if (isDirectory && types.length > 0) await chart.all()
   const bodies = isDirectory || types.length === 0 ? [] : await chart.ofTypes(types)
-  const names = new Names([...(await chart.targets()), ...bodies.map(({ target }) => target)])
+  // A reference that was written before its target holds the writer's alias.
+  const [targets, aliases] = [
+    await chart.targets(),
+    await context.service(Aliases).ofChart(chart.hex),
+  ]
+  const aliased = targets.flatMap((target) =>
+    (aliases.get(`${target.type}/${target.id}`) ?? []).map((sourceId) => ({ ...target, sourceId })),
+  )
+  const names = new Names([...targets, ...aliased, ...bodies.map(({ target }) => target)])
   return open.filter(({ holder, from }) => {
     const target = names.find(holder.reference, from)
     if (target !== undefined) holder.reference = `${target.type}/${target.id}`

@@ -19,6 +19,7 @@ export interface Served {
   readonly target: Target
   /** The clinical date, as its descriptor has it. */
   readonly date: string | undefined
+  readonly writer?: string | undefined
 }
 
 export type Stored = Pick<ChartResource, 'subject' | 'record' | 'version' | 'descriptor' | 'bytes'>
@@ -53,9 +54,9 @@ export function servedOf(stored: Stored, timeMs: number | undefined): Served {
     meta: { ...asObject(meta), versionId: String(version), ...lastUpdated },
     ...rest,
   }
-  const { fullUrl, date } = descriptor
+  const { fullUrl, date, writer } = descriptor
   const target = { type, id, sourceId: asText(sourceId), fullUrl, identifier: rest['identifier'] }
-  return { type, id, subject, record, version, json, target, date }
+  return { type, id, subject, record, version, json, target, date, writer }
 }
 
 export const lastUpdatedOf = ({ json }: Pick<Served, 'json'>): string | undefined =>

@@ -5,7 +5,9 @@ import { fromHex } from '../../../primitives/bytes.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { baseUrlOf } from '../http.ts'
-import { Aliases, isFhirId, locate } from '../ids.ts'
+import { Aliases } from '../aliases.ts'
+import { isFhirId } from '../ids.ts'
+import { locate } from '../locate.ts'
 import { auditEventsOf } from '../read/audit-events.ts'
 import { consentsNamed, consentsOf } from '../read/consents.ts'
 import { CHARTS_AT_ONCE, DIRECTORY_TYPES, type Reading } from '../read/reading.ts'
@@ -43,7 +45,7 @@ async function accountsOf(
   const accountOf = async (value: string): Promise<string> => {
     const id = relative(reading, value).replace(/^Patient\//, '')
     if (!isFhirId(id)) throw badRequest('patient and subject must be ID or Patient/ID')
-    return (await locate(reading.context, 'Patient', id)).id
+    return (await locate(reading, 'Patient', id)).id
   }
   const lists = await Promise.all([
     ...patients.map((values) => Promise.all(values.map(accountOf))),
@@ -108,7 +110,9 @@ async function testOf(
 ): Promise<(served: Served) => boolean> {
   const aliases = reading.context.service(Aliases)
   if (parameter.name === '_id') {
-    const ids = new Set(await Promise.all(values.map((id) => aliases.resolve(type, id))))
+    const ids = new Set(
+      await Promise.all(values.map((id) => aliases.resolve(reading.caller, type, id))),
+    )
     return ({ id }) => ids.has(id)
   }
   if (parameter.type === 'reference') {
@@ -118,7 +122,7 @@ async function testOf(
     })
     const names = new Set<unknown>(written)
     for (const [target, id = ''] of written.map((name) => name.split('/')))
-      names.add(`${target}/${await aliases.resolve(target!, id)}`)
+      names.add(`${target}/${await aliases.resolve(reading.caller, target!, id)}`)
     return (served) =>
       valuesOf(parameter, served.json).some(
         (value) =>

@@ -4,7 +4,7 @@ import type { RpcChangedCharts } from '../../../primitives/rpc-types.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { matching } from '../search/criteria.ts'
-import { locate } from '../ids.ts'
+import { locate } from '../locate.ts'
 import { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { readableCharts } from '../readable.ts'
@@ -30,7 +30,7 @@ export async function permittedChanges(
   let subjects = changed.subjects
   for (const list of patients) {
     if (subjects?.length === 0) break
-    const named = await Promise.all(list.map((id) => locate(context, 'Patient', id)))
+    const named = await Promise.all(list.map((id) => locate({ context, caller }, 'Patient', id)))
     const ids = new Set(named.map(({ id }) => id))
     subjects = subjects?.filter((subject) => ids.has(subject)) ?? [...ids]
   }

@@ -1,4 +1,5 @@
 /** Stores checked resources through the importer: in all of their charts, or in none. */
+import type { Authorship } from '../../../client/packs/descriptor.ts'
 import { importDirectory } from '../../../institution/directory.ts'
 import { importChart } from '../../../institution/fhir-import.ts'
 import { flushIndex } from '../../../institution/flush-index.ts'
@@ -7,6 +8,7 @@ import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
+import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OpenChart, SOURCE } from './chart.ts'
 import { Journal, type ChartChange } from './journal.ts'
@@ -21,6 +23,11 @@ export interface Change {
   readonly changed: readonly PlannedResource[]
 }
 
+export const authorshipOf = ({ details, client }: Caller): Authorship => ({
+  writer: details.who,
+  writerAccount: toHex(client.signer().id),
+})
+
 /**
  * Returns the new version of each record, by its id in hex. The caller holds the lock of each
  * chart, and `release` is called as soon as a chart is done.
@@ -28,6 +35,7 @@ export interface Change {
 export async function commit(
   context: GatewayContext,
   changes: readonly Change[],
+  by: Authorship,
   release: (key: string) => void,
 ): Promise<Map<string, number>> {
   const versions = new Map<string, number>()
@@ -37,12 +45,12 @@ export async function commit(
     forEachBounded(changes, CHARTS_AT_ONCE, async ({ chart, resources, changed }) => {
       // A repeated request also finishes what follows a patient's packs, such as relabelling.
       if (changed.length > 0 || (resources.length > 0 && !chart.isDirectory))
-        await store(context, chart, resources, onStored)
+        await store(context, chart, { resources, by }, onStored)
       release(chartLock(chart.account))
     })
   const changing = changes
     .filter(({ changed }) => changed.length > 0)
-    .map(({ chart, changed }) => ({ account: chart.account, resources: changed }))
+    .map(({ chart, changed }) => ({ account: chart.account, resources: changed, by }))
   await (changing.length > 1 ? context.service(Journal).cover(changing, storeAll) : storeAll())
   return versions
 }
@@ -53,10 +61,10 @@ export async function replay(
   changes: readonly ChartChange[],
 ): Promise<void> {
   const failures: unknown[] = []
-  for (const { account, resources } of changes) {
+  for (const { account, ...change } of changes) {
     await context.locks
       .run(chartLock(account), async () => {
-        await store(context, await OpenChart.open(context.institution, account), resources)
+        await store(context, await OpenChart.open(context.institution, account), change)
       })
       .catch((error: unknown) => {
         // The patient has been erased since.
@@ -70,11 +78,12 @@ export async function replay(
 async function store(
   { institution, logger }: GatewayContext,
   { isDirectory, scope: { subject }, tagKey }: OpenChart,
-  resources: readonly PlannedResource[],
+  { resources, by }: Omit<ChartChange, 'account'>,
   onStored: (stored: StoredRecord) => void = () => {},
 ): Promise<void> {
   if (isDirectory) {
     const message = await importDirectory(institution, SOURCE, resources, {
+      by,
       onStored: (_resource, stored) => onStored(stored),
     })
     if (message !== undefined) throw new SteleError({ code: 'IMPORT_CHART_FULL', message })
@@ -82,6 +91,7 @@ async function store(
   }
   const { stillOpen } = await importChart(institution, { subject, tagKey }, resources, {
     source: SOURCE,
+    by,
     onStored: (_subject, _resource, stored) => onStored(stored),
   })
   // The caller may not know of those records, so only the operator is told.

@@ -8,7 +8,7 @@ import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, notFound } from '../../core/refusal.ts'
 import { authenticate, outcomeOf, sendFhir, type OutcomeIssue } from '../http.ts'
-import { locate } from '../ids.ts'
+import { locate } from '../locate.ts'
 import { Reading } from '../read/reading.ts'
 import { readEverything, type Served } from '../interactions/interactions.ts'
 import { patientsWith } from '../search/indexes.ts'
@@ -46,7 +46,7 @@ export async function reportConflicts(
     return charts.get(account)!
   }
   const readNamed = async (name: string): Promise<readonly Served[]> =>
-    read((await locate(context, 'Patient', name)).id)
+    read((await locate({ context, caller }, 'Patient', name)).id)
 
   const own = await readNamed((request.params as { id: string }).id)
   if (own.length === 0) throw notFound()

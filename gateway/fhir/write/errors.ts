@@ -4,6 +4,8 @@ export const FHIR_WRITE_ERRORS = {
     'The resource is not valid FHIR R4. Each issue names an element and the rule that it breaks.',
   GATEWAY_NOT_WRITABLE:
     'The FHIR API does not delete or patch, and does not create this type. The message says what to use instead.',
+  GATEWAY_MISMATCH_LIMIT:
+    'This caller has sent too many different details that contradict one patient. Find the cause in the sending system. Its other patients are not affected.',
   GATEWAY_NO_PATIENT:
     'The resource is not about exactly one patient of this institution. Create the Patient first, or send it in the same transaction.',
   GATEWAY_REFERENCE_FAILED:

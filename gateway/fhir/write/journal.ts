@@ -1,5 +1,6 @@
 /** Remembers a transaction that changes several charts until all of them have changed. */
 import { randomUUID } from 'node:crypto'
+import type { Authorship } from '../../../client/packs/descriptor.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -9,14 +10,15 @@ export interface ChartChange {
   /** In hex. */
   readonly account: string
   readonly resources: readonly PlannedResource[]
+  /** Absent in the entries of release 0.2.0. */
+  readonly by?: Authorship
 }
 
 interface Entry {
   readonly atMs: number
-  readonly charts: readonly {
-    readonly account: string
+  readonly charts: readonly (Omit<ChartChange, 'resources'> & {
     readonly resources: readonly (Omit<PlannedResource, 'bytes'> & { readonly text: string })[]
-  }[]
+  })[]
 }
 
 const ENTRY_BYTES_MAX = 400 * 1024 * 1024
@@ -36,8 +38,8 @@ export class Journal {
   /** If `task` fails or the process ends, `finish` stores the changes later. */
   async cover<T>(changes: readonly ChartChange[], task: () => Promise<T>): Promise<T> {
     const [store, key] = [await this.#open(), randomUUID()]
-    const charts = changes.map(({ account, resources }) => ({
-      account,
+    const charts = changes.map(({ resources, ...chart }) => ({
+      ...chart,
       resources: resources.map(({ bytes, ...rest }) => {
         return { ...rest, text: Buffer.from(bytes).toString() }
       }),
@@ -80,8 +82,8 @@ export class Journal {
       this.#context.logger.error({}, 'an interrupted FHIR transaction was given up after a week')
       return store.delete(key)
     }
-    const changes = charts.map(({ account, resources }) => ({
-      account,
+    const changes = charts.map(({ resources, ...chart }) => ({
+      ...chart,
       resources: resources.map(({ text, ...rest }) => {
         return { ...rest, bytes: new TextEncoder().encode(text) }
       }),

@@ -1,16 +1,19 @@
 /** What one request asks about stored data. Every search runs under the caller's account. */
-import { toIdentity } from '../../../custodian/patient-identity.ts'
-import { claimIdentity } from '../../../institution/identity-check.ts'
+import { toIdentity, type PatientIdentity } from '../../../custodian/patient-identity.ts'
 import { retry } from '../../../institution/retry.ts'
+import { UUID_URN } from '../../../interop/fhir/names.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest } from '../../core/refusal.ts'
-import { Aliases, isLedgerId, prefixOf, subjectOf, type Alias } from '../ids.ts'
+import { Aliases, type Alias } from '../aliases.ts'
+import { isLedgerId, prefixOf } from '../ids.ts'
+import { subjectOf } from '../locate.ts'
 import { findResources } from '../interactions/interactions.ts'
 import { subjectOfPrefix, subjectOfRecord } from '../ledger.ts'
 import type { OpenChart } from './chart.ts'
+import { checkIdentity } from './mismatches.ts'
 import { severalMatches } from './refusals.ts'
 
 export class Lookups {
@@ -34,9 +37,27 @@ export class Lookups {
   /** The server's id for one that a client chose. */
   alias(type: string, name: string): Promise<string | undefined> {
     return this.#once(`alias ${type}/${name}`, async () => {
-      const id = await this.#context.service(Aliases).resolve(type, name)
+      const id = await this.#context.service(Aliases).resolve(this.#caller, type, name)
       return id === name ? undefined : id
     })
+  }
+
+  /** Whether the id is an alias that all older clients share. */
+  isShared(type: string, name: string): Promise<boolean> {
+    return this.#once(`shared ${type}/${name}`, () =>
+      this.#context.service(Aliases).isShared(this.#caller, type, name),
+    )
+  }
+
+  /** Sets an id apart from the same id of other callers. UUIDs and the server's ids need not be. */
+  async qualify(type: string, id: string, name: string): Promise<string> {
+    const isUnique = isLedgerId(id) || UUID_URN.test(`urn:uuid:${id}`)
+    if (isUnique || (await this.isShared(type, id))) return name
+    return this.ownName(name)
+  }
+
+  ownName(name: string): string {
+    return `${this.#context.service(Aliases).spaceOf(this.#caller)} ${name}`
   }
 
   /** An alias must not hide a record or an account of the ledger, nor replace another alias. */
@@ -71,12 +92,13 @@ export class Lookups {
   async checkIdentifier(account: string, identifier: unknown): Promise<void> {
     const identifiers = identifiersOf(identifier)
     if (identifiers.length === 0) return
-    const { client, door } = this.#context.institution
     await this.#once(`check ${account} ${JSON.stringify(identifiers)}`, () =>
-      retry(client, () =>
-        claimIdentity(door, fromHex(account), toIdentity({ identifiers }), 'check'),
-      ),
+      this.checkIdentity(fromHex(account), toIdentity({ identifiers })),
     )
+  }
+
+  checkIdentity(account: Uint8Array, identity: PatientIdentity): Promise<void> {
+    return checkIdentity(this.#context, this.#caller, account, identity)
   }
 
   /**

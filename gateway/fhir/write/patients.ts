@@ -1,11 +1,11 @@
 /** Finds the account of a Patient resource, and of a reference to a patient. */
 import { randomBytes } from 'node:crypto'
 import { toIdentity, type PatientIdentity } from '../../../custodian/patient-identity.ts'
-import { claimIdentity } from '../../../institution/identity-check.ts'
 import { retry } from '../../../institution/retry.ts'
 import { findOrEnrolPatient } from '../../../institution/unclaimed.ts'
 import { personOf } from '../../../interop/fhir/person.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { SteleError } from '../../../primitives/error.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
@@ -22,17 +22,21 @@ export interface PatientTarget {
   readonly keeps: boolean
 }
 
-export function identityOf(write: Write): PatientIdentity {
+const SOURCE = 'FHIR gateway'
+
+export async function identityOf(lookups: Lookups, write: Write): Promise<PatientIdentity> {
   const { identifiers, names, birthDates, deceased = false } = personOf(write.resource)
   // Without an identifier, the sender's id is what finds the account when a request is repeated.
   const id = identifierNames(write).length > 0 ? undefined : (write.id ?? uuidOf(write))
   const isOwn = id !== undefined && !isLedgerId(id)
+  const sourceOf = async (own: string): Promise<string> =>
+    write.hidesOlder === true ? lookups.ownName(SOURCE) : lookups.qualify('Patient', own, SOURCE)
   return toIdentity({
     identifiers,
     names: names.map(({ text }) => text),
     birthDates,
     deceased,
-    sourceIds: isOwn ? [{ source: 'FHIR gateway', id }] : [],
+    sourceIds: isOwn ? [{ source: await sourceOf(id), id }] : [],
   })
 }
 
@@ -45,10 +49,11 @@ export async function findPatient(
 ): Promise<PatientTarget> {
   const { client, door } = context.institution
   const { id, condition, isUpdate, enrolled } = write
-  const identity = identityOf(write)
+  write.hidesOlder ??= await meansAnother(context, lookups, write)
+  const identity = await identityOf(lookups, write)
   const isSearched = condition !== undefined && !isOwnIdentifier(write)
   const matched = isSearched ? await lookups.match('Patient', condition) : undefined
-  const named = id === undefined ? undefined : await lookups.patient(id)
+  const named = id === undefined || write.hidesOlder ? undefined : await lookups.patient(id)
   if (named === undefined && isLedgerId(id ?? '') && !takesAnyId) throw unknownPatient()
   if (matched !== undefined && named !== undefined && matched !== named)
     throw badRequest('the id of the resource is not that of the match')
@@ -67,14 +72,43 @@ export async function findPatient(
     if (write.ifMatch !== undefined) throw preconditionFailed('the resource does not exist')
     return { account: toHex(randomBytes(32)), isProvisional: true, keeps: false }
   }
-  await retry(client, () => claimIdentity(door, accounts[0]!, identity, 'check'))
+  await lookups.checkIdentity(accounts[0]!, identity)
   const keeps = !isUpdate && (condition !== undefined || !lookups.mayUpdate('Patient'))
   return { account: toHex(accounts[0]!), isProvisional: false, keeps }
 }
 
-export async function enrol(context: GatewayContext, write: Write): Promise<void> {
+/**
+ * An alias that older clients share may be another system's. It is, if the caller's patient has
+ * identifiers that are not that account's, and another name or birth date too.
+ */
+async function meansAnother(
+  { institution: { client, door } }: GatewayContext,
+  lookups: Lookups,
+  write: Write,
+): Promise<boolean> {
+  if (write.id === undefined || !(await lookups.isShared('Patient', write.id))) return false
+  const [account, identity] = [await lookups.patient(write.id), await identityOf(lookups, write)]
+  if (account === undefined || identity.identifiers.length === 0) return false
+  const owners = await retry(client, () => door.findAccounts(identity))
+  if (owners.some((each) => toHex(each) === account)) return false
+  try {
+    await lookups.checkIdentity(fromHex(account), identity)
+    return false
+  } catch (error) {
+    if (!(error instanceof SteleError) || error.code !== 'PATIENT_MISMATCH') throw error
+    const { fields = [] } = error.details as { readonly fields?: readonly string[] }
+    return fields.includes('name') || fields.includes('birthDate')
+  }
+}
+
+export async function enrol(
+  context: GatewayContext,
+  lookups: Lookups,
+  write: Write,
+): Promise<void> {
+  const identity = await identityOf(lookups, write)
   const { account, isNew } = await context.locks.run('enrol-patient', () =>
-    findOrEnrolPatient(context.institution, identityOf(write)),
+    findOrEnrolPatient(context.institution, identity),
   )
   write.enrolled = { account: toHex(account), isNew }
 }

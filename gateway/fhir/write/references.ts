@@ -74,12 +74,13 @@ async function literal(
   const [, type, id, version = ''] = LITERAL.exec(reference) ?? []
   if (type === undefined || id === undefined) return undefined
   // A bulk import may have stored a record under an id that looks like the server's.
-  const own = findNamed(from.chart, `${type}/${id}`)
+  const name = await lookups.qualify(type, id, `${type}/${id}`)
+  const own = findNamed(from.chart, name)
   if (own !== undefined) return `${type}/${toHex(own.record)}`
   const alias = await lookups.alias(type, id)
   if (isLedgerId(id) && alias === undefined) return `${type}/${id}${version}`
   const chart = DIRECTORY_TYPES.has(type) ? await directory() : from.chart
-  const found = (alias && (await chart.ofType(type, alias))) || findNamed(chart, `${type}/${id}`)
+  const found = (alias && (await chart.ofType(type, alias))) || findNamed(chart, name)
   return found && `${type}/${toHex(found.record)}`
 }
 

@@ -3,9 +3,10 @@ import { latestVersion } from '../../../institution/stored-chart.ts'
 import { asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { findConflicts } from '../../../interop/validation/conflicts.ts'
 import { toHex } from '../../../primitives/bytes.ts'
+import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal } from '../../core/refusal.ts'
-import { Aliases, prefixOf } from '../ids.ts'
+import { Aliases } from '../aliases.ts'
 import { referencesIn } from '../read/references.ts'
 import type { Preparation } from './prepare.ts'
 import type { Write } from './write.ts'
@@ -28,6 +29,7 @@ export const sourceOf = (resource: JsonObject): string =>
 
 export async function resultsOf(
   context: GatewayContext,
+  caller: Caller,
   writes: readonly Write[],
   preparation: Preparation,
   versions: ReadonlyMap<string, number>,
@@ -38,7 +40,8 @@ export async function resultsOf(
     const message = 'another program changed the chart or its consent meanwhile; try again'
     throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
   }
-  const shown = aliasReader(context)
+  const aliasOf = context.service(Aliases).reader(caller)
+  const shown = async (type: string, id: string): Promise<string> => (await aliasOf(type, id)) ?? id
   warnOfConflicts(preparation)
   const results = new Map<Write, Written>()
   for (const write of writes) {
@@ -71,15 +74,6 @@ export async function resultsOf(
     })
   }
   return results
-}
-
-function aliasReader(context: GatewayContext): (type: string, id: string) => Promise<string> {
-  const byChart = new Map<string, Readonly<Record<string, string>>>()
-  return async (type, id) => {
-    const prefix = prefixOf(type, id)
-    if (!byChart.has(prefix)) byChart.set(prefix, await context.service(Aliases).ofChart(prefix))
-    return byChart.get(prefix)![`${type}/${id}`] ?? id
-  }
 }
 
 /** Among the resources of the request itself, which costs no read. */

@@ -15,7 +15,9 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { authenticate, outcomeOf, sendFhir } from '../http.ts'
 import { labellerOf } from '../../core/labeller.ts'
+import { authorshipOf } from './commit.ts'
 import { chartLock } from './locks.ts'
+import { checkIdentity } from './mismatches.ts'
 import { asRefusal, noPatient } from './refusals.ts'
 import { warningOf } from './responses.ts'
 
@@ -62,13 +64,16 @@ async function store(
   for (const { resourceType } of plan.summaries()) requireScope(caller, resourceType, 'c')
   const patient = plan.requireOnePatient()
   if (patient === undefined) throw noPatient('the message names no patient')
+  const identity = identityOf(patient, IMPORTER.value)
+  for (const known of await institution.door.findAccounts(identity))
+    await checkIdentity(context, caller, known, identity)
   const { account } = await locks.run('enrol-patient', () =>
-    findOrEnrolPatient(institution, identityOf(patient, IMPORTER.value)),
+    findOrEnrolPatient(institution, identity),
   )
   let stored = 0
   const options = { subject: account, source: IMPORTER, flush: false, onStored: () => stored++ }
   const { refused } = await locks.run(chartLock(toHex(account)), () =>
-    importFhir(institution, plan, options),
+    importFhir(institution, plan, { ...options, by: authorshipOf(caller) }),
   )
   warnings.push(...(await flushIndex(institution.door)))
   return { account, stored, refused, warnings }

@@ -48,7 +48,7 @@ export async function findTarget(
   const isPatient = type === 'Patient'
   const place = isPatient
     ? chart.stored.byName(chart.scope, `Patient/${chart.account}`)
-    : ((await askedFor(write, chart, parts)) ?? sentBefore(write, chart))
+    : ((await askedFor(write, chart, parts)) ?? (await sentBefore(write, chart, parts)))
   const version = latestVersion(place)
   const id = isPatient ? chart.account : toHex(place.record)
   const state = place.packed.at(-1)?.state ?? place.original?.state ?? 'live'
@@ -104,8 +104,17 @@ export const findNamed = (chart: OpenChart, name: string): ChartRecord | undefin
     : undefined)
 
 /** The record of an earlier write with one of these names, or else the place for a new one. */
-function sentBefore(write: Write, chart: OpenChart): ChartRecord {
-  const names = lastingNames(write, chart)
+async function sentBefore(
+  write: Write,
+  chart: OpenChart,
+  { lookups }: TargetParts,
+): Promise<ChartRecord> {
+  const { type, id } = write
+  const names = await Promise.all(
+    lastingNames(write, chart).map((name) =>
+      id !== undefined && name === `${type}/${id}` ? lookups.qualify(type, id, name) : name,
+    ),
+  )
   for (const name of names) {
     const found = findNamed(chart, name)
     if (found !== undefined) return found

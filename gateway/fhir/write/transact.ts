@@ -7,8 +7,8 @@ import { toHex } from '../../../primitives/bytes.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf } from '../http.ts'
-import { Aliases, type Alias } from '../ids.ts'
-import { commit } from './commit.ts'
+import { Aliases, type Alias } from '../aliases.ts'
+import { authorshipOf, commit } from './commit.ts'
 import { findHomes } from './homes.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { chartLock, withLocks } from './locks.ts'
@@ -51,6 +51,7 @@ export async function transact(
 
 class Run {
   readonly #context: GatewayContext
+  readonly #caller: Caller
   readonly #writes: readonly Write[]
   readonly #options: TransactOptions
   readonly #lookups: Lookups
@@ -63,6 +64,7 @@ class Run {
     options: TransactOptions,
   ) {
     this.#context = context
+    this.#caller = caller
     this.#writes = writes
     this.#options = options
     this.#lookups = new Lookups(context, caller)
@@ -117,7 +119,7 @@ class Run {
       homes.delete(directory)
       if (homes.size > 0 && !(await preparation.check(homes))) return undefined
       for (const write of newcomers) {
-        await refusing([write], () => enrol(context, write))
+        await refusing([write], () => enrol(context, lookups, write))
         if (this.#options.isAtomic && write.refusal !== undefined) break
       }
       return undefined
@@ -127,8 +129,13 @@ class Run {
       await this.#rememberPatients(preparation, patientWrites)
       if (!isClean()) return undefined
       await this.#rememberAliases(preparation)
-      const versions = await commit(context, preparation.changes, release)
-      return resultsOf(context, writes, preparation, versions)
+      const versions = await commit(
+        context,
+        preparation.changes,
+        authorshipOf(this.#caller),
+        release,
+      )
+      return resultsOf(context, this.#caller, writes, preparation, versions)
     })
   }
 
@@ -137,8 +144,9 @@ class Run {
     for (const write of writes) {
       const { chart, keeps } = targets.get(write)![0]!
       if (keeps) continue
+      const identity = await identityOf(this.#lookups, write)
       await refusing([write], () =>
-        retry(client, () => claimIdentity(door, chart.scope.subject, identityOf(write), 'add')),
+        retry(client, () => claimIdentity(door, chart.scope.subject, identity, 'add')),
       )
     }
   }
@@ -146,11 +154,11 @@ class Run {
   /** Before the resources, so that no acknowledged or journalled resource lacks its alias. */
   async #rememberAliases({ targets }: Preparation): Promise<void> {
     const aliases: Alias[] = []
-    for (const [{ type, id: alias }, [target]] of targets) {
+    for (const [{ type, id: alias, hidesOlder }, [target]] of targets) {
       if (alias === undefined || alias === target!.id) continue
       const each = { type, alias, id: target!.id }
-      if (await this.#lookups.isFree(each)) aliases.push(each)
+      if (hidesOlder === true || (await this.#lookups.isFree(each))) aliases.push(each)
     }
-    if (aliases.length > 0) await this.#context.service(Aliases).setAll(aliases)
+    if (aliases.length > 0) await this.#context.service(Aliases).setAll(this.#caller, aliases)
   }
 }

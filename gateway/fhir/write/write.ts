@@ -20,6 +20,8 @@ export interface Write {
   readonly fullUrl?: string | undefined
   /** Set once it is known that this write will not be stored. */
   refusal?: Refusal | undefined
+  /** Its id is an older alias of somebody else, and becomes an alias of the caller's own. */
+  hidesOlder?: boolean
   /** The account that was found or made for a Patient who had none when the request began. */
   enrolled?: { readonly account: string; readonly isNew: boolean }
 }
@@ -94,7 +96,9 @@ function readTarget(
   if (inUrl === undefined && condition === undefined)
     throw badRequest('an update needs an id or search parameters in its URL')
   if (id !== undefined && !isFhirId(id))
-    throw badRequest('an id has 1 to 64 letters, digits, hyphens and full stops')
+    throw badRequest(
+      'an id has 1 to 64 letters, digits, hyphens and full stops, and is not . or ..',
+    )
   // A resource that was read by its alias carries the server's id.
   const own = asText(resource['id'])
   if (own !== id && (own === undefined || !isLedgerId(own) || isLedgerId(id!)))

@@ -1,0 +1,150 @@
+/**
+ * The ids that callers chose. Each belongs to the caller's id space, so two systems can both have a
+ * `Patient/1`. Those of release 0.2.0 have no space, and the callers of that time still share them.
+ *
+ * `SPACE Type/alias` holds the id. An account's prefix holds all aliases of its chart, so that
+ * serving a chart reads one file.
+ */
+import { fromHex } from '../../primitives/bytes.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import type { Caller } from '../auth/caller.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { Store } from '../core/store.ts'
+import { isFhirId, isLedgerId, prefixOf } from './ids.ts'
+import { chartHeadOf, subjectOfPrefix } from './ledger.ts'
+
+export interface Alias {
+  readonly type: string
+  readonly alias: string
+  readonly id: string
+}
+
+/** `SPACE Type/id` → alias, for one chart. */
+type ChartAliases = Readonly<Record<string, string>>
+
+type Asker = Pick<Caller, 'grant'>
+
+const CHART_BYTES_MAX = 32 * 1024 * 1024
+const STAFF_SPACE = 'staff'
+
+export class Aliases {
+  readonly #context: GatewayContext
+  #older: Promise<readonly string[]> | undefined
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  spaceOf({ grant: { profile } }: Asker): string {
+    const client = this.#context.config.clients.find(({ id }) => `client ${id}` === profile.id)
+    return client === undefined ? STAFF_SPACE : (client.idSpace ?? client.id)
+  }
+
+  /** On disk when this returns. */
+  async setAll(caller: Asker, aliases: readonly Alias[]): Promise<void> {
+    const [store, space] = [await this.#store(), this.spaceOf(caller)]
+    const chosen = aliases.filter(({ alias, id }) => alias !== id)
+    for (const [prefix, list] of groupBy(chosen, ({ type, id }) => prefixOf(type, id))) {
+      await store.exclusive(prefix, async () => {
+        // The chart's list comes first, because erasure finds the aliases through it.
+        const added = list.map(({ type, alias, id }) => [`${space} ${type}/${id}`, alias])
+        await store.put(prefix, { ...(await this.#listOf(prefix)), ...Object.fromEntries(added) })
+        for (let at = 0; at < list.length; at += 16) {
+          const part = list.slice(at, at + 16)
+          await Promise.all(
+            part.map(({ type, alias, id }) => store.put(`${space} ${type}/${alias}`, id)),
+          )
+        }
+      })
+    }
+  }
+
+  /** The id in hex. Undefined if the text is neither the caller's alias nor in the form of an id. */
+  async resolve(caller: Asker, type: string, idOrAlias: string): Promise<string | undefined> {
+    if (!isFhirId(idOrAlias)) return undefined
+    const name = `${type}/${idOrAlias}`
+    const id = (await this.#own(caller, name)) ?? (await this.#shared(caller, name))
+    return id ?? (isLedgerId(idOrAlias) ? idOrAlias : undefined)
+  }
+
+  /** Whether `resolve` would find an alias without a space. */
+  async isShared(caller: Asker, type: string, alias: string): Promise<boolean> {
+    const name = `${type}/${alias}`
+    return (await this.#shared(caller, name)) !== undefined && !(await this.#own(caller, name))
+  }
+
+  /** Returns a function that gives the caller's alias of an id, and reads each chart's list once. */
+  reader(caller: Asker): (type: string, id: string) => Promise<string | undefined> {
+    const [lists, space] = [new Map<string, Promise<ChartAliases>>(), this.spaceOf(caller)]
+    return async (type, id) => {
+      const prefix = prefixOf(type, id)
+      if (!lists.has(prefix)) lists.set(prefix, this.#listOf(prefix))
+      const list = await lists.get(prefix)!
+      const [own, shared] = [list[`${space} ${type}/${id}`], list[`${type}/${id}`]]
+      if (own !== undefined || shared === undefined || !isFhirId(shared)) return own
+      // Only a Patient's alias can be hidden by one of the caller's own.
+      if (type === 'Patient')
+        return (await this.isShared(caller, type, shared)) ? shared : undefined
+      return (await this.olderSpaces()).includes(space) ? shared : undefined
+    }
+  }
+
+  /** `Type/id` → its aliases in all spaces. `account` is in hex. */
+  async ofChart(account: string): Promise<ReadonlyMap<string, readonly string[]>> {
+    const list = Object.entries(await this.#listOf(prefixOf('Patient', account)))
+    const byName = groupBy(list, ([name]) => name.slice(name.indexOf(' ') + 1))
+    return new Map([...byName].map(([name, each]) => [name, each.map(([, alias]) => alias)]))
+  }
+
+  /** The spaces that were configured when a release with id spaces first ran here. */
+  olderSpaces(): Promise<readonly string[]> {
+    const read = async (): Promise<readonly string[]> => {
+      const store = await this.#context.store<readonly string[]>('id-spaces')
+      const known = await store.get('older')
+      const spaces = this.#context.config.clients.map(({ id, idSpace }) => idSpace ?? id)
+      if (known === undefined) await store.put('older', [STAFF_SPACE, ...spaces])
+      return known ?? [STAFF_SPACE, ...spaces]
+    }
+    return (this.#older ??= read().catch((error: unknown) => {
+      this.#older = undefined
+      throw error
+    }))
+  }
+
+  /** An alias may be a patient number, so it must not outlive the chart. */
+  async dropErased(): Promise<void> {
+    const store = await this.#store()
+    const prefixes: string[] = []
+    for await (const [key] of store.entries()) if (!key.includes('/')) prefixes.push(key)
+    for (const prefix of prefixes) {
+      this.#context.signal.throwIfAborted()
+      const subject = await subjectOfPrefix(this.#context, fromHex(prefix))
+      if (subject === undefined || !(await chartHeadOf(this.#context, subject))?.erased) continue
+      await store.exclusive(prefix, async () => {
+        for (const [name, alias] of Object.entries(await this.#listOf(prefix))) {
+          const [type, id] = name.split('/')
+          if ((await store.get(`${type}/${alias}`)) === id) await store.delete(`${type}/${alias}`)
+        }
+        await store.delete(prefix)
+      })
+    }
+  }
+
+  async #own(caller: Asker, name: string): Promise<string | undefined> {
+    const store = await this.#store()
+    return (await store.get(`${this.spaceOf(caller)} ${name}`)) as string | undefined
+  }
+
+  async #shared(caller: Asker, name: string): Promise<string | undefined> {
+    if (!(await this.olderSpaces()).includes(this.spaceOf(caller))) return undefined
+    return (await (await this.#store()).get(name)) as string | undefined
+  }
+
+  async #listOf(prefix: string): Promise<ChartAliases> {
+    return ((await (await this.#store()).get(prefix)) ?? {}) as ChartAliases
+  }
+
+  #store(): Promise<Store<string | ChartAliases>> {
+    return this.#context.store('aliases', CHART_BYTES_MAX)
+  }
+}

@@ -1,0 +1,34 @@
+/** Has the ledger decide and record a read of a patient's consents or audit trail. */
+import { requestChart } from '../../../client/actions/request-chart.ts'
+import { OVERSIGHT, isCustodyPurpose } from '../../../primitives/calls/oversight.ts'
+import type { Reading } from './reading.ts'
+
+const REASONS = {
+  Consent: 'Read your consents. No record was opened.',
+  AuditEvent: 'Read your audit trail. No record was opened.',
+} as const
+
+/** No record has this id, so the permit opens nothing. */
+const NO_RECORD = new Uint8Array(32)
+
+/** Whether the caller may read them for its purpose. The patient sees the request either way. */
+export async function mayOversee(
+  { caller, context }: Reading,
+  subject: Uint8Array,
+  type: keyof typeof REASONS,
+): Promise<boolean> {
+  const { client, purpose, details, grant } = caller
+  const isAudit = type === 'AuditEvent' && grant.profile.role === 'privacy-officer'
+  const asked = { subject, purpose, part: 'descriptor', records: [NO_RECORD] } as const
+  const { decision } = await requestChart(
+    client,
+    {
+      ...asked,
+      details: { ...details, reason: REASONS[type] },
+      ...(isAudit && { localPurpose: OVERSIGHT }),
+    },
+    { signal: context.signal },
+  )
+  // The ledger denies everything about an erased patient, whose trail must still be audited.
+  return isAudit ? isCustodyPurpose(purpose) : decision.decision === 'permit'
+}

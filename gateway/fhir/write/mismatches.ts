@@ -1,0 +1,80 @@
+/**
+ * Whether a Patient is accepted tells if its birth date is right, and that date is an invitation's
+ * second factor. So a caller gets only a few contradictions for each patient.
+ */
+import { createHmac } from 'node:crypto'
+import type { PatientIdentity } from '../../../custodian/patient-identity.ts'
+import { claimIdentity } from '../../../institution/identity-check.ts'
+import { retry } from '../../../institution/retry.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { Refusal } from '../../core/refusal.ts'
+import type { Store } from '../../core/store.ts'
+
+export const MISMATCHES_MAX = 5
+/** As long as an invitation can last. */
+const KEPT_MS = 30 * DAY_MS
+
+/** A keyed digest of each refused identity → when it was first sent. */
+type Mismatches = Readonly<Record<string, number>>
+
+const storeOf = (context: GatewayContext): Promise<Store<Mismatches>> => context.store('mismatches')
+
+const recent = (all: Mismatches = {}): Mismatches =>
+  Object.fromEntries(Object.entries(all).filter(([, atMs]) => Date.now() - atMs < KEPT_MS))
+
+/**
+ * Throws `PATIENT_MISMATCH` if the identity contradicts the account. A feed that repeats a refused
+ * identity learns nothing by it, so that counts once, and passes when the account is corrected.
+ */
+export async function checkIdentity(
+  context: GatewayContext,
+  caller: Caller,
+  account: Uint8Array,
+  identity: PatientIdentity,
+): Promise<void> {
+  const { client, door } = context.institution
+  const who = { caller: toHex(caller.client.signer().id), patient: toHex(account) }
+  const [store, key] = [await storeOf(context), `${who.caller} ${who.patient}`]
+  const digest = createHmac('sha256', context.secret('mismatches'))
+    .update(JSON.stringify([key, identity]))
+    .digest('hex')
+  await store.exclusive(key, async () => {
+    const known = recent(await store.get(key))
+    const [count, isNew] = [Object.keys(known).length, !(digest in known)]
+    if (isNew && count >= MISMATCHES_MAX) throw limited(known)
+    try {
+      await retry(client, () => claimIdentity(door, account, identity, 'check'))
+    } catch (error) {
+      if (isNew && errorCode(error) === 'PATIENT_MISMATCH') {
+        await store.put(key, { ...known, [digest]: Date.now() })
+        const fields = { ...who, code: 'PATIENT_MISMATCH', count: count + 1 }
+        context.logger.warn(fields, "a caller's patient details contradict the account")
+      }
+      throw error
+    }
+  })
+}
+
+function limited(known: Mismatches): Refusal {
+  const day = new Date(Math.min(...Object.values(known)) + KEPT_MS + DAY_MS).toISOString()
+  return new Refusal(
+    403,
+    'GATEWAY_MISMATCH_LIMIT',
+    `this caller has sent ${MISMATCHES_MAX} different sets of details that contradict this ` +
+      `patient, so no others are compared before ${day.slice(0, 10)}; ` +
+      'resources that refer to Patient/ID are still taken',
+  )
+}
+
+export async function dropOldMismatches(context: GatewayContext): Promise<void> {
+  const store = await storeOf(context)
+  for await (const [key] of store.entries()) {
+    await store.exclusive(key, async () => {
+      if (Object.keys(recent(await store.get(key))).length === 0) await store.delete(key)
+    })
+  }
+}

@@ -1,0 +1,10 @@
+/** The purposes for which an institution looks at the charts that it keeps. */
+import { purposeCovers, type Purpose } from './purposes.ts'
+
+const CUSTODY_PURPOSES: readonly Purpose[] = ['TREAT', 'HPAYMT', 'HOPERAT']
+
+export const isCustodyPurpose = (purpose: Purpose): boolean =>
+  purpose !== 'BTG' && CUSTODY_PURPOSES.some((each) => purposeCovers(each, purpose))
+
+/** The local purpose of a chart request that only records that a privacy officer read the trail. */
+export const OVERSIGHT = { system: 'urn:stele:purpose', code: 'audit' } as const
