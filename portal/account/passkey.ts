@@ -18,7 +18,8 @@ const random = (): Uint8Array<ArrayBuffer> => crypto.getRandomValues(new Uint8Ar
 interface Answer {
   readonly id: string
   readonly secret: Uint8Array | undefined
-  readonly hasPrf: boolean
+  /** Some devices answer `prf: {}` to a creation, and still give a secret later. */
+  readonly mayHavePrf: boolean
 }
 
 async function ask(request: () => Promise<Credential | null>): Promise<Answer> {
@@ -34,7 +35,7 @@ async function ask(request: () => Promise<Credential | null>): Promise<Answer> {
   return {
     id: toHex(new Uint8Array(credential.rawId)),
     secret: prf?.results && new Uint8Array(prf.results.first as ArrayBuffer),
-    hasPrf: prf?.enabled === true,
+    mayHavePrf: prf !== undefined && prf.enabled !== false,
   }
 }
 
@@ -68,7 +69,7 @@ export async function newPasskey(): Promise<AddLock> {
     }),
   )
   // Some authenticators give the secret only when the passkey is used.
-  const { id, secret } = made.hasPrf && !made.secret ? await get([made.id]) : made
+  const { id, secret } = made.mayHavePrf && !made.secret ? await get([made.id]) : made
   if (secret === undefined) throw new NoPasskeys(text.noPasskeys)
   return async (key, locks) => ({
     ...locks,

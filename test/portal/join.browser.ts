@@ -143,6 +143,13 @@ t.test('a patient joins, adds a hospital and a device, and recovers', LONG, asyn
   const [first, second] = await Promise.all([invite(1, newPatient()), invite(3, newPatient())])
   const phone = await openDevice(at(1).portal)
   await addPasskeyDevice(phone)
+  // Like a password manager that says nothing about its secret until the passkey is used.
+  await phone.addInitScript(() => {
+    const create = navigator.credentials.create.bind(navigator.credentials)
+    navigator.credentials.create = async (options) =>
+      Object.assign(await create(options), { getClientExtensionResults: () => ({ prf: {} }) })
+  })
+  await phone.reload()
   await see(phone, 'You join by invitation')
   await phone.goto(first.link)
   await identify(phone, '1990-04-13')
