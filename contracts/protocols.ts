@@ -5,6 +5,7 @@
  */
 import { accessV2 } from './access/version-2.ts'
 import { charts } from './charts/contract.ts'
+import { chartsV2 } from './charts/version-2.ts'
 import { claims } from './claims/contract.ts'
 import { coin } from './coin/contract.ts'
 import { coinV2 } from './coin/version-2.ts'
@@ -51,7 +52,7 @@ const SECOND: readonly Contract[] = [
 ]
 
 /** The versions that protocol 3 adds. */
-const THIRD: readonly Contract[] = [coinV2, drugsV2, identityV3]
+const THIRD: readonly Contract[] = [chartsV2, coinV2, drugsV2, identityV3]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

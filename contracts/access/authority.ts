@@ -6,7 +6,7 @@ import type { Capacity, ChartRequest } from '../../primitives/calls/chart-reques
 import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
 import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
-import { custodianMember, hasChart } from '../charts/read.ts'
+import { custodianMember, hasChart, isChartClosed } from '../charts/read.ts'
 import { heads, recoveries } from '../charts/tables.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Account } from '../identity/accounts.ts'
@@ -95,6 +95,10 @@ export function decideUse(
   if (use.action === 'query' && use.part === 'body') return deny('action')
   if (subject === undefined || !hasChart(subject)) return deny('not-found')
   if (reader.get(heads, use.subject)?.erased === true) return deny('not-found')
+  // A recovery must still bring back the keys of a chart whose erasure may be undone.
+  if (use.capacity !== 'recovery' && isChartClosed(reader, sources.protocol, use.subject)) {
+    return deny('not-found')
+  }
 
   const judgement = judgementFor(sources, use, { requester, subject }, only)
   if (!('on' in judgement) || judgement.overall.ground === undefined)

@@ -1,8 +1,9 @@
 /** Relabels, withdraws and erases records. Withdrawal and erasure work on both formats. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../primitives/calls/chart-log.ts'
+import type { ChartHead, ChartRow } from '../../primitives/calls/chart-log.ts'
 import { CHART_LIMITS, chartsCalls } from '../../primitives/calls/charts.ts'
+import type { ErasureRow } from '../../primitives/calls/erasures.ts'
 import { areLabelsValid } from '../../primitives/calls/pack-labels.ts'
 import { accounts } from '../identity/accounts.ts'
 import { records } from '../records/tables.ts'
@@ -16,13 +17,13 @@ import { erasureCount, erasureList, erasures, marks } from './tables.ts'
 
 type Closed = 'withdrawn' | 'erased'
 
-interface Closing {
+export interface Closing {
   readonly appendix: Appendix
   /** Those of the records that have versions in format 1. */
   readonly formatOne: readonly Uint8Array[]
 }
 
-const fits = ({ head, bytes }: Appendix, reserve: number): boolean =>
+export const fits = ({ head, bytes }: Appendix, reserve: number): boolean =>
   head.bytes + bytes <= CHART_LIMITS.bytesMax + reserve
 
 export const relabel = call({
@@ -69,7 +70,7 @@ function checkClosing(
     : refuse('CHART_FULL')
 }
 
-function applyClosing(
+export function applyClosing(
   context: ApplyContext,
   { appendix, formatOne }: Closing,
   state: Closed,
@@ -93,16 +94,19 @@ export const withdraw = call({
   apply: (context, _args, closing) => applyClosing(context, closing, 'withdrawn'),
 })
 
-function mayErase(context: CheckContext, subject: Uint8Array): boolean {
+export function mayErase(context: CheckContext, subject: Uint8Array): boolean {
   const { caller } = context
   const isPatient = caller.kind === 'patient' && equalBytes(caller.account, subject)
   return isPatient || isCustodianOf(context, subject, caller)
 }
 
 /** Adds the erasure to the list that nodes and custodians work through. */
-function listErasure(context: ApplyContext, { subject, head }: Appendix): void {
-  const id = context.transactionId
-  const by = context.caller.kind === 'patient' ? 'patient' : 'custodian'
+export function listErasure(
+  context: ApplyContext,
+  { subject, head }: { readonly subject: Uint8Array; readonly head: Pick<ChartHead, 'revision'> },
+  id: Uint8Array = context.transactionId,
+  by: ErasureRow['by'] = context.caller.kind === 'patient' ? 'patient' : 'custodian',
+): void {
   const count = context.get(erasureCount) ?? 0
   context.put(erasures, [id], { subject, position: head.revision, by, nodes: [], custodians: [] })
   context.put(erasureList, [count], id)

@@ -25,7 +25,7 @@ export const RECOVERY_TIMES = {
   openMs: 7n * BLOCK_DAY_MS,
 } as const
 
-function byGovernance(
+export function byGovernance(
   reader: Reader,
   member: number,
   message: Uint8Array,

@@ -1,4 +1,5 @@
 /** Appends to a chart's log. */
+import { invariant } from '../../primitives/assert.ts'
 import { chartRow } from '../../primitives/calls/chart-log.ts'
 import type { ChartHead, ChartRow } from '../../primitives/calls/chart-log.ts'
 import { chartsEvents } from '../../primitives/calls/charts.ts'
@@ -66,4 +67,17 @@ export function append(context: ApplyContext, appendix: Appendix, erased = false
   context.put(rows, [subject, head.revision], row)
   putHead(context, subject, { revision, bytes: head.bytes + bytes, pending: null, erased })
   context.emit('changed', chartsEvents.changed, { subject, revision, kind: row.change.kind })
+}
+
+/** Appends a row for which the caller knows that the chart is not erased. It needs no room. */
+export function appendChange(
+  context: ApplyContext,
+  subject: Uint8Array,
+  change: ChartRow['change'],
+  transaction: Uint8Array = context.transactionId,
+): void {
+  const appendix = prepare(context, subject, change)
+  invariant(typeof appendix !== 'string', 'the chart takes a row')
+  const erasesAll = change.kind === 'erasure' && change.value.records.length === 0
+  append(context, { ...appendix, row: { ...appendix.row, transaction } }, erasesAll)
 }

@@ -8,7 +8,7 @@ import { actsAsAuditor } from '../identity/auditors.ts'
 import { records } from '../records/tables.ts'
 import type { Caller } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
-import { auditors, heads, marks, rows, successors } from './tables.ts'
+import { auditors, closedCharts, heads, marks, rows, successors } from './tables.ts'
 
 /** Rows `from` to before `to` of a chart's log. */
 export function readRows(
@@ -93,3 +93,7 @@ export function isErasedInFormatOne(reader: Reader, record: Uint8Array): boolean
   const subject = reader.get(records, record)?.subject
   return subject !== undefined && reader.get(heads, subject)?.erased === true
 }
+
+/** Whether an erasure of everything waits. Earlier protocols must not pay for the read. */
+export const isChartClosed = (reader: Reader, protocol: number, subject: Uint8Array): boolean =>
+  protocol >= AUTHORITY_PROTOCOL && reader.get(closedCharts, subject) !== undefined

@@ -1,7 +1,8 @@
 /** The state of the `charts` contract. */
 import { chartHead, chartRow } from '../../primitives/calls/chart-log.ts'
 import { CHART_LIMITS, dealing, packFile } from '../../primitives/calls/charts.ts'
-import { erasureRow } from '../../primitives/calls/erasures.ts'
+import { announcedRow, erasureRow, queueRow } from '../../primitives/calls/erasures.ts'
+import type { QueueRow } from '../../primitives/calls/erasures.ts'
 import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
 import { RECORD_LIMITS } from '../../primitives/calls/records.ts'
 import {
@@ -94,3 +95,15 @@ export const auditors = table(
   [u32Part],
   array(id, { max: CHART_LIMITS.auditorsMax }),
 )
+/** transaction → an erasure that had to wait. */
+export const announced = table('announced', 17, [idPart], announcedRow)
+/** Single leaf: the part of `announcedList` in which erasures may still wait. */
+export const announcedQueue = table<[], QueueRow>('announcedQueue', 18, [], queueRow)
+/** position from 0 → announced erasure, in the order in which they fall due. */
+export const announcedList = table('announcedList', 19, [u32Part], id)
+/** subject → the erasure of everything that waits. */
+export const closedCharts = table('closedCharts', 20, [idPart], id)
+/** member that enrolled the subjects → how many erasures wait, apart from those of backup copies. */
+export const alarmCounts = table('alarmCounts', 21, [u32Part], u32)
+/** subject → the same for one chart. */
+export const subjectAlarmCounts = table('subjectAlarmCounts', 22, [idPart], u32)

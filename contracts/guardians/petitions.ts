@@ -13,6 +13,7 @@ import { keyIdToPublicKey } from '../../primitives/signature.ts'
 import { custodianMember, isCustodianOf } from '../charts/read.ts'
 import { accounts } from '../identity/accounts.ts'
 import { isOfficerOf } from '../identity/officers.ts'
+import { noteKeyHandover } from '../identity/handovers.ts'
 import { call, pass } from '../runtime/contract.ts'
 import type { ApplyContext, CheckContext } from '../runtime/contract.ts'
 import { isDevelopment, nextEpoch } from './appointments.ts'
@@ -136,6 +137,7 @@ export const complete = call({
         signKeys: [{ key: aim.value.signKey, from }],
         sealKeys: [{ key: aim.value.sealKey, from }],
       })
+      noteKeyHandover(context, subject)
       if (aim.kind === 'handover') representatives = []
     } else {
       const appointed = representatives.filter(

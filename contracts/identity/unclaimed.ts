@@ -4,6 +4,7 @@ import { keyIdToPublicKey } from '../../primitives/signature.ts'
 import { call, pass, refuserOf } from '../runtime/contract.ts'
 import { accounts } from './accounts.ts'
 import { IDENTITY_CODES, IDENTITY_V2_CODES } from './codes.ts'
+import { noteKeyHandover } from './handovers.ts'
 
 const refuse = refuserOf({ ...IDENTITY_CODES, ...IDENTITY_V2_CODES })
 
@@ -36,6 +37,7 @@ export const claim = call({
     const from = context.block.height + 1n
     const keys = { signKeys: [{ key: signKey, from }], sealKeys: [{ key: sealKey, from }] }
     context.put(accounts, [account], { ...found, ...keys })
+    noteKeyHandover(context, account)
     context.emit('claimed', identityEvents.claimed, { account })
   },
 })

@@ -6,6 +6,7 @@ import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
 import type { RegisterArgs } from '../../primitives/calls/records.ts'
 import { sectionLabels } from '../access/section-labels.ts'
 import { collectionRefusal } from '../access/writes.ts'
+import { isChartClosed } from '../charts/read.ts'
 import { heads, marks } from '../charts/tables.ts'
 import { call, defineContract, refuserOf, sourcesOf } from '../runtime/contract.ts'
 import type { Call } from '../runtime/contract.ts'
@@ -30,6 +31,7 @@ const register = call({
     if (head === undefined) return checked
     const mark = context.get(marks, record)
     if (head.erased || (mark?.state ?? 'live') !== 'live') return refuse('RECORD_CLOSED')
+    if (isChartClosed(context, context.block.protocol, subject)) return refuse('RECORD_CLOSED')
     return mark?.continued === true ? refuse('RECORD_PACKED') : checked
   },
 })

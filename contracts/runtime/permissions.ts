@@ -20,6 +20,7 @@ export const COIN_WRITES = {
  */
 export const PERMISSIONS = {
   identity: {
+    'identity.keyHandovers': 'write',
     'membership.members': 'read', 'identity.accounts': 'write', 'identity.attributes': 'write', 'identity.sequences': 'write', 'identity.suspensions': 'write',
     'identity.interventions': 'write', 'identity.groups': 'write', 'charts.auditors': 'write',
     'identity.readBackApprovals': 'write', 'identity.readBackUpgrades': 'write',
@@ -33,17 +34,21 @@ export const PERMISSIONS = {
     'guardians.families': 'read',
   },
   records: {
+    'charts.closedCharts': 'read',
     ...CONSENT_READS, 'membership.nodes': 'read', 'membership.roster': 'read',
     'records.records': 'write', 'records.versions': 'write', 'records.sections': 'write', 'records.corrections': 'write', 'records.counts': 'write', 'records.lists': 'write',
     'charts.heads': 'read', 'charts.marks': 'read',
   },
   access: {
+    'charts.closedCharts': 'read',
     ...CONSENT_READS, 'emergency.emergencies': 'read', 'emergency.newest': 'read', 'guardians.families': 'read', 'guardians.petitions': 'read',
     'search.open': 'read', 'search.handleKeys': 'read', 'identity.readBackApprovals': 'read', 'identity.readBackUpgrades': 'read',
     'records.records': 'read', 'records.versions': 'read', 'records.sections': 'read', 'records.corrections': 'read',
     'charts.heads': 'read', 'charts.rows': 'read', 'charts.dealings': 'read', 'charts.marks': 'read', 'charts.recoveries': 'read', 'charts.successors': 'read', 'charts.auditors': 'read',
   },
   charts: {
+    'identity.keyHandovers': 'read', 'charts.announced': 'write', 'charts.announcedQueue': 'write', 'charts.announcedList': 'write', 'charts.closedCharts': 'write',
+    'charts.alarmCounts': 'write', 'charts.subjectAlarmCounts': 'write',
     ...CONSENT_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'records.records': 'read',
     'charts.heads': 'write', 'charts.rows': 'write', 'charts.packs': 'write', 'charts.dealings': 'write', 'charts.marks': 'write', 'charts.prefixes': 'write',
     'charts.subjectCounts': 'write', 'charts.subjects': 'write', 'charts.erasures': 'write', 'charts.erasureCount': 'write', 'charts.erasureList': 'write',
@@ -54,6 +59,7 @@ export const PERMISSIONS = {
   },
   guardians: {
     'identity.persons': 'read',
+    'identity.keyHandovers': 'write',
     'membership.members': 'read', 'identity.attributes': 'read', 'charts.successors': 'read', 'charts.recoveryDelay': 'read',
     'identity.accounts': 'write', 'identity.sequences': 'write', 'guardians.families': 'write', 'guardians.petitions': 'write',
   },

@@ -2,10 +2,11 @@
  * A chart on the ledger is an append-only log of changes. This file has its rows, and the function
  * that turns them into records and versions. Contracts, nodes, custodians and patients all use it.
  */
-import { bytesToText, equalBytes } from '../bytes.ts'
+import { bytesToText, equalBytes, utf8Bytes } from '../bytes.ts'
 import { array, boolean, fixedBytes, optional, struct, u32, u64, variant } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { hash32, transactionId } from '../ids.ts'
+import { announcedBy, undoneBy } from './announcements.ts'
 import { CHART_LIMITS, withdrawalReason } from './charts.ts'
 import type { WithdrawalReason } from './charts.ts'
 import { firstHalf, idInChart, isInternal, PACK_LIMITS, packLabels } from './pack-labels.ts'
@@ -83,6 +84,12 @@ export interface Chart {
   readonly entries: readonly ChartEntry[]
   /** The versions of each record, by `bytesToText` of its key. */
   readonly histories: ReadonlyMap<string, readonly ChartEntry[]>
+  /** The records of either format whose erasure is announced and waits, by `bytesToText`. */
+  readonly waiting: ReadonlyMap<string, Uint8Array>
+  /** An erasure of everything is announced and waits. */
+  readonly isClosed: boolean
+  /** The position of the last erasure of single records other than backup copies, or -1. */
+  readonly lastErasure: number
 }
 
 export const flagsOf = ({ labels, at }: ChartEntry): number => labels.flags[at]!
@@ -102,11 +109,29 @@ export function historyOf(chart: Chart, record: Uint8Array): readonly ChartEntry
   return first !== undefined && equalBytes(recordIdOf(chart, first), record) ? history : []
 }
 
+/** The entry key of a custodian's backup copy starts with this. */
+export const COPY_KEY_PREFIX = utf8Bytes('copy')
+
+/** Whether the entry was stored as the custodian's own data. Later labels do not count. */
+export const isStoredAsInternal = (entry: ChartEntry): boolean =>
+  entry.labels === entry.pack.labels && isInternal(flagsOf(entry))
+
+export const isBackupCopy = (entry: ChartEntry): boolean =>
+  isStoredAsInternal(entry) &&
+  equalBytes(entry.key.subarray(0, COPY_KEY_PREFIX.length), COPY_KEY_PREFIX)
+
+/** Whether a record is a backup copy and nothing else. Each copy is a record with one version. */
+export function isCopyRecord(chart: Chart, record: Uint8Array): boolean {
+  const history = historyOf(chart, record)
+  return history.length === 1 && history[0]!.original === undefined && isBackupCopy(history[0]!)
+}
+
 /** Applies the rows of a chart's log in order. */
 export function foldChart(subject: Uint8Array, rows: readonly ChartRow[]): Chart {
   const entries: ChartEntry[] = []
   const histories = new Map<string, ChartEntry[]>()
-  const chart: Chart = { subject, entries, histories }
+  const waiting = new Map<string, Uint8Array>()
+  const chart = { subject, entries, histories, waiting, isClosed: false, lastErasure: -1 }
   const heights = visibleHeights(rows)
 
   const addPack = (pack: PackChange, position: number): void => {
@@ -138,27 +163,72 @@ export function foldChart(subject: Uint8Array, rows: readonly ChartRow[]): Chart
     })
   }
 
-  rows.forEach(({ change, height }, position) => {
+  const undone = idsIn(rows, undoneBy)
+  const final = idsIn(rows, (row) => (row.change.kind === 'erasure' ? row.transaction : undefined))
+  /** Erasure → the versions that it closed until it was undone. */
+  const reopened = new Map<string, (readonly ChartEntry[])[]>()
+  const named = (ids: readonly Uint8Array[]): (readonly ChartEntry[])[] =>
+    ids.length === 0 ? [...histories.values()] : ids.map((id) => historyOf(chart, id))
+
+  const addWithdrawal = (row: ChartRow, ids: readonly Uint8Array[], why: WithdrawalReason): void => {
+    const undoes = undoneBy(row)
+    if (undoes !== undefined) {
+      for (const history of reopened.get(bytesToText(undoes)) ?? []) {
+        if (history.length > 0) history.at(-1)!.changedAt = row.height
+      }
+      return
+    }
+    const announced = announcedBy(row)
+    if (announced !== undefined) {
+      const erasure = bytesToText(row.transaction)
+      if (undone.has(erasure)) {
+        reopened.set(erasure, [...(reopened.get(erasure) ?? []), ...named(announced)])
+        return
+      }
+      if (!final.has(erasure)) {
+        chart.isClosed ||= announced.length === 0
+        for (const record of announced) waiting.set(bytesToText(record), record)
+      }
+    }
+    for (const history of named(announced ?? ids)) withdraw(history, why)
+  }
+
+  rows.forEach((row, position) => {
+    const { change, height } = row
     switch (change.kind) {
       case 'pack':
         return addPack(change.value, position)
       case 'relabel':
         return relabel(chart, change.value, height)
       case 'withdrawal':
-        for (const entry of change.value.records.flatMap((id) => historyOf(chart, id))) {
-          if (entry.state !== 'live') continue
-          entry.state = 'withdrawn'
-          entry.reason = change.value.reason
-        }
-        return
+        return addWithdrawal(row, change.value.records, change.value.reason)
       case 'erasure': {
         const { records: ids } = change.value
-        const erased = ids.length === 0 ? entries : ids.flatMap((id) => historyOf(chart, id))
-        for (const entry of erased) entry.state = 'erased'
+        for (const history of named(ids)) erase(history)
+        if (ids.some((id) => !isCopyRecord(chart, id))) chart.lastErasure = position
       }
     }
   })
   return chart
+}
+
+function idsIn(rows: readonly ChartRow[], of: (row: ChartRow) => Uint8Array | undefined): Set<string> {
+  return new Set(rows.flatMap((row) => of(row) ?? []).map(bytesToText))
+}
+
+// Closed versions are the oldest of their history. So both loops stop at the first that they meet,
+// and a record that the log names many times is walked once.
+function withdraw(history: readonly ChartEntry[], reason: WithdrawalReason): void {
+  for (let i = history.length - 1; history[i]?.state === 'live'; i--) {
+    history[i]!.state = 'withdrawn'
+    history[i]!.reason = reason
+  }
+}
+
+function erase(history: readonly ChartEntry[]): void {
+  for (let i = history.length - 1; i >= 0 && history[i]!.state !== 'erased'; i--) {
+    history[i]!.state = 'erased'
+  }
 }
 
 /** A pack becomes visible with the last pack of its import, which may be blocks later. */

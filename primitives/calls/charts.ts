@@ -15,6 +15,10 @@ export const CHART_LIMITS = {
   bytesMax: 2_000_000,
   /** Further bytes for withdrawals and erasures, so that a full chart can still be corrected. */
   reserveBytes: 200_000,
+  /** From protocol 3 on: the reserve for labels that raise the level of each of their records. */
+  raisingReserveBytes: 400_000,
+  /** From protocol 3 on: the reserve for withdrawals and erasures, which labels cannot use up. */
+  closingReserveBytes: 800_000,
   /** Records in one withdrawal or erasure. */
   recordsPerCallMax: 256,
   /** Packs in one `deal` call. */
@@ -57,6 +61,9 @@ export const WITHDRAWAL_REASONS = [
 ] as const
 export type WithdrawalReason = (typeof WITHDRAWAL_REASONS)[number]
 export const withdrawalReason = oneOf(...WITHDRAWAL_REASONS)
+
+export const erasureDecision = oneOf('undo', 'skip-delay')
+export type ErasureDecision = Infer<typeof erasureDecision>
 
 export const chartsCalls = {
   /**
@@ -103,6 +110,9 @@ export const chartsCalls = {
   /** `signature`: by the voter's governance key, over `successionBytes`. */
   voteSuccessor: struct({ departed: memberId, successor: memberId, signature: signature64 }),
   setAuditors: struct({ auditors: array(accountId, { max: CHART_LIMITS.auditorsMax }) }),
+  completeErasure: struct({ erasure: transactionId }),
+  /** `signature`: by the governance key of the chart's custodian, over `erasureDecisionBytes`. */
+  decideErasure: struct({ erasure: transactionId, decision: erasureDecision, signature: signature64 }),
 } as const
 export type RegisterPackArgs = Infer<typeof chartsCalls.registerPack>
 
@@ -113,6 +123,8 @@ export const chartsEvents = {
   changed: struct({ subject: accountId, revision: u32, kind: oneOf(...CHANGE_KINDS) }),
   dealt: struct({ pack: packId, number: u32 }),
   erasureConfirmed: struct({ erasure: transactionId, member: memberId }),
+  erasureAnnounced: struct({ erasure: transactionId, subject: accountId, dueMs: u64 }),
+  erasureSettled: struct({ erasure: transactionId, subject: accountId, undone: boolean }),
   recoveryStarted: struct({ member: memberId, number: u32, key: fixedBytes(32), from: u64 }),
   recoveryEnded: struct({ member: memberId, number: u32 }),
   successorVoted: struct({
@@ -140,6 +152,14 @@ export function shareReceiptBytes(
 /** A node signs this once it has destroyed its shares of what an erasure names. */
 export function erasureReceiptBytes(chain: Uint8Array, erasure: Uint8Array): Uint8Array {
   return domainBytes('erasure-receipt', chain, erasure)
+}
+
+export function erasureDecisionBytes(
+  chain: Uint8Array,
+  erasure: Uint8Array,
+  decision: ErasureDecision,
+): Uint8Array {
+  return domainBytes('erasure-decision', chain, erasure, u32Bytes(decision === 'undo' ? 0 : 1))
 }
 
 export function keyRecoveryBytes(

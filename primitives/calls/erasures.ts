@@ -1,12 +1,13 @@
 /** What an erasure is on the ledger, where its rows are in the state, and what it destroys. */
 import { invariant } from '../assert.ts'
 import { concatBytes, u32Bytes } from '../bytes.ts'
-import { array, fixedBytes, oneOf, struct, u32 } from '../codec.ts'
+import { array, boolean, fixedBytes, oneOf, struct, u32, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { groupBy } from '../group-by.ts'
 import { DAY_MS } from '../time.ts'
 import { foldChart } from './chart-log.ts'
 import type { ChartRow } from './chart-log.ts'
+import { CHART_LIMITS } from './charts.ts'
 
 const numbers = array(u32, { max: 1024 })
 
@@ -20,6 +21,28 @@ export const erasureRow = struct({
 })
 export type ErasureRow = Infer<typeof erasureRow>
 
+const recordIds = array(fixedBytes(32), { max: CHART_LIMITS.recordsPerCallMax })
+
+/** An erasure that closed its records, and destroys their keys from `dueMs` on. */
+export const announcedRow = struct({
+  subject: fixedBytes(32),
+  /** The member that enrolled the subject. */
+  member: u32,
+  by: oneOf('patient', 'custodian'),
+  dueMs: u64,
+  /** It erases only replaced backup copies, and raises no alarm. */
+  quiet: boolean,
+  state: oneOf('waiting', 'undone', 'final'),
+  /** While it waits: its records (none for all), and those that it closed in format 1. */
+  records: recordIds,
+  formatOne: recordIds,
+})
+export type AnnouncedRow = Infer<typeof announcedRow>
+
+/** Of `count` announced erasures, none before `first` still waits. */
+export const queueRow = struct({ first: u32, count: u32 })
+export type QueueRow = Infer<typeof queueRow>
+
 const inCharts = (table: number, ...parts: Uint8Array[]): Uint8Array =>
   concatBytes(Uint8Array.of(7, table), ...parts)
 
@@ -29,6 +52,11 @@ export const erasureKeys = {
   pack: (pack: Uint8Array) => inCharts(3, pack),
   erasure: (id: Uint8Array) => inCharts(9, id),
   listed: (position: number) => inCharts(11, u32Bytes(position)),
+  announced: (id: Uint8Array) => inCharts(17, id),
+  queue: () => inCharts(18),
+  queued: (position: number) => inCharts(19, u32Bytes(position)),
+  closed: (subject: Uint8Array) => inCharts(20, subject),
+  successor: (member: number) => inCharts(15, u32Bytes(member)),
 } as const
 
 export interface ErasureScope {

@@ -1,0 +1,75 @@
+/** Version 2 of `charts`: erasures that wait, no duplicate ids, and room to close records. */
+import { bytesToText } from '../../primitives/bytes.ts'
+import type { chartsCalls, RegisterPackArgs } from '../../primitives/calls/charts.ts'
+import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import type { Infer } from '../../primitives/codec.ts'
+import { maySeeSubject } from '../identity/visibility.ts'
+import { call, defineContract } from '../runtime/contract.ts'
+import type { Call, CheckContext } from '../runtime/contract.ts'
+import { erase, eraseAll } from './announce-erasure.ts'
+import { hasDuplicateKinds, hasDuplicates, readChartMetered, relabel, withdraw } from './closing.ts'
+import { CHARTS_CODES, CHARTS_V2_CODES, refuse } from './codes.ts'
+import { charts } from './contract.ts'
+import { completeErasure, decideErasure } from './settle-erasure.ts'
+import { announced, closedCharts, subjectAlarmCounts } from './tables.ts'
+
+const firstRegisterPack = charts.calls['registerPack'] as Call<RegisterPackArgs, unknown>
+
+const registerPack = call({
+  ...firstRegisterPack,
+  check(context, args) {
+    const checked = firstRegisterPack.check(context, args)
+    if ('code' in checked) return checked
+    if (hasDuplicateKinds(args.labels)) return refuse('DUPLICATE_ID')
+    if (context.get(closedCharts, args.subject) !== undefined) return refuse('CHART_ERASED')
+    // The erasure would destroy a new version too, which nobody has announced.
+    return addsToWaiting(context, args) ? refuse('ERASURE_WAITING') : checked
+  },
+})
+
+function addsToWaiting(context: CheckContext, { subject, labels }: RegisterPackArgs): boolean {
+  if ((context.get(subjectAlarmCounts, subject) ?? 0) === 0) return false
+  const { waiting } = readChartMetered(context, subject)
+  const keys = new Set([...waiting.values()].map((record) => bytesToText(firstHalf(record))))
+  return labels.keys.some((key) => keys.has(bytesToText(key)))
+}
+
+const firstSetAuditors = charts.calls['setAuditors'] as Call<
+  Infer<typeof chartsCalls.setAuditors>,
+  unknown
+>
+
+const setAuditors = call({
+  ...firstSetAuditors,
+  check(context, args) {
+    const checked = firstSetAuditors.check(context, args)
+    return 'prepared' in checked && hasDuplicates(args.auditors) ? refuse('DUPLICATE_ID') : checked
+  },
+})
+
+export const chartsV2 = defineContract({
+  ...charts,
+  version: 2,
+  codes: { ...CHARTS_CODES, ...CHARTS_V2_CODES },
+  calls: {
+    ...charts.calls,
+    registerPack,
+    relabel,
+    withdraw,
+    erase,
+    eraseAll,
+    completeErasure,
+    decideErasure,
+    setAuditors,
+  },
+  proofRights: [
+    ...charts.proofRights!,
+    {
+      table: announced,
+      allows(reader, id, caller) {
+        const subject = reader.get(announced, id)?.subject
+        return subject !== undefined && maySeeSubject(reader, subject, caller)
+      },
+    },
+  ],
+})
