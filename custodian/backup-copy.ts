@@ -4,10 +4,10 @@
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import type { ChartLog } from '../client/actions/store-entries.ts'
-import { bytesToText, concatBytes, equalBytes, utf8Bytes } from '../primitives/bytes.ts'
-import { flagsOf, recordIdOf } from '../primitives/calls/chart-log.ts'
+import { concatBytes } from '../primitives/bytes.ts'
+import { COPY_KEY_PREFIX, isBackupCopy, isCopyRecord } from '../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../primitives/calls/chart-log.ts'
-import { idInChart, isInternal } from '../primitives/calls/pack-labels.ts'
+import { idInChart } from '../primitives/calls/pack-labels.ts'
 import { array, bytes, decode, encode, fixedBytes, struct, variant } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'
 import { sha256 } from '../primitives/hash.ts'
@@ -18,9 +18,6 @@ import type { PatientFile } from './patient-file.ts'
 export const COPY_BYTES_MAX = PATIENT_FILE_BYTES_MAX + 1024 * 1024
 /** When a chart has this many replaced copies, one transaction erases them. */
 export const OLD_COPIES_MAX = 32
-
-/** The entry key of a copy starts with this, which tells it from other internal entries. */
-const KEY_PREFIX = utf8Bytes('copy')
 
 const version1 = struct({
   tagKey: fixedBytes(32),
@@ -47,32 +44,19 @@ export const digestOf = ({ tagKey, file }: Omit<BackupCopy, 'replaces'>): Uint8A
 
 /** Each copy is a record of its own, so that an old one can be erased after the next is stored. */
 export const newCopyId = (subject: Uint8Array, random: Pick<Random, 'bytes'>): Uint8Array =>
-  idInChart(subject, concatBytes(KEY_PREFIX, random.bytes(16 - KEY_PREFIX.length)))
-
-export const isCopy = (entry: ChartEntry): boolean =>
-  isInternal(flagsOf(entry)) && equalBytes(entry.key.subarray(0, KEY_PREFIX.length), KEY_PREFIX)
+  idInChart(subject, concatBytes(COPY_KEY_PREFIX, random.bytes(16 - COPY_KEY_PREFIX.length)))
 
 /** The copies that are not erased, oldest first. */
 export const copiesOf = (chart: Chart): ChartEntry[] =>
-  chart.entries.filter((entry) => entry.state !== 'erased' && isCopy(entry))
+  chart.entries.filter((entry) => entry.state !== 'erased' && isBackupCopy(entry))
 
-/** The records of the subject that were erased one by one, and the position of the last erasure. */
-export function erasedRecords({ chart, rows }: ChartLog): {
-  readonly records: Uint8Array[]
-  readonly position: number
-} {
-  const copies = new Set(
-    chart.entries.filter(isCopy).map((entry) => bytesToText(recordIdOf(chart, entry))),
+/** The records of the subject that were erased one by one. */
+export const erasedRecords = ({ chart, rows }: ChartLog): Uint8Array[] =>
+  rows.flatMap(({ change }) =>
+    change.kind === 'erasure' ? change.value.records.filter((id) => !isCopyRecord(chart, id)) : [],
   )
-  const byRow = rows.map(({ change }) =>
-    change.kind === 'erasure'
-      ? change.value.records.filter((id) => !copies.has(bytesToText(id)))
-      : [],
-  )
-  return { records: byRow.flat(), position: byRow.findLastIndex(({ length }) => length > 0) }
-}
 
 /** The file without what it knows of erased records. No copy brings that back. */
 export function withoutErased(file: PatientFile, log: ChartLog): PatientFile {
-  return { ...file, labels: withoutRecords(file.labels, erasedRecords(log).records) }
+  return { ...file, labels: withoutRecords(file.labels, erasedRecords(log)) }
 }

@@ -8,7 +8,7 @@ import { sendAndWait } from '../client/actions/wait-for-receipt.ts'
 import type { Client } from '../client/create-client.ts'
 import { causeOf, resultOf } from '../client/failed-call.ts'
 import { repeat } from '../host/repeat.ts'
-import { equalBytes, fromHex, toHex } from '../primitives/bytes.ts'
+import { bytesToText, equalBytes, fromHex, toHex } from '../primitives/bytes.ts'
 import { recordIdOf } from '../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../primitives/calls/chart-log.ts'
 import { CHART_LIMITS } from '../primitives/calls/charts.ts'
@@ -20,7 +20,6 @@ import {
   copiesOf,
   digestOf,
   encodeCopy,
-  erasedRecords,
   newCopyId,
   OLD_COPIES_MAX,
   withoutErased,
@@ -122,6 +121,11 @@ export class Backups {
     await this.#update(subject, true).catch(unlessBeforeUpgrade)
   }
 
+  /** Has the background task look at every account again. */
+  rescan(): void {
+    this.#isScanned = false
+  }
+
   /** One round of the background task. */
   async pass(): Promise<void> {
     if (!this.#isScanned) await this.#scan()
@@ -193,27 +197,37 @@ export class Backups {
     const tagKey = await keys.tagKey(subject)
     if (tagKey === undefined) return true
     const log = await getChartLog(client, subject, { signal })
-    if (log.head.erased) return true
+    if (log.head.erased || log.chart.isClosed) return true
     if (log.head.pending !== null && !mayInterrupt) return false
     const known = await this.#knownCopies(log)
     const newest = known.at(-1)
     const file = await keys.patients.read(subject)
     // The copy is stored at the log's revision, so it reflects every erasure below it.
     const content = contentOf(tagKey, withoutErased(file, log))
-    const erasedAt = erasedRecords(log).position
-    const isCurrent = newest !== undefined && equalBytes(newest.note, digestOf(content))
+    const isCurrent = newest?.entry.state === 'live' && equalBytes(newest.note, digestOf(content))
     const old = (isCurrent ? known.slice(0, -1) : known).map(({ entry }) => entry)
     const replaces = old.map((entry) => recordIdOf(log.chart, entry))
     if (!isCurrent) await this.#store(log, { ...content, replaces })
-    if (old.length >= OLD_COPIES_MAX || old.some(({ position }) => position < erasedAt)) {
-      for (let at = 0; at < replaces.length; at += CHART_LIMITS.recordsPerCallMax) {
-        const args = { subject, records: replaces.slice(at, at + CHART_LIMITS.recordsPerCallMax) }
-        await sendAndWait(client, { contract: 'charts', call: 'erase', args }, { signal })
-      }
-    }
+    // Copies from before an erasure go at once. A call that also named others would have to wait.
+    const { lastErasure, waiting } = log.chart
+    await this.#erase(log, old.filter(({ position }) => position < lastErasure))
+    const others = old.filter(
+      (entry) => entry.position > lastErasure && !waiting.has(bytesToText(recordIdOf(log.chart, entry))),
+    )
+    if (others.length >= OLD_COPIES_MAX) await this.#erase(log, others)
     const seen = contentOf(tagKey, file)
     if (!(await this.#isMarked(subject, seen))) await keys.backedUp.put(subject, digestOf(seen))
     return true
+  }
+
+  async #erase({ chart }: ChartLog, copies: readonly ChartEntry[]): Promise<void> {
+    const ids = copies.map((entry) => recordIdOf(chart, entry))
+    for (let at = 0; at < ids.length; at += CHART_LIMITS.recordsPerCallMax) {
+      const records = ids.slice(at, at + CHART_LIMITS.recordsPerCallMax)
+      const args = { subject: chart.subject, records }
+      const call = { contract: 'charts', call: 'erase', args } as const
+      await sendAndWait(this.#parts.client, call, { signal: this.#stop.signal })
+    }
   }
 
   /** The copies that this custodian wrote or recovered. It never erases one that it has not read. */

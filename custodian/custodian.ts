@@ -21,6 +21,7 @@ import { takeLock } from '../host/lock.ts'
 import { Backups } from './backups.ts'
 import type { CustodianConfig } from './config.ts'
 import { CustodianCursor } from './cursor.ts'
+import { DueErasures } from './due-erasures.ts'
 import { ErasureFollower } from './erasure-follower.ts'
 import { Genomes } from './genomics/genomes.ts'
 import { checkNode, PROBE_MS } from './health/checks.ts'
@@ -63,6 +64,7 @@ export class Custodian {
   readonly #keys: CustodianKeys
   /** Await `applied()` before any key leaves. */
   readonly #erasures: ErasureFollower
+  readonly #dueErasures: DueErasures
   readonly #backups: Backups
   readonly #indexer: Indexer
   readonly #genomes: Genomes
@@ -93,6 +95,7 @@ export class Custodian {
     this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject) } })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
     const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
+    this.#dueErasures = new DueErasures({ member: config.member }, { client, logger, onUndone: () => { backups.rescan(); indexer.rescan() } })
     const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./studies/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member, genomes }, asked)
     const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
     this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, genomes, indexer, studyRows, readFact, logger })
@@ -120,6 +123,7 @@ export class Custodian {
       await this.#erasures.start()
       await this.#door.start()
       await this.#follower.start()
+      this.#dueErasures.start()
       this.#backups.start()
       this.#repair.start()
       this.#indexer.start()
@@ -152,7 +156,7 @@ export class Custodian {
     this.#genomes.stop()
     await this.#keyCheck.stop()
     await this.#erasures.stop()
-    await Promise.all([this.#backups.stop(), this.#repair.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
+    await Promise.all([this.#dueErasures.stop(), this.#backups.stop(), this.#repair.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
     await this.#door.stop()
     await this.#follower.stop()
     await this.#transport.close()

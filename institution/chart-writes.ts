@@ -40,7 +40,7 @@ export async function changeChart<T>(
   let [deadline, progress] = [0, -1]
   for (;;) {
     const chart = await readStoredChart(parts, subject)
-    if (chart.log.head.erased) {
+    if (chart.log.head.erased || chart.log.chart.isClosed) {
       const message = 'everything of this patient was erased'
       throw new SteleError({
         code: 'IMPORT_CHART_ERASED',

@@ -174,6 +174,9 @@ export class StoredChart {
     const [live, closed]: [StoredVersion[], ClosedVersion[]] = [[], []]
     const add = (state: ChartEntry['state'], version: StoredVersion): void => {
       if (state === 'live') live.push(version)
+      // No version may be added while the erasure waits, however new it is.
+      else if (this.log.chart.waiting.has(bytesToText(record)))
+        closed.push({ ...version, state: 'erased', closedMs: Infinity })
       else
         closed.push({ ...version, state, closedMs: this.#closedMs.get(toHex(record)) ?? Infinity })
     }

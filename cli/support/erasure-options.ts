@@ -20,6 +20,10 @@ export interface ErasureOptions extends NodeOptions {
   readonly yes?: boolean
 }
 
+export const ERASURE_DELAY_HELP = `
+With --config, or soon after a claim or a recovery, the records close at once but their keys are
+destroyed after 7 days. Until then the governance key can undo the erasure: see \`stele erasure\`.`
+
 export function erasureOptions(command: Command): Command {
   return nodeOptions(command, { actor: 'either' })
     .option('--wallet <file>', "act as the patient: the patient's encrypted wallet file")

@@ -2,6 +2,7 @@
 import { getErasureStatus } from '../../client/actions/erase.ts'
 import type { Erasure, ErasureStatus, MemberConfirmation } from '../../client/actions/erase.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { timeText } from './audit-text.ts'
 import type { Actor, ErasureOptions } from './erasure-options.ts'
 import { EXIT, print, printJson, say, table } from './output.ts'
 
@@ -35,9 +36,20 @@ function describe({
   by,
   complete,
   members,
+  state,
+  dueMs,
 }: Erasure & ErasureStatus): string {
   const what = all ? 'everything' : countOf(records.length, 'record')
   const day = new Date(timeMs).toISOString().slice(0, 16).replace('T', ' ')
+  if (state !== 'final') {
+    const fate =
+      state === 'undone'
+        ? 'undone'
+        : `closed, and waiting until ${timeText(dueMs!)}.
+The keys are destroyed then. Before that, the institution's governance key can run
+\`stele erasure undo ${toHex(id).slice(0, 12)}\` or \`stele erasure skip-delay ${toHex(id).slice(0, 12)}\`.`
+    return `Erasure ${toHex(id)}\n${what}, asked for by the ${by} on ${day} UTC: ${fate}`
+  }
   const rows = members.map(({ name, node, custodian }) => [
     name,
     NODE_TEXT[node],
@@ -60,12 +72,14 @@ export async function reportErasures(
   // Before anything else can fail, so that nobody is left in doubt about the irreversible step.
   if (done !== undefined) (json === true ? say : print)(done.text)
   if (wait !== undefined && process.stderr.isTTY) say('waiting for the members to confirm')
-  const waitMs = wait === undefined ? (done === undefined ? 0 : BRIEF_WAIT_MS) : wait * 1000
+  const mayBeQuick = done !== undefined && !listed.some(({ waiting }) => waiting)
+  const waitMs = wait === undefined ? (mayBeQuick ? BRIEF_WAIT_MS : 0) : wait * 1000
   const deadline = client.nowMs() + waitMs
   const erasures: (Erasure & ErasureStatus)[] = []
   for (const erasure of listed) {
     const left = { waitMs: deadline - client.nowMs() }
-    erasures.push({ ...erasure, ...(await getErasureStatus(client, erasure.id, left)) })
+    const status = await getErasureStatus(client, erasure.id, left)
+    erasures.push({ ...erasure, ...status, waiting: status.state === 'waiting' })
   }
   const complete = erasures.every((each) => each.complete)
   if (!complete && wait !== undefined) process.exitCode = EXIT.incomplete
@@ -74,7 +88,7 @@ export async function reportErasures(
   }
   if (erasures.length === 0) return print('Nothing of this account has been erased.')
   print(`${done === undefined ? '' : '\n'}${erasures.map(describe).join('\n\n')}`)
-  if (!complete) {
+  if (erasures.some((each) => each.state === 'final' && !each.complete)) {
     print(
       '\nA node or custodian that is down erases when it is back. Follow it with `stele patient erasures`.',
     )

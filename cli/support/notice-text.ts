@@ -13,6 +13,8 @@ function advice({ next, kind, event, subject }: DescribedNotice): string | undef
     return `see the reason with \`stele emergency reviews\`, then \`stele emergency review ${short(event.emergency)} justified|unjustified\``
   if (kind === 'search.claimed' && next === 'answer')
     return `answer with \`stele identity confirm ${short(event.claim)}\`, or \`stele identity dispute ${short(event.claim)}\` if it was someone else`
+  if (kind === 'charts.erasureAnnounced' && next === 'check')
+    return `if this is not wanted, have the institution run \`stele erasure undo ${short(event.erasure)}\``
   if (next === 'check') {
     return kind === 'emergency.declared'
       ? 'see what was opened, and why, with `stele audit`'

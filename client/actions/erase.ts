@@ -1,15 +1,18 @@
 /** Erases records or a whole chart, and tells which members have carried that out. */
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { flagsOf, historyOf } from '../../primitives/calls/chart-log.ts'
+import { announcedBy, undoneBy } from '../../primitives/calls/announcements.ts'
+import { historyOf, isStoredAsInternal } from '../../primitives/calls/chart-log.ts'
 import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
 import { memberRow } from '../../primitives/calls/membership.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
+import { errorCode } from '../../primitives/error.ts'
 import { poll } from '../../primitives/retry.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { resultOf } from '../failed-call.ts'
+import { proveAnnounced } from '../packs/announced-erasures.ts'
 import { collectConfirmations } from '../packs/erasure-receipts.ts'
+import type { Confirmations } from '../packs/erasure-receipts.ts'
 import { hasEffect } from '../directives/stored.ts'
 import { listConsents, revokeConsent } from './consent.ts'
 import { listDirectives } from './directives.ts'
@@ -28,6 +31,8 @@ export interface Erasure {
   readonly all: boolean
   /** Empty if `all`. */
   readonly records: readonly Uint8Array[]
+  /** Its records are closed, but their keys are kept until its delay ends. It can still be undone. */
+  readonly waiting: boolean
 }
 
 export interface Erased {
@@ -43,28 +48,46 @@ export interface SubjectOptions extends SignedOptions {
 }
 
 /**
- * The erasures of a chart, oldest first, without those of the custodian's own data. Throws
- * `UPGRADE_VOTE_MISSING`.
+ * The erasures of a chart, oldest first, without those of the custodian's own data and those that
+ * were undone. Throws `UPGRADE_VOTE_MISSING`.
  */
 export async function listErasures(
   client: Client,
   { subject, ...options }: SubjectOptions = {},
 ): Promise<Erasure[]> {
   const of = subject ?? client.signer(options.account).id
-  const { rows, chart } = await getChartLog(client, of, options)
-  const isCustodiansOwn = (record: Uint8Array): boolean =>
-    historyOf(chart, record).some((entry) => isInternal(flagsOf(entry)))
-  return rows.flatMap(({ transaction: id, height, timeMs, change }) => {
-    if (change.kind !== 'erasure') return []
-    const { records } = change.value
-    if (records.length > 0 && records.every(isCustodiansOwn)) return []
-    return [{ id, height: Number(height), timeMs: Number(timeMs), all: !records.length, records }]
-  })
+  const { head, rows, chart } = await getChartLog(client, of, options)
+  const isCustodiansOwn = (record: Uint8Array): boolean => {
+    const history = historyOf(chart, record)
+    return history.length > 0 && !history[0]!.original && history.every(isStoredAsInternal)
+  }
+  // An erasure that had to wait has several rows, all under the id of its announcement.
+  const found = new Map<string, Erasure>()
+  for (const row of rows) {
+    const { transaction: id, change } = row
+    const earlier = found.get(toHex(id))
+    const undone = undoneBy(row)
+    if (undone !== undefined) found.delete(toHex(undone))
+    const records = change.kind === 'erasure' ? change.value.records : announcedBy(row)
+    if (records === undefined) continue
+    const waiting = change.kind !== 'erasure' && !head.erased
+    const isFurtherPart = earlier !== undefined && change.kind !== 'erasure'
+    found.set(toHex(id), {
+      id,
+      height: earlier?.height ?? Number(row.height),
+      timeMs: earlier?.timeMs ?? Number(row.timeMs),
+      all: records.length === 0,
+      records: isFurtherPart ? [...earlier.records, ...records] : records,
+      waiting,
+    })
+  }
+  return [...found.values()].filter(({ all, records }) => all || !records.every(isCustodiansOwn))
 }
 
 /**
  * Erases up to 256 records in all their versions, for the patient or the institution that keeps the
- * chart. It returns when the erasure is final, and cannot be undone. A repeat changes nothing.
+ * chart. It returns when the records are closed. The patient's own erasure cannot be undone; any
+ * other is `waiting` at first (docs/staff/erasure.md). A repeat changes nothing.
  * Throws `CLIENT_TX_FAILED` with the result `RECORD_UNKNOWN` or `ERASE_NOT_PERMITTED`.
  */
 export async function eraseRecords(
@@ -89,8 +112,8 @@ export async function eraseRecords(
 }
 
 /**
- * Erases everything of a patient's account, and closes its chart for good. If the patient signs, it
- * also revokes the account's live consents. A repeat finishes what an interruption left.
+ * Erases everything of a patient's account, and closes its chart. It may wait, as `eraseRecords`
+ * may. If the patient signs, it also revokes the account's live consents. A repeat finishes what an interruption left.
  */
 export async function erasePatient(
   client: Client,
@@ -148,6 +171,10 @@ export interface MemberConfirmation {
 
 export interface ErasureStatus {
   readonly by: 'patient' | 'custodian'
+  /** Members destroy keys, and confirm that, only once it is `final`. */
+  readonly state: 'waiting' | 'undone' | 'final'
+  /** While it waits: the end of its delay. */
+  readonly dueMs: number | null
   /** Every current member's node has confirmed, and every custodian that had keys. */
   readonly complete: boolean
   readonly members: readonly MemberConfirmation[]
@@ -164,14 +191,15 @@ export async function getErasureStatus(
 ): Promise<ErasureStatus> {
   const deadline = client.nowMs() + waitMs
   const collect = async () => {
-    const found = await collectConfirmations(client, erasure, options)
-    const { row, missing, custodians } = found
+    const found = await collectProgress(client, erasure, options)
+    const { row, missing, custodians, state } = found
     const complete =
+      state === 'final' &&
       missing.length === 0 && custodians.every((member) => row.custodians.includes(member))
     return { ...found, complete }
   }
-  const { row, receipts, missing, custodians, complete } = await poll(collect, {
-    until: (found) => found.complete || client.nowMs() >= deadline,
+  const { row, receipts, missing, custodians, complete, state, dueMs } = await poll(collect, {
+    until: (found) => found.complete || found.state === 'undone' || client.nowMs() >= deadline,
     pauseMs: POLL_MS,
     signal: options.signal,
   })
@@ -190,7 +218,38 @@ export async function getErasureStatus(
     node: nodeState(node),
     custodian: custodianState(member),
   }))
-  return { by: row.by, complete, members: await Promise.all(members) }
+  return { by: row.by, state, dueMs, complete, members: await Promise.all(members) }
+}
+
+/** An erasure that is not final has no confirmations, so every node is missing. */
+async function collectProgress(
+  client: Client,
+  erasure: Uint8Array,
+  options: SignedOptions,
+): Promise<
+  Omit<Confirmations, 'row'> &
+    Pick<ErasureStatus, 'state' | 'dueMs'> & { row: Pick<Confirmations['row'], 'by' | 'custodians'> }
+> {
+  const whenFinal = async () => {
+    const found = await collectConfirmations(client, erasure, options)
+    return { ...found, state: 'final', dueMs: null } as const
+  }
+  try {
+    return await whenFinal()
+  } catch (error) {
+    if (errorCode(error) !== 'RPC_NOT_FOUND' && errorCode(error) !== 'CLIENT_PROOF_MISMATCH') throw error
+    const row = await proveAnnounced(client, erasure, options)
+    if (row === undefined) throw error
+    if (row.state === 'final') return whenFinal()
+    return {
+      row: { by: row.by, custodians: [] },
+      state: row.state,
+      dueMs: row.state === 'waiting' ? Number(row.dueMs) : null,
+      receipts: [],
+      missing: client.chain.members.voters.map(({ node }) => ({ node, code: 'ERASURE_PENDING' })),
+      custodians: [row.member],
+    }
+  }
 }
 
 async function nameOf(client: Client, id: number, options: SignedOptions): Promise<string> {

@@ -4,7 +4,7 @@ import { PETITION_TIMES } from '../../primitives/calls/guardians.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Notice } from './notice.ts'
 
-/** `check` asks a patient to look at the audit trail or the consents. */
+/** `check` asks a patient to look at the audit trail, the consents or the erasures. */
 export type NoticeStep = 'veto' | 'approve' | 'complete' | 'read' | 'review' | 'check' | 'answer'
 
 type Approval = Extract<Notice, { kind: 'guardians.approved' }>
@@ -41,10 +41,17 @@ export function nextSteps(notices: readonly Notice[], nowMs: number): Map<Notice
         kind === 'search.answered' && !disputed ? [toHex(event.claim)] : [],
       ),
     )
+    const settled = new Set(
+      group.flatMap(({ kind, event, disputed }) =>
+        kind === 'charts.erasureSettled' && !disputed ? [toHex(event.erasure)] : [],
+      ),
+    )
     for (const notice of group) {
       const { kind, event, account, subject, asOfficer } = notice
       const isPatient = equalBytes(account, subject)
       if (kind === 'consent.directed' || kind === 'consent.revokedFor') steps.set(notice, 'check')
+      if (kind === 'charts.erasureAnnounced' && !settled.has(toHex(event.erasure)))
+        steps.set(notice, 'check')
       if (kind === 'search.claimed' && !answered.has(toHex(event.claim)))
         steps.set(notice, 'answer')
       if (kind !== 'emergency.declared' || reviewed.has(toHex(event.emergency))) continue

@@ -1,5 +1,6 @@
 /** A notice with its decoded event. */
 import { toHex } from '../../primitives/bytes.ts'
+import { chartsEvents } from '../../primitives/calls/charts.ts'
 import { directiveEvents } from '../../primitives/calls/directives.ts'
 import { emergencyEvents } from '../../primitives/calls/emergency.ts'
 import { guardiansEvents } from '../../primitives/calls/guardians.ts'
@@ -11,6 +12,7 @@ import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
 
 const EVENTS = {
+  charts: { erasureAnnounced: chartsEvents.erasureAnnounced, erasureSettled: chartsEvents.erasureSettled },
   consent: directiveEvents,
   emergency: emergencyEvents,
   guardians: guardiansEvents,
@@ -25,7 +27,7 @@ type EventsOf<Contract extends keyof typeof EVENTS, Events = (typeof EVENTS)[Con
 }[keyof Events & string]
 
 export type NoticeEvent =
-  EventsOf<'consent'> | EventsOf<'emergency'> | EventsOf<'guardians'> | EventsOf<'search'>
+  EventsOf<'charts'> | EventsOf<'consent'> | EventsOf<'emergency'> | EventsOf<'guardians'> | EventsOf<'search'>
 
 export type Notice = NoticeEvent & {
   /** The same at every node, and different for each recipient. */

@@ -84,6 +84,10 @@ function words(notice: Notice, personAt: RequesterAt | undefined, members?: Memb
       return `${aims[event.aim]} is complete. ${event.aim === 'takeover' ? 'They now act as representatives.' : 'The old wallet no longer works for it.'}`
     case 'guardians.vetoed':
       return `${patient} vetoed every request in progress. Guardians' access and any takeover have ended.`
+    case 'charts.erasureAnnounced':
+      return `${event.all ? 'all' : 'some'} of ${their('records')} were closed for erasure. Their keys will be destroyed from ${timeWords(event.dueMs)}. Until then, ${their('institution')} can undo this.`
+    case 'charts.erasureSettled':
+      return `an erasure of ${their('records')} ${event.undone ? 'was undone' : 'is now final'}.`
     case 'search.claimed':
       return `${institution(event.claimant)} has enrolled someone under ${their('identifier')}, and asks whether that is the same person.`
     case 'search.answered':

@@ -87,11 +87,13 @@ function announce(
   const { member } = context.get(accounts, subject)!
   const row = { subject, member, by, dueMs, quiet, state: 'waiting', records, formatOne } as const
   context.put(announced, [erasure], row)
-  const { first, count } = context.get(announcedQueue) ?? { first: 0, count: 0 }
-  context.put(announcedList, [count], erasure)
-  context.put(announcedQueue, [], { first, count: count + 1 })
+  const queue = context.get(announcedQueue) ?? { first: 0, count: 0, undone: 0 }
+  context.put(announcedList, [queue.count], erasure)
+  context.put(announcedQueue, [], { ...queue, count: queue.count + 1 })
   countAlarm(context, row, 1)
-  context.emit('erasureAnnounced', chartsEvents.erasureAnnounced, { erasure, subject, dueMs })
+  if (quiet) return
+  const event = { erasure, subject, all: records.length === 0, dueMs }
+  context.emit('erasureAnnounced', chartsEvents.erasureAnnounced, event)
 }
 
 export const erase = call({

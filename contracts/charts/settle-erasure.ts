@@ -41,8 +41,9 @@ function settle(
     context.get(announced, context.get(announcedList, position)!)!.state !== 'waiting'
   let { first } = queue
   while (first < end && isSettled(first)) first++
-  if (first > queue.first) context.put(announcedQueue, [], { ...queue, first })
   const undone = state === 'undone'
+  context.put(announcedQueue, [], { ...queue, first, undone: queue.undone + Number(undone) })
+  if (row.quiet) return
   context.emit('erasureSettled', chartsEvents.erasureSettled, { erasure, subject, undone })
 }
 

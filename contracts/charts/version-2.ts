@@ -1,11 +1,17 @@
 /** Version 2 of `charts`: erasures that wait, no duplicate ids, and room to close records. */
 import { bytesToText } from '../../primitives/bytes.ts'
+import { chartsEvents } from '../../primitives/calls/charts.ts'
 import type { chartsCalls, RegisterPackArgs } from '../../primitives/calls/charts.ts'
+import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { decode } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
+import { institutionOf, noticeRows } from '../guardians/notices.ts'
+import { familyOf } from '../guardians/read.ts'
 import { maySeeSubject } from '../identity/visibility.ts'
 import { call, defineContract } from '../runtime/contract.ts'
-import type { Call, CheckContext } from '../runtime/contract.ts'
+import type { Call, CheckContext, IndexedEvent, IndexRow } from '../runtime/contract.ts'
+import type { Reader } from '../runtime/table.ts'
 import { erase, eraseAll } from './announce-erasure.ts'
 import { hasDuplicateKinds, hasDuplicates, readChartMetered, relabel, withdraw } from './closing.ts'
 import { CHARTS_CODES, CHARTS_V2_CODES, refuse } from './codes.ts'
@@ -47,6 +53,22 @@ const setAuditors = call({
   },
 })
 
+/** Tells the patient, the representatives and the institution's privacy officers. */
+function indexRows(event: IndexedEvent, reader: Reader): IndexRow[] {
+  const { name, data, timeMs } = event
+  if (name !== 'erasureAnnounced' && name !== 'erasureSettled') return []
+  const { subject } =
+    name === 'erasureAnnounced'
+      ? decode(chartsEvents.erasureAnnounced, data)
+      : decode(chartsEvents.erasureSettled, data)
+  const representatives = actingRepresentatives(familyOf(reader, subject), timeMs)
+  return noticeRows('charts', event, [
+    subject,
+    ...representatives.map(({ account }) => account),
+    institutionOf(reader, subject),
+  ])
+}
+
 export const chartsV2 = defineContract({
   ...charts,
   version: 2,
@@ -62,6 +84,7 @@ export const chartsV2 = defineContract({
     decideErasure,
     setAuditors,
   },
+  indexRows,
   proofRights: [
     ...charts.proofRights!,
     {

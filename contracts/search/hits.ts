@@ -12,7 +12,7 @@ import { permittedEntries } from '../access/chart-decision.ts'
 import { consentJudge } from '../access/consent-judge.ts'
 import { NOT_FOUND } from '../access/verdict.ts'
 import type { UseSources, Verdict } from '../access/verdict.ts'
-import { custodianMember, readChart } from '../charts/read.ts'
+import { custodianMember, isChartClosed, readChart } from '../charts/read.ts'
 import { heads } from '../charts/tables.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Account } from '../identity/accounts.ts'
@@ -70,7 +70,10 @@ export function disclosureOf(
   const account = indexedPatient(sources.reader, member, subject)
   const { kind, purpose, fields } = search
   if (account === undefined || kind === 'enrolment') return undefined
-  if (kind === 'emergency') return inEmergency(sources, requester, search, subject, account)
+  if (kind === 'emergency') {
+    if (isChartClosed(sources.reader, sources.protocol, subject)) return undefined
+    return inEmergency(sources, requester, search, subject, account)
+  }
   const asked = { action: 'query', part: 'descriptor', capacity: 'self' } as const
   const authority = decideUse(sources, { ...asked, subject, requester, purpose, readerKey: NO_KEY })
   if (!isAuthority(authority)) return undefined

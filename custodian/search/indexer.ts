@@ -66,6 +66,11 @@ export class Indexer {
     this.#writer = new IndexWriter(options, { ...parts, signal: this.#stop.signal, onReset })
   }
 
+  /** Has the indexer compare every chart with the index again. */
+  rescan(): void {
+    this.#scan.wanted++
+  }
+
   /** Opens the folder. Call it before erasures are applied. */
   open(): Promise<void> {
     return this.#writer.start()

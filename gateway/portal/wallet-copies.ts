@@ -56,7 +56,7 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
   /** Returns whether the patient is erased. */
   async function dropIfErased(account: string): Promise<boolean> {
     const erasures = await listErasures(client, { subject: fromHex(account) })
-    if (!erasures.some(({ all }) => all)) return false
+    if (!erasures.some(({ all, waiting }) => all && !waiting)) return false
     await copies.exclusive(account, async () => {
       const held = await copies.get(account)
       if (held !== undefined) await setOwner(held.id, account, false)

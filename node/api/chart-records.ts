@@ -89,6 +89,7 @@ export class ChartRecords {
   /** The fields that tell that the format 1 versions of a record are closed. */
   closing(record: Uint8Array): Pick<RecordVersion, 'state' | 'reason'> {
     const state = this.#isErased ? 'erased' : (this.#reader.get(marks, record)?.state ?? 'live')
+    if (state === 'live' && this.#chart.isClosed) return closingOf('withdrawn', 'deleted-at-source')
     return closingOf(state, this.#reasons.get(bytesToText(record)))
   }
 

@@ -20,6 +20,10 @@ export function createCustodyMetrics(register: MetricsRegister) {
       'How many more share holders may fail before one of `stele_packs` is unreadable; 0 without packs',
     ),
     lost: register.gauge('stele_shares_lost', 'Packs whose key shares this node has lost'),
+    erasuresWaiting: register.gauge(
+      'stele_erasures_waiting',
+      "Erasures in this institution's charts that the patient did not sign, and whose delay is running",
+    ),
     recoveryOpen: register.gauge(
       'stele_key_recovery_open',
       '1 while a key recovery of this institution is announced or open',

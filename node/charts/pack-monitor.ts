@@ -1,9 +1,10 @@
 /**
  * Asks the voters which shares they have lost, and works out which packs need a new dealing. It
- * also raises the alarms: for packs at risk, and for a key recovery of the node's own institution.
+ * also raises the alarms: for packs at risk, and for the key recoveries and waiting erasures of the
+ * node's own institution.
  */
 import { custodianMember } from '../../contracts/charts/read.ts'
-import { recoveries } from '../../contracts/charts/tables.ts'
+import { alarmCounts, recoveries } from '../../contracts/charts/tables.ts'
 import { readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { nodes } from '../../contracts/membership/tables.ts'
@@ -29,7 +30,7 @@ import type { ShareStore } from '../../vault/shares/share-store.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import { createCustodyMetrics } from './custody-metrics.ts'
 import type { LostShares, PackGroup } from './pack-index.ts'
-import { PackInventory } from './pack-inventory.ts'
+import { allMembers, PackInventory } from './pack-inventory.ts'
 
 const METHOD = 'lost-shares'
 const ROUND_MS = 2_000
@@ -236,6 +237,15 @@ export class PackMonitor {
       const from = new Date(Number(recovery.from)).toISOString()
       problems.push(
         `key recovery ${recovery.number} releases keys from ${from}: if it is not yours, run stele custody cancel`,
+      )
+    }
+    const waiting = allMembers(this.#reader)
+      .filter((member) => custodianMember(this.#reader, member) === own)
+      .reduce((sum, member) => sum + (this.#reader.get(alarmCounts, member) ?? 0), 0)
+    this.#metrics.erasuresWaiting.set(waiting)
+    if (waiting > 0) {
+      problems.push(
+        `erasures are waiting to destroy keys (${waiting}): see stele erasure list, and undo any that you did not ask for`,
       )
     }
     for (const problem of problems)

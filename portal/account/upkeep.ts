@@ -108,7 +108,7 @@ async function syncCopy(owner: CopyOwner, vault: Vault): Promise<void> {
 }
 
 const isErased = async (client: Client): Promise<boolean> =>
-  (await listErasures(client)).some(({ all }) => all)
+  (await listErasures(client)).some(({ all, waiting }) => all && !waiting)
 
 /** Fetches a missing tag key, and drops that of an account that was erased on another device. */
 async function syncTagKey(

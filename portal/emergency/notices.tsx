@@ -41,6 +41,10 @@ function sentenceOf({ kind, event, clinician }: OwnNotice, network: Network): st
       return event.aim === 'takeover' ? said.takenOver : said.moved
     case 'guardians.vetoed':
       return said.vetoed
+    case 'charts.erasureAnnounced':
+      return said.erasureAnnounced(formatMoment(Number(event.dueMs)))
+    case 'charts.erasureSettled':
+      return event.undone ? said.erasureUndone : said.erasureFinal
     case 'search.claimed':
       return text.claimed(network.institution(event.claimant).name)
     case 'search.answered':

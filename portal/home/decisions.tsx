@@ -17,12 +17,15 @@ import { Card, Note } from '../ui/page.tsx'
 
 type Topic = keyof typeof text.notices
 
+const PAGES: Partial<Record<Topic, string>> = { changed: '/sharing', erasure: '/erase' }
+
 /** Nothing settles a notice that a representative changed a consent, so it goes by itself. */
 const CHANGE_SHOWN_MS = 14 * 86_400_000
 
 function topicOf({ kind, next, timeMs }: DescribedNotice, nowMs: number): Topic | undefined {
   if (next === null) return undefined
   if (kind.startsWith('consent.')) return nowMs - timeMs < CHANGE_SHOWN_MS ? 'changed' : undefined
+  if (kind === 'charts.erasureAnnounced') return 'erasure'
   if (kind === 'emergency.declared') return 'emergency'
   return next === 'veto' ? 'veto' : next === 'answer' ? 'claim' : 'family'
 }
@@ -97,7 +100,7 @@ export function Decisions(): JSX.Element {
                 tone={topic === 'emergency' || topic === 'veto' ? 'danger' : 'warning'}
                 title={text.notices[topic]}
                 detail={formatMoment(timeMs)}
-                to={topic === 'changed' ? '/sharing' : '/emergency'}
+                to={PAGES[topic] ?? '/emergency'}
               />
             ))}
             {requests.map(({ id, asker }) => (

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { getErasureStatus, toHex } from 'stele'
-import type { Erasure, MemberConfirmation } from 'stele'
+import type { Erasure, ErasureStatus, MemberConfirmation } from 'stele'
 import { useNetwork, type OwnAccount } from '../app/session.ts'
 import { text } from '../text/records.ts'
 import { formatMoment } from '../ui/format.ts'
@@ -20,6 +20,12 @@ function Confirmation({ node, custodian }: MemberConfirmation): JSX.Element {
       {text.confirmed}
     </Badge>
   )
+}
+
+function statusText(state: ErasureStatus['state'], dueMs: number | null, complete: boolean): string {
+  if (state === 'waiting') return text.delayed(formatMoment(dueMs!))
+  if (state === 'undone') return text.undone
+  return complete ? text.allConfirmed : text.waiting
 }
 
 export function PastErasure(props: {
@@ -45,12 +51,12 @@ export function PastErasure(props: {
       detail={formatMoment(erasure.timeMs)}
     >
       <Loaded load={status}>
-        {({ by, complete, members }) => (
+        {({ by, complete, members, state, dueMs }) => (
           <>
             {by === 'custodian' && <p>{text.byHospital}</p>}
-            <p role="status">{complete ? text.allConfirmed : text.waiting}</p>
+            <p role="status">{statusText(state, dueMs, complete)}</p>
             <List>
-              {members.map((each) => (
+              {(state === 'final' ? members : []).map((each) => (
                 <Row
                   key={each.member}
                   title={network.institution(each.member).name}

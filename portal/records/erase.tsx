@@ -36,15 +36,19 @@ export default function Erase(): JSX.Element {
   const [network, session] = [useNetwork(), useSession()]
   const past = useLoad((signal) => listPast(session, signal), [session])
   const [doomed, setDoomed] = useState<OwnAccount>()
-  const [done, setDone] = useState<OwnAccount>()
+  const [done, setDone] = useState<string>()
   const placeOf = ({ member }: OwnAccount): string => network.institution(member).name
 
   async function erase(own: OwnAccount): Promise<void> {
     try {
-      await erasePatient(own.client)
-      session.wallet.eraseTagKey(own.relation)
-      await session.save()
-      setDone(own)
+      const { erasures } = await erasePatient(own.client)
+      const isFinal = erasures.some(({ waiting }) => !waiting)
+      // An erasure that waits may be undone, and the records then need the tag key.
+      if (isFinal) {
+        session.wallet.eraseTagKey(own.relation)
+        await session.save()
+      }
+      setDone((isFinal ? text.allDone : text.allDelayed)(placeOf(own)))
     } finally {
       // The records may be gone even if a later step failed.
       forgetChart(session)
@@ -52,7 +56,9 @@ export default function Erase(): JSX.Element {
     }
   }
   function actionAt(own: OwnAccount, list: readonly Past[]): JSX.Element {
-    const isErased = list.some((each) => each.own === own && each.erasure.all)
+    const whole = list.filter((each) => each.own === own && each.erasure.all)
+    const isErased = whole.some(({ erasure }) => !erasure.waiting)
+    if (!isErased && whole.length > 0) return <Badge>{text.closed}</Badge>
     // A sample person's wallet is not saved, so it always comes with its tag key.
     const hasKey = !session.sample && session.wallet.relations[own.relation]?.tagKey !== undefined
     if (isErased && !hasKey) return <Badge>{text.erased}</Badge>
@@ -89,7 +95,7 @@ export default function Erase(): JSX.Element {
                 ))}
               </List>
               <div role="status" class="status">
-                {done && <Note tone="good">{text.allDone(placeOf(done))}</Note>}
+                {done && <Note tone="good">{done}</Note>}
               </div>
             </Card>
             <History list={list} />

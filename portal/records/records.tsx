@@ -20,7 +20,7 @@ export default function Records(): JSX.Element {
   const load = useLoad(() => ownChart(network, session), [session])
   const refreshing = useChange()
   const [doomed, setDoomed] = useState<Item>()
-  const [hasErased, setErased] = useState(false)
+  const [erasedText, setErasedText] = useState<string>()
   const chart = load.value
   if (chart === undefined) {
     return (
@@ -34,7 +34,7 @@ export default function Records(): JSX.Element {
 
   const refresh = (): Promise<boolean> =>
     refreshing.run(async () => {
-      setErased(false)
+      setErasedText(undefined)
       forgetChart(session)
       await ownChart(network, session)
       load.reload()
@@ -43,9 +43,9 @@ export default function Records(): JSX.Element {
     const { client } = session.patientAccounts.find(
       ({ account }) => toHex(account.id) === toHex(resource.subject),
     )!
-    await eraseRecords(client, [resource.record])
+    const { erasures } = await eraseRecords(client, [resource.record])
     forgetRecord(session, resource)
-    setErased(true)
+    setErasedText(erasures.some(({ waiting }) => waiting) ? text.recordDelayed : text.recordDone)
     load.reload()
   }
   const placesOf = (members: readonly number[]): string =>
@@ -69,10 +69,10 @@ export default function Records(): JSX.Element {
         )}
       >
         <ChangeStatus change={refreshing} pending={chartText.refreshing} />
-        {hasErased && (
+        {erasedText && (
           <div role="alert">
             <Note tone="good">
-              <p>{text.recordDone}</p>
+              <p>{erasedText}</p>
               <Button to="/erase">{text.seeConfirmations}</Button>
             </Note>
           </div>

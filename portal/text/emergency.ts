@@ -79,6 +79,10 @@ export const text = {
   someone: 'A doctor or nurse',
   personAt: (name: string, hospital: string): string => `${name} at ${hospital}`,
   said: {
+    erasureAnnounced: (when: string): string =>
+      `Records of yours will be erased on ${when}. If you do not want that, tell your hospital now.`,
+    erasureUndone: 'Your hospital stopped an erasure. The records are back.',
+    erasureFinal: 'Records of yours were erased for good.',
     declared: (who: string): string => `${who} used emergency access to ask for your summary.`,
     extended: (who: string): string => `${who} asked for the rest of your records in an emergency.`,
     reviewed: (who: string, wasNeeded: boolean): string =>

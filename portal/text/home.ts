@@ -8,6 +8,7 @@ export const text = {
     veto: 'Someone has asked to act for you. You can say no.',
     claim: 'A hospital asks if a new patient is you',
     changed: 'Someone who acts for you changed your sharing',
+    erasure: 'Records of yours are about to be erased',
     family: 'Someone you look after needs your help',
   },
   recalled: 'One of your medicines is recalled',

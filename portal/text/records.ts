@@ -54,6 +54,13 @@ export const text = {
   pastAll: (place: string): string => `Everything at ${place}`,
   pastSome: (n: number, place: string): string => `${n} record${n === 1 ? '' : 's'} at ${place}`,
   byHospital: 'The hospital asked for this.',
+  delayed: (when: string): string =>
+    `Nobody can open these records now. They will be erased for good on ${when}. If you do not want that, tell your hospital before then.`,
+  allDelayed: (place: string): string =>
+    `Everything at ${place} is closed. Your account has new keys, so the erasure waits before it is final.`,
+  recordDelayed: 'The record is closed. Your account has new keys, so the erasure waits before it is final.',
+  closed: 'Closed',
+  undone: 'Your hospital stopped this erasure.',
   allConfirmed: 'All hospitals have confirmed.',
   waiting: 'Nobody can open these records now. Some hospitals have yet to confirm.',
   confirmed: 'Confirmed',

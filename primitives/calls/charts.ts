@@ -123,7 +123,7 @@ export const chartsEvents = {
   changed: struct({ subject: accountId, revision: u32, kind: oneOf(...CHANGE_KINDS) }),
   dealt: struct({ pack: packId, number: u32 }),
   erasureConfirmed: struct({ erasure: transactionId, member: memberId }),
-  erasureAnnounced: struct({ erasure: transactionId, subject: accountId, dueMs: u64 }),
+  erasureAnnounced: struct({ erasure: transactionId, subject: accountId, all: boolean, dueMs: u64 }),
   erasureSettled: struct({ erasure: transactionId, subject: accountId, undone: boolean }),
   recoveryStarted: struct({ member: memberId, number: u32, key: fixedBytes(32), from: u64 }),
   recoveryEnded: struct({ member: memberId, number: u32 }),

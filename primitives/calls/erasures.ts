@@ -39,8 +39,8 @@ export const announcedRow = struct({
 })
 export type AnnouncedRow = Infer<typeof announcedRow>
 
-/** Of `count` announced erasures, none before `first` still waits. */
-export const queueRow = struct({ first: u32, count: u32 })
+/** Of `count` announced erasures, none before `first` still waits, and `undone` were undone. */
+export const queueRow = struct({ first: u32, count: u32, undone: u32 })
 export type QueueRow = Infer<typeof queueRow>
 
 const inCharts = (table: number, ...parts: Uint8Array[]): Uint8Array =>

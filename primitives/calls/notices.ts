@@ -3,7 +3,7 @@ import { bytes, oneOf, struct, text, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { transactionId } from '../ids.ts'
 
-export const NOTICE_CONTRACTS = ['consent', 'emergency', 'guardians', 'search'] as const
+export const NOTICE_CONTRACTS = ['consent', 'emergency', 'guardians', 'search', 'charts'] as const
 
 /** `data` is in the schema of the event `contract`.`name`. */
 export const notice = struct({

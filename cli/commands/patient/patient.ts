@@ -4,6 +4,7 @@ import { erasePatient, listErasures } from '../../../client/actions/erase.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import {
   confirmErasure,
+  ERASURE_DELAY_HELP,
   erasureOptions,
   requireWayToConfirm,
   withActor,
@@ -42,7 +43,8 @@ Examples:
 
 A patient has one account at each institution, and this erases one. The account takes no new records.
 With --wallet it also revokes the account's consents and removes its tag key from the wallet.
-The custodian need not be running. Repeating the command is safe.`,
+The custodian need not be running. Repeating the command is safe.
+${ERASURE_DELAY_HELP}`,
     )
     .action(erase)
   erasureOptions(
@@ -80,24 +82,29 @@ async function erase(options: ErasureOptions, command: Command): Promise<void> {
       )
     }
     const { isNew, erasures, revoked } = await erasePatient(client, { subject })
-    await person?.eraseTagKey()
+    // An erasure that waits may be undone, and the records then need the tag key.
+    const isFinal = erasures.some(({ waiting }) => !waiting)
+    if (isFinal) await person?.eraseTagKey()
     const first = isNew ? `Erased everything of ${account}.` : `Already erased: ${account}.`
-    const text = [first, ...aftermath(actor, revoked.length)].join('\n')
+    const text = [first, ...aftermath(actor, revoked.length, isFinal)].join('\n')
     await reportErasures(actor, erasures, options, { text, fields: { isNew, revoked } })
   })
 }
 
-function aftermath({ person }: Actor, revoked: number): string[] {
+function aftermath({ person }: Actor, revoked: number, isFinal: boolean): string[] {
   if (person === undefined) {
     return [
       "The patient's consents stay on the ledger and open nothing. The patient's wallet still has the tag key.",
     ]
   }
+  const tagKey = isFinal
+    ? 'The tag key is gone from the wallet, but not from copies of it.'
+    : 'The wallet keeps its tag key while the erasure waits. Repeat the command afterwards.'
   const others = person.wallet.relations
     .filter(({ index, account, tagKey }) => index !== person.relation && account && tagKey)
     .map(({ index }) => `--relation ${index}`)
   return [
-    `Revoked ${countOf(revoked, 'consent')}. The tag key is gone from the wallet, but not from copies of it.`,
+    `Revoked ${countOf(revoked, 'consent')}. ${tagKey}`,
     ...(others.length === 0 ? [] : [`Your other accounts are not erased: ${others.join(', ')}.`]),
   ]
 }

@@ -6,6 +6,7 @@ import { CHART_LIMITS } from '../../../primitives/calls/charts.ts'
 import { collect } from '../../support/command-options.ts'
 import {
   confirmErasure,
+  ERASURE_DELAY_HELP,
   erasureOptions,
   requireWayToConfirm,
   withActor,
@@ -34,7 +35,8 @@ Examples:
   stele record erase --config city-hospital/custodian.yaml --subject HEX --record HEX --yes --wait 60
 
 The custodian need not be running. Repeating the command is safe. Earlier readers keep what they
-have read. \`stele patient erasures\` shows which members have confirmed.`,
+have read. \`stele patient erasures\` shows which members have confirmed.
+${ERASURE_DELAY_HELP}`,
     )
     .action(erase)
 }

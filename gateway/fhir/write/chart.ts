@@ -56,7 +56,7 @@ export class OpenChart {
     const stored = await readStoredChart(institution, subject).catch((error: unknown) => {
       throw errorCode(error) === 'RPC_NOT_FOUND' ? unknownPatient() : error
     })
-    if (stored.log.head.erased) throw unknownPatient()
+    if (stored.log.head.erased || stored.log.chart.isClosed) throw unknownPatient()
     return new OpenChart(institution, stored, tagKey)
   }
 

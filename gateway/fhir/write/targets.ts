@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { latestVersion, type ChartRecord } from '../../../institution/stored-chart.ts'
 import { asText } from '../../../interop/fhir/json.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
-import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { bytesToText, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { isIdInChart } from '../../../primitives/calls/pack-labels.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
@@ -52,7 +52,7 @@ export async function findTarget(
   const version = latestVersion(place)
   const id = isPatient ? chart.account : toHex(place.record)
   const state = place.packed.at(-1)?.state ?? place.original?.state ?? 'live'
-  if (state === 'erased')
+  if (state === 'erased' || chart.stored.log.chart.waiting.has(bytesToText(place.record)))
     throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'the record of this resource was erased')
   const own = asText(write.resource['id']) ?? ''
   if (isUpdate && isLedgerId(own) && own !== id && !parts.takesAnyId)

@@ -1,0 +1,94 @@
+/**
+ * Completes announced erasures when their delay has passed. Every custodian does so for every
+ * member, so an erasure does not depend on the institution that keeps the chart.
+ */
+import { sendAndWait } from '../client/actions/wait-for-receipt.ts'
+import type { Client } from '../client/create-client.ts'
+import { resultOf } from '../client/failed-call.ts'
+import { proveQueue, proveQueued } from '../client/packs/announced-erasures.ts'
+import type { Announced } from '../client/packs/announced-erasures.ts'
+import { repeat } from '../host/repeat.ts'
+import { forEachBounded } from '../primitives/bounded.ts'
+import type { Logger } from '../primitives/ports.ts'
+
+const SCHEDULE = { firstMs: 2_000, intervalMs: 2_000, retryMs: 10_000 } as const
+/** Another member's erasure is left to that member for this long, to save transactions. */
+const OTHERS_LATER_MS = 10_000
+const BATCH = 32
+const AT_ONCE = 4
+
+export interface DueErasuresParts {
+  readonly client: Client
+  readonly logger: Logger
+  /** Some erasure was undone, so records that were closed may be open again. */
+  readonly onUndone: () => void
+}
+
+export class DueErasures {
+  readonly #member: number
+  readonly #parts: DueErasuresParts
+  readonly #stop = new AbortController()
+  readonly #call = { timeoutMs: 10_000, retries: 0, signal: this.#stop.signal }
+  /** No erasure before this position of the queue waits. */
+  #next = 0
+  /** The erasure at `#next` is not due before this time, and so no later one is. */
+  #notBeforeMs = 0
+  #undone = 0
+  #running: Promise<void> | undefined
+
+  constructor({ member }: { readonly member: number }, parts: DueErasuresParts) {
+    this.#member = member
+    this.#parts = parts
+  }
+
+  start(): void {
+    const failure = 'erasures that are due could not be completed'
+    const options = { signal: this.#stop.signal, logger: this.#parts.logger, failure }
+    this.#running ??= repeat(SCHEDULE, options, () => this.#pass())
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  async #pass(): Promise<void> {
+    const { client, onUndone } = this.#parts
+    const { first, count, undone } = await proveQueue(client, this.#call)
+    if (undone !== this.#undone) onUndone()
+    this.#undone = undone
+    // A recovery of the chain may have shortened the queue.
+    this.#next = this.#next > count ? first : Math.max(this.#next, first)
+    while (this.#next < count && client.nowMs() >= this.#notBeforeMs) {
+      const end = Math.min(count, this.#next + BATCH)
+      const batch = await proveQueued(client, this.#next, end, this.#call)
+      const waiting = batch.filter(({ state }) => state === 'waiting')
+      const left = new Set(waiting)
+      await forEachBounded(waiting, AT_ONCE, async (erasure) => {
+        if (await this.#complete(erasure)) left.delete(erasure)
+      })
+      const [oldest] = left
+      this.#next = oldest === undefined ? end : this.#next + batch.indexOf(oldest)
+      if (oldest === undefined) continue
+      this.#notBeforeMs = Number(oldest.dueMs)
+      return
+    }
+  }
+
+  /** False if the erasure still waits. */
+  async #complete({ id, member, dueMs }: Announced): Promise<boolean> {
+    const { client } = this.#parts
+    const fromMs = Number(dueMs) + (member === this.#member ? 0 : OTHERS_LATER_MS)
+    if (client.nowMs() < fromMs) return false
+    const call = { contract: 'charts', call: 'completeErasure', args: { erasure: id } } as const
+    try {
+      await sendAndWait(client, call, { signal: this.#stop.signal })
+      return true
+    } catch (error) {
+      // Block time may be a little behind this clock, and another custodian may have been first.
+      if (resultOf(error) === 'ERASURE_NOT_DUE') return false
+      if (resultOf(error) === 'ERASURE_NOT_WAITING') return true
+      throw error
+    }
+  }
+}
