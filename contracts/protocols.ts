@@ -10,12 +10,15 @@ import { claims } from './claims/contract.ts'
 import { coin } from './coin/contract.ts'
 import { coinV2 } from './coin/version-2.ts'
 import { consentV2 } from './consent/version-2.ts'
+import { consentV3 } from './consent/version-3.ts'
 import { credentials } from './credentials/contract.ts'
 import { drugs } from './drugs/contract.ts'
 import { drugsV2 } from './drugs/version-2.ts'
 import { emergency } from './emergency/contract.ts'
+import { emergencyV2 } from './emergency/version-2.ts'
 import { features } from './features/contract.ts'
 import { guardians } from './guardians/contract.ts'
+import { guardiansV2 } from './guardians/version-2.ts'
 import { adoptConfirmedAccounts } from './identity/read-back-upgrade.ts'
 import { identityV2 } from './identity/version-2.ts'
 import { identityV3 } from './identity/version-3.ts'
@@ -52,7 +55,15 @@ const SECOND: readonly Contract[] = [
 ]
 
 /** The versions that protocol 3 adds. */
-const THIRD: readonly Contract[] = [chartsV2, coinV2, drugsV2, identityV3]
+const THIRD: readonly Contract[] = [
+  consentV3,
+  emergencyV2,
+  guardiansV2,
+  chartsV2,
+  coinV2,
+  drugsV2,
+  identityV3,
+]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

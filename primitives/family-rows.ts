@@ -1,5 +1,5 @@
 /** Where the `guardians` contract keeps its rows, for clients that prove them. */
-import { concatBytes } from './bytes.ts'
+import { concatBytes, u32Bytes } from './bytes.ts'
 import type { PetitionState } from './calls/guardians.ts'
 
 export const familyKey = (subject: Uint8Array): Uint8Array =>
@@ -7,6 +7,13 @@ export const familyKey = (subject: Uint8Array): Uint8Array =>
 
 export const petitionKey = (petition: Uint8Array): Uint8Array =>
   concatBytes(Uint8Array.of(10, 2), petition)
+
+export const keyChangeKey = (account: Uint8Array): Uint8Array =>
+  concatBytes(Uint8Array.of(10, 3), account)
+
+/** A row of the `consent` contract, which a patient reads when reviewing a change of keys. */
+export const earlierDirectiveKey = (id: Uint8Array, version: number): Uint8Array =>
+  concatBytes(Uint8Array.of(3, 8), id, u32Bytes(version))
 
 /** Whether a petition has an effect, or can still get one. A veto ends exactly these. */
 export const isOpenPetition = (state: PetitionState): boolean =>

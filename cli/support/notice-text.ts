@@ -15,6 +15,8 @@ function advice({ next, kind, event, subject }: DescribedNotice): string | undef
     return `answer with \`stele identity confirm ${short(event.claim)}\`, or \`stele identity dispute ${short(event.claim)}\` if it was someone else`
   if (kind === 'charts.erasureAnnounced' && next === 'check')
     return `if this is not wanted, have the institution run \`stele erasure undo ${short(event.erasure)}\``
+  if (kind === 'guardians.keysChanged' && next === 'check')
+    return 'see what the earlier keys set up with `stele wallet review`'
   if (next === 'check') {
     return kind === 'emergency.declared'
       ? 'see what was opened, and why, with `stele audit`'

@@ -75,7 +75,8 @@ async function join(
 ): Promise<PetitionView> {
   const own = client.signer(options.account).id
   const hasApproved = petition.approvals.some((each) => equalBytes(each, own))
-  if (hasApproved && (petition.open || petition.state === 'completed')) return petition
+  // An earlier approval may have ceased to count, so an open petition gets it again.
+  if (hasApproved && petition.state === 'completed') return petition
   await sendFamilyCall(client, 'approve', { petition: petition.id }, options)
   return getPetition(client, petition.id, options)
 }

@@ -9,7 +9,12 @@ export type NoticeStep = 'veto' | 'approve' | 'complete' | 'read' | 'review' | '
 
 type Approval = Extract<Notice, { kind: 'guardians.approved' }>
 
-const VOIDING = new Set(['guardians.vetoed', 'guardians.named', 'guardians.completed'])
+const VOIDING = new Set([
+  'guardians.vetoed',
+  'guardians.named',
+  'guardians.completed',
+  'guardians.keysChanged',
+])
 
 /** `notices` are oldest first. A disputed notice settles nothing, so one node cannot hide a step. */
 export function nextSteps(notices: readonly Notice[], nowMs: number): Map<Notice, NoticeStep> {
@@ -31,6 +36,15 @@ export function nextSteps(notices: readonly Notice[], nowMs: number): Map<Notice
     const isAttested = attestation?.kind === 'guardians.attested' && attestation.event.attested
     if (isAttested && equalBytes(attestation.account, attestation.subject))
       steps.set(attestation, 'veto')
+    const keyChange = group.findLast(
+      ({ kind, disputed }) =>
+        kind === 'guardians.keysChanged' || (kind === 'guardians.confirmed' && !disputed),
+    )
+    if (
+      keyChange?.kind === 'guardians.keysChanged' &&
+      equalBytes(keyChange.account, keyChange.subject)
+    )
+      steps.set(keyChange, 'check')
     const reviewed = new Set(
       group.flatMap(({ kind, event, disputed }) =>
         kind === 'emergency.reviewed' && !disputed ? [toHex(event.emergency)] : [],

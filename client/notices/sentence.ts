@@ -71,9 +71,9 @@ function words(notice: Notice, personAt: RequesterAt | undefined, members?: Memb
     case 'guardians.approved': {
       const { approver, aim, approvals, needed, by, readyMs } = event
       const count =
-        by === 'representative'
+        by === 'representative' && needed === 1
           ? 'as a representative'
-          : `${approvals} of the ${needed} ${by} needed`
+          : `${approvals} of the ${needed} ${by === 'representative' ? 'representatives' : by} needed`
       const effect =
         readyMs === null
           ? 'Nothing happens without more approvals.'
@@ -88,6 +88,22 @@ function words(notice: Notice, personAt: RequesterAt | undefined, members?: Memb
       return `${event.all ? 'all' : 'some'} of ${their('records')} were closed for erasure. Their keys will be destroyed from ${timeWords(event.dueMs)}. Until then, ${their('institution')} can undo this.`
     case 'charts.erasureSettled':
       return `an erasure of ${their('records')} ${event.undone ? 'was undone' : 'is now final'}.`
+    case 'guardians.keysChanged': {
+      if (!isYours) {
+        const ended = [...event.guardians, ...event.representatives]
+        const isEnded = ended.some((each) => equalBytes(each, account))
+        return `${their('keys')} changed. Any request in progress is void${isEnded ? ', and your position has ended' : ''}.`
+      }
+      const ended = (role: string, ids: readonly Uint8Array[]): string =>
+        ids.length === 0 ? '' : ` These are no longer your ${role}: ${ids.map(short).join(', ')}.`
+      const consents =
+        event.cause === 'theft'
+          ? 'Your earlier consents are paused until you review them, and your refusals hold.'
+          : 'Your consents and refusals stay, so check that you know them all.'
+      return `your account lost a key. ${consents}${ended('guardians', event.guardians)}${ended('representatives', event.representatives)}`
+    }
+    case 'guardians.confirmed':
+      return `${patient} reviewed what the account's earlier keys had set up.`
     case 'search.claimed':
       return `${institution(event.claimant)} has enrolled someone under ${their('identifier')}, and asks whether that is the same person.`
     case 'search.answered':

@@ -13,7 +13,8 @@ import { hash } from '../../primitives/hash.ts'
 import { memoize } from '../../primitives/memoize.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { openEmergency } from '../emergency/tables.ts'
-import { guardianAccessOf, representationOf } from '../guardians/read.ts'
+import { guardianAccessOf } from '../guardians/access.ts'
+import { representationOf } from '../guardians/read.ts'
 import { accounts } from '../identity/accounts.ts'
 import { groupsOf } from '../identity/groups.ts'
 import { READ_BACK, readBackStanding } from '../identity/read-back.ts'
@@ -66,16 +67,16 @@ const emergencyOf = (
 
 /** What a guardian or representative may read, on what ground. */
 function familyAccessOf(
-  { reader, timeMs }: UseSources,
+  sources: UseSources,
   { purpose, requester, subject }: Pick<Use, 'purpose' | 'requester' | 'subject'>,
 ): { readonly overall: Verdict; readonly opens: (item: Labelled) => boolean } | undefined {
   if (!FAMILY_PURPOSES.includes(purpose)) return undefined
-  const represents = representationOf(reader, subject, requester, timeMs)
+  const represents = representationOf(sources.reader, subject, requester, sources.timeMs)
   if (represents !== undefined) {
     const ground = { id: represents.basis, until: represents.until }
     return { overall: { cause: 'representative', ground }, opens: () => true }
   }
-  const access = guardianAccessOf(reader, subject, requester, timeMs)
+  const access = guardianAccessOf(sources, subject, requester)
   if (access === undefined) return undefined
   const ground = { id: access.petition, until: access.until }
   return { overall: { cause: 'guardian', ground }, opens: isUpTo(access.confidentialityMax) }

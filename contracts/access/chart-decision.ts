@@ -75,8 +75,8 @@ export const permitEnd = ({ timeMs, parameters }: UseSources, grounds: readonly 
 
 /** Representatives get the room that the patient's keys and the auditors leave. */
 function recipientsOf(sources: UseSources, { subject, subjectId }: Authority): Uint8Array[] {
-  const { reader, timeMs } = sources
-  const representatives = unrestrictedRepresentatives(reader, subjectId, timeMs)
+  const { reader } = sources
+  const representatives = unrestrictedRepresentatives(sources, subjectId)
     .map((id) => reader.get(accounts, id)!)
     .filter(({ suspended }) => !suspended)
     .map(({ sealKeys }) => sealKeys.at(-1)!.key)

@@ -10,15 +10,18 @@ import type { ImplicitPolicy } from '../../primitives/calls/policy.ts'
 import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import { hash } from '../../primitives/hash.ts'
 import { memoize } from '../../primitives/memoize.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { liveConsents } from '../consent/basis.ts'
 import type { Basis } from '../consent/basis.ts'
 import { coversUse } from '../consent/coverage.ts'
-import { liveDirectives } from '../consent/directives.ts'
+import { directives as directiveRows, liveDirectives } from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
 import { personFacts } from '../consent/person-facts.ts'
 import { consents } from '../consent/tables.ts'
+import { keyChanges } from '../guardians/tables.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'
 import { lendersIn, personRowOf } from '../identity/persons.ts'
+import { authorLimit } from './authors.ts'
 import { byPreference, entryMatcher } from './entry-matcher.ts'
 import { NO_CONSENT } from './verdict.ts'
 import type { UseSources, Verdict } from './verdict.ts'
@@ -69,7 +72,9 @@ export function consentJudge(
   only?: readonly Uint8Array[],
 ): ConsentJudge {
   const { reader, timeMs } = sources
-  const mayRestOn = (id: Uint8Array): boolean => only?.some((each) => equalBytes(each, id)) ?? true
+  const isPaused = pauseOf(sources, use)
+  const mayRestOn = (id: Uint8Array): boolean =>
+    (only?.some((each) => equalBytes(each, id)) ?? true) && !isPaused(id)
   const directives = liveDirectives(reader, use.subject).filter(({ terms }) =>
     isInForce(terms, timeMs),
   )
@@ -87,6 +92,18 @@ export function consentJudge(
     overall: strongest(judges.map(({ overall }) => overall)),
     on: (items) => strongest(judges.map((judge) => judge.on(items))),
   }
+}
+
+/**
+ * After a theft, earlier consents permit nothing until the patient has reviewed them. The implicit
+ * policy waits too, because the thief may have lifted the refusals that limited it.
+ */
+function pauseOf({ reader, protocol }: UseSources, use: ConsentUse): (id: Uint8Array) => boolean {
+  const mayPause = protocol >= AUTHORITY_PROTOCOL && use.scope !== 'personal'
+  const upTo = mayPause ? (reader.get(keyChanges, use.subject)?.pausedUpTo ?? null) : null
+  if (upTo === null) return () => false
+  return (id) =>
+    ((reader.get(consents, id) ?? reader.get(directiveRows, id))?.sinceHeight ?? 0n) <= upTo
 }
 
 function grantsJudge(
@@ -140,13 +157,18 @@ function directivesJudge(
       return { cause: 'consent', ground: grounds[position]!, consent }
     }),
   )
-  const combine = (perItem: readonly (readonly Ruling[])[]): Verdict => {
+  const limit = use.scope === 'personal' ? undefined : authorLimit(sources, directives, use)
+  const combine = (
+    perItem: readonly (readonly Ruling[])[],
+    items?: readonly Labelled[],
+  ): Verdict => {
     for (const rulings of perItem) {
       for (const [position, ruling] of rulings.entries())
         if (ruling.effect === 'deny') return verdicts[position]!(ruling.rule)
     }
     for (const [position, ruling] of perItem[0]!.entries()) {
       if (ruling.effect !== 'permit' || grounds[position] === undefined) continue
+      if (items !== undefined && limit?.(directives[position]!, items) === false) continue
       if (perItem.every((rulings) => rulings[position]!.effect === 'permit'))
         return verdicts[position]!(ruling.rule)
     }
@@ -156,9 +178,9 @@ function directivesJudge(
   return {
     overall: combine([matcher.overall]),
     on: (items) =>
-      items.length === 1
+      items.length === 1 && limit === undefined
         ? onOne(matcher.rulingsOn(items[0]!))
-        : combine(items.map(matcher.rulingsOn)),
+        : combine(items.map(matcher.rulingsOn), items),
   }
 }
 

@@ -18,3 +18,7 @@ export const CONSENT_V2_CODES = {
   REFUSAL_OF_PATIENT: 'a representative cannot change or revoke a refusal that the patient signed',
   REFUSAL_WHILE_SUSPENDED: 'a suspended account cannot revoke a directive that refuses anything, because that could open data; no consent applies until the account is resumed',
 } as const
+
+export const CONSENT_V3_CODES = {
+  PATIENT_SUSPENDED: 'the patient\'s account is suspended, so no representative can act for it; ask the patient\'s institution',
+} as const

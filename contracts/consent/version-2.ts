@@ -10,7 +10,8 @@ import type { Directive, DirectiveTerms } from '../../primitives/calls/directive
 import { decode, encode } from '../../primitives/codec.ts'
 import type { Schema } from '../../primitives/codec.ts'
 import { noticeRows } from '../guardians/notices.ts'
-import { representationOf } from '../guardians/read.ts'
+import { oversees } from '../guardians/oversight.ts'
+import { mayRepresent, representationOf } from '../guardians/read.ts'
 import { accounts, sequenceFault, writeSequence } from '../identity/accounts.ts'
 import { maySeeSubject } from '../identity/visibility.ts'
 import { members } from '../membership/tables.ts'
@@ -204,21 +205,29 @@ function indexRows(event: IndexedEvent): IndexRow[] {
 }
 
 /** Whether the caller may see all consents of a patient. A person named in a refusal may not. */
-export function maySeeConsents(
+function maySeeConsents(
   reader: Reader,
   patient: Uint8Array,
   caller: Caller,
   nowMs: bigint,
 ): boolean {
-  return (
-    maySeeSubject(reader, patient, caller) ||
-    representationOf(reader, patient, caller.account, nowMs) !== undefined
-  )
+  return maySeeSubject(reader, patient, caller) || oversees(reader, patient, caller.account, nowMs)
 }
 
 const ofDirective: ProofRight['allows'] = (reader, id, caller, nowMs) => {
   const patient = reader.get(directives, id)?.patient
   return patient !== undefined && maySeeConsents(reader, patient, caller, nowMs)
+}
+
+/** A representative whom a refusal names still sees the newest version of what they wrote. */
+const ofNewestVersion: ProofRight['allows'] = (reader, id, caller, nowMs) => {
+  const found = reader.get(directives, id)
+  if (found === undefined) return false
+  return (
+    maySeeConsents(reader, found.patient, caller, nowMs) ||
+    (equalBytes(found.author, caller.account) &&
+      mayRepresent(reader, found.patient, caller.account, nowMs))
+  )
 }
 
 const ofGrant: ProofRight['allows'] = (reader, id, caller, nowMs) => {
@@ -241,8 +250,8 @@ export const consentV2 = defineContract({
   indexRows,
   proofRights: [
     { table: consents, allows: ofGrant, whileSuspended: always },
-    { table: directives, allows: ofDirective, whileSuspended: always },
-    { table: earlierDirectives, allows: ofDirective },
+    { table: directives, allows: ofNewestVersion, whileSuspended: always },
+    { table: earlierDirectives, allows: ofDirective, whileSuspended: always },
     ...[liveLists, directiveCounts, directiveLists].map((table) => ({
       table,
       allows: maySeeConsents,

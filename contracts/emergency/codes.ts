@@ -8,7 +8,7 @@ export const EMERGENCY_CODES = {
   REVIEW_OVERDUE:
     'an earlier use of break-glass has had no review for 72 hours; a privacy officer must review it first',
   BREAK_GLASS_BARRED:
-    "a review found the clinician's last break-glass for this patient unjustified less than 24 hours ago; a colleague must declare the emergency",
+    'a review found a break-glass of the clinician for this patient unjustified less than 24 hours ago; a colleague must declare the emergency',
   REVIEWS_TOO_MANY:
     'the clinician has 32 uses of break-glass that wait for review; a privacy officer must review one first',
   EMERGENCY_UNKNOWN: 'there is no emergency with this id that the caller can act on',

@@ -11,7 +11,7 @@ import type { Schema } from '../../primitives/codec.ts'
 import { activityRows } from '../access/activity.ts'
 import { custodianMember } from '../charts/read.ts'
 import { everyoneAround, institutionOf, noticeRows } from '../guardians/notices.ts'
-import { familyOf, isGuardian, representationOf } from '../guardians/read.ts'
+import { familyOf, isGuardian, isSuspended, mayRepresent } from '../guardians/read.ts'
 import { accounts } from '../identity/accounts.ts'
 import { isPrivacyOfficerOf } from '../identity/officers.ts'
 import { call, defineContract, pass } from '../runtime/contract.ts'
@@ -31,7 +31,7 @@ const declare = call({
     if (patient?.kind !== 'patient') return refuse('PATIENT_UNKNOWN')
     const fault = breakGlassFault(context, custodianMember(context, patient.member))
     if (fault !== undefined) return refuse(fault)
-    if (isBarred(context, subject)) return refuse('BREAK_GLASS_BARRED')
+    if (isBarred(context, context.caller.account, subject)) return refuse('BREAK_GLASS_BARRED')
     return pass(context.get(unreviewed, context.caller.account) ?? [])
   },
   apply(context, { subject }, waiting) {
@@ -114,10 +114,18 @@ const review = call({
   },
 })
 
-function indexRows(event: IndexedEvent, reader: Reader): IndexRow[] {
+/** `whileSuspended`: also tell the family of a suspended patient, whom a thief may have chosen. */
+export function emergencyRows(
+  event: IndexedEvent,
+  reader: Reader,
+  { whileSuspended }: { readonly whileSuspended: boolean },
+): IndexRow[] {
   const schema = emergencyEvents[event.name as keyof typeof emergencyEvents] as Schema<Parties>
   const { subject, clinician } = decode(schema, event.data)
-  const around = everyoneAround(reader, subject, event.timeMs)
+  const around =
+    whileSuspended || !isSuspended(reader, subject)
+      ? everyoneAround(reader, subject, event.timeMs)
+      : [subject, institutionOf(reader, subject)]
   const rows = noticeRows('emergency', event, [
     ...around,
     clinician,
@@ -133,7 +141,7 @@ export const emergency = defineContract({
   version: 1,
   codes: EMERGENCY_CODES,
   calls: { declare, extend, review },
-  indexRows,
+  indexRows: (event, reader) => emergencyRows(event, reader, { whileSuspended: true }),
   proofRights: [
     {
       table: emergencies,
@@ -143,8 +151,9 @@ export const emergency = defineContract({
         const { subject, clinician } = found
         return (
           [subject, clinician].some((each) => equalBytes(each, caller.account)) ||
-          isGuardian(familyOf(reader, subject), caller.account) ||
-          representationOf(reader, subject, caller.account, nowMs) !== undefined ||
+          (isGuardian(familyOf(reader, subject), caller.account) &&
+            !isSuspended(reader, subject)) ||
+          mayRepresent(reader, subject, caller.account, nowMs) ||
           mayReview(reader, found, caller, nowMs)
         )
       },

@@ -25,8 +25,12 @@ export function breakGlassFault(
 }
 
 /** Otherwise a clinician could undo a review by declaring again at once. */
-export function isBarred(context: CheckContext, subject: Uint8Array): boolean {
-  const last = context.get(newest, context.caller.account, subject)
+export function isBarred(
+  context: CheckContext,
+  clinician: Uint8Array,
+  subject: Uint8Array,
+): boolean {
+  const last = context.get(newest, clinician, subject)
   const reviews = last === undefined ? [] : context.get(emergencies, last)!.reviews
   return reviews.some(
     ({ outcome, timeMs }) =>

@@ -35,6 +35,15 @@ export const unreviewed = defineTable({
   value: array(struct({ emergency: id, dueMs: u64 }), { max: EMERGENCY_LIMITS.unreviewedMax }),
 })
 
+/** (clinician, patient) → the block time until which a review bars the clinician. */
+export const bars = defineTable({
+  contract,
+  name: 'bars',
+  number: 4,
+  key: [idPart, idPart],
+  value: u64,
+})
+
 /** The emergency under which the clinician can read the patient's chart at this time. */
 export function openEmergency(
   reader: Reader,

@@ -13,18 +13,25 @@ export const GUARDIANS_CODES = {
   REPRESENTATIVE_UNKNOWN: 'the account is not a representative that the caller can dismiss',
   ATTESTER_INVALID: "only the institution that keeps the patient's chart can attest this",
   PETITIONER_INVALID:
-    'the caller cannot make or approve this request: it needs a guardian, a representative for a hand-over, or an officer for the recovery of a patient without guardians',
-  OFFICERS_BARRED: 'the patient vetoed less than 30 days ago, so officers cannot start a recovery',
+    'the caller cannot make or approve this request: it needs a guardian, a representative for a hand-over, or an officer for the recovery of a patient without guardians; nobody whom a refusal names can approve new keys',
+  OFFICERS_BARRED:
+    'officers cannot start a recovery, because the patient vetoed less than 30 days ago, or has not yet reviewed a theft that ended the guardians',
   ATTESTATION_MISSING: "a takeover needs the institution's attestation of death or incapacity",
   NEW_KEY_INVALID: 'the new signing key is not an Ed25519 key',
   PETITION_UNKNOWN: 'there is no request with this id',
   PETITION_CLOSED:
     'the request was vetoed, has expired, is complete or has all its approvals; start a new one if needed',
   PETITION_NOT_READY: 'the request still needs approvals, or its delay has not passed',
-  APPROVER_GONE: 'too many of those who approved are now suspended or have lost their position',
+  APPROVER_GONE:
+    'too few approvals still count: an approver was suspended, lost a key or a position, or is named in a refusal, or a hand-over lacks a representative; collect the missing ones',
   SEQ_TOO_LOW: CONSENT_CODES.SEQ_TOO_LOW,
   SEQ_TOO_HIGH: CONSENT_CODES.SEQ_TOO_HIGH,
 } as const
 export type GuardiansCode = keyof typeof GUARDIANS_CODES
 
-export const refuse = refuserOf(GUARDIANS_CODES)
+export const GUARDIANS_V2_CODES = {
+  KEY_CHANGE_UNKNOWN:
+    "this is not the account's newest change of keys; run `stele wallet review` again",
+} as const
+
+export const refuse = refuserOf({ ...GUARDIANS_CODES, ...GUARDIANS_V2_CODES })

@@ -14,7 +14,7 @@ import { appoint, dismiss, name, veto } from './appointments.ts'
 import { GUARDIANS_CODES } from './codes.ts'
 import { everyoneAround, noticeRows } from './notices.ts'
 import { approve, attest, complete, petition } from './petitions.ts'
-import { familyOf, isGuardian, representationOf } from './read.ts'
+import { familyOf, isGuardian, isSuspended, mayRepresent } from './read.ts'
 import { families, petitions } from './tables.ts'
 
 interface Parties {
@@ -36,8 +36,9 @@ function isConcerned(reader: Reader, subject: Uint8Array, caller: Caller, nowMs:
   if (account === undefined) return false
   return (
     maySeeSubject(reader, subject, caller) ||
-    isGuardian(familyOf(reader, subject), caller.account) ||
-    representationOf(reader, subject, caller.account, nowMs) !== undefined ||
+    (isGuardian(familyOf(reader, subject), caller.account) &&
+      !isSuspended(reader, caller.account)) ||
+    mayRepresent(reader, subject, caller.account, nowMs) ||
     isOfficerOf(reader, caller.account, custodianMember(reader, account.member), nowMs)
   )
 }

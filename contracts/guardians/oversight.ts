@@ -1,26 +1,85 @@
-/** Tells which representatives may see everything about a patient's chart. */
+/** Tells whom a patient's refusals name, and which representatives may therefore see everything. */
 import { equalBytes } from '../../primitives/bytes.ts'
+import type { Rule } from '../../primitives/calls/directives.ts'
 import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { liveDirectives } from '../consent/directives.ts'
+import type { ListedDirective } from '../consent/directives.ts'
+import { accountsOfPerson } from '../identity/persons.ts'
 import type { Reader } from '../runtime/table.ts'
-import { familyOf } from './read.ts'
+import { familyOf, isSuspended, mayRepresent } from './read.ts'
+import type { FamilySources } from './read.ts'
+
+/** The accounts in the deny rules that have not ended, and in the rules above them. */
+export function refusedAccounts({ terms }: ListedDirective, timeMs: bigint): Uint8Array[] {
+  if (!terms.active) return []
+  const { rules } = terms
+  const pathTo = (at: number): Rule[] =>
+    at === 0 ? [rules[0]!] : [...pathTo(rules[at]!.parent), rules[at]!]
+  const paths = rules
+    .flatMap(({ effect }, at) => (effect === 'deny' ? [pathTo(at)] : []))
+    .filter((path) => path.every(({ until }) => timeMs < until))
+  return [...new Set(paths.flat())]
+    .flatMap(({ actors }) => actors)
+    .flatMap(({ kind, value }) => (kind === 'account' ? [value] : []))
+}
+
+export interface Refusals {
+  /** Whether any refusal names the account, or another account of the same person. */
+  names(account: Uint8Array): boolean
+  /** The same, for the refusals that the patient signed. */
+  patientNames(account: Uint8Array): boolean
+}
+
+export function refusalsOf(sources: FamilySources, subject: Uint8Array): Refusals {
+  const directives = liveDirectives(sources.reader, subject)
+  const testOf = (listed: readonly ListedDirective[]): Refusals['names'] => {
+    const named = listed.flatMap((each) => refusedAccounts(each, sources.timeMs))
+    return (account) =>
+      named.length > 0 &&
+      accountsOfPerson(sources, account).some((own) => named.some((id) => equalBytes(id, own)))
+  }
+  return {
+    names: testOf(directives),
+    patientNames: testOf(directives.filter(({ author }) => equalBytes(author, subject))),
+  }
+}
 
 /**
- * The acting representatives, except those whom a directive with a deny rule names. Lists of
- * records and the reasons of requests would tell them what the patient keeps from them.
+ * Whether the account represents the patient and no refusal names it. Lists of records and consents,
+ * the audit trail and the tag key would tell any other what the patient keeps from it. This guards
+ * what nodes answer, so it applies under every protocol.
  */
-export function unrestrictedRepresentatives(
+export function oversees(
   reader: Reader,
   subject: Uint8Array,
+  account: Uint8Array,
   timeMs: bigint,
+): boolean {
+  const sources = { reader, timeMs, protocol: AUTHORITY_PROTOCOL }
+  return (
+    mayRepresent(reader, subject, account, timeMs) && !refusalsOf(sources, subject).names(account)
+  )
+}
+
+/** The representatives to whom readers seal their reasons. */
+export function unrestrictedRepresentatives(
+  sources: FamilySources,
+  subject: Uint8Array,
 ): Uint8Array[] {
-  const acting = actingRepresentatives(familyOf(reader, subject), timeMs)
+  const { reader, timeMs, protocol } = sources
+  const acting = actingRepresentatives(familyOf(reader, subject), timeMs).map(
+    (each) => each.account,
+  )
   if (acting.length === 0) return []
+  if (protocol >= AUTHORITY_PROTOCOL) {
+    if (isSuspended(reader, subject)) return []
+    const refusals = refusalsOf(sources, subject)
+    return acting.filter((account) => !refusals.names(account))
+  }
   const named = liveDirectives(reader, subject)
     .filter(({ terms }) => terms.rules.some(({ effect }) => effect === 'deny'))
     .flatMap(({ terms }) => terms.rules.flatMap(({ actors }) => actors))
     .flatMap(({ kind, value }) => (kind === 'account' ? [value] : []))
-  return acting
-    .map(({ account }) => account)
-    .filter((account) => !named.some((each) => equalBytes(each, account)))
+  return acting.filter((account) => !named.some((each) => equalBytes(each, account)))
 }

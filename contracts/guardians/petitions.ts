@@ -23,10 +23,14 @@ import { families, petitions } from './tables.ts'
 
 const OFFICERS_NEEDED = 2
 
-type Terms = Pick<Petition, 'by' | 'needed' | 'delayMs'>
+export type Terms = Pick<Petition, 'by' | 'needed' | 'delayMs'>
 
 /** Who decides on this aim. Officers can never go around the patient's guardians. */
-function termsFor(context: CheckContext, { circle }: Family, aim: PetitionAim): Terms | undefined {
+export function termsFor(
+  context: CheckContext,
+  { circle }: Family,
+  aim: PetitionAim,
+): Terms | undefined {
   const { fixedDelayMs, developmentFixedDelayMs } = PETITION_TIMES
   const delayMs = isDevelopment(context) ? developmentFixedDelayMs : fixedDelayMs
   if (aim.kind === 'handover') return { by: 'representative', needed: 1, delayMs }
@@ -127,35 +131,45 @@ export const complete = call({
       ? refuse('APPROVER_GONE')
       : pass({ found, family, standing })
   },
-  apply(context, { petition: id }, { found, family, standing }) {
-    const { subject, aim } = found
-    let { representatives } = family
-    if (aim.kind === 'recovery' || aim.kind === 'handover') {
-      const from = context.block.height + 1n
-      context.put(accounts, [subject], {
-        ...context.get(accounts, subject)!,
-        signKeys: [{ key: aim.value.signKey, from }],
-        sealKeys: [{ key: aim.value.sealKey, from }],
-      })
-      noteKeyHandover(context, subject)
-      if (aim.kind === 'handover') representatives = []
-    } else {
-      const appointed = representatives.filter(
-        ({ successor, until }) => !successor && until > context.block.timeMs,
-      )
-      const successors = standing.map((account) => ({
-        account,
-        basis: id,
-        until: NO_END,
-        successor: true,
-      }))
-      representatives = [...appointed, ...successors].slice(0, REPRESENTATIVES_MAX)
-    }
-    context.put(families, [subject], { ...nextEpoch(family), representatives })
-    context.put(petitions, [id], { ...found, completed: true })
-    context.emit('completed', guardiansEvents.completed, { petition: id, subject, aim: aim.kind })
-  },
+  apply: (context, args, completion) => carryOut(context, args.petition, completion),
 })
+
+interface Completion {
+  readonly found: Petition
+  readonly family: Family
+  readonly standing: readonly Uint8Array[]
+}
+
+/** Replaces the keys, or makes representatives of those whose approvals count. */
+export function carryOut(context: ApplyContext, id: Uint8Array, completion: Completion): void {
+  const { found, family, standing } = completion
+  const { subject, aim } = found
+  let { representatives } = family
+  if (aim.kind === 'recovery' || aim.kind === 'handover') {
+    const from = context.block.height + 1n
+    context.put(accounts, [subject], {
+      ...context.get(accounts, subject)!,
+      signKeys: [{ key: aim.value.signKey, from }],
+      sealKeys: [{ key: aim.value.sealKey, from }],
+    })
+    noteKeyHandover(context, subject)
+    if (aim.kind === 'handover') representatives = []
+  } else {
+    const appointed = representatives.filter(
+      ({ successor, until }) => !successor && until > context.block.timeMs,
+    )
+    const successors = standing.map((account) => ({
+      account,
+      basis: id,
+      until: NO_END,
+      successor: true,
+    }))
+    representatives = [...appointed, ...successors].slice(0, REPRESENTATIVES_MAX)
+  }
+  context.put(families, [subject], { ...nextEpoch(family), representatives })
+  context.put(petitions, [id], { ...found, completed: true })
+  context.emit('completed', guardiansEvents.completed, { petition: id, subject, aim: aim.kind })
+}
 
 /** Withdrawing an attestation ends the takeover that rests on it. */
 export const attest = call({

@@ -1,15 +1,19 @@
 /** Tells who may act for a patient. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import {
-  actingRepresentatives,
-  NO_FAMILY,
-  PETITION_TIMES,
-  petitionState,
-} from '../../primitives/calls/guardians.ts'
+import { actingRepresentatives, NO_FAMILY } from '../../primitives/calls/guardians.ts'
 import type { Family, Representative } from '../../primitives/calls/guardians.ts'
-import type { Confidentiality } from '../../primitives/calls/labels.ts'
+import { accounts } from '../identity/accounts.ts'
 import type { Reader } from '../runtime/table.ts'
-import { families, petitions } from './tables.ts'
+import { families } from './tables.ts'
+
+export interface FamilySources {
+  readonly reader: Reader
+  readonly timeMs: bigint
+  readonly protocol: number
+}
+
+export const isSuspended = (reader: Reader, account: Uint8Array): boolean =>
+  reader.get(accounts, account)?.suspended === true
 
 export const familyOf = (reader: Reader, subject: Uint8Array): Family =>
   reader.get(families, subject) ?? NO_FAMILY
@@ -28,27 +32,13 @@ export function representationOf(
   return acting.find((each) => equalBytes(each.account, account))
 }
 
-export interface GuardianAccess {
-  readonly petition: Uint8Array
-  readonly until: bigint
-  readonly confidentialityMax: Confidentiality
-}
-
-/** Defined while `account` is a guardian whose approved petition for access is open. */
-export function guardianAccessOf(
+/** A suspension of either account stops it, because a thief may hold that account's key. */
+export const mayRepresent = (
   reader: Reader,
   subject: Uint8Array,
   account: Uint8Array,
   timeMs: bigint,
-): GuardianAccess | undefined {
-  const family = familyOf(reader, subject)
-  const petition = family.access === null ? undefined : reader.get(petitions, family.access)
-  if (petition === undefined || petitionState(petition, family, timeMs) !== 'ready')
-    return undefined
-  if (!petition.approvals.some((each) => equalBytes(each, account))) return undefined
-  return {
-    petition: family.access!,
-    until: petition.readyMs! + PETITION_TIMES.accessMs,
-    confidentialityMax: family.circle!.confidentialityMax,
-  }
-}
+): boolean =>
+  representationOf(reader, subject, account, timeMs) !== undefined &&
+  !isSuspended(reader, subject) &&
+  !isSuspended(reader, account)

@@ -4,11 +4,11 @@ import type { TagKeyRequest } from '../../privacy/tag-key-delivery.ts'
 import { custodianMember } from '../charts/read.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Reader } from '../runtime/table.ts'
-import { representationOf } from './read.ts'
+import { oversees } from './oversight.ts'
 
 /**
  * The member whose custodian may answer the request. Undefined unless the recipient is the patient
- * or a representative, is not suspended, and has the seal key now.
+ * or a representative whom no refusal names, is not suspended, and has the seal key now.
  */
 export function tagKeyGiver(
   reader: Reader,
@@ -18,8 +18,6 @@ export function tagKeyGiver(
   const [patient, asker] = [reader.get(accounts, subject), reader.get(accounts, recipient)]
   if (patient?.kind !== 'patient' || asker === undefined || asker.suspended) return undefined
   if (!asker.sealKeys.some(({ key }) => equalBytes(key, sealKey))) return undefined
-  const isEntitled =
-    equalBytes(subject, recipient) ||
-    representationOf(reader, subject, recipient, timeMs) !== undefined
+  const isEntitled = equalBytes(subject, recipient) || oversees(reader, subject, recipient, timeMs)
   return isEntitled ? custodianMember(reader, patient.member) : undefined
 }

@@ -1,4 +1,5 @@
 /** Version 3 of `identity`. */
+import { keyChangeNotices } from '../guardians/key-changes.ts'
 import { defineContract } from '../runtime/contract.ts'
 import {
   approveReadBack,
@@ -9,6 +10,7 @@ import {
 } from './read-back.ts'
 import { auditorCalls, withdrawn } from './auditors.ts'
 import { LINK_CODES, linkCalls } from './links.ts'
+import { recordingRemoval, recordingTheft } from './lost-keys.ts'
 import { persons } from './persons.ts'
 import { identityV2 } from './version-2.ts'
 
@@ -28,7 +30,11 @@ export const identityV3 = defineContract({
     endCarryOver,
     ...linkCalls,
     ...auditorCalls,
+    resume: recordingTheft(identityV2.calls['resume']!),
+    removeKey: recordingRemoval(identityV2.calls['removeKey']!),
   },
+  indexRows: (event, reader) =>
+    event.name === 'keysChanged' ? keyChangeNotices(event, reader) : [],
   proofRights: [
     ...identityV2.proofRights!,
     { table: persons, allows: 'anyAccount' },

@@ -5,6 +5,7 @@ export const POLICY_READS = {
 
 /** The tables that `consentJudge` reads. */
 const CONSENT_READS = {
+  'guardians.keyChanges': 'read',
   ...POLICY_READS, 'identity.groups': 'read', 'consent.consents': 'read', 'consent.pairs': 'read', 'consent.directives': 'read', 'consent.liveDirectives': 'read',
 } as const
 
@@ -20,6 +21,7 @@ export const COIN_WRITES = {
  */
 export const PERMISSIONS = {
   identity: {
+    'guardians.families': 'write', 'guardians.keyChanges': 'write',
     'identity.keyHandovers': 'write',
     'membership.members': 'read', 'identity.accounts': 'write', 'identity.attributes': 'write', 'identity.sequences': 'write', 'identity.suspensions': 'write',
     'identity.interventions': 'write', 'identity.groups': 'write', 'charts.auditors': 'write',
@@ -40,6 +42,7 @@ export const PERMISSIONS = {
     'charts.heads': 'read', 'charts.marks': 'read',
   },
   access: {
+    'guardians.approvalHeights': 'read',
     'charts.closedCharts': 'read',
     ...CONSENT_READS, 'emergency.emergencies': 'read', 'emergency.newest': 'read', 'guardians.families': 'read', 'guardians.petitions': 'read',
     'search.open': 'read', 'search.handleKeys': 'read', 'identity.readBackApprovals': 'read', 'identity.readBackUpgrades': 'read',
@@ -55,9 +58,10 @@ export const PERMISSIONS = {
     'charts.recoveries': 'write', 'charts.recoveryDelay': 'read', 'charts.successorVotes': 'write', 'charts.successors': 'write', 'charts.auditors': 'write',
   },
   emergency: {
-    ...POLICY_READS, 'charts.successors': 'read', 'emergency.emergencies': 'write', 'emergency.newest': 'write', 'emergency.unreviewed': 'write',
+    ...POLICY_READS, 'charts.successors': 'read', 'emergency.emergencies': 'write', 'emergency.newest': 'write', 'emergency.unreviewed': 'write', 'emergency.bars': 'write',
   },
   guardians: {
+    'consent.directives': 'read', 'consent.liveDirectives': 'read', 'guardians.keyChanges': 'write', 'guardians.approvalHeights': 'write',
     'identity.persons': 'read',
     'identity.keyHandovers': 'write',
     'membership.members': 'read', 'identity.attributes': 'read', 'charts.successors': 'read', 'charts.recoveryDelay': 'read',

@@ -1,7 +1,8 @@
 /** Tells a patient that another institution has enrolled somebody under the patient's identifier. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { searchCalls, searchEvents } from '../../primitives/calls/search.ts'
-import { representationOf } from '../guardians/read.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { mayRepresent, representationOf } from '../guardians/read.ts'
 import { call, pass, sourcesOf } from '../runtime/contract.ts'
 import { refuse } from './codes.ts'
 import { hitsInHandle, indexedPatient, openSearchOf } from './hits.ts'
@@ -33,10 +34,13 @@ export const answer = call({
   check(context, args) {
     const found = context.get(claims, args.claim)
     const { account } = context.caller
+    const { timeMs, protocol } = context.block
+    const represents = (subject: Uint8Array): boolean =>
+      protocol >= AUTHORITY_PROTOCOL
+        ? mayRepresent(context, subject, account, timeMs)
+        : representationOf(context, subject, account, timeMs) !== undefined
     const mayAnswer =
-      found !== undefined &&
-      (equalBytes(account, found.subject) ||
-        representationOf(context, found.subject, account, context.block.timeMs) !== undefined)
+      found !== undefined && (equalBytes(account, found.subject) || represents(found.subject))
     return mayAnswer ? pass(found) : refuse('CLAIM_UNKNOWN')
   },
   apply(context, args, found) {

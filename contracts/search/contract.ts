@@ -3,10 +3,10 @@ import { u32Bytes } from '../../primitives/bytes.ts'
 import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
 import { searchEvents } from '../../primitives/calls/search.ts'
 import { decode } from '../../primitives/codec.ts'
-import { maySeeConsents } from '../consent/version-2.ts'
 import { institutionOf, noticeRows } from '../guardians/notices.ts'
-import { familyOf } from '../guardians/read.ts'
+import { familyOf, mayRepresent } from '../guardians/read.ts'
 import { accounts } from '../identity/accounts.ts'
+import { maySeeSubject } from '../identity/visibility.ts'
 import { members } from '../membership/tables.ts'
 import { defineContract } from '../runtime/contract.ts'
 import type { IndexedEvent, IndexRow } from '../runtime/contract.ts'
@@ -54,7 +54,11 @@ export const search = defineContract({
       table: claims,
       allows(reader, id, caller, nowMs) {
         const subject = reader.get(claims, id)?.subject
-        return subject !== undefined && maySeeConsents(reader, subject, caller, nowMs)
+        if (subject === undefined) return false
+        return (
+          maySeeSubject(reader, subject, caller) ||
+          mayRepresent(reader, subject, caller.account, nowMs)
+        )
       },
     },
   ],

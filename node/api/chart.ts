@@ -2,7 +2,7 @@
 import { partOf } from '../../contracts/access/chart-decision.ts'
 import { custodianMember, readRows } from '../../contracts/charts/read.ts'
 import { erasures, heads, packs } from '../../contracts/charts/tables.ts'
-import { unrestrictedRepresentatives } from '../../contracts/guardians/oversight.ts'
+import { oversees } from '../../contracts/guardians/oversight.ts'
 import { readAccount, readerOf, recordCount, takesPart } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
@@ -80,8 +80,7 @@ export function overseesChart(
   caller: Caller,
   nowMs: number,
 ): boolean {
-  const representatives = unrestrictedRepresentatives(reader, subject, BigInt(nowMs))
-  return representatives.some((account) => toHex(account) === caller.account)
+  return oversees(reader, subject, fromHex(caller.account), BigInt(nowMs))
 }
 
 export class NodeChart implements ChartPort {

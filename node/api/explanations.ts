@@ -1,5 +1,5 @@
 /** Decides who may see an audit trail, and reads why its requests were decided as they were. */
-import { representationOf } from '../../contracts/guardians/read.ts'
+import { oversees } from '../../contracts/guardians/oversight.ts'
 import { readerOf } from '../../contracts/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { decisionEvent } from '../../primitives/calls/access.ts'
@@ -22,13 +22,13 @@ interface Decided extends Pick<Explanation, 'subject' | 'requester' | 'decision'
   readonly reasons?: Explanation
 }
 
-/** The subject, the auditors of its custodian, and its current representatives. */
+/** The subject, the auditors of its custodian, and its representatives whom no refusal names. */
 export function maySeeTrail({ clock, world }: Parts, subject: Uint8Array, caller: Caller): boolean {
   if (caller.account === toHex(subject)) return true
   const reader = readerOf(world.view())
   if (caller.kind === 'auditor' && maySeeChart(reader, subject, caller)) return true
   const now = BigInt(clock.nowMs())
-  return representationOf(reader, subject, fromHex(caller.account), now) !== undefined
+  return oversees(reader, subject, fromHex(caller.account), now)
 }
 
 async function explanationOf(

@@ -10,7 +10,7 @@ import { decodeTransaction } from '../../primitives/transaction.ts'
 import { consentCount, isOfItsInstitution, listConsents, listRecords, readAccount, readerOf, readVersion, recordCount } from '../../contracts/index.ts'
 import type { ListedConsent, ReadVersion } from '../../contracts/index.ts'
 import { directiveCounts, listDirectives, type ListedDirective } from '../../contracts/consent/directives.ts'
-import { representationOf } from '../../contracts/guardians/read.ts'
+import { mayRepresent } from '../../contracts/guardians/read.ts'
 import { attributes, sequences } from '../../contracts/identity/accounts.ts'
 import { readMember, readNode, readRoster, readRecord } from '../../contracts/index.ts'
 import { findRow, readPage } from '../../state/db/indexes.ts'
@@ -124,6 +124,7 @@ export class NodeReaders implements IdentityReader, RecordReader {
   async consents(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Consent> & { readonly seq: string }> {
     const reader = this.#reader
     const id = fromHex(patient)
+    if (this.#seesOwnOnly(id, caller)) return { ...await this.#page<Consent>(page, 0, () => Promise.resolve([])), seq: '0' }
     this.#mustSee(patient, caller)
     const lastSeq = reader.get(sequences, id) ?? 0n
     const listed = await this.#page(page, consentCount(reader, id), (from, limit) => Promise.all(listConsents(reader, id, from, limit).map(async (consent) => {
@@ -136,6 +137,11 @@ export class NodeReaders implements IdentityReader, RecordReader {
   async directives(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Directive>> {
     const reader = this.#reader
     const id = fromHex(patient)
+    if (this.#seesOwnOnly(id, caller)) {
+      const all = listDirectives(reader, id, 0, reader.get(directiveCounts, id) ?? 0)
+      const own = all.filter(({ author }) => toHex(author) === caller.account)
+      return this.#page(page, own.length, (from, limit) => Promise.resolve(own.slice(from, from + limit).map(directiveJson)))
+    }
     if (!maySeeChart(reader, id, caller)) this.#mustSee(patient, caller)
     requireCharts(this.#node.parts)
     return this.#page(page, reader.get(directiveCounts, id) ?? 0, (from, limit) => Promise.resolve(listDirectives(reader, id, from, limit).map(directiveJson)))
@@ -167,10 +173,16 @@ export class NodeReaders implements IdentityReader, RecordReader {
       || overseesChart(this.#reader, subject, caller, this.#node.parts.clock.nowMs())
   }
 
-  /** The subject itself, its representatives, its institution and that institution's auditors see a subject's consents. */
+  /** A representative whom a refusal names sees only the directives that they wrote. */
+  #seesOwnOnly(subject: Uint8Array, caller: Caller): boolean {
+    const nowMs = this.#node.parts.clock.nowMs()
+    return mayRepresent(this.#reader, subject, fromHex(caller.account), BigInt(nowMs)) && !overseesChart(this.#reader, subject, caller, nowMs)
+  }
+
+  /** The subject itself, its other representatives, its institution and that institution's auditors see a subject's consents. */
   #mustSee(subject: string, caller: Caller): void {
     if (caller.account === subject) return
-    if (representationOf(this.#reader, fromHex(subject), fromHex(caller.account), BigInt(this.#node.parts.clock.nowMs())) !== undefined) return
+    if (overseesChart(this.#reader, fromHex(subject), caller, this.#node.parts.clock.nowMs())) return
     const ofInstitution = caller.kind === 'institution' || caller.kind === 'auditor' || caller.kind === 'service'
     if (!ofInstitution || !isOfItsInstitution(this.#reader, fromHex(subject), caller)) throw notFound()
   }

@@ -45,6 +45,10 @@ function sentenceOf({ kind, event, clinician }: OwnNotice, network: Network): st
       return said.erasureAnnounced(formatMoment(Number(event.dueMs)))
     case 'charts.erasureSettled':
       return event.undone ? said.erasureUndone : said.erasureFinal
+    case 'guardians.keysChanged':
+      return event.cause === 'theft' ? said.keysStolen : said.keysChanged
+    case 'guardians.confirmed':
+      return said.confirmed
     case 'search.claimed':
       return text.claimed(network.institution(event.claimant).name)
     case 'search.answered':

@@ -27,6 +27,7 @@ function topicOf({ kind, next, timeMs }: DescribedNotice, nowMs: number): Topic 
   if (kind.startsWith('consent.')) return nowMs - timeMs < CHANGE_SHOWN_MS ? 'changed' : undefined
   if (kind === 'charts.erasureAnnounced') return 'erasure'
   if (kind === 'emergency.declared') return 'emergency'
+  if (kind === 'guardians.keysChanged') return 'keys'
   return next === 'veto' ? 'veto' : next === 'answer' ? 'claim' : 'family'
 }
 

@@ -97,6 +97,9 @@ export const text = {
     takenOver: 'Your emergency contacts took over your account.',
     moved: 'Your account moved to a new device.',
     vetoed: 'You stopped all open requests.',
+    keysChanged: 'An old device can no longer use your account.',
+    keysStolen: 'A stolen device was shut out. Your earlier sharing was paused.',
+    confirmed: 'You checked what was set up with an old device.',
     answered: (hospital: string, isYou: boolean): string =>
       `You said that the new patient at ${hospital} is ${isYou ? 'you' : 'not you'}.`,
     directed: 'Someone who acts for you changed what you share.',

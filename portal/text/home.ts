@@ -7,6 +7,7 @@ export const text = {
     emergency: 'Your records were opened in an emergency',
     veto: 'Someone has asked to act for you. You can say no.',
     claim: 'A hospital asks if a new patient is you',
+    keys: 'An old device was shut out. Check what was set up with it.',
     changed: 'Someone who acts for you changed your sharing',
     erasure: 'Records of yours are about to be erased',
     family: 'Someone you look after needs your help',

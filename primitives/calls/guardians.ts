@@ -4,12 +4,13 @@ import type { Infer } from '../codec.ts'
 import { accountId, keyId, transactionId } from '../ids.ts'
 import { sealKey } from '../seal-key.ts'
 import { BLOCK_DAY_MS } from '../time.ts'
+import { FAMILY_MAX, keysChangedEvent } from './key-changes.ts'
 import { confidentiality } from './labels.ts'
 
 const MINUTE_MS = 60_000n
 
-export const GUARDIANS_MAX = 8
-export const REPRESENTATIVES_MAX = 8
+export const GUARDIANS_MAX = FAMILY_MAX
+export const REPRESENTATIVES_MAX = FAMILY_MAX
 
 /** No vote can change these, because they protect patients from the members. */
 export const PETITION_TIMES = {
@@ -46,7 +47,7 @@ const newKeys = struct({ signKey: keyId, sealKey })
 
 /**
  * `access`: guardians read the chart. `recovery`: guardians or officers replace the account's keys.
- * `takeover`: guardians become representatives. `handover`: a representative replaces the keys,
+ * `takeover`: guardians become representatives. `handover`: the representatives replace the keys,
  * and all representation ends.
  */
 export const petitionAim = variant({
@@ -127,6 +128,8 @@ export const guardiansCalls = {
   complete: struct({ petition: transactionId }),
   /** By the patient, even if suspended. Voids every petition, and ends access and takeovers. */
   veto: struct({}),
+  /** By the patient, after reviewing the change of keys at this height. It needs protocol 3. */
+  confirm: struct({ height: u64 }),
 } as const
 
 const about = { petition: transactionId, subject: accountId, aim: aimKind }
@@ -148,6 +151,8 @@ export const guardiansEvents = {
   }),
   completed: struct(about),
   vetoed: struct({ subject: accountId }),
+  keysChanged: keysChangedEvent,
+  confirmed: struct({ subject: accountId }),
 } as const
 
 export type PetitionState = 'collecting' | 'waiting' | 'ready' | 'completed' | 'void' | 'expired'

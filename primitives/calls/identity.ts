@@ -5,6 +5,7 @@ import { sealKey } from '../seal-key.ts'
 import { attribute } from './attributes.ts'
 import { readBackCalls, readBackEvents } from './read-back.ts'
 import { personCalls, personEvents } from './persons.ts'
+import { keysChangedEvent } from './key-changes.ts'
 
 /** A key of an account: a signing key (algorithm byte ‖ key) or an X25519 key to which others seal. */
 export const accountKey = variant({ sign: keyId, seal: sealKey })
@@ -50,6 +51,7 @@ export const identityEvents = {
   decertified: struct({ account: accountId, attribute, issuer: memberId }),
   keyAdded: struct({ account: accountId, key: accountKey }),
   keyRemoved: struct({ account: accountId, key: accountKey }),
+  keysChanged: keysChangedEvent,
   suspended: struct({ account: accountId }),
   resumed: struct({ account: accountId }),
   groupSet: groupMembership,

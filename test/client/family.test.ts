@@ -139,7 +139,13 @@ t.test('a representative gets the tag key and the details while appointed', asyn
   t.equal(giver(request), 1)
   t.equal(giver({ ...request, sealKey: bytes32('seal thief') }), undefined)
   t.equal(giver(request, DAY_MS), undefined)
-  t.same(unrestrictedRepresentatives(world.reader, subject, world.timeMs), [parent.account])
+  t.same(
+    unrestrictedRepresentatives(
+      { reader: world.reader, timeMs: world.timeMs, protocol: 3 },
+      subject,
+    ),
+    [parent.account],
+  )
   world.grant()
   t.same(world.ask().opened.recipients, [bytes32('seal patient'), request.sealKey])
 

@@ -289,8 +289,23 @@ t.test('a parent acts for a child, and later hands the account over', async (t) 
   await t.rejects(list(), { code: 'RPC_NOT_FOUND' }, 'a list would show what the child refuses')
   t.same(codesOf(await json(dev, ...chartFor('mia'))), ['3-4'])
 
+  const forMia = { patient: mia.id, consistency: 'linearizable' }
+  const seen = await sdk.listDirectives(dev.client, forMia)
+  t.same(
+    seen.map(({ author }) => author),
+    [dev.id],
+    'the parent sees only what he wrote',
+  )
+  t.match(await run(dev, 'audit', '--for', 'mia'), { code: 1 })
+  await t.rejects(family.fetchTagKey(dev.client, { subject: mia.id }), { code: 'RPC_NOT_FOUND' })
+  await ok(dev, 'consent', 'list', '--for', 'mia')
+
   const grown = await newWallet('mia-new', '1')
-  await ok(dev, 'representative', 'handover', '--for', 'mia', ...grown.request, ...grown.heard)
+  const handover = ['representative', 'handover', '--for', 'mia', ...grown.request, ...grown.heard]
+  t.match(await run(dev, ...handover), refusal(/PETITIONER_INVALID/))
+  const [denial] = await sdk.listDirectives(mia.client, forMia)
+  await sdk.revokeConsent(mia.client, denial.id)
+  await ok(dev, ...handover)
   await ok(dev, 'representative', 'complete', '--for', 'mia', '--wait')
   await ok(grown, 'wallet', 'recover', 'finish', mia.hex)
   t.same(codesOf(await json(grown, 'chart')), ['3-4', '4-2'])

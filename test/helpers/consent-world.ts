@@ -43,8 +43,8 @@ export const keysOf = (label) => ({
 export class ConsentWorld extends ChartWorld {
   names = []
 
-  constructor() {
-    super()
+  constructor(genesis = {}) {
+    super(genesis)
     this.certify(2, this.doctor.account, 'licence', LICENCES.active, this.timeMs + 365n * DAY_MS)
   }
 

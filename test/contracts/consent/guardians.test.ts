@@ -132,7 +132,7 @@ t.test('all members together write a consent only through a completed recovery',
         ([table, right]) => table.startsWith(prefix) && right === 'write',
       ),
     )
-  t.same([writers('consent.'), writers('guardians.')], [['consent'], ['guardians']])
+  t.same([writers('consent.'), writers('guardians.')], [['consent'], ['identity', 'guardians']])
 
   world.wait(PETITION_TIMES.fixedDelayMs)
   t.equal(complete(started), 'OK')
@@ -181,10 +181,12 @@ t.test('a representative acts under its own key until the hand-over', async (t) 
   t.equal(world.direct([ruleOf('permit', { purposes: ['TREAT'] })], { by: parent }).code, 'OK')
   t.same(world.reads(), ['lab', 'psy'])
 
-  const refusal = world.direct([ruleOf('deny', { actors: [person(parent)] })])
-  const revocation = { seq: ++parent.seq, patient: subject, consent: refusal.id }
+  const ofDoctor = world.direct([ruleOf('deny', { actors: [person(world.doctor)] })])
+  const revocation = { seq: ++parent.seq, patient: subject, consent: ofDoctor.id }
   t.equal(world.send(parent, 'consent', 'revokeFor', revocation).code, 'REFUSAL_OF_PATIENT')
+  const refusal = world.direct([ruleOf('deny', { actors: [person(parent)] })])
   t.equal(world.reads(parent, asParent), 'deny')
+  world.revoke(refusal.id)
 
   const started = petition([parent], { ...RECOVERY, kind: 'handover' })
   world.wait(PETITION_TIMES.fixedDelayMs)

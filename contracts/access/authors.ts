@@ -1,0 +1,71 @@
+/** Keeps a representative whom a refusal names from opening the refused data through a consent. */
+import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
+import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
+import type { Labelled, RuleUse } from '../../primitives/calls/directive-matcher.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { memoize } from '../../primitives/memoize.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import type { ListedDirective } from '../consent/directives.ts'
+import { refusedAccounts } from '../guardians/oversight.ts'
+import { accountsOfPerson } from '../identity/persons.ts'
+import type { UseSources } from './verdict.ts'
+
+/** Each costs one more pass over the rules. The permits of further refused authors open nothing. */
+const REFUSED_AUTHORS_MAX = 2
+
+/** Whether a directive's permits may open these entries. */
+export type AuthorLimit = (directive: ListedDirective, items: readonly Labelled[]) => boolean
+
+type Test = (items: readonly Labelled[]) => boolean
+
+/** A refusal of the author for one purpose or action binds the author's consents for all. */
+const forEveryUse = (terms: DirectiveTerms): DirectiveTerms => ({
+  ...terms,
+  rules: terms.rules.map((rule, at) =>
+    at === 0 || rule.effect === 'deny'
+      ? { ...rule, actions: [], purposes: [], localPurposes: [] }
+      : rule,
+  ),
+})
+
+/** Undefined if no author is limited, which is the usual case. */
+export function authorLimit(
+  sources: UseSources,
+  directives: readonly ListedDirective[],
+  use: Pick<RuleUse, 'action' | 'purpose'>,
+): AuthorLimit | undefined {
+  const { timeMs, protocol, charge } = sources
+  if (protocol < AUTHORITY_PROTOCOL) return undefined
+  const written = directives.filter(({ author, patient }) => !equalBytes(author, patient))
+  if (written.length === 0) return undefined
+
+  const named = memoize(
+    (directive: ListedDirective) => new Set(refusedAccounts(directive, timeMs).map(bytesToText)),
+  )
+  const testFor = (account: Uint8Array, refusals: readonly ListedDirective[]): Test => {
+    const requester = { account, member: 0, role: undefined, specialty: undefined, groups: [] }
+    const asked = { action: use.action, purpose: use.purpose, localPurpose: null, declared: false }
+    const matcher = directiveMatcher(
+      refusals.map(({ terms }) => forEveryUse(terms)),
+      { ...asked, timeMs, requester, scope: 'personal' },
+      charge,
+    )
+    return (items) =>
+      items.every((item) => matcher.rulingsOn(item).every(({ effect }) => effect !== 'deny'))
+  }
+
+  const tests = new Map<string, Test[]>()
+  let count = 0
+  for (const { author } of written) {
+    if (tests.has(bytesToText(author))) continue
+    const own = accountsOfPerson(sources, author).flatMap((account): Test[] => {
+      const refusals = directives.filter((each) => named(each).has(bytesToText(account)))
+      if (refusals.length === 0) return []
+      return [++count > REFUSED_AUTHORS_MAX ? () => false : testFor(account, refusals)]
+    })
+    tests.set(bytesToText(author), own)
+  }
+  if (count === 0) return undefined
+  const testsOf = memoize(({ author }: ListedDirective) => tests.get(bytesToText(author)) ?? [])
+  return (directive, items) => testsOf(directive).every((test) => test(items))
+}

@@ -1,0 +1,51 @@
+/** Version 3 of `consent`: limits on what a representative writes. */
+import { equalBytes } from '../../primitives/bytes.ts'
+import { refusalsOf } from '../guardians/oversight.ts'
+import { isSuspended, representationOf } from '../guardians/read.ts'
+import { defineContract, refuserOf, sourcesOf } from '../runtime/contract.ts'
+import type { Call, CheckContext } from '../runtime/contract.ts'
+import { CONSENT_CODES, CONSENT_V3_CODES } from './codes.ts'
+import { directives } from './directives.ts'
+import { consentV2 } from './version-2.ts'
+
+const refuse = refuserOf({ ...CONSENT_CODES, ...CONSENT_V3_CODES })
+
+interface Write {
+  readonly patient: Uint8Array
+  readonly consent?: Uint8Array
+  readonly replaces?: { readonly consent: Uint8Array } | null
+}
+
+/**
+ * A thief may have appointed the representative, so none writes while the patient is suspended. For
+ * one whom a refusal names, the consents of others do not exist: no code tells of them.
+ */
+function representativeFault(context: CheckContext, write: Write): { code: string } | undefined {
+  const { patient, replaces, consent = replaces?.consent } = write
+  const { account } = context.caller
+  if (equalBytes(account, patient)) return undefined
+  if (representationOf(context, patient, account, context.block.timeMs) === undefined)
+    return undefined
+  if (isSuspended(context, patient)) return refuse('PATIENT_SUSPENDED')
+  if (consent === undefined || !refusalsOf(sourcesOf(context), patient).names(account))
+    return undefined
+  const author = context.get(directives, consent)?.author
+  return author !== undefined && equalBytes(author, account) ? undefined : refuse('CONSENT_UNKNOWN')
+}
+
+const limited = (earlier: Call<unknown, unknown>): Call<unknown, unknown> => ({
+  ...earlier,
+  check: (context, args) =>
+    representativeFault(context, args as Write) ?? earlier.check(context, args),
+})
+
+export const consentV3 = defineContract({
+  ...consentV2,
+  version: 3,
+  codes: { ...consentV2.codes, ...CONSENT_V3_CODES },
+  calls: {
+    ...consentV2.calls,
+    direct: limited(consentV2.calls['direct']!),
+    revokeFor: limited(consentV2.calls['revokeFor']!),
+  },
+})

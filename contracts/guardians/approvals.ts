@@ -1,0 +1,77 @@
+/** Decides whose approval of a petition counts, and how many it needs, from protocol 3 on. */
+import { equalBytes } from '../../primitives/bytes.ts'
+import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
+import type { Petition } from '../../primitives/calls/guardians.ts'
+import { custodianMember } from '../charts/read.ts'
+import { accounts } from '../identity/accounts.ts'
+import { isOfficerOf } from '../identity/officers.ts'
+import { accountsOfPerson } from '../identity/persons.ts'
+import { refusalsOf } from './oversight.ts'
+import { familyOf, isGuardian, isSuspended } from './read.ts'
+import type { FamilySources } from './read.ts'
+import { approvalHeights, keyChanges } from './tables.ts'
+
+export interface Electorate {
+  readonly needed: number
+  mayApprove(account: Uint8Array): boolean
+}
+
+type Asked = Pick<Petition, 'subject' | 'aim' | 'by' | 'needed'>
+
+/**
+ * New keys would lift every refusal, so a person whom one names has no say in them. A refusal that a
+ * representative wrote excuses nobody from a hand-over, or its author could shut the others out.
+ */
+export function electorateOf(sources: FamilySources, asked: Asked): Electorate {
+  const { reader, timeMs } = sources
+  const { subject, aim, by } = asked
+  const family = familyOf(reader, subject)
+  const patient = reader.get(accounts, subject)!
+  const refusals = 'signKey' in aim.value ? refusalsOf(sources, subject) : undefined
+
+  if (by === 'representative') {
+    const asks = actingRepresentatives(family, timeMs)
+      .map(({ account }) => account)
+      .filter((account) => !refusals!.patientNames(account))
+    return {
+      needed: Math.max(1, asks.length),
+      mayApprove: (account) =>
+        !patient.suspended &&
+        asks.some((each) => equalBytes(each, account)) &&
+        !isSuspended(reader, account) &&
+        !refusals!.names(account),
+    }
+  }
+  const holdsPosition = (account: Uint8Array): boolean =>
+    by === 'guardians'
+      ? isGuardian(family, account) && !isSuspended(reader, account)
+      : isOfficerOf(reader, account, custodianMember(reader, patient.member), timeMs)
+  return {
+    needed: asked.needed,
+    mayApprove: (account) => holdsPosition(account) && refusals?.patientNames(account) !== true,
+  }
+}
+
+/**
+ * The approvals that count now. One that was given before its account lost a key may be a thief's.
+ * Two accounts of one officer count once.
+ */
+export function standingApprovals(
+  sources: FamilySources,
+  id: Uint8Array,
+  { approvals, by }: Pick<Petition, 'approvals' | 'by'>,
+  electorate: Electorate,
+): Uint8Array[] {
+  const { reader } = sources
+  const isOfPresentKeys = (account: Uint8Array): boolean => {
+    const change = reader.get(keyChanges, account)
+    return change === undefined || change.height < (reader.get(approvalHeights, id, account) ?? 0n)
+  }
+  const standing = approvals.filter((each) => electorate.mayApprove(each) && isOfPresentKeys(each))
+  if (by !== 'officers') return standing
+  return standing.filter((account, at) =>
+    accountsOfPerson(sources, account).every((own) =>
+      standing.slice(0, at).every((earlier) => !equalBytes(earlier, own)),
+    ),
+  )
+}
