@@ -183,7 +183,7 @@ async function finish(
         'note: clinicians no longer find you by name; to restore that, run this again with --name',
       )
     say(`if a context names the old wallet: stele context add NAME --wallet ${options.wallet}`)
-    say('check what the old wallet has granted: stele consent list --all-hospitals')
+    say('now see what has ended, and check what the old wallet set up: stele wallet review')
   } finally {
     await nodes.transport.close()
   }

@@ -15,6 +15,7 @@ import { changeWallet, openWallet, saveWallet } from '../../../keystore/wallet-s
 import { memberNumber } from '../../support/references.ts'
 import { registerName } from './name.ts'
 import { registerRecover } from './recover.ts'
+import { registerReview } from './review.ts'
 
 interface WalletOptions { readonly wallet: string; readonly passphraseFile?: string; readonly json?: boolean }
 
@@ -75,6 +76,7 @@ Use the second form to check whether someone has added a key to one of your acco
     .action(show)
   registerName(wallet)
   registerRecover(wallet)
+  registerReview(wallet)
 }
 
 async function enrolled({ wallet: path, account, relation: asked, passphraseFile, ...named }: WalletOptions & OptionalNodeOptions & { account: Uint8Array; relation?: number }): Promise<void> {
