@@ -24,6 +24,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   staff: "publish the names of an institution's staff, for patients' audit trails",
   custodian: "run the service that stores the institution's record keys and releases them to permitted readers",
   custody: "check the key shares of your records, and recover lost keys",
+  erasure: "list the erasures that wait, and undo them or skip their delay",
   gateway: "serve the institution's portal and its FHIR API",
   search: "search the encrypted records of all hospitals; no node learns the terms",
   credential: "ask anonymously with a credential, or vote to learn who did",

@@ -919,7 +919,7 @@ export interface RpcNotice {
   readonly position: number
   /** ms since the epoch, UTC */
   readonly timeMs: number
-  readonly contract: 'consent' | 'emergency' | 'guardians' | 'search'
+  readonly contract: 'consent' | 'emergency' | 'guardians' | 'search' | 'charts'
   readonly name: string
   /** the encoded event `contract`.`name` */
   readonly data: string
