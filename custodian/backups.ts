@@ -210,9 +210,13 @@ export class Backups {
     if (!isCurrent) await this.#store(log, { ...content, replaces })
     // Copies from before an erasure go at once. A call that also named others would have to wait.
     const { lastErasure, waiting } = log.chart
-    await this.#erase(log, old.filter(({ position }) => position < lastErasure))
+    await this.#erase(
+      log,
+      old.filter(({ position }) => position < lastErasure),
+    )
     const others = old.filter(
-      (entry) => entry.position > lastErasure && !waiting.has(bytesToText(recordIdOf(log.chart, entry))),
+      (entry) =>
+        entry.position > lastErasure && !waiting.has(bytesToText(recordIdOf(log.chart, entry))),
     )
     if (others.length >= OLD_COPIES_MAX) await this.#erase(log, others)
     const seen = contentOf(tagKey, file)

@@ -23,6 +23,7 @@ import type { CustodianConfig } from './config.ts'
 import { CustodianCursor } from './cursor.ts'
 import { DueErasures } from './due-erasures.ts'
 import { ErasureFollower } from './erasure-follower.ts'
+import { ForeignDealings } from './foreign-dealings.ts'
 import { Genomes } from './genomics/genomes.ts'
 import { checkNode, PROBE_MS } from './health/checks.ts'
 import type { HealthCheck } from './health/checks.ts'
@@ -69,6 +70,7 @@ export class Custodian {
   readonly #indexer: Indexer
   readonly #genomes: Genomes
   readonly #repair: PackRepair
+  readonly #foreignDealings: ForeignDealings
   readonly #tagKeys: TagKeyGiver
   readonly #door: CustodianDoor
   readonly #follower: CustodianFollower
@@ -100,6 +102,7 @@ export class Custodian {
     const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
     this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, genomes, indexer, studyRows, readFact, logger })
     this.#repair = new PackRepair({ client, packs: this.#keys.packs, erasuresApplied, logger })
+    this.#foreignDealings = new ForeignDealings({ directory: config.dataDir, member: config.member }, { client, repair: this.#repair, logger })
     this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, keys: this.#keys, erasuresApplied, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {
       chain, logger, followMembers: () => followMembers(client), cursor: new CustodianCursor(join(config.dataDir, 'cursor')),
@@ -126,6 +129,7 @@ export class Custodian {
       this.#dueErasures.start()
       this.#backups.start()
       this.#repair.start()
+      this.#foreignDealings.start()
       this.#indexer.start()
       this.#tagKeys.start()
     } catch (error) {
@@ -156,7 +160,7 @@ export class Custodian {
     this.#genomes.stop()
     await this.#keyCheck.stop()
     await this.#erasures.stop()
-    await Promise.all([this.#dueErasures.stop(), this.#backups.stop(), this.#repair.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
+    await Promise.all([this.#dueErasures.stop(), this.#backups.stop(), this.#repair.stop(), this.#foreignDealings.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
     await this.#door.stop()
     await this.#follower.stop()
     await this.#transport.close()

@@ -4,14 +4,15 @@ import type { Client } from '../client/create-client.ts'
 import { bytesOf } from '../client/hex.ts'
 import { dealKeys, findHolders } from '../client/packs/deal-keys.ts'
 import type { Holders, PackKeys } from '../client/packs/deal-keys.ts'
+import { withoutSignatures } from '../contracts/charts/dealing.ts'
 import { keptPacks } from '../contracts/charts/read.ts'
 import type { KeptPack } from '../contracts/charts/read.ts'
 import { remoteState } from '../datasets/remote-state.ts'
 import { repeat } from '../host/repeat.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import { equalBytes, toHex } from '../primitives/bytes.ts'
-import { CHART_LIMITS } from '../primitives/calls/charts.ts'
-import type { SignedDealing } from '../primitives/calls/charts.ts'
+import { CHART_LIMITS, dealingHash } from '../primitives/calls/charts.ts'
+import type { Dealing, SignedDealing } from '../primitives/calls/charts.ts'
 import { isRepairable } from '../primitives/pack-health.ts'
 import type { Logger } from '../primitives/ports.ts'
 import type { RpcPackRepairs } from '../primitives/rpc-types.ts'
@@ -28,7 +29,7 @@ const AT_ONCE = 4
 /** The arguments of a transaction have 60 KiB. These are encoded sizes, at most. */
 const BYTES = { call: 56_000, dealing: 100, holder: 130 } as const
 
-type Repair = RpcPackRepairs['items'][number]
+type Repair = Omit<RpcPackRepairs['items'][number], 'subject'>
 
 export interface RepairParts {
   readonly client: Client
@@ -46,6 +47,8 @@ function keysToDeal(held: PackKeys, slots: readonly number[] | undefined): PackK
 }
 
 export class PackRepair {
+  /** The hashes, in hex, of the dealings that it has sent. `ForeignDealings` takes them out. */
+  readonly made = new Set<string>()
   readonly #parts: RepairParts
   readonly #stop = new AbortController()
   #dealt = { since: 0, counts: new Map<string, number>() }
@@ -113,6 +116,22 @@ export class PackRepair {
     this.#retryMs = isStuck ? Math.min(2 * this.#retryMs, RETRY_MS.max) : RETRY_MS.first
   }
 
+  /** Replaces dealings whose shares are not trusted. False if a pack has to be tried again. */
+  async dealOver(packs: readonly { pack: Uint8Array; current: Dealing }[]): Promise<boolean> {
+    const { client, erasuresApplied } = this.#parts
+    await erasuresApplied()
+    const holders = { now: await findHolders(client, { signal: this.#stop.signal }) }
+    let isDone = true
+    for (const { pack, current } of packs) {
+      const { number, threshold } = current
+      const item = { pack: toHex(pack), number, threshold, holders: [], live: [] }
+      // Without its keys, which an erasure may have destroyed, trying again does not help.
+      if ((await this.#keysOf(item, new Map())) === undefined) continue
+      if ((await this.#repair([item], holders)) === 0) isDone = false
+    }
+    return isDone
+  }
+
   /** Deals what it can of the batch in one transaction, and returns how many packs that were. */
   async #repair(batch: readonly Repair[], holders: { now: Holders }): Promise<number> {
     const { client } = this.#parts
@@ -137,6 +156,8 @@ export class PackRepair {
       if (helps(item, dealing.holders)) dealings.push({ pack: keys.pack, dealing })
     })
     if (dealings.length === 0) return 0
+    for (const { dealing } of dealings)
+      this.made.add(toHex(dealingHash(withoutSignatures(dealing))))
     const call = { contract: 'charts', call: 'deal', args: { dealings } } as const
     await sendAndWait(client, call, { signal, until: 'committed' })
     for (const { pack } of dealings)

@@ -125,7 +125,12 @@ export async function repackChart(
 
 function isDue(chart: StoredChart, record: Uint8Array): boolean {
   const { original, packed } = chart.byId(record)
-  return !chart.log.head.erased && !chart.log.chart.isClosed && original?.state === 'live' && packed.length === 0
+  return (
+    !chart.log.head.erased &&
+    !chart.log.chart.isClosed &&
+    original?.state === 'live' &&
+    packed.length === 0
+  )
 }
 
 async function readCopies(

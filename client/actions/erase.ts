@@ -195,7 +195,8 @@ export async function getErasureStatus(
     const { row, missing, custodians, state } = found
     const complete =
       state === 'final' &&
-      missing.length === 0 && custodians.every((member) => row.custodians.includes(member))
+      missing.length === 0 &&
+      custodians.every((member) => row.custodians.includes(member))
     return { ...found, complete }
   }
   const { row, receipts, missing, custodians, complete, state, dueMs } = await poll(collect, {
@@ -228,7 +229,9 @@ async function collectProgress(
   options: SignedOptions,
 ): Promise<
   Omit<Confirmations, 'row'> &
-    Pick<ErasureStatus, 'state' | 'dueMs'> & { row: Pick<Confirmations['row'], 'by' | 'custodians'> }
+    Pick<ErasureStatus, 'state' | 'dueMs'> & {
+      row: Pick<Confirmations['row'], 'by' | 'custodians'>
+    }
 > {
   const whenFinal = async () => {
     const found = await collectConfirmations(client, erasure, options)
@@ -237,7 +240,8 @@ async function collectProgress(
   try {
     return await whenFinal()
   } catch (error) {
-    if (errorCode(error) !== 'RPC_NOT_FOUND' && errorCode(error) !== 'CLIENT_PROOF_MISMATCH') throw error
+    if (errorCode(error) !== 'RPC_NOT_FOUND' && errorCode(error) !== 'CLIENT_PROOF_MISMATCH')
+      throw error
     const row = await proveAnnounced(client, erasure, options)
     if (row === undefined) throw error
     if (row.state === 'final') return whenFinal()

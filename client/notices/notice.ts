@@ -12,7 +12,10 @@ import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
 
 const EVENTS = {
-  charts: { erasureAnnounced: chartsEvents.erasureAnnounced, erasureSettled: chartsEvents.erasureSettled },
+  charts: {
+    erasureAnnounced: chartsEvents.erasureAnnounced,
+    erasureSettled: chartsEvents.erasureSettled,
+  },
   consent: directiveEvents,
   emergency: emergencyEvents,
   guardians: guardiansEvents,
@@ -27,7 +30,11 @@ type EventsOf<Contract extends keyof typeof EVENTS, Events = (typeof EVENTS)[Con
 }[keyof Events & string]
 
 export type NoticeEvent =
-  EventsOf<'charts'> | EventsOf<'consent'> | EventsOf<'emergency'> | EventsOf<'guardians'> | EventsOf<'search'>
+  | EventsOf<'charts'>
+  | EventsOf<'consent'>
+  | EventsOf<'emergency'>
+  | EventsOf<'guardians'>
+  | EventsOf<'search'>
 
 export type Notice = NoticeEvent & {
   /** The same at every node, and different for each recipient. */

@@ -48,7 +48,9 @@ export async function proveQueued(
   options: SignedOptions,
 ): Promise<Announced[]> {
   const positions = Array.from({ length: to - from }, (_, i) => erasureKeys.queued(from + i))
-  const ids = (await proveAll(client, positions, options)).map((value) => decode(transactionId, value))
+  const ids = (await proveAll(client, positions, options)).map((value) =>
+    decode(transactionId, value),
+  )
   const rows = await proveAll(client, ids.map(erasureKeys.announced), options)
   return rows.map((value, i) => ({ ...decode(announcedRow, value), id: ids[i]! }))
 }

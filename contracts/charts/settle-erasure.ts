@@ -12,14 +12,7 @@ import { listErasure } from './corrections.ts'
 import { byGovernance } from './custody.ts'
 import { appendChange } from './log.ts'
 import { isCustodianOf } from './read.ts'
-import {
-  announced,
-  announcedList,
-  announcedQueue,
-  closedCharts,
-  heads,
-  marks,
-} from './tables.ts'
+import { announced, announcedList, announcedQueue, closedCharts, heads, marks } from './tables.ts'
 
 /** How many settled erasures one call moves the start of the queue past. */
 const QUEUE_STEPS_MAX = 16

@@ -107,3 +107,12 @@ export const closedCharts = table('closedCharts', 20, [idPart], id)
 export const alarmCounts = table('alarmCounts', 21, [u32Part], u32)
 /** subject → the same for one chart. */
 export const subjectAlarmCounts = table('subjectAlarmCounts', 22, [idPart], u32)
+/** member → how many `deal` calls it has made since protocol 3. */
+export const redealCounts = table('redealCounts', 23, [u32Part], u32)
+/** (member, position from 0) → the packs of one such call, each with the hash of its dealing. */
+export const redeals = table(
+  'redeals',
+  24,
+  [u32Part, u32Part],
+  array(struct({ pack: id, dealing: id }), { max: CHART_LIMITS.dealingsPerCallMax }),
+)

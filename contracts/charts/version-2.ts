@@ -16,6 +16,7 @@ import { erase, eraseAll } from './announce-erasure.ts'
 import { hasDuplicateKinds, hasDuplicates, readChartMetered, relabel, withdraw } from './closing.ts'
 import { CHARTS_CODES, CHARTS_V2_CODES, refuse } from './codes.ts'
 import { charts } from './contract.ts'
+import { deal } from './redealing.ts'
 import { completeErasure, decideErasure } from './settle-erasure.ts'
 import { announced, closedCharts, subjectAlarmCounts } from './tables.ts'
 
@@ -82,6 +83,7 @@ export const chartsV2 = defineContract({
     eraseAll,
     completeErasure,
     decideErasure,
+    deal,
     setAuditors,
   },
   indexRows,

@@ -51,7 +51,7 @@ export const PERMISSIONS = {
   },
   charts: {
     'identity.keyHandovers': 'read', 'charts.announced': 'write', 'charts.announcedQueue': 'write', 'charts.announcedList': 'write', 'charts.closedCharts': 'write',
-    'charts.alarmCounts': 'write', 'charts.subjectAlarmCounts': 'write',
+    'charts.alarmCounts': 'write', 'charts.subjectAlarmCounts': 'write', 'charts.redealCounts': 'write', 'charts.redeals': 'write',
     ...CONSENT_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'records.records': 'read',
     'charts.heads': 'write', 'charts.rows': 'write', 'charts.packs': 'write', 'charts.dealings': 'write', 'charts.marks': 'write', 'charts.prefixes': 'write',
     'charts.subjectCounts': 'write', 'charts.subjects': 'write', 'charts.erasures': 'write', 'charts.erasureCount': 'write', 'charts.erasureList': 'write',

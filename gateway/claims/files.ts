@@ -6,7 +6,7 @@ import type { Adjudication, Claim, Payer } from '../../interop/claims/model.ts'
 import { comparable } from '../../interop/claims/plan.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { erasedAmong } from '../core/ledger.ts'
+import { closedAmong, erasedAmong } from '../core/ledger.ts'
 import type { Store } from '../core/store.ts'
 import { decisionHash, type Proven } from './ledger.ts'
 
@@ -111,23 +111,26 @@ export class ClaimCopies {
 
   /** In the order of `ids`. */
   async get(ids: readonly string[]): Promise<(ClaimCopy | undefined)[]> {
-    await this.dropErased(ids)
+    const closed = await this.dropErased(ids)
     const store = await this.#store()
-    return Promise.all(ids.map((id) => store.get(id)))
+    return Promise.all(ids.map((id) => (closed.has(id) ? undefined : store.get(id))))
   }
 
-  async dropErased(ids: readonly string[]): Promise<void> {
+  /** Returns the claims that must not be shown: also those whose patient's erasure still waits. */
+  async dropErased(ids: readonly string[]): Promise<Set<string>> {
     const index = await this.#indexed()
     const patients = new Map(
       ids.flatMap((id) => (index.has(id) ? [[id, index.get(id)!.patient]] : [])),
     )
-    if (patients.size === 0) return
-    const erased = await erasedAmong(this.#context, [...new Set(patients.values())])
+    if (patients.size === 0) return new Set()
+    const closed = await closedAmong(this.#context, [...new Set(patients.values())])
+    const erased = await erasedAmong(this.#context, [...closed])
     for (const [id, patient] of patients) {
       if (!erased.has(patient)) continue
       await (await this.#store()).delete(id)
       index.delete(id)
     }
+    return new Set([...patients].flatMap(([id, patient]) => (closed.has(patient) ? [id] : [])))
   }
 
   #indexed(): Promise<Map<string, Indexed>> {

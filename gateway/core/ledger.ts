@@ -4,9 +4,11 @@ import { resultOf } from '../../client/failed-call.ts'
 import { remoteState, type Freshness } from '../../datasets/remote-state.ts'
 import { concatBytes, fromHex } from '../../primitives/bytes.ts'
 import { chartHead } from '../../primitives/calls/chart-log.ts'
+import { erasureKeys } from '../../primitives/calls/erasures.ts'
 import type { CallArgs, CallName, ContractName } from '../../primitives/calls/index.ts'
 import { decode, type Schema } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { transactionId } from '../../primitives/ids.ts'
 import type { GatewayContext } from './context.ts'
 import type { Refusal } from './refusal.ts'
 
@@ -47,6 +49,21 @@ export async function erasedAmong(
   const keys = patients.map((patient) => concatBytes(CHART_HEADS, fromHex(patient)))
   const heads = await prove(context, chartHead, keys, 'final')
   return new Set(patients.filter((_, at) => heads[at]?.erased))
+}
+
+/**
+ * Those that are erased, or whose erasure waits. Show nothing of them. Delete only what is of no use
+ * after an undo; `erasedAmong` tells when the rest must go.
+ */
+export async function closedAmong(
+  context: GatewayContext,
+  patients: readonly string[],
+): Promise<Set<string>> {
+  // In this order, an erasure that becomes final in between is still seen.
+  const keys = patients.map((patient) => erasureKeys.closed(fromHex(patient)))
+  const waiting = await prove(context, transactionId, keys, 'final')
+  const erased = await erasedAmong(context, patients)
+  return new Set(patients.filter((patient, at) => waiting[at] || erased.has(patient)))
 }
 
 /** Sends a call of one contract, and returns once the call is final. */

@@ -4,7 +4,7 @@ import type { Reader } from '../../contracts/runtime/table.ts'
 import type { Unit } from '../../interop/epcis/model.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { erasedAmong } from '../core/ledger.ts'
+import { closedAmong, erasedAmong } from '../core/ledger.ts'
 import { notFound } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { idOf } from './codes.ts'
@@ -34,7 +34,7 @@ export class Patients {
   }
 
   async add(patient: string, packs: readonly Pack[]): Promise<void> {
-    if ((await erasedAmong(this.#context, [patient])).size > 0)
+    if ((await closedAmong(this.#context, [patient])).size > 0)
       throw notFound('the patient has been erased')
     const store = await this.#store()
     await store.exclusive(patient, async () => {
@@ -58,9 +58,10 @@ export class Patients {
 
   async #withoutErased<T>(all: Map<string, T>): Promise<Map<string, T>> {
     const store = await this.#store()
-    for (const patient of await erasedAmong(this.#context, [...all.keys()])) {
+    const closed = await closedAmong(this.#context, [...all.keys()])
+    for (const patient of closed) all.delete(patient)
+    for (const patient of await erasedAmong(this.#context, [...closed])) {
       await store.exclusive(patient, () => store.delete(patient))
-      all.delete(patient)
     }
     return all
   }

@@ -8,6 +8,7 @@ import { toIdentity } from '../../custodian/patient-identity.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { closedAmong } from '../core/ledger.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 
@@ -85,6 +86,15 @@ export class AccessRequestStore {
       for (const key of expired) await this.#change(name, key, (items) => items)
     }
     for (const asker of waiting) await this.deliver(asker)
+  }
+
+  /** A request holds the patient's identifier. The clinician can ask again after an undo. */
+  async deleteErased(): Promise<void> {
+    const patients: string[] = []
+    for await (const [patient] of (await this.#store('open')).entries()) patients.push(patient)
+    for (const patient of await closedAmong(this.#context, patients)) {
+      await this.#change('open', patient, () => [])
+    }
   }
 
   /** Undefined unless exactly one account has the identifier. */

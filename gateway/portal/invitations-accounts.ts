@@ -8,11 +8,12 @@ import { enrol, type EnrolledKind } from '../../institution/enrolment.ts'
 import { claimIdentity } from '../../institution/identity-check.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { claimAccount, findOrEnrolPatient } from '../../institution/unclaimed.ts'
-import { equalBytes, fromHex } from '../../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { closedAmong } from '../core/ledger.ts'
 import { Refusal } from '../core/refusal.ts'
 
 export type PublicKeys = Readonly<Record<'signKey' | 'sealKey', Uint8Array>>
@@ -31,9 +32,10 @@ const notPatient = (): Refusal =>
 
 /** The account that the invitation names, that its identifier leads to, or a new unclaimed one. */
 export async function patientAccount(
-  { institution, locks }: GatewayContext,
+  context: GatewayContext,
   { name, birthDate, identifier, account: named }: Extract<Invitee, { kind: 'patient' }>,
 ): Promise<Uint8Array> {
+  const { institution, locks } = context
   const identifiers = identifier === undefined ? [] : [identifier]
   const identity = toIdentity({ names: [name], birthDates: [birthDate], identifiers })
   const find = async (): Promise<Uint8Array> => {
@@ -48,6 +50,7 @@ export async function patientAccount(
     throw new Refusal(409, error.code, error.message, fields === undefined ? {} : { fields })
   })
   if ((await institution.door.identity(account)).deceased) throw notPatient()
+  if ((await closedAmong(context, [toHex(account)])).size > 0) throw notPatient()
   return account
 }
 

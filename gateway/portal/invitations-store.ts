@@ -11,6 +11,7 @@ import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { closedAmong } from '../core/ledger.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { alreadyClaimed, claimPatient, enrolStaff, patientAccount } from './invitations-accounts.ts'
@@ -81,6 +82,7 @@ export class Invitations {
   }
 
   async list(): Promise<Invitation[]> {
+    await this.deleteErased()
     return (await this.#all())
       .map(([id, stored]) => describe(id, stored))
       .filter(({ expiresMs }) => Date.now() < expiresMs)
@@ -137,6 +139,24 @@ export class Invitations {
     }
   }
 
+  /** It does not wait for the erasure's delay: after an undo, staff invite the patient again. */
+  async deleteErased(): Promise<void> {
+    await this.#deleteErased(await this.#all())
+  }
+
+  async #deleteErased(entries: readonly (readonly [string, Stored | undefined])[]): Promise<void> {
+    const patients = entries.flatMap(([id, stored]) =>
+      stored?.invitee.kind === 'patient' ? [{ id, account: stored.account! }] : [],
+    )
+    const closed = await closedAmong(
+      this.#context,
+      patients.map(({ account }) => account),
+    )
+    for (const { id, account } of patients) {
+      if (closed.has(account)) await this.#store.exclusive(account, () => this.#store.delete(id))
+    }
+  }
+
   async #checkBirthDate(id: string, stored: Stored, birthDate: string | undefined): Promise<void> {
     if (stored.invitee.kind !== 'patient' || stored.invitee.birthDate === birthDate) return
     const wrongTries = stored.wrongTries + 1
@@ -148,6 +168,7 @@ export class Invitations {
 
   /** One task at a time for each person, so that a new invitation never overlaps a redemption. */
   async #change<R>(id: string, task: (stored: Stored | undefined) => Promise<R>): Promise<R> {
+    await this.#deleteErased([[id, await this.#store.get(id)]])
     const before = await this.#store.get(id)
     if (before === undefined) return task(undefined)
     return this.#store.exclusive(personOf(before), async () => task(await this.#store.get(id)))

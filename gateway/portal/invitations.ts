@@ -20,6 +20,7 @@ import { requireRole, type Signer } from '../core/signatures.ts'
 
 const INVITERS = { patient: ['administrator', 'clerk'], staff: ['administrator'] } as const
 const SWEEP_PAUSE_MS = 3_600_000
+const ERASED_PAUSE_MS = 60_000
 const OPEN = { bodyBytesMax: 1024, perMinute: 120 }
 
 const date = Type.String({ pattern: '^\\d{4}-\\d\\d-\\d\\d$' })
@@ -54,6 +55,9 @@ const redemption = Type.Object(
 export async function serveInvitations(api: PortalApi, context: GatewayContext): Promise<void> {
   const invitations = await Invitations.open(context)
   context.every('deleting expired invitations', SWEEP_PAUSE_MS, () => invitations.deleteExpired())
+  context.every('deleting the invitations of erased patients', ERASED_PAUSE_MS, () =>
+    invitations.deleteErased(),
+  )
 
   async function invite(invitee: Invitee, signer: Signer): Promise<NewInvitation> {
     requireRole(signer, INVITERS[invitee.kind])

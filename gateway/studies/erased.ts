@@ -8,7 +8,9 @@ import { studyFiles } from './stores.ts'
 export async function isErased({ institution }: GatewayContext, account: string): Promise<boolean> {
   const subject = fromHex(account)
   if ((await institution.door.tagKey(subject)) !== undefined) return false
-  return (await listErasures(institution.client, { subject })).some(({ all, waiting }) => all && !waiting)
+  return (await listErasures(institution.client, { subject })).some(
+    ({ all, waiting }) => all && !waiting,
+  )
 }
 
 export async function forgetErased(context: GatewayContext): Promise<void> {

@@ -3,7 +3,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { slotRow, trialKeys } from '../../primitives/calls/trials.ts'
 import { canonicalJson } from '../../primitives/request.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { prove, erasedAmong } from '../core/ledger.ts'
+import { prove, closedAmong } from '../core/ledger.ts'
 import { badRequest } from '../core/refusal.ts'
 import type { ProvenTrial } from './catalogue.ts'
 import { refused } from './errors.ts'
@@ -85,7 +85,7 @@ export async function openEntries(
   const kept = await Promise.all(
     commitments.map((commitment) => entries.get(entryKey(trial.id, fromHex(commitment)))),
   )
-  const erased = await erasedAmong(
+  const erased = await closedAmong(
     context,
     kept.flatMap((entry) => entry?.patient ?? []),
   )

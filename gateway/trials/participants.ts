@@ -8,7 +8,7 @@ import { participantRow, trialKeys, type ParticipantRow } from '../../primitives
 import { DAY_MS } from '../../primitives/time.ts'
 import { saltedHash } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { prove, erasedAmong } from '../core/ledger.ts'
+import { closedAmong, erasedAmong, prove } from '../core/ledger.ts'
 import { findPatientAccount } from '../core/own-patients.ts'
 import { forbidden } from '../core/refusal.ts'
 import { Catalogue, newestDocument, type ProvenTrial, type Trial } from './catalogue.ts'
@@ -119,7 +119,7 @@ export class Participants {
     const all = [...(await this.#store.allLinks())].flatMap(([patient, links]) =>
       links.filter((link) => link.trial === toHex(trial.id)).map((link) => ({ patient, link })),
     )
-    const erased = await erasedAmong(
+    const erased = await closedAmong(
       this.#context,
       all.map(({ patient }) => patient),
     )

@@ -22,7 +22,11 @@ function Confirmation({ node, custodian }: MemberConfirmation): JSX.Element {
   )
 }
 
-function statusText(state: ErasureStatus['state'], dueMs: number | null, complete: boolean): string {
+function statusText(
+  state: ErasureStatus['state'],
+  dueMs: number | null,
+  complete: boolean,
+): string {
   if (state === 'waiting') return text.delayed(formatMoment(dueMs!))
   if (state === 'undone') return text.undone
   return complete ? text.allConfirmed : text.waiting

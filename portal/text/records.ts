@@ -58,7 +58,8 @@ export const text = {
     `Nobody can open these records now. They will be erased for good on ${when}. If you do not want that, tell your hospital before then.`,
   allDelayed: (place: string): string =>
     `Everything at ${place} is closed. Your account has new keys, so the erasure waits before it is final.`,
-  recordDelayed: 'The record is closed. Your account has new keys, so the erasure waits before it is final.',
+  recordDelayed:
+    'The record is closed. Your account has new keys, so the erasure waits before it is final.',
   closed: 'Closed',
   undone: 'Your hospital stopped this erasure.',
   allConfirmed: 'All hospitals have confirmed.',

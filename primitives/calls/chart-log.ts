@@ -170,7 +170,11 @@ export function foldChart(subject: Uint8Array, rows: readonly ChartRow[]): Chart
   const named = (ids: readonly Uint8Array[]): (readonly ChartEntry[])[] =>
     ids.length === 0 ? [...histories.values()] : ids.map((id) => historyOf(chart, id))
 
-  const addWithdrawal = (row: ChartRow, ids: readonly Uint8Array[], why: WithdrawalReason): void => {
+  const addWithdrawal = (
+    row: ChartRow,
+    ids: readonly Uint8Array[],
+    why: WithdrawalReason,
+  ): void => {
     const undoes = undoneBy(row)
     if (undoes !== undefined) {
       for (const history of reopened.get(bytesToText(undoes)) ?? []) {
@@ -212,7 +216,10 @@ export function foldChart(subject: Uint8Array, rows: readonly ChartRow[]): Chart
   return chart
 }
 
-function idsIn(rows: readonly ChartRow[], of: (row: ChartRow) => Uint8Array | undefined): Set<string> {
+function idsIn(
+  rows: readonly ChartRow[],
+  of: (row: ChartRow) => Uint8Array | undefined,
+): Set<string> {
   return new Set(rows.flatMap((row) => of(row) ?? []).map(bytesToText))
 }
 

@@ -112,7 +112,11 @@ export const chartsCalls = {
   setAuditors: struct({ auditors: array(accountId, { max: CHART_LIMITS.auditorsMax }) }),
   completeErasure: struct({ erasure: transactionId }),
   /** `signature`: by the governance key of the chart's custodian, over `erasureDecisionBytes`. */
-  decideErasure: struct({ erasure: transactionId, decision: erasureDecision, signature: signature64 }),
+  decideErasure: struct({
+    erasure: transactionId,
+    decision: erasureDecision,
+    signature: signature64,
+  }),
 } as const
 export type RegisterPackArgs = Infer<typeof chartsCalls.registerPack>
 
@@ -123,7 +127,12 @@ export const chartsEvents = {
   changed: struct({ subject: accountId, revision: u32, kind: oneOf(...CHANGE_KINDS) }),
   dealt: struct({ pack: packId, number: u32 }),
   erasureConfirmed: struct({ erasure: transactionId, member: memberId }),
-  erasureAnnounced: struct({ erasure: transactionId, subject: accountId, all: boolean, dueMs: u64 }),
+  erasureAnnounced: struct({
+    erasure: transactionId,
+    subject: accountId,
+    all: boolean,
+    dueMs: u64,
+  }),
   erasureSettled: struct({ erasure: transactionId, subject: accountId, undone: boolean }),
   recoveryStarted: struct({ member: memberId, number: u32, key: fixedBytes(32), from: u64 }),
   recoveryEnded: struct({ member: memberId, number: u32 }),

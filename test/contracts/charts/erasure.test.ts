@@ -89,7 +89,7 @@ t.test(
   async (t) => {
     const { world, send, decisionOn } = scene()
     world.store(['c'], { import: { id: world.fresh(16), part: 0, last: false } })
-    t.equal(send(world.hospital, 'eraseAll').code, 'OK')
+    t.equal(send(world.patient, 'eraseAll').code, 'OK')
     t.same(
       keptPacks(world.reader, world.patient.account).map(({ slots }) => slots),
       [[]],
