@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { eraseRecords } from '../../client/actions/erase.ts'
 import {
   certifyAttribute,
   describeAudit,
@@ -39,6 +40,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { signDirectory } from '../../primitives/staff-directory.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
+import { skipDelay } from '../helpers/erasure.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
@@ -120,6 +122,11 @@ const store = async (entries) =>
   )
 const charts = (call, args) =>
   sendAndWait(hospital, { contract: 'charts', call, args: { subject: patient.id, ...args } })
+
+async function erase(record) {
+  const { erasures } = await eraseRecords(hospital, [record], { subject: patient.id })
+  await skipDelay(hospital, cluster.nodes[0].folder, erasures[0].id)
+}
 
 const network = [
   '--genesis',
@@ -271,7 +278,7 @@ await t.test('an entry opens to its records, whatever became of them', async (t)
   const [corrected, withdrawn, erased, raised] = permitted
   await store([{ ...corrected, version: 2 }])
   await charts('withdraw', { records: [withdrawn.record], reason: 'wrong-patient' })
-  await charts('erase', { records: [erased.record] })
+  await erase(erased.record)
   const labels = packLabelsOf([{ ...raised, confidentiality: 'R' }], ['type'], { bytes: random })
   await charts('relabel', { revision: await revision(), labels })
   await stele('staff', 'remove', ...config(2), '--account', toHex(rao.id))
@@ -362,7 +369,7 @@ await t.test('listed auditors get the details of format 1 requests and of denial
     sentence: /1 clinical record at level N/,
   })
   t.match(await entryOf(asAuditor, await deny()), { details: DETAILS, sentence: /was refused/ })
-  await charts('erase', { records: [record] })
+  await erase(record)
   t.match(await entryOf(asAna, old), {
     sentence: /read 1 vaccination for treatment/,
     records: [{ record: toHex(record), state: 'erased' }],

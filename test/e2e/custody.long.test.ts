@@ -293,6 +293,7 @@ t.test("a custodian's whole folder is recovered, without what was erased", async
   rmSync(configOf(1).dataDir, { recursive: true })
   const args = { subject: fromHex(ana), records: [fromHex(erased)] }
   await sendAndWait(hospital.client, { contract: 'charts', call: 'erase', args })
+  await stele('erasure', 'skip-delay', '--all', '--yes', ...governing(1))
   t.match(await cli.run('custodian', ...as(1)), { code: 1, stderr: /stele custody recover/ })
 
   const report = await stele('custody', 'recover', ...governing(1))
@@ -405,5 +406,7 @@ t.test('a change that a crash left without a backup is found, and old copies go'
     await learn(`change ${count}`)
     await backups.backUp(subject)
   }
-  t.equal(await copies(), 1)
+  const { chart } = await getChartLog(client, subject)
+  const live = copiesOf(chart).filter(({ state }) => state === 'live')
+  t.same([live.length, chart.waiting.size], [1, OLD_COPIES_MAX], 'the replaced copies wait')
 })

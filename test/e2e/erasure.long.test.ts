@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
 import {
+  erasePatient,
   eraseRecords,
   getChartLog,
   getErasureStatus,
@@ -15,15 +16,20 @@ import {
   readRecord,
   registerRecord,
   requestChart,
+  sendAndWait,
   storeEntries,
 } from '../../client/actions/index.ts'
+import { dealKeys, findHolders } from '../../client/packs/deal-keys.ts'
 import { createWallet } from '../../client/wallet.ts'
-import { packs } from '../../contracts/charts/tables.ts'
+import { dealings, packs } from '../../contracts/charts/tables.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { CustodianKeys, masterKeyOf } from '../../custodian/master-key.ts'
 import { NO_LABELS } from '../../custodian/patient-file.ts'
 import { toIdentity } from '../../custodian/patient-identity.ts'
 import { CustodianDoorClient } from '../../custodian/socket-client.ts'
+import { GatewayContext } from '../../gateway/core/context.ts'
+import { AccessRequestStore } from '../../gateway/portal/access-requests-store.ts'
+import { Invitations } from '../../gateway/portal/invitations-store.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { cardOf, readCard } from '../../institution/card-file.ts'
 import { enrolPatient } from '../../institution/enrolment.ts'
@@ -32,7 +38,7 @@ import { readKeys } from '../../keystore/keys.ts'
 import { openWallet, saveWallet } from '../../keystore/wallet-store.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { verifyData } from '../../node/verify/data.ts'
-import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { firstHalf, idInChart } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import { combineKeys } from '../../privacy/packs/key-shares.ts'
@@ -43,7 +49,7 @@ import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 
-t.setTimeout(290_000)
+t.setTimeout(590_000)
 
 const { cluster, chain, institutions, clientOf, enrol } = await startChartNetwork(t)
 const [hospital, clinic] = institutions
@@ -371,7 +377,7 @@ t.test(
     const memory = async () => JSON.stringify(await own.door.rememberLabels(subject, NO_LABELS))
     const { record } = (await put()).find((each) => JSON.stringify(each).includes('Condition'))
     t.match(await memory(), /hiv-7/)
-    t.match(await asHospital('record', 'erase', '--yes', '--wait', '90', '--record', record), {
+    t.match(await asPatient('record', 'erase', '--yes', '--wait', '90', '--record', record), {
       code: 0,
     })
     t.notMatch(await memory(), /hiv-7/)
@@ -379,6 +385,98 @@ t.test(
     t.notMatch(await memory(), /hiv-7/)
   },
 )
+
+const chartOf = async (client) => {
+  const { entries } = await openChartPage(client, await requestChart(client, asked))
+  return entries.map(({ record }) => toHex(record))
+}
+const governing = async (...args) => {
+  const governance = join(cluster.nodes[0].folder, 'governance.json')
+  return line.run('erasure', ...args, '--config', own.path, '--governance', governance)
+}
+const alarm = async () =>
+  /^stele_erasures_waiting (\d+)/m.exec(
+    await (await fetch(`${cluster.nodes[0].metrics}/metrics`)).text(),
+  )?.[1]
+
+t.test('the operator key destroys no key before the delay has passed', async (t) => {
+  const entry = entryOf(subject, random(80))
+  await store(subject, [entry])
+  const { erasures } = await eraseRecords(hospital, [entry.record], { subject })
+  const { state, dueMs } = await getErasureStatus(patient, erasures[0].id)
+  t.equal(state, 'waiting')
+  t.notOk((await chartOf(patient)).includes(toHex(entry.record)), 'the record is closed at once')
+  await eventually(
+    () => search(entry.record),
+    (places) => places.length < EVERYWHERE.length,
+  )
+  t.ok(Date.now() >= dueMs, 'no key went earlier')
+  t.match(await getErasureStatus(patient, erasures[0].id, { waitMs: 90_000 }), { complete: true })
+  t.same(await search(entry.record), [])
+})
+
+t.test('the governance key brings back a chart that the operator key attacked', async (t) => {
+  const before = await chartOf(patient)
+  const config = { dataDir: join(folder, 'gateway'), file: (path) => path }
+  const gateway = new GatewayContext(config, { institution: desk, masterKey: random(32) })
+  const invitations = await Invitations.open(gateway)
+  const identifier = { system: 'urn:mrn', value: '18' }
+  const invitee = { kind: 'patient', name: 'Bo Berg', birthDate: '1970-01-02', identifier }
+  const { token, invitation } = await invitations.create(invitee)
+  const requests = new AccessRequestStore(gateway)
+  await requests.accept('rao', { id: '1', terms: { identifier }, auth: '' })
+  await requests.deliver('rao')
+  t.equal((await requests.list(invitation.account)).length, 1)
+  // Without a custodian nobody completes an erasure, however slow this machine is.
+  await Promise.all(custodians.map((each) => each.kill()))
+
+  const { chart } = await getChartLog(hospital, subject)
+  const { pack, slots } = chart.entries.find(({ key }) =>
+    toHex(kept.record).startsWith(toHex(key)),
+  ).pack
+  const { value } = await getStateProof(hospital, { key: dealings.keyOf(pack) })
+  const { number } = decode(dealings.value, value).current
+  for (const next of [number + 1, number + 2]) {
+    const entries = slots.map((slot) => ({ slot, key: random(32) }))
+    const holders = await findHolders(hospital)
+    const dealing = await dealKeys(hospital, { subject, pack, entries }, next, holders)
+    const args = { dealings: [{ pack, dealing }] }
+    await sendAndWait(hospital, { contract: 'charts', call: 'deal', args }, { everywhere: true })
+  }
+  t.match(await asHospital('patient', 'erase', '--yes'), { code: 0, stdout: /waiting until/ })
+  const bo = await erasePatient(hospital, { subject: fromHex(invitation.account) })
+
+  const read = (record) => readRecord(patient, { ...asked, record, sections: [1], action: 'read' })
+  for (const record of [kept.record, oldKept]) {
+    await t.rejects(read(record), { code: 'CLIENT_ACCESS_DENIED' })
+  }
+  await eventually(alarm, (count) => count === '2')
+  t.match(await asPatient('notices'), {
+    stdout: /All of your records were closed.*\n.*erasure undo/,
+  })
+  await t.rejects(invitations.preview({ token }), { code: 'INVITATION_UNKNOWN' })
+  t.same(await Array.fromAsync((await gateway.store('invitations')).entries()), [])
+  await requests.deleteErased()
+  t.same(await requests.list(invitation.account), [])
+
+  const listed = await line.run('erasure', 'list', '--json', '--config', own.path)
+  const [anas, bos] = JSON.parse(listed.stdout).erasures
+  t.same([anas.subject, bos.id], [toHex(subject), toHex(bo.erasures[0].id)])
+  t.match(await governing('undo', anas.id.slice(0, 12)), { code: 0, stdout: /Undid 1 erasure/ })
+  t.match(await governing('skip-delay', '--all', '--yes'), { code: 0, stdout: /of 1 erasure/ })
+  t.match(await getErasureStatus(patient, fromHex(anas.id)), { state: 'undone', complete: false })
+  await eventually(alarm, (count) => count === '0')
+
+  await Promise.all(custodians.map((each) => each.start()))
+  t.match(await getErasureStatus(hospital, fromHex(bos.id), { waitMs: 90_000 }), { complete: true })
+  const reopened = await eventually(() => read(kept.record), Boolean)
+  t.same(reopened.sections.at(-1).plaintext, kept.content, 'the custodian has dealt again')
+  t.same(await chartOf(patient), before)
+  t.equal((await read(oldKept)).sections.at(-1).plaintext.length, 99)
+  t.same(await own.door.tagKey(subject), card.tagKey)
+  t.match((await own.door.identity(subject)).identifiers, [{ value: '17' }])
+  await store(subject, [entryOf(subject, random(40))])
+})
 
 t.test('erasing a patient leaves nothing of them, and all of another patient', async (t) => {
   const done = await asPatient('patient', 'erase', '--yes', '--wait', '90')

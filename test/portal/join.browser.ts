@@ -5,7 +5,13 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { createClient, createWallet, erasePatient, getAccount } from '../../client/index.ts'
+import {
+  createClient,
+  createWallet,
+  erasePatient,
+  getErasureStatus,
+  getAccount,
+} from '../../client/index.ts'
 import { getDirectories, grantConsent, importWallet, listConsents } from '../../client/index.ts'
 import * as sdk from '../../client/portal/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -288,7 +294,9 @@ t.test('a patient joins, adds a hospital and a device, and recovers', LONG, asyn
     t.strictSame(page.faults, [])
   }
 
-  await erasePatient(recovered)
+  // Soon after a claim, the erasure waits.
+  const { erasures } = await erasePatient(recovered)
+  await getErasureStatus(recovered, erasures[0].id, { waitMs: 120_000 })
   await t.rejects(
     sdk.recoverWallet(clientOf(), at(1), code),
     { code: 'WALLET_COPY_UNKNOWN' },
