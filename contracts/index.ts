@@ -31,6 +31,7 @@ export type { Roster, Stage } from './membership/tables.ts'
 export * from './membership/validity.ts'
 export * from './records/read.ts'
 
+export { abortCauseOf } from './runtime/aborts.ts'
 export { annotationsOf } from './runtime/annotations.ts'
 export { authorise } from './runtime/authorise.ts'
 export type { Authorisation, AuthorisationBlock, AuthorisationSources } from './runtime/authorise.ts'

@@ -10,13 +10,15 @@ import type { MemberSet } from './member-set.ts'
 
 const name = text({ max: 48, pattern: /^[A-Za-z][A-Za-z0-9_]{0,47}$/ })
 
+export const EVENT_LIMITS = { perReceiptMax: 64, bytesMax: 16 * 1024 } as const
+
 /**
  * What members agree a transaction did: a leaf of its block's event tree, canonical bytes.
  * `code` is `OK` or the contract's code; `cost` in cost units; events in the order they were emitted, `data` in the event's own schema.
  */
 export const receiptSchema = struct({
   tx: fixedBytes(32), position: u32, code: name, cost: u32,
-  events: array(struct({ contract: name, name, data: bytes({ max: 16 * 1024 }) }), { max: 64 }),
+  events: array(struct({ contract: name, name, data: bytes({ max: EVENT_LIMITS.bytesMax }) }), { max: EVENT_LIMITS.perReceiptMax }),
 })
 export type Receipt = Infer<typeof receiptSchema>
 

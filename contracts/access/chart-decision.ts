@@ -13,7 +13,8 @@ import type {
 import { dealingHash } from '../../primitives/calls/charts.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { detailsRecipients, readChart } from '../charts/read.ts'
+import { readSlots } from '../charts/excerpt.ts'
+import { detailsRecipients } from '../charts/read.ts'
 import { dealings } from '../charts/tables.ts'
 import { unrestrictedRepresentatives } from '../guardians/oversight.ts'
 import { accounts } from '../identity/accounts.ts'
@@ -133,14 +134,14 @@ export function recheckEntries(
   const authority = authorityFor(sourcesAt(reader, timeMs), use, opened.bases)
   if (typeof authority === 'string')
     return { gone: authority === 'CONSENT' ? 'BASIS_GONE' : authority }
-  const byPack = groupBy(readChart(reader, permit.subject).entries, ({ pack }) => pack)
-  const known = new Map([...byPack].map(([{ pack }, list]) => [bytesToText(pack), list]))
+  const { entries } = readSlots(reader, permit.subject, opened.packs)
+  const byPlace = new Map(entries.map((each) => [bytesToText(each.pack.pack) + each.slot, each]))
   const isOpen = ({ pack, slots }: OpenedPack): boolean => {
-    const passing = (known.get(bytesToText(pack)) ?? []).filter((entry) =>
-      authority.groundFor(entry),
-    )
-    const open = new Set(passing.map(({ slot }) => slot))
-    return slots.every((slot) => open.has(slot))
+    const name = bytesToText(pack)
+    return slots.every((slot) => {
+      const entry = byPlace.get(name + slot)
+      return entry !== undefined && authority.groundFor(entry) !== undefined
+    })
   }
   return opened.packs.every(isOpen) ? 'ok' : { gone: 'ENTRY_CLOSED' }
 }

@@ -137,14 +137,14 @@ function directivesJudge(
   mayRestOn: (id: Uint8Array) => boolean,
 ): ConsentJudge | undefined {
   if (directives.length === 0) return undefined
-  const { timeMs, charge } = sources
+  const { timeMs } = sources
   const requester = personFacts(sources, use.requester, directives)
   // An ordinary request must not get around the second step, of which the patient is told.
   const declared = use.emergency !== undefined && (use.emergency.full || use.scope === 'emergency')
   const matcher = directiveMatcher(
     directives.map(({ terms }) => terms),
     { ...use, timeMs, requester, declared },
-    charge,
+    sources,
   )
   const grounds = directives.map(({ id, terms }) =>
     mayRestOn(id) ? { id, until: terms.rules[0]!.until } : undefined,
@@ -163,8 +163,9 @@ function directivesJudge(
     items?: readonly Labelled[],
   ): Verdict => {
     for (const rulings of perItem) {
-      for (const [position, ruling] of rulings.entries())
-        if (ruling.effect === 'deny') return verdicts[position]!(ruling.rule)
+      const position = rulings.findIndex(({ effect }) => effect === 'deny')
+      const ruling = position === -1 ? undefined : rulings[position]
+      if (ruling?.effect === 'deny') return verdicts[position]!(ruling.rule)
     }
     for (const [position, ruling] of perItem[0]!.entries()) {
       if (ruling.effect !== 'permit' || grounds[position] === undefined) continue
@@ -174,13 +175,9 @@ function directivesJudge(
     }
     return NO_CONSENT
   }
-  const onOne = memoize((rulings: readonly Ruling[]) => combine([rulings]))
   return {
     overall: combine([matcher.overall]),
-    on: (items) =>
-      items.length === 1 && limit === undefined
-        ? onOne(matcher.rulingsOn(items[0]!))
-        : combine(items.map(matcher.rulingsOn), items),
+    on: (items) => combine(items.map(matcher.rulingsOn), items),
   }
 }
 

@@ -70,5 +70,9 @@ export function entryMatcher(
     return bits
   }
 
-  return (items) => firstOf(items.reduce((bits, item) => bits & covering(item), -1n))
+  return (items) => {
+    const all = items.reduce((bits, item) => bits & covering(item), -1n)
+    // The lowest bit alone, so that there are at most 65 keys to remember.
+    return firstOf(all & -all)
+  }
 }

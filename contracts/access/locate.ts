@@ -2,8 +2,8 @@
 import { flagsOf, historyOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
-import { isIdInChart, isInternal } from '../../primitives/calls/pack-labels.ts'
-import { readChart } from '../charts/read.ts'
+import { firstHalf, isIdInChart, isInternal } from '../../primitives/calls/pack-labels.ts'
+import { readRecords } from '../charts/excerpt.ts'
 import { heads, marks } from '../charts/tables.ts'
 import type { Reader } from '../runtime/table.ts'
 import { resolveSections } from './facts.ts'
@@ -26,7 +26,9 @@ export function locateRecord(reader: Reader, asked: Asked): Located | undefined 
 
   const mark = reader.get(marks, asked.record)
   const mayBePacked = mark?.continued === true || isIdInChart(asked.subject, asked.record)
-  const history = mayBePacked ? historyOf(readChart(reader, asked.subject), asked.record) : []
+  const history = mayBePacked
+    ? historyOf(readRecords(reader, asked.subject, [firstHalf(asked.record)]), asked.record)
+    : []
   const newest = history.at(-1)
   const entry =
     asked.version === 0 ? newest : history.find(({ version }) => version === asked.version)

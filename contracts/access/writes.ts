@@ -33,10 +33,11 @@ export function isWritePermitted(
 
 /** Returns a function that tells whether the patient has forbidden `institution` to store an item. */
 export function collectionRefusal(
-  { reader, timeMs, charge }: Pick<UseSources, 'reader' | 'timeMs' | 'charge'>,
+  sources: Pick<UseSources, 'reader' | 'timeMs' | 'protocol' | 'charge'>,
   subject: Uint8Array,
   institution: Uint8Array,
 ): (item: Labelled) => boolean {
+  const { reader, timeMs } = sources
   const directives = liveDirectives(reader, subject).map(({ terms }) => terms)
   if (directives.length === 0) return () => false
   const requester = actorFacts(reader, institution, timeMs)
@@ -44,7 +45,7 @@ export function collectionRefusal(
   const matcher = directiveMatcher(
     directives,
     { ...use, timeMs, requester, declared: false },
-    charge,
+    sources,
   )
   return (item) => matcher.rulingsOn(item).some(({ effect }) => effect === 'deny')
 }

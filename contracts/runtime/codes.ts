@@ -4,6 +4,7 @@ export const RUNTIME_CODES = {
   CONTRACT_UNKNOWN: 'no contract with this name is active at this height; check the name against CALLS',
   CALL_UNKNOWN: 'the contract has no such call; check the name against CALLS',
   ARGS_INVALID: 'the argument bytes are not the canonical encoding of the call\'s schema; rebuild them with the client',
+  CALL_ABORTED: 'the call hit a defect in its contract and had no effect; report the transaction id to your node\'s operator',
 } as const
 
 /** Codes of authorisation: the transaction may not stand in a block. A block holding one is refused as a whole. */
@@ -14,6 +15,7 @@ export const AUTHORISATION_CODES = {
   TX_REPLAYED: 'this transaction is already in the chain; fetch its receipt',
   TX_WINDOW_FULL: 'the table of recent transactions is full; try again in a minute',
   TX_COST_TOO_HIGH: 'the transaction exceeds the cost limit of a whole block; split it',
+  TX_ABORTED: 'the call hit a defect in its contract, so no block can hold it; report the transaction id to your node\'s operator',
   ACCOUNT_UNKNOWN: 'the account does not exist at this height; wait until its enrolment is committed',
   ACCOUNT_SUSPENDED: 'the account is suspended; its institution can resume it',
   ACCOUNT_LIMITED: 'a coin account or an anonymous account cannot send this call; use your own account',

@@ -1,5 +1,6 @@
 import { invariant } from '../../primitives/assert.ts'
 import { encode } from '../../primitives/codec.ts'
+import { EVENT_LIMITS } from '../../primitives/receipt.ts'
 import type { Receipt } from '../../primitives/receipt.ts'
 import { Slab } from '../../primitives/slab.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
@@ -35,6 +36,8 @@ export class TransactionContext implements ApplyContext {
   readonly transactionId: Uint8Array
   readonly events: Event[] = []
   annotations: IndexRow[] | undefined
+  /** The state store threw, so the exception is not the contract's own. */
+  hasStoreFailed = false
   private readonly parts: ContextParts
   private writable = false
 
@@ -51,7 +54,7 @@ export class TransactionContext implements ApplyContext {
 
   get<K extends readonly unknown[], V>(table: Table<K, V>, ...key: K): V | undefined {
     this.demand(table.fullName, 'read')
-    const bytes = this.parts.state.get(table.keyOf(...key))
+    const bytes = this.load(table.keyOf(...key))
     this.parts.meter.add(COST.read + COST.readByte * (bytes?.length ?? 0))
     return bytes === undefined ? undefined : decodeValue(table, bytes)
   }
@@ -60,19 +63,20 @@ export class TransactionContext implements ApplyContext {
     this.demand(table.fullName, 'write')
     const bytes = encode(table.value, value, written)
     this.parts.meter.add(COST.write + COST.writeByte * bytes.length)
-    this.parts.state.put(table.keyIn(written, ...key), bytes)
+    this.store(table.keyIn(written, ...key), bytes)
   }
 
   delete<K extends readonly unknown[], V>(table: Table<K, V>, ...key: K): void {
     this.demand(table.fullName, 'write')
     this.parts.meter.add(COST.write)
-    this.parts.state.delete(table.keyOf(...key))
+    this.store(table.keyOf(...key), undefined)
   }
 
   emit<T>(name: string, schema: Parameters<typeof encode<T>>[0], data: T): void {
     invariant(this.writable, 'only apply emits events')
     const bytes = encode(schema, data, written)
     this.parts.meter.add(COST.event + COST.eventByte * bytes.length)
+    invariant(bytes.length <= EVENT_LIMITS.bytesMax && this.events.length < EVENT_LIMITS.perReceiptMax, 'the events of a call fit into its receipt')
     this.events.push({ contract: this.parts.contract.name, name, data: bytes })
   }
 
@@ -94,6 +98,25 @@ export class TransactionContext implements ApplyContext {
 
   compared(count: number): void {
     this.parts.meter.add(COST.comparison * count)
+  }
+
+  private load(key: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.parts.state.get(key)
+    } catch (error) {
+      this.hasStoreFailed = true
+      throw error
+    }
+  }
+
+  private store(key: Uint8Array, value: Uint8Array | undefined): void {
+    try {
+      if (value === undefined) this.parts.state.delete(key)
+      else this.parts.state.put(key, value)
+    } catch (error) {
+      this.hasStoreFailed = true
+      throw error
+    }
   }
 
   private demand(fullName: string, needed: 'read' | 'write'): void {

@@ -2,7 +2,7 @@ import type { Transaction } from '../../primitives/transaction.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Reader } from './table.ts'
 
-/** Candidates of one member, by position, and what those that are in the block cost. */
+/** Candidates of one member, by position, and the work spent on them so far. */
 export interface Share { readonly positions: number[]; next: number; cost: number }
 
 /** Sorts candidates by the member that enrolled their account. */

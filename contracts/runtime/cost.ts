@@ -22,16 +22,29 @@ export const COST = {
   refusedProof: 12_000,
 } as const
 
-/** Adds up what one transaction did. */
+/** Thrown through a call to stop it. One object, so that stopping builds no stack trace. */
+const LIMIT_PASSED = new Error('the transaction has passed its cost limit')
+
+/** Adds up what one transaction did, and stops it as soon as that is more than `limit`. So charge for work before or while doing it, not afterwards. */
 export class CostMeter {
   private spent = 0
+  private readonly limit: number
+
+  constructor(limit: number) {
+    this.limit = limit
+  }
 
   add(units: number): void {
     this.spent += units
+    if (this.spent > this.limit) throw LIMIT_PASSED
   }
 
   /** Cost units so far; fits u32 because arguments, reads and events are bounded. */
   get total(): number {
     return this.spent
+  }
+
+  get isExceeded(): boolean {
+    return this.spent > this.limit
   }
 }

@@ -1,8 +1,9 @@
 import { invariant } from '../../primitives/assert.ts'
+import { bytesToText } from '../../primitives/bytes.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { hash } from '../../primitives/hash.ts'
-import { PROTOCOL_CONTRACT } from '../../primitives/protocol.ts'
+import { AUTHORITY_PROTOCOL, PROTOCOL_CONTRACT } from '../../primitives/protocol.ts'
 import type { Receipt } from '../../primitives/receipt.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
@@ -13,6 +14,7 @@ import type { VoterChange } from '../membership/activation.ts'
 import { readActivations, readParameters } from '../membership/members.ts'
 import type { MemberSet } from '../../primitives/member-set.ts'
 import { protocolAt } from '../membership/protocol.ts'
+import { blameFor, withAbortCause } from './aborts.ts'
 import { withAnnotations } from './annotations.ts'
 import { authorise } from './authorise.ts'
 import type { AuthorisationCode, BlockCode } from './codes.ts'
@@ -38,20 +40,31 @@ export type BlockOutcome =
   | { readonly receipts: readonly Receipt[], readonly cost: number }
   | { readonly refused: { readonly position: number, readonly code: BlockCode } }
 
-/** What a proposer may put into a block: positions among the candidates in the order of the block, and those that must not go in. Of the others none was looked at: the cost limit was reached. */
+/** What a proposer may put into a block: positions among the candidates in the order of the block, and those that must not go in. The others wait for a later block. */
 export interface Proposal {
   readonly included: readonly number[]
   readonly receipts: readonly Receipt[]
-  readonly dropped: readonly { readonly position: number, readonly code: AuthorisationCode }[]
+  /** `cause`: the exception behind `TX_ABORTED`. */
+  readonly dropped: readonly { readonly position: number, readonly code: AuthorisationCode, readonly cause?: unknown }[]
+  /** Those that were stopped because the block had too little room left. Offer them first for the next block. */
+  readonly deferred: readonly number[]
   readonly cost: number
+  /** `cost`, and what was spent on transactions that were stopped. At most twice the limit of a block. */
+  readonly work: number
 }
 
-type Step = { readonly receipt: Receipt } | { readonly notIncludable: AuthorisationCode } | { readonly full: true }
+type Step = { readonly receipt: Receipt } | { readonly notIncludable: AuthorisationCode, readonly cause?: unknown } | { readonly full: true }
+
+/** A proposer may do this many blocks' worth of work, so that after one stopped transaction it can still fill the block. */
+const PROPOSAL_BLOCKS = 2
+/** With less than this part of a block left, a transaction that does not fit ends the proposal. */
+const LAST_PART = 16
 
 /** Runs transactions one after the other into the layers of one block. */
 class BlockExecution {
   readonly receipts: Receipt[] = []
   cost = 0
+  work = 0
   private readonly block: BlockContext
   private readonly parentTimeMs: bigint
   private readonly ports: ExecutionPorts
@@ -68,19 +81,32 @@ class BlockExecution {
     if (this.block.protocol !== protocolAt(this.reader, block.height - 1n)) registry.contract(PROTOCOL_CONTRACT, block.height)?.begin?.(writerOf(ports.state), block.height)
   }
 
+  /** What the next transaction may cost. Only a proposer goes on after work that is not in the block. */
+  get room(): number {
+    const { blockCostMax } = this.block.parameters
+    return Math.min(blockCostMax - this.cost, PROPOSAL_BLOCKS * blockCostMax - this.work)
+  }
+
+  get isNearlyFull(): boolean {
+    return this.room * LAST_PART < this.block.parameters.blockCostMax
+  }
+
   step(transaction: Transaction): Step {
     const { registry, window, state } = this.ports
     const { height, timeMs, chainId, parameters } = this.block
     const authorisation = authorise({ reader: this.reader, window, registry }, { height, timeMs, chainId, lifetimeMsMax: parameters.lifetimeMsMax }, transaction)
     if ('notIncludable' in authorisation) return authorisation
     state.begin()
-    const meter = new CostMeter()
-    const receipt = this.run(transaction, authorisation.account, meter)
-    // The limit counts what was really done, also where the receipt shows a fixed cost so as not to tell what was read.
-    if (this.cost + meter.total > parameters.blockCostMax) {
+    const { room } = this
+    // The meter counts what was really done, also where the receipt shows a fixed cost so as not to tell what was read.
+    const meter = new CostMeter(room)
+    const outcome = this.run(transaction, authorisation.account, meter)
+    this.work += Math.min(meter.total, room)
+    if (outcome === undefined || 'notIncludable' in outcome) {
       state.rollback()
-      return this.cost === 0 ? { notIncludable: 'TX_COST_TOO_HIGH' } : { full: true }
+      return outcome ?? (room === parameters.blockCostMax ? { notIncludable: 'TX_COST_TOO_HIGH' } : { full: true })
     }
+    const receipt = outcome
     if (receipt.code === 'OK') state.commit()
     else state.rollback()
     this.cost += meter.total
@@ -110,28 +136,39 @@ class BlockExecution {
     this.minutes.set(minute, hash('replay-minute', running, id))
   }
 
-  private run(transaction: Transaction, account: Account, meter: CostMeter): Receipt {
+  /** Undefined when the meter stopped it. Throws only for a fault of this node. */
+  private run(transaction: Transaction, account: Account, meter: CostMeter): Receipt | Extract<Step, { notIncludable: unknown }> | undefined {
     const { id, body, bytes } = transaction
-    meter.add(COST.transaction + COST.transactionByte * bytes.length)
-    const receipt = (code: string, cost: number, events: Receipt['events'] = []): Receipt => ({ tx: id, position: this.receipts.length, code, cost, events })
+    const base = COST.transaction + COST.transactionByte * bytes.length
+    let fixed: number | undefined
+    let context: TransactionContext | undefined
+    const receipt = (code: string, events: Receipt['events'] = []): Receipt => ({ tx: id, position: this.receipts.length, code, cost: fixed === undefined ? meter.total : base + fixed, events })
     const contract = this.ports.registry.contract(body.contract, this.block.height)
-    if (contract === undefined) return receipt('CONTRACT_UNKNOWN', meter.total)
-    const call = Object.hasOwn(contract.calls, body.call) ? contract.calls[body.call] : undefined
-    if (call === undefined) return receipt('CALL_UNKNOWN', meter.total)
-    const args = maybeDecodeArgs(call, body.args)
-    if (args === undefined) return receipt('ARGS_INVALID', meter.total)
-    const fixed = call.fixedCost?.(args.value)
-    const { state, window, verified } = this.ports
-    const base = meter.total
-    const context = new TransactionContext({
-      contract, block: this.block, transactionId: id, state, window, verified, meter,
-      caller: { account: body.account, kind: account.kind, member: account.member },
-    })
-    const checked = call.check(context, args.value)
-    if ('code' in checked) return receipt(checked.code, fixed === undefined ? meter.total : base + fixed)
-    context.openForWriting()
-    call.apply(context, args.value, checked.prepared)
-    return withAnnotations(receipt('OK', fixed === undefined ? meter.total : base + fixed, context.events), context.annotations)
+    try {
+      meter.add(base)
+      if (contract === undefined) return receipt('CONTRACT_UNKNOWN')
+      const call = Object.hasOwn(contract.calls, body.call) ? contract.calls[body.call] : undefined
+      if (call === undefined) return receipt('CALL_UNKNOWN')
+      const args = maybeDecodeArgs(call, body.args)
+      if (args === undefined) return receipt('ARGS_INVALID')
+      fixed = call.fixedCost?.(args.value)
+      const { state, window, verified } = this.ports
+      context = new TransactionContext({
+        contract, block: this.block, transactionId: id, state, window, verified, meter,
+        caller: { account: body.account, kind: account.kind, member: account.member },
+      })
+      const checked = call.check(context, args.value)
+      if ('code' in checked) return meter.isExceeded ? undefined : receipt(checked.code)
+      context.openForWriting()
+      call.apply(context, args.value, checked.prepared)
+      return meter.isExceeded ? undefined : withAnnotations(receipt('OK', context.events), context.annotations)
+    } catch (error) {
+      if (meter.isExceeded) return undefined
+      const blame = blameFor(error, context?.hasStoreFailed === true)
+      if (blame === 'node') throw error
+      if (blame === 'call' && this.block.protocol >= AUTHORITY_PROTOCOL) return withAbortCause(receipt('CALL_ABORTED'), error)
+      return { notIncludable: 'TX_ABORTED', cause: error }
+    }
   }
 }
 
@@ -147,7 +184,7 @@ function maybeDecodeArgs(call: Call<unknown, unknown>, bytes: Uint8Array): { rea
 
 /**
  * Executes a block that someone else proposed. All transactions are authorised and within the cost limit, or the whole block is
- * refused with the first fault; then the caller drops both layers. Throws only on a bug or a damaged state.
+ * refused with the first fault; then the caller drops both layers. It does at most one block's worth of work. Throws only for a fault of this node, such as a damaged state.
  */
 export function executeBlock(ports: ExecutionPorts, block: ExecutionBlock, transactions: readonly Transaction[]): BlockOutcome {
   if (block.timeMs < block.parentTimeMs) return { refused: { position: 0, code: 'BLOCK_TIME_BEFORE_PARENT' } }
@@ -188,24 +225,37 @@ export function executeRecovery(ports: ExecutionPorts, block: ExecutionBlock, se
 /**
  * Executes candidates for a block of one's own: leaves out what is not includable and stops where the cost limit is reached. Members share the cost: what one member's accounts
  * send stays in its order, and the next is always of the member that has cost least so far. So one dear transaction takes the place of many cheap ones of the same member, not of others.
+ * Work on a transaction that is stopped counts for its member too. Behind one that is deferred, the others of its account wait.
  */
 export function proposeBlock(ports: ExecutionPorts, block: ExecutionBlock, candidates: readonly Transaction[]): Proposal {
   invariant(block.timeMs >= block.parentTimeMs, 'a proposer keeps block time from going back')
   const execution = new BlockExecution(ports, block)
   const included: number[] = []
-  const dropped: { position: number, code: AuthorisationCode }[] = []
+  const dropped: Proposal['dropped'][number][] = []
+  const deferred: number[] = []
+  const waiting = new Set<string>()
   const shares = sharesOf(readerOf(ports.state), candidates)
-  for (let share = nextShare(shares); share !== undefined; share = nextShare(shares)) {
+  for (let share = nextShare(shares); share !== undefined && execution.room > 0; share = nextShare(shares)) {
     const position = share.positions[share.next++]!
-    const before = execution.cost
-    const step = execution.step(candidates[position]!)
-    if ('full' in step) break
-    if ('notIncludable' in step) dropped.push({ position, code: step.notIncludable })
-    else included.push(position)
-    share.cost += execution.cost - before
+    const transaction = candidates[position]!
+    if (waiting.size > 0 && waiting.has(bytesToText(transaction.body.account))) continue
+    const { work, isNearlyFull } = execution
+    const step = execution.step(transaction)
+    share.cost += execution.work - work
+    if ('receipt' in step) {
+      included.push(position)
+      continue
+    }
+    if ('notIncludable' in step) {
+      dropped.push({ position, code: step.notIncludable, ...('cause' in step && { cause: step.cause }) })
+      continue
+    }
+    deferred.push(position)
+    if (isNearlyFull) break
+    waiting.add(bytesToText(transaction.body.account))
   }
   execution.finish()
-  return { included, receipts: execution.receipts, dropped, cost: execution.cost }
+  return { included, receipts: execution.receipts, dropped, deferred, cost: execution.cost, work: execution.work }
 }
 
 /** Signatures inside a transaction's arguments (storage receipts, a ballot), for verification in batches at the door. Empty when there are none, the arguments do not decode, or nobody is known to have sent them. */

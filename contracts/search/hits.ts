@@ -12,7 +12,8 @@ import { permittedEntries } from '../access/chart-decision.ts'
 import { consentJudge } from '../access/consent-judge.ts'
 import { NOT_FOUND } from '../access/verdict.ts'
 import type { UseSources, Verdict } from '../access/verdict.ts'
-import { custodianMember, isChartClosed, readChart } from '../charts/read.ts'
+import { readRecords } from '../charts/excerpt.ts'
+import { custodianMember, isChartClosed } from '../charts/read.ts'
 import { heads } from '../charts/tables.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Account } from '../identity/accounts.ts'
@@ -84,7 +85,7 @@ export function disclosureOf(
   const use = { requester, action: 'search', purpose, emergency: false, custodian: member } as const
   const judges = fields.map((field) => policyJudge(sources, { ...use, field }))
   const selection = { classes: [], keys: [...keys], changedAfter: 0n, after: null }
-  const chart = readChart(sources.reader, subject)
+  const chart = readRecords(sources.reader, subject, keys)
   const entries = permittedEntries(chart, authority, asked, selection).filter((entry) => {
     const { class: coarse, confidentiality } = decodeFlags(flagsOf(entry))
     return judges.every((judge) => judge.on(coarse, confidentiality).allowed)

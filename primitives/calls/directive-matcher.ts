@@ -3,11 +3,11 @@
  * part of the contracts, and importers and clients call it too, so it must stay deterministic.
  */
 import { bytesToText, equalBytes } from '../bytes.ts'
-import { memoize } from '../memoize.ts'
+import { AUTHORITY_PROTOCOL } from '../protocol.ts'
+import { conditionBits, filterBits, LABELS_BIT } from './condition-bits.ts'
 import { conditionsOf } from './directives.ts'
-import type { Actor, Condition, DirectiveTerms, Rule, RuleAction } from './directives.ts'
-import { decodeFlags } from './pack-labels.ts'
-import type { LabelKind, PackLabels } from './pack-labels.ts'
+import type { Actor, DirectiveTerms, Rule, RuleAction } from './directives.ts'
+import type { PackLabels } from './pack-labels.ts'
 import { purposeCovers } from './purposes.ts'
 import type { Purpose } from './purposes.ts'
 
@@ -57,7 +57,7 @@ export type Ruling =
 export interface DirectiveMatcher {
   /** For each directive: `deny` if it refuses every entry, `permit` if it could open one. */
   readonly overall: readonly Ruling[]
-  /** One ruling for each directive. Entries that the rules cannot tell apart share one list. */
+  /** One ruling for each directive. */
   rulingsOn(entry: Labelled): readonly Ruling[]
 }
 
@@ -73,34 +73,67 @@ interface Node {
   readonly counts: boolean
   /** A permit that only cancels its parent's refusal, leaving the permit above that to decide. */
   readonly onlyCancels: boolean
+  /** The bits of the conditions that an entry must meet for the rule to apply. */
+  readonly needs: number
+  /** Its position among the nodes of all directives. */
+  place: number
   readonly exceptions: Node[]
 }
 
 export const isInForce = ({ active, rules }: DirectiveTerms, timeMs: bigint): boolean =>
   active && rules[0]!.from <= timeMs && timeMs < rules[0]!.until
 
-/** `charge` is told the number of comparisons as they are made. */
+/** Where a matcher charges for its work, which it does before each piece of it. */
+export interface MatchMeter {
+  readonly protocol: number
+  readonly charge?: (units: number) => void
+}
+
+/**
+ * One unit for each 16 rules, so the largest chart under the most rules takes a fifth of a default
+ * block. Part of consensus.
+ */
+const costPerEntry = (rules: number): number => (rules + 15) >> 4
+
 export function directiveMatcher(
   directives: readonly DirectiveTerms[],
   use: RuleUse,
-  charge: (count: number) => void = () => {},
+  meter?: MatchMeter,
 ): DirectiveMatcher {
   const roots = directives.map((terms) => (terms.active ? treeOf(terms.rules, use) : undefined))
   const nodes = roots.flatMap((root) => (root === undefined ? [] : nodesOf(root)))
-  const conditions = nodes.flatMap(({ rule }) => conditionsOf(rule))
-  const bitOf = new Map(conditions.map((each, i) => [each, 1n << BigInt(2 * i)]))
-  const metBy = conditionBits(bitOf)
-  const byBits = memoize((met: bigint): Ruling[] => {
-    charge(nodes.length + conditions.length)
-    const meets = (each: Condition): number => {
-      const bit = bitOf.get(each)!
-      return (met & bit) !== 0n ? YES : (met & (bit << 1n)) !== 0n ? MAYBE : NO
-    }
-    return roots.map((root) => (root && decide(root, meets, true, NONE)) ?? NONE)
-  })
+  for (const [place, node] of nodes.entries()) node.place = place
+  const rules = nodes.map(({ rule }) => rule)
+  const bitsOf = conditionBits(rules)
+  const pay = tariff(rules, meter)
   return {
     overall: roots.map((root) => (root === undefined ? NONE : overall(root))),
-    rulingsOn: (entry) => byBits(conditions.length === 0 ? 0n : metBy(entry)),
+    rulingsOn(entry) {
+      const bits = bitsOf(entry)
+      pay(bits)
+      return roots.map((root) => (root && decide(root, bits, true, NONE)) ?? NONE)
+    },
+  }
+}
+
+/**
+ * Protocol 2 charges for every rule and condition, once for each pattern of met conditions. That can
+ * be more than a block for a large chart. Protocol 3 charges a little for every entry.
+ */
+function tariff(rules: readonly Rule[], meter?: MatchMeter): (bits: Uint8Array) => void {
+  const charge = meter?.charge
+  if (charge === undefined) return () => {}
+  if (meter!.protocol >= AUTHORITY_PROTOCOL) {
+    const perEntry = costPerEntry(rules.length)
+    return () => charge(perEntry)
+  }
+  const perPattern = rules.length + rules.flatMap(conditionsOf).length
+  const paid = new Set<string>()
+  return (bits) => {
+    const pattern = bytesToText(bits)
+    if (paid.has(pattern)) return
+    paid.add(pattern)
+    charge(perPattern)
   }
 }
 
@@ -144,7 +177,9 @@ function treeOf(rules: readonly Rule[], use: RuleUse): Node | undefined {
       rule.labels === null &&
       path.slice(0, -1).some(({ effect }) => effect === 'permit')
     const ruling = { effect: rule.effect, rule: position }
-    const node = { rule, ruling, use: match, counts, onlyCancels, exceptions: [] }
+    const isLabelled = rule.labels !== null && (position > 0 || rule.effect === 'deny')
+    const needs = filterBits(rule) | (isLabelled ? LABELS_BIT : 0)
+    const node = { rule, ruling, use: match, counts, onlyCancels, needs, place: 0, exceptions: [] }
     parent?.exceptions.push(node)
     nodes.push(node)
   })
@@ -214,81 +249,41 @@ function matchPurpose({ purposes, localPurposes }: Rule, use: RuleUse): number {
     : MAYBE
 }
 
-/** Two bits for each condition: the lower if the entry meets it, the higher if it may. */
-function conditionBits(bitOf: ReadonlyMap<Condition, bigint>): (entry: Labelled) => bigint {
-  const byTag = new Map<string, bigint>()
-  const add = (tags: readonly Uint8Array[], bit: bigint): void => {
-    for (const tag of tags.map(bytesToText)) byTag.set(tag, (byTag.get(tag) ?? 0n) | bit)
-  }
-  for (const [{ tags, doubtful }, bit] of bitOf) {
-    add(tags, bit)
-    add(doubtful, bit << 1n)
-  }
-  const collect = (bitsFor: (each: Condition, bit: bigint) => bigint): bigint =>
-    [...bitOf].reduce((bits, [each, bit]) => bits | bitsFor(each, bit), 0n)
-
-  const byFlags = memoize((flags: number) => {
-    const { class: coarse, confidentiality } = decodeFlags(flags)
-    return collect(({ levels, classes }, bit) => {
-      if (levels.includes(confidentiality) || classes.includes(coarse)) return bit
-      return coarse === undefined && classes.length > 0 ? bit << 1n : 0n
-    })
-  })
-  const byKinds = memoize((names: string) => {
-    const lookedFor = names.split(',') as LabelKind[]
-    return collect(({ kinds }, bit) =>
-      kinds.every((kind) => lookedFor.includes(kind)) ? 0n : bit << 1n,
-    )
-  })
-  const byPack = memoize(({ kinds, tags }: PackLabels) => ({
-    unknown: byKinds(kinds.join()),
-    tagBits: tags.map((tag) => byTag.get(bytesToText(tag))),
-  }))
-
-  return ({ labels, at }) => {
-    const { unknown, tagBits } = byPack(labels)
-    let bits = unknown | byFlags(labels.flags[at]!)
-    for (const index of labels.indexes[at]!) {
-      const found = tagBits[index]
-      if (found !== undefined) bits |= found
-    }
-    return bits
-  }
-}
-
 /**
  * A refusal holds if it may apply. A permit holds only if it and every rule above it certainly
  * apply. Undefined: the rule has no effect on its parent.
  */
 function decide(
   node: Node,
-  meets: (each: Condition) => number,
+  bits: Uint8Array,
   isParentCertain: boolean,
   above: Ruling,
 ): Ruling | undefined {
-  const { rule, ruling, counts } = node
+  const { rule, ruling, counts, needs } = node
+  const met = bits[2 * node.place]!
+  if (((met | bits[2 * node.place + 1]!) & needs) !== needs) return undefined
+  const isMatch = node.use === YES && (met & needs) === needs
+  const isCertain = isParentCertain && isMatch
   const isPermit = rule.effect === 'permit'
-  const isPermitRoot = isPermit && 'rule' in ruling && ruling.rule === 0
-  const labels = rule.labels === null ? YES : meets(rule.labels)
-  const match = Math.min(node.use, isPermitRoot ? YES : labels, ...rule.filters.map(meets))
-  if (match === NO) return undefined
-  const isCertain = isParentCertain && match === YES
 
   let own: Ruling | undefined
   if (!isPermit) own = counts ? ruling : undefined
-  else if (match !== YES) own = undefined
+  else if (!isMatch) own = undefined
   else if (!isCertain) own = NONE
   else if (node.onlyCancels) own = above
-  else own = counts && labels === YES ? ruling : NONE
+  else own = counts && (rule.labels === null || (met & LABELS_BIT) !== 0) ? ruling : NONE
 
   const inherited = isPermit ? (own ?? NONE) : above
-  const results = node.exceptions.map((each) => decide(each, meets, isCertain, inherited))
-  const first = (effect: Ruling['effect']): Ruling | undefined =>
-    results.find((each) => each?.effect === effect)
-  const isCancelled = node.exceptions.some(
-    (each, i) => each.rule.effect === 'permit' && results[i]?.effect === 'none',
-  )
-  return first('deny') ?? first('permit') ?? (!isPermit && isCancelled ? NONE : own)
+  let permit: Ruling | undefined
+  let isCancelled = false
+  for (const each of node.exceptions) {
+    const result = decide(each, bits, isCertain, inherited)
+    if (result === undefined) continue
+    if (result.effect === 'deny') return result
+    if (result.effect === 'permit') permit ??= result
+    else if (each.rule.effect === 'permit') isCancelled = true
+  }
+  return permit ?? (!isPermit && isCancelled ? NONE : own)
 }
 
 /** What holds whatever the entry is, so that a decision can be taken without reading the chart. */

@@ -218,8 +218,8 @@ t.test('a contract that reaches for a table it has no permission for, or writes 
   const own = (context: Deleting): void => { context.delete(tombstones, bytes32('x'), bytes32('y')) }
   const foreign = (context: Deleting): void => { context.delete(accounts, bytes32('x')) }
   t.equal(outcomeOf(nothing, own), 'OK', 'its own table, in apply')
-  t.equal(outcomeOf(own, nothing), 'INVARIANT_BROKEN', 'its own table, in check')
-  t.equal(outcomeOf(nothing, foreign), 'INVARIANT_BROKEN', 'a table it may only read')
+  t.equal(outcomeOf(own, nothing), 'TX_ABORTED', 'its own table, in check')
+  t.equal(outcomeOf(nothing, foreign), 'TX_ABORTED', 'a table it may only read')
   t.equal(permissionOf('access', nodes.fullName), 'none')
   t.equal(permissionOf('toString', nodes.fullName), 'none')
   t.same(Object.entries(PERMISSIONS).filter(([, row]) => Object.entries(row).some(([table, right]) => table.startsWith('consent.') && right === 'write')).map(([name]) => name), ['consent'], 'only consent writes consents')
@@ -255,5 +255,5 @@ t.test('a damaged value in the store is named as that, and is no fault of the bl
 })
 
 t.test('a proposer can tell what a later block may heal from what none will', async (t) => {
-  t.same((Object.keys(AUTHORISATION_CODES) as AuthorisationCode[]).filter((code) => !isPassing(code)), ['TX_WRONG_CHAIN', 'TX_EXPIRED', 'TX_REPLAYED', 'TX_COST_TOO_HIGH', 'ACCOUNT_LIMITED'])
+  t.same((Object.keys(AUTHORISATION_CODES) as AuthorisationCode[]).filter((code) => !isPassing(code)), ['TX_WRONG_CHAIN', 'TX_EXPIRED', 'TX_REPLAYED', 'TX_COST_TOO_HIGH', 'TX_ABORTED', 'ACCOUNT_LIMITED'])
 })
