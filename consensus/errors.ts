@@ -1,6 +1,7 @@
 /** Codes of agreement: what each means and what to do next (docs/errors.md). */
 export const CONSENSUS_ERRORS = {
-  CONSENSUS_BUSY: 'Too many transactions are pending. Resend the same bytes shortly.',
+  CONSENSUS_BUSY: 'Too many transactions are pending. Resend the same bytes after `retryAfterMs`.',
+  ACCOUNT_THROTTLED: 'An earlier transaction of this account cost more than a block, or aborted. Resend the same bytes after `retryAfterMs`.',
   NOT_LEADER: 'This node is not the leader. Nodes forward writes automatically, so retry.',
   NO_LEADER: 'No leader is known. Check that a majority of nodes is up and connected; see `/readyz`.',
   ROOT_MISMATCH: 'Re-executing a block gave a different state root from the one its proposer signed. Find the node whose software or data differs before it serves again (docs/operators/runbooks.md#a-fenced-node).',

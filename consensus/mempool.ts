@@ -11,11 +11,31 @@ export const DEFAULT_MEMPOOL: MempoolOptions = { transactionsMax: 10_000, bytesM
 /** A block is full by bytes or by number, so a small transaction takes as much of it as one of this many bytes. */
 const PLACE_BYTES = BLOCK_LIMITS.blockBytesMax / BLOCK_LIMITS.transactionsMax
 
-/** A transaction, the member whose room it takes, how much of a block that is, and where it is: it waits for a block, is held back, or is cut into a block that is not yet committed. */
-interface Entry { readonly transaction: Transaction; readonly member: number; readonly room: number; place: 'waiting' | 'held' | 'cut' }
+/** Whose room a transaction takes. `pendingMax`: how many its account may have here. `isUrgent`: it is part of a break-glass. */
+export interface Sender { readonly member: number; readonly account: string; readonly pendingMax: number; readonly isUrgent: boolean }
+const ANYONE: Sender = { member: 0, account: '', pendingMax: Infinity, isUrgent: false }
+
+/** Room for break-glass beside all other limits. An emergency card names up to 16 accounts. */
+export const URGENT_LIMITS = { perAccount: 32, perMember: 2048, transactionBytesMax: 4096 } as const
+
+/** An account with this much waiting leaves the last `1 / LAST_PART` of the mempool's size to the other accounts of its member. */
+const FEW = { transactions: 64, bytes: 256 * 1024 } as const
+const LAST_PART = 32
+
+/** About the time in which a full block is committed. */
+const RETRY_MS = 250
+
+/** A transaction, whose room it takes, how much of a block that is, and where it is: it waits for a block, is held back, or is cut into a block that is not yet committed. */
+interface Entry extends Omit<Sender, 'pendingMax'> { readonly transaction: Transaction; readonly room: number; place: 'waiting' | 'held' | 'cut' }
+
+/** What one account has here. Urgent transactions are counted apart. */
+interface Use { transactions: number; bytes: number; urgent: number }
+const UNUSED: Readonly<Use> = { transactions: 0, bytes: 0, urgent: 0 }
+
+const busy = (message: string, details: Record<string, unknown>): SteleError => new SteleError({ code: 'CONSENSUS_BUSY', message, details: { ...details, retryAfterMs: RETRY_MS }, retryable: true })
 
 /**
- * Admitted transactions that wait for a block. Everything in here has verified signatures. Those of one member come in order of arrival, and members take turns.
+ * Admitted transactions that wait for a block. Everything in here has verified signatures. Those of one account come in order of arrival; members take turns, and so do the accounts of each.
  * Transactions are named by `key`, the hex of their id. A block that is dropped gives its transactions back.
  * One that the present state forbids and a later block may allow is `held`, out of the way of the others, until the next block is committed.
  */
@@ -26,6 +46,9 @@ export class Mempool {
   readonly #held = new Set<Entry>()
   readonly #counts: FairShares
   readonly #sizes: FairShares
+  readonly #byAccount = new Map<string, Use>()
+  readonly #urgentByMember = new Map<number, number>()
+  readonly #urgent = { transactions: 0, bytes: 0 }
   #bytes = 0
 
   /** `members`: how many members share the room. */
@@ -46,30 +69,61 @@ export class Mempool {
   /** Whether it waits for a block, rather than standing in one that is not committed. */
   isWaiting(key: string): boolean { return this.#entries.get(key)?.place === 'waiting' }
 
+  /** Whether it has one of the places for break-glass. */
+  isUrgent(key: string): boolean { return this.#entries.get(key)?.isUrgent === true }
+
   /** Throws `CONSENSUS_BUSY` when there is no room for so many bytes more, whoever they are of: asked before anything dear is done for a transaction. */
-  mustHaveRoom(bytes: number): void {
-    if (this.size < this.#options.transactionsMax && this.#bytes + bytes <= this.#options.bytesMax) return
-    throw new SteleError({ code: 'CONSENSUS_BUSY', message: 'too many transactions wait for their block', details: { waiting: this.size, transactionsMax: this.#options.transactionsMax }, retryable: true })
+  mustHaveRoom(bytes: number, isUrgent: () => boolean = () => false): void {
+    if ((this.size - this.#urgent.transactions < this.#options.transactionsMax && this.#bytes - this.#urgent.bytes + bytes <= this.#options.bytesMax) || isUrgent()) return
+    throw busy('too many transactions wait for their block', { waiting: this.size, transactionsMax: this.#options.transactionsMax })
   }
 
   /**
-   * Adds a verified transaction of an account of `member`. Returns false when it is already here. Throws `CONSENSUS_BUSY` when there is no room, or only what the other members
+   * Adds a verified transaction. Returns false when it is already here. Throws `CONSENSUS_BUSY` when there is no room, or only what other members or accounts
    * have a right to: nothing is evicted.
    */
-  add(transaction: Transaction, member = 0): boolean {
-    const { key } = transaction
+  add(transaction: Transaction, sender: Sender = ANYONE): boolean {
+    const { key, bytes: { length } } = transaction
     if (this.has(key)) return false
-    this.mustHaveRoom(transaction.bytes.length)
-    if (!this.#counts.allows(member, 1) || !this.#sizes.allows(member, transaction.bytes.length)) {
-      throw new SteleError({ code: 'CONSENSUS_BUSY', message: 'too many transactions of this member wait for their block; what is left is for the others', details: { member, waiting: this.#counts.used(member), transactionsMax: this.#options.transactionsMax }, retryable: true })
-    }
-    const entry: Entry = { transaction, member, room: Math.max(transaction.bytes.length, PLACE_BYTES), place: 'waiting' }
+    const { member, account } = sender
+    const use = this.#byAccount.get(account) ?? UNUSED
+    const isUrgent = sender.isUrgent && length <= URGENT_LIMITS.transactionBytesMax && use.urgent < URGENT_LIMITS.perAccount && (this.#urgentByMember.get(member) ?? 0) < URGENT_LIMITS.perMember
+    if (!isUrgent) this.#mustAllow(sender, use, length)
+    const entry: Entry = { transaction, member, account, isUrgent, room: Math.max(length, PLACE_BYTES), place: 'waiting' }
     this.#entries.set(key, entry)
     this.#waiting.add(entry)
-    this.#counts.change(member, 1)
-    this.#sizes.change(member, transaction.bytes.length)
-    this.#bytes += transaction.bytes.length
+    this.#count(entry, 1)
     return true
+  }
+
+  #mustAllow({ member, pendingMax }: Sender, use: Readonly<Use>, bytes: number): void {
+    const { transactionsMax, bytesMax } = this.#options
+    if (use.transactions >= pendingMax) throw busy('too many transactions of this account wait for their block', { waiting: use.transactions, accountMax: pendingMax })
+    this.mustHaveRoom(bytes)
+    const sparePlaces = use.transactions < FEW.transactions ? 0 : Math.floor(transactionsMax / LAST_PART)
+    const spareBytes = use.bytes < FEW.bytes ? 0 : Math.floor(bytesMax / LAST_PART)
+    if (!this.#counts.allows(member, 1 + sparePlaces) || !this.#sizes.allows(member, bytes + spareBytes)) {
+      throw busy('too many transactions of this member wait for their block; what is left is for the others', { member, waiting: this.#counts.used(member), transactionsMax })
+    }
+  }
+
+  #count({ transaction, member, account, isUrgent }: Entry, sign: 1 | -1): void {
+    const bytes = sign * transaction.bytes.length
+    let use = this.#byAccount.get(account)
+    if (use === undefined) this.#byAccount.set(account, (use = { ...UNUSED }))
+    this.#bytes += bytes
+    if (isUrgent) {
+      use.urgent += sign
+      this.#urgent.transactions += sign
+      this.#urgent.bytes += bytes
+      this.#urgentByMember.set(member, (this.#urgentByMember.get(member) ?? 0) + sign)
+    } else {
+      use.transactions += sign
+      use.bytes += bytes
+      this.#counts.change(member, sign)
+      this.#sizes.change(member, bytes)
+    }
+    if (use.transactions + use.urgent === 0) this.#byAccount.delete(account)
   }
 
   /**
@@ -94,7 +148,13 @@ export class Mempool {
     entry.place = 'cut'
   }
 
-  /** Takes back what a dropped block had cut; it goes to the end of its member's queue. */
+  /** Offers a waiting transaction first from now on: it found a block too full. */
+  prefer(key: string): void {
+    const entry = this.#entries.get(key)
+    if (entry?.place === 'waiting') this.#waiting.prefer(entry)
+  }
+
+  /** Takes back what a dropped block had cut; it goes to the end of its account's queue. */
   restore(key: string): void {
     const entry = this.#entries.get(key)
     if (entry?.place === 'cut') this.#wait(entry)
@@ -109,7 +169,7 @@ export class Mempool {
     entry.place = 'held'
   }
 
-  /** Lets what was held wait again, behind the others of its member. */
+  /** Lets what was held wait again, behind the others of its account. */
   releaseHeld(): void {
     for (const entry of this.#held) this.#wait(entry)
     this.#held.clear()
@@ -133,10 +193,7 @@ export class Mempool {
     this.#entries.delete(key)
     if (entry.place === 'waiting') this.#waiting.delete(entry)
     else if (entry.place === 'held') this.#held.delete(entry)
-    const { transaction, member } = entry
-    this.#bytes -= transaction.bytes.length
-    this.#counts.change(member, -1)
-    this.#sizes.change(member, -transaction.bytes.length)
+    this.#count(entry, -1)
   }
 
   /** Removes every transaction that waits or is held and whose last valid time lies before `timeMs`; returns their keys. Looks at all of them, so it is called now and then, not for every block. */

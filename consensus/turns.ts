@@ -1,43 +1,109 @@
 /** `room`: what it takes of a block, above 0. */
-interface Item { readonly member: number; readonly room: number }
+interface Item { readonly member: number; readonly account: string; readonly isUrgent: boolean; readonly room: number }
 
-/** What waits of one member, in order of arrival, and the turn in which something of it was last taken. */
-interface Queue<T> { readonly items: Set<T>; takenAt: number }
+/** What waits of each account, in order of arrival. The account that was served longest ago comes first. */
+class Lane<T extends Item> {
+  readonly #accounts = new Map<string, Set<T>>()
+
+  add(item: T): void {
+    const items = this.#accounts.get(item.account)
+    if (items === undefined) this.#accounts.set(item.account, new Set([item]))
+    else items.add(item)
+  }
+
+  delete(item: T): boolean {
+    const items = this.#accounts.get(item.account)
+    if (items?.delete(item) !== true) return false
+    if (items.size === 0) this.#accounts.delete(item.account)
+    return true
+  }
+
+  /** Moves an account behind the others. */
+  served(account: string): void {
+    const items = this.#accounts.size > 1 ? this.#accounts.get(account) : undefined
+    if (items === undefined) return
+    this.#accounts.delete(account)
+    this.#accounts.set(account, items)
+  }
+
+  /** The oldest item of each account, then the second of each, and so on. */
+  *[Symbol.iterator](): Generator<T> {
+    let round: Iterator<T>[] = []
+    for (const items of this.#accounts.values()) {
+      const rest = items.values()
+      round.push(rest)
+      yield rest.next().value!
+    }
+    while (round.length > 0) {
+      const following: Iterator<T>[] = []
+      for (const rest of round) {
+        const next = rest.next()
+        if (next.done === true) continue
+        following.push(rest)
+        yield next.value
+      }
+      round = following
+    }
+  }
+}
+
+/** What waits of one member, and the turn in which something of it was last taken. */
+interface Queue<T extends Item> { readonly urgent: Lane<T>; readonly usual: Lane<T>; takenAt: number }
+
+const laneOf = <T extends Item>({ urgent, usual }: Queue<T>, { isUrgent }: T): Lane<T> => (isUrgent ? urgent : usual)
+
+function* itemsOf<T extends Item>({ urgent, usual }: Queue<T>): Generator<T> {
+  yield* urgent
+  yield* usual
+}
 
 /**
  * One queue for each member. They take turns: one item of each member, then always the next of the one whose items have taken the least room so far. Who was served longest ago comes first, so that where
- * fewer fit than there are members, everybody has its turn all the same.
+ * fewer fit than there are members, everybody has its turn all the same. Within a member's queue, urgent items come first and accounts take turns.
  */
 export class Turns<T extends Item> {
   readonly #queues = new Map<number, Queue<T>>()
+  /** Member → its item that goes before all turns, oldest first. */
+  readonly #preferred = new Map<number, T>()
   #size = 0
   #taken = 0
 
   get size(): number { return this.#size }
 
-  /** Puts an item that is not here behind the others of its member. */
+  /** Puts an item that is not here behind the others of its account. */
   add(item: T): void {
     let queue = this.#queues.get(item.member)
-    if (queue === undefined) this.#queues.set(item.member, (queue = { items: new Set(), takenAt: 0 }))
-    queue.items.add(item)
+    if (queue === undefined) this.#queues.set(item.member, (queue = { urgent: new Lane(), usual: new Lane(), takenAt: 0 }))
+    laneOf(queue, item).add(item)
     this.#size++
   }
 
   /** Removes an item without counting it as its member's turn. */
   delete(item: T): void {
-    if (this.#queues.get(item.member)?.items.delete(item) === true) this.#size--
+    const queue = this.#queues.get(item.member)
+    if (queue !== undefined && laneOf(queue, item).delete(item)) this.#size--
+    if (this.#preferred.get(item.member) === item) this.#preferred.delete(item.member)
   }
 
   /** Removes an item whose turn it was. */
   take(item: T): void {
     this.delete(item)
     const queue = this.#queues.get(item.member)
-    if (queue !== undefined) queue.takenAt = ++this.#taken
+    if (queue === undefined) return
+    queue.takenAt = ++this.#taken
+    laneOf(queue, item).served(item.account)
+  }
+
+  /** Lets an item that is here go first, so that one which needs most of a block gets it. A member has one such place, which an urgent item takes over. */
+  prefer(item: T): void {
+    const present = this.#preferred.get(item.member)
+    if (present === undefined || (item.isUrgent && !present.isUrgent)) this.#preferred.set(item.member, item)
   }
 
   /** Everything, in the order in which it is to be taken. */
   *[Symbol.iterator](): Generator<T> {
-    const turns = [...this.#queues.values()].sort((a, b) => a.takenAt - b.takenAt).map(({ items }) => ({ items: items.values(), room: 0 }))
+    yield* this.#preferred.values()
+    const turns = [...this.#queues.values()].sort((a, b) => a.takenAt - b.takenAt).map((queue) => ({ items: itemsOf(queue), room: 0 }))
     while (turns.length > 0) {
       const turn = turns.reduce((least, each) => each.room < least.room ? each : least)
       const next = turn.items.next()
@@ -46,7 +112,7 @@ export class Turns<T extends Item> {
         continue
       }
       turn.room += next.value.room
-      yield next.value
+      if (this.#preferred.get(next.value.member) !== next.value) yield next.value
     }
   }
 }

@@ -1110,7 +1110,7 @@ export interface RpcTxStatus {
   readonly height: number | null
   /** place in the block, from 0 */
   readonly position: number | null
-  /** result code once the transaction is in a block: `OK`, or why it had no effect */
+  /** result code once the transaction is in a block: `OK`, or why it had no effect; with `unknown`, why this node dropped it */
   readonly code: string | null
   /** a quorum of members has certified the block; also applies to failed transactions */
   readonly final: boolean

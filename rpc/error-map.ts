@@ -38,7 +38,7 @@ const CODES: Readonly<Record<string, Group>> = {
  */
 const FOREIGN: Readonly<Record<string, Group>> = {
   CODEC_: 'invalid', TX_: 'rejected', TX_WINDOW_FULL: 'limit', ACCOUNT_UNKNOWN: 'rejected', ACCOUNT_SUSPENDED: 'rejected', ACCOUNT_LIMITED: 'rejected', SIGNER_NOT_ACTIVE: 'rejected', REQUEST_: 'unauthenticated', REQUEST_PARAMS_INVALID: 'invalid',
-  CONSENSUS_BUSY: 'limit', NOT_LEADER: 'unavailable', NO_LEADER: 'unavailable', NO_QUORUM: 'noQuorum', LEADER_FENCED: 'unavailable',
+  CONSENSUS_BUSY: 'limit', ACCOUNT_THROTTLED: 'limit', NOT_LEADER: 'unavailable', NO_LEADER: 'unavailable', NO_QUORUM: 'noQuorum', LEADER_FENCED: 'unavailable',
   P2P_UNREACHABLE: 'unavailable', P2P_TIMED_OUT: 'unavailable', P2P_CONNECTION_LOST: 'unavailable', P2P_BUSY: 'unavailable', P2P_ABORTED: 'unavailable', P2P_NOT_STARTED: 'unavailable',
   VAULT_NOT_FOUND: 'notFound', VAULT_INPUT_INVALID: 'invalid', VAULT_CHUNK_REFUSED: 'invalid', VAULT_ROOT_MISMATCH: 'invalid', VAULT_INCOMPLETE: 'conflict',
   VAULT_QUOTA: 'limit', VAULT_BUSY: 'limit', VAULT_DISK_FULL: 'unavailable', VAULT_DAMAGED: 'unavailable', VAULT_STOPPED: 'unavailable', VAULT_UNAVAILABLE: 'unavailable', VAULT_TOO_FEW_COPIES: 'unavailable',

@@ -8,7 +8,7 @@ import { committedReceipt } from '../chain/chain-store.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 
-type TransactionsNode = NodeView<'admission' | 'applier' | 'book' | 'driver' | 'finality' | 'mempool' | 'relay' | 'store'>
+type TransactionsNode = NodeView<'admission' | 'applier' | 'book' | 'driver' | 'finality' | 'mempool' | 'relay' | 'store' | 'throttle'>
 
 /** Takes transactions at the door and tells what became of them. */
 export class NodeTransactions implements TransactionGate {
@@ -21,10 +21,10 @@ export class NodeTransactions implements TransactionGate {
   }
 
   async send(bytes: Uint8Array): Promise<TxStatus> {
-    const { admission, relay, driver } = this.#node.parts
+    const { admission, relay, driver, mempool } = this.#node.parts
     const { transaction, known } = await admission.admit(bytes).catch(namePlace)
     if (!known) {
-      relay.relay(transaction)
+      relay.relay(transaction, mempool.isUrgent(transaction.key))
       driver.kick()
     }
     return this.#status(transaction.key)
@@ -34,8 +34,15 @@ export class NodeTransactions implements TransactionGate {
     return this.#status(id)
   }
 
-  /** Rejects as `status` does, for a transaction of a pruned block with `BLOCK_PRUNED`. */
-  wait(id: string, until: 'committed' | 'final', timeoutMs: number, signal: AbortSignal): Promise<TxStatus> {
+  /** Rejects as `status` does, for a transaction of a pruned block with `BLOCK_PRUNED`, and with the refusal of one that was accepted and then dropped. */
+  async wait(id: string, until: 'committed' | 'final', timeoutMs: number, signal: AbortSignal): Promise<TxStatus> {
+    const status = await this.#wait(id, until, timeoutMs, signal)
+    const refusal = status.status === 'unknown' ? this.#node.parts.throttle.refusalOf(id) : undefined
+    if (refusal !== undefined) throw refusal
+    return status
+  }
+
+  #wait(id: string, until: 'committed' | 'final', timeoutMs: number, signal: AbortSignal): Promise<TxStatus> {
     return new Promise((resolve) => {
       // Called by a timer, a signal or the book while it tells of a block: none of them has a use for an exception, so a status that cannot be told goes to the caller.
       const finish = (): void => {
@@ -76,20 +83,20 @@ export class NodeTransactions implements TransactionGate {
   /** True when waiting any longer tells nothing new, as when the status cannot be told at all. */
   #isOver(id: string, until: 'committed' | 'final'): boolean {
     try {
-      const { status, final } = this.#status(id)
-      return status === 'expired' || (until === 'final' ? final : status === 'committed' || status === 'final' || status === 'failed')
+      const { status, final, code } = this.#status(id)
+      return status === 'expired' || (status === 'unknown' && code !== null) || (until === 'final' ? final : status === 'committed' || status === 'final' || status === 'failed')
     } catch {
       return true
     }
   }
 
   #status(id: string): TxStatus {
-    const { book, finality, mempool } = this.#node.parts
+    const { book, finality, mempool, throttle } = this.#node.parts
     const seen = book.get(id)
     const nothing = { id, height: null, position: null, code: null, final: false, asOf: this.#head.asOf }
     // Asked first: whoever has just sent a transaction asks for what no index holds yet, and a lookup in vain costs as much as decoding it.
     if (seen === undefined && mempool.has(id)) return { ...nothing, status: 'pending' }
-    if (seen === undefined) return this.#indexed(id) ?? { ...nothing, status: 'unknown' }
+    if (seen === undefined) return this.#indexed(id) ?? { ...nothing, status: 'unknown', code: throttle.refusalOf(id)?.code ?? null }
     if (seen.status === 'expired') return { ...nothing, status: seen.status }
     const { height, position, code } = seen
     const final = seen.status !== 'included' && height <= finality.finalHeight

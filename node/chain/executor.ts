@@ -53,6 +53,10 @@ export interface LogEntry { readonly index: number; readonly term: number; reado
 /** Why this node will not vouch for an entry. `root`: the state root it got itself, or zeros when it never came so far. */
 export interface Refused { readonly code: string; readonly root: Uint8Array; readonly error: SteleError }
 
+/** Candidates that were looked at and are not in the block. `deferred` found it too full. */
+export interface LeftOut { readonly dropped: readonly Dropped[]; readonly deferred: readonly Transaction[] }
+export interface Dropped { readonly transaction: Transaction; readonly code: AuthorisationCode; readonly cause?: unknown }
+
 /** Presentations of one block that are verified before it is executed. More than its cost limit lets succeed. */
 const PRESENTATIONS_AHEAD = 16
 
@@ -255,22 +259,35 @@ export class Executor {
   }
 
   /** Cuts the next block at (`index`, `term`) from `candidates`, which have verified signatures. Undefined when none of them can go in, unless `mayExpire` and one of them has expired: then the block is empty. `dropped` says which never will, as things stand. */
-  propose(index: number, term: number, nowMs: bigint, candidates: readonly Transaction[], mayExpire = false): { readonly data: Uint8Array; readonly block: ExecutedBlock; readonly dropped: readonly { readonly transaction: Transaction; readonly code: AuthorisationCode }[] } | { readonly dropped: readonly { readonly transaction: Transaction; readonly code: AuthorisationCode }[] } {
+  propose(index: number, term: number, nowMs: bigint, candidates: readonly Transaction[], mayExpire = false): ({ readonly data: Uint8Array; readonly block: ExecutedBlock } & LeftOut) | LeftOut {
     const tip = this.tip
     const timeMs = nowMs > tip.timeMs ? nowMs : tip.timeMs
     const layer = this.#ports.world.newLayer(tip.layer)
     const window = this.#newWindow(tip)
     const height = BigInt(tip.height + 1)
     const outcome = proposeBlock({ state: this.store(layer), window, registry: this.#ports.registry, verified: (item) => this.#verified(item) }, { height, timeMs, parentTimeMs: tip.timeMs, chainId: this.#options.chain }, candidates)
-    const dropped = outcome.dropped.map(({ position, code }) => ({ transaction: candidates[position]!, code }))
+    const dropped = outcome.dropped.map(({ position, ...why }) => ({ transaction: candidates[position]!, ...why }))
+    const deferred = outcome.deferred.map((position) => candidates[position]!)
     // An empty block moves block time on, so that what expired while nothing happened is told so everywhere.
     const expires = mayExpire && dropped.some(({ code }) => code === 'TX_EXPIRED')
     if (outcome.included.length === 0 && !expires) {
       layer.drop()
-      return { dropped }
+      return { dropped, deferred }
     }
     const transactions = outcome.included.map((position) => candidates[position]!)
-    return { ...this.#cut(index, term, timeMs, transactions, outcome, layer, window), dropped }
+    return { ...this.#cut(index, term, timeMs, transactions, outcome, layer, window), dropped, deferred }
+  }
+
+  /** Why a transaction with verified signatures could not stand alone in the next block; undefined when it could. Leaves no trace. */
+  attempt(nowMs: bigint, transaction: Transaction): Omit<Dropped, 'transaction'> | undefined {
+    const tip = this.tip
+    const layer = this.#ports.world.newLayer(tip.layer)
+    const block = { height: BigInt(tip.height + 1), timeMs: nowMs > tip.timeMs ? nowMs : tip.timeMs, parentTimeMs: tip.timeMs, chainId: this.#options.chain }
+    try {
+      return proposeBlock({ state: layer.store(), window: this.#newWindow(tip), registry: this.#ports.registry, verified: (item) => this.#verified(item) }, block, [transaction]).dropped[0]
+    } finally {
+      layer.drop()
+    }
   }
 
   /** Cuts the activation block of the change that stands out at the tip. */

@@ -1,10 +1,12 @@
 import type { Entry } from '../../consensus/core/message.ts'
 import type { ChangeSet } from '../../consensus/core/reconfiguration.ts'
-import { isPassing } from '../../contracts/index.ts'
+import { DutyCycle } from '../../consensus/duty-cycle.ts'
+import { abortCauseOf, isPassing } from '../../contracts/index.ts'
 import type { PendingStep } from '../../contracts/index.ts'
 import type { Mempool } from '../../consensus/mempool.ts'
 import type { CutBlock, Execution, ExecutionRefusal } from '../../consensus/ports.ts'
 import { invariant } from '../../primitives/assert.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import type { BlockHeader } from '../../primitives/block.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { MemberSet } from '../../primitives/member-set.ts'
@@ -13,7 +15,9 @@ import type { Applier } from '../chain/applier.ts'
 import type { Cancellations } from '../transactions/cancellations.ts'
 import type { ExecutedBlock } from '../chain/executed-block.ts'
 import type { Executor } from '../chain/executor.ts'
+import { isWaste } from '../transactions/throttle.ts'
 import type { TransactionBook } from '../transactions/tracker.ts'
+import type { WastedWork } from '../transactions/wasted-work.ts'
 
 export interface BlockExecutionOptions {
   /** Waiting for the clock longer than this makes this node forget the leader. */
@@ -26,6 +30,7 @@ export interface BlockExecutionPorts {
   readonly mempool: Mempool
   readonly book: TransactionBook
   readonly cancellations: Pick<Cancellations, 'has'>
+  readonly wasted: Pick<WastedWork, 'dropped'>
   readonly clock: Clock
   readonly logger: Logger
   /** Committed and executed, in order; the state database may still be behind. */
@@ -55,12 +60,14 @@ export class BlockExecution implements Execution {
   readonly #ports: BlockExecutionPorts
   /** Entries of the log that are being prepared. */
   readonly #preparing = new Set<Entry>()
+  readonly #cutting: DutyCycle
   #expiredMs = 0n
   #expiryCutMs = 0
 
   constructor(options: BlockExecutionOptions, ports: BlockExecutionPorts) {
     this.#options = options
     this.#ports = ports
+    this.#cutting = new DutyCycle(ports.clock)
   }
 
   get wantsBlock(): boolean {
@@ -118,7 +125,7 @@ export class BlockExecution implements Execution {
   }
 
   cut(index: number, term: number): Cut | undefined {
-    const { executor, mempool, clock, logger, applier } = this.#ports
+    const { executor, mempool, clock, logger, applier, wasted } = this.#ports
     if (applier.isBehind || !this.#ports.mayCutNow()) return undefined
     const { rules } = executor.tip
     // Blocks after an activation are for its voters to cut, under the keys it gave them; a leader that is none any more waits for its commit, and steps down.
@@ -128,9 +135,16 @@ export class BlockExecution implements Execution {
       // Of the steps of a recovery the first ones may be for those only who did not begin with its voters.
       return { data, transactions: [], block, change: block.changes.at(-1) }
     }
+    // The next heartbeat asks again.
+    if (this.#cutting.restMs > 0) return undefined
     const candidates = [...mempool.peek(rules.limits.blockTransactionsMax, rules.limits.blockBytesMax)]
-    const outcome = executor.propose(index, term, BigInt(clock.nowMs()), candidates, clock.nowMs() - this.#expiryCutMs >= EXPIRY_BLOCK_MS)
-    for (const { transaction, code } of outcome.dropped) {
+    const outcome = this.#cutting.run(() => executor.propose(index, term, BigInt(clock.nowMs()), candidates, clock.nowMs() - this.#expiryCutMs >= EXPIRY_BLOCK_MS))
+    for (const { key } of outcome.deferred) mempool.prefer(key)
+    for (const { transaction, code, cause } of outcome.dropped) {
+      if (isWaste(code)) {
+        wasted.dropped(transaction, code, cause)
+        continue
+      }
       // What expired is told so when a block's time has passed it, here as everywhere.
       if (isPassing(code) || code === 'TX_EXPIRED') {
         mempool.hold(transaction.key)
@@ -149,6 +163,15 @@ export class BlockExecution implements Execution {
     executor.adopt(block)
     for (const { key } of block.transactions) mempool.markCut(key)
     book.included(block)
+    this.#logAborted(block)
+  }
+
+  #logAborted({ receipts, transactions }: ExecutedBlock): void {
+    for (const receipt of receipts) {
+      if (receipt.code !== 'CALL_ABORTED') continue
+      const { key, body: { account, contract, call } } = transactions[receipt.position]!
+      this.#ports.logger.warn({ code: receipt.code, transaction: key, account: toHex(account), contract, call, error: abortCauseOf(receipt) }, 'a call hit a defect in its contract')
+    }
   }
 
   discard(cut: CutBlock): void {

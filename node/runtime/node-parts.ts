@@ -14,6 +14,8 @@ import type { Applier } from '../chain/applier.ts'
 import type { ArchiveShelf } from '../archive/store.ts'
 import type { BlockExecution } from '../replication/block-execution.ts'
 import type { Cancellations } from '../transactions/cancellations.ts'
+import type { Throttle } from '../transactions/throttle.ts'
+import type { WastedWork } from '../transactions/wasted-work.ts'
 import type { CertificatePursuit } from '../replication/certificate-sync.ts'
 import type { ChainRules } from '../chain/chain-rules.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
@@ -75,6 +77,8 @@ export interface NodeParts {
   readonly mempool: Mempool
   readonly book: TransactionBook
   readonly cancellations: Cancellations
+  readonly throttle: Throttle
+  readonly wasted: WastedWork
   readonly executor: Executor
   readonly driver: Driver
   readonly finality: Finality

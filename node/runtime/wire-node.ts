@@ -43,7 +43,9 @@ import { RosterPursuit } from '../membership/roster-sync.ts'
 import { SnapshotMaker } from '../snapshot/maker.ts'
 import { SnapshotSchedule } from '../snapshot/schedule.ts'
 import { BATCH } from '../transactions/batch.ts'
+import { Throttle } from '../transactions/throttle.ts'
 import { TransactionBook } from '../transactions/tracker.ts'
+import { WastedWork } from '../transactions/wasted-work.ts'
 import type { TransactionReader } from '../signatures/transaction-reader.ts'
 import type { VerifierPool } from '../signatures/verifier.ts'
 import { Votes } from '../replication/votes.ts'
@@ -88,6 +90,8 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
   const { tip } = executor
   const mempool = new Mempool(config.mempool, () => rules.members.voters.length)
   const book = new TransactionBook()
+  const throttle = new Throttle(clock)
+  const wasted = new WastedWork({ executor, world, mempool, book, throttle, reader, sync: network.sync, peers: () => network.raft.reachable(), leader: () => driver.leader, clock, logger })
   const recent = new RecentWrites()
   const cancellations = new Cancellations(2 * rules.limits.lifetimeMsMax)
   const prune = async (): Promise<void> => void await pruneBlocks({ keepBlocks: config.prune.keepBlocks, lifetimeMsMax: rules.limits.lifetimeMsMax }, { folder: snapshots, ledger, world, store, rules, logger, signal })
@@ -100,7 +104,7 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
   const schedule = SnapshotSchedule.at(rules.limits, ledger, world.height, maker.newestHeight, rules.periods)
   const applier = new Applier(world, { height: tip.height, hash: tip.hash }, failed, { ends: ({ height, index, header: { epoch }, rules: { limits } }) => schedule.ends(height, ledger.entryBytes(index), limits, epoch), written: ({ layer }) => maker.written.note(layer), reached: (block) => maker.reached(block) })
   const execution = new BlockExecution({ patienceMs: config.consensus.tickMs * config.consensus.electionTicks }, {
-    executor, applier, mempool, book, cancellations, clock, logger,
+    executor, applier, mempool, book, cancellations, wasted, clock, logger,
     onCommitted: (block) => {
       recent.keep(block)
       watch.committed()
@@ -165,7 +169,7 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
     events.onRoleChange(state)
   }
   const driver = createDriver({ config, ledger, log, world, executor, execution, lines, mempool, watch, votes, witness, mayLead, leadsInVain, onRoleChange, onFenced: events.onFenced, failed, clock, logger })
-  const admission = new Admission({ chain: rules.chain, lifetimeMsMax: rules.limits.lifetimeMsMax }, { executor, world, window, registry, mempool, cancellations, store, clock, reader, verifyBatch })
+  const admission = new Admission({ chain: rules.chain, lifetimeMsMax: rules.limits.lifetimeMsMax }, { executor, world, window, registry, mempool, cancellations, throttle, store, clock, reader, verifyBatch })
   const relay = new Relay({
     admission, self: config.node, leader: () => driver.leader, waiting: () => mempool.peek(Infinity, Infinity), waits: (key) => mempool.isWaiting(key), onAdmitted: () => driver.kick(),
     publish: (data) => network.gossip.publish('tx', data), forward: (node, data) => network.sync.request(node, 'transactions', data, { maxBytes: BATCH.transactionsMax }),
@@ -178,5 +182,5 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
     self: config.node, chain: rules.chain, trusted: rules.periods[0]!, rules, lacksLeader: () => driver.leader === 0 && ownKeys.standing !== 'removed', term: () => driver.status.term, height: () => Math.max(world.height, keeper.height),
     voters: () => driver.status.configuration.voters, peers: () => network.raft.reachable(), sync: network.sync, learn: (roster) => keeper.learn(roster), settle: (roster) => keeper.settle(roster), logger,
   })
-  return { registry, versions, ownKeys, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, executor, driver, finality, network, admission, relay, verifier, applier, maker, snapshots, watch, pursuit, archives, clock }
+  return { registry, versions, ownKeys, keeper, rosterPursuit, presence, evidence, contradictions, votes, lines, clocks, execution, config, genesis, rules, world, ledger, store, mempool, book, cancellations, throttle, wasted, executor, driver, finality, network, admission, relay, verifier, applier, maker, snapshots, watch, pursuit, archives, clock }
 }

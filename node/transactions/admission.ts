@@ -1,12 +1,15 @@
 import type { Mempool } from '../../consensus/mempool.ts'
-import { authorise, readerOf } from '../../contracts/index.ts'
-import type { Registry, ReplayWindow } from '../../contracts/index.ts'
+import { authorise, readAccount, readerOf } from '../../contracts/index.ts'
+import type { Reader, Registry, ReplayWindow } from '../../contracts/index.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Clock } from '../../primitives/ports.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { AUTHORISATION_CODES } from '../../contracts/index.ts'
 import { isPresentationItem } from '../../privacy/credentials/presentation.ts'
 import { PresentationQuota } from './presentation-quota.ts'
+import { senderOf } from './senders.ts'
+import type { KnownSender } from './senders.ts'
+import type { Throttle } from './throttle.ts'
 import type { Cancellations } from './cancellations.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
 import type { Executor } from '../chain/executor.ts'
@@ -22,6 +25,7 @@ export interface AdmissionPorts {
   readonly registry: Registry
   readonly mempool: Mempool
   readonly cancellations: Pick<Cancellations, 'has'>
+  readonly throttle: Pick<Throttle, 'mustAllow'>
   readonly store: ChainStore
   readonly clock: Clock
   readonly reader: TransactionReader
@@ -43,20 +47,20 @@ export class Admission {
     this.#presentations = new PresentationQuota(ports.clock)
   }
 
-  /** Throws CODEC_*, TX_*, `TX_SIGNATURE_INVALID`, a code of authorisation or `CONSENSUS_BUSY`. Nothing is kept of what is refused. */
+  /** Throws CODEC_*, TX_*, `TX_SIGNATURE_INVALID`, a code of authorisation, `ACCOUNT_THROTTLED` or `CONSENSUS_BUSY`. Nothing is kept of what is refused. */
   async admit(bytes: Uint8Array): Promise<Admitted> {
     const transaction = this.#ports.reader.read(bytes)
     const isKnown = this.#isKnown(transaction)
-    if (!isKnown) this.#ports.mempool.mustHaveRoom(bytes.length)
+    if (!isKnown) this.#ports.mempool.mustHaveRoom(bytes.length, () => this.#looksUrgent(transaction))
     // Also of one that is known: its id says nothing of its signatures, and who passes these bytes on answers for them. Those that were here before are not verified again.
     if (!(await this.#ports.reader.verifyOne(transaction))) throw new SteleError({ code: 'TX_SIGNATURE_INVALID', message: 'the signature does not verify', details: { path: 'signatures[0]' } })
     if (isKnown) return { transaction, known: true }
-    let member = this.#authorise(transaction)
+    let sender = this.#authorise(transaction)
     // Only now: whoever may not act could otherwise have any number of signatures looked at.
-    if (await this.#verifyProofs(transaction, member)) member = this.#authorise(transaction)
-    if (member !== 'included' && this.#ports.cancellations.has(transaction)) throw new SteleError({ code: 'TX_CANCELLED', message: 'its account has cancelled this transaction', details: { path: 'body' } })
+    if (await this.#verifyProofs(transaction, sender)) sender = this.#authorise(transaction)
+    if (sender !== 'included' && this.#ports.cancellations.has(transaction)) throw new SteleError({ code: 'TX_CANCELLED', message: 'its account has cancelled this transaction', details: { path: 'body' } })
     // Meanwhile it may have come by another way, into the mempool or already into a block.
-    const known = member === 'included' || !this.#ports.mempool.add(transaction, member)
+    const known = sender === 'included' || !this.#ports.mempool.add(transaction, sender)
     return { transaction, known }
   }
 
@@ -64,12 +68,12 @@ export class Admission {
    * Verifies the signatures inside the arguments, in a batch, which leaves only a look-up to the contract; false when there are none. One that is wrong could only take up room in a block. That holds for the keys that
    * this node knows: where it is behind a change of keys it refuses for the moment, as it does an account that is new.
    */
-  async #verifyProofs(transaction: Transaction, member: number | 'included'): Promise<boolean> {
+  async #verifyProofs(transaction: Transaction, sender: KnownSender | 'included'): Promise<boolean> {
     const proofs = this.#ports.executor.proofs(transaction)
     if (proofs.length === 0) return false
     if (proofs.some(isPresentationItem)) {
-      if (member === 'included') return false
-      this.#presentations.take(member)
+      if (sender === 'included') return false
+      this.#presentations.take(sender.member)
     }
     const position = (await this.#ports.verifyBatch(proofs, true)).indexOf(false)
     if (position !== -1) throw new SteleError({ code: 'TX_PROOF_INVALID', message: 'a signature inside the arguments does not verify', details: { path: 'body.args', position } })
@@ -83,17 +87,30 @@ export class Admission {
     return (executor.tip.window ?? window).hasId(id, body.validUntil) || (Number(body.validUntil) < clock.nowMs() && store.locate(id) !== undefined)
   }
 
-  /** The member whose relation the account belongs to: its share of the room is used. `included` when a block has the transaction. */
-  #authorise(transaction: Transaction): number | 'included' {
-    const { executor, world, window, registry, clock } = this.#ports
+  get #state(): Reader {
+    return readerOf(this.#ports.executor.tip.layer ?? this.#ports.world.view())
+  }
+
+  /** By what it claims, before its signature is verified. */
+  #looksUrgent(transaction: Transaction): boolean {
+    const state = this.#state
+    return readAccount(state, transaction.body.account) !== undefined && senderOf(state, transaction, BigInt(this.#ports.clock.nowMs())).isUrgent
+  }
+
+  /** Whose share of the room is used. `included` when a block has the transaction. */
+  #authorise(transaction: Transaction): KnownSender | 'included' {
+    const { executor, window, registry, clock, throttle } = this.#ports
     const tip = executor.tip
     const now = BigInt(clock.nowMs())
     const block = { height: BigInt(tip.height + 1), timeMs: now > tip.timeMs ? now : tip.timeMs, chainId: this.#options.chain, lifetimeMsMax: this.#options.lifetimeMsMax }
-    const verdict = authorise({ reader: readerOf(tip.layer ?? world.view()), window: tip.window ?? window, registry }, block, transaction)
+    const reader = this.#state
+    const verdict = authorise({ reader, window: tip.window ?? window, registry }, block, transaction)
     if ('notIncludable' in verdict) {
       if (verdict.notIncludable === 'TX_REPLAYED') return 'included'
       throw new SteleError({ code: verdict.notIncludable, message: AUTHORISATION_CODES[verdict.notIncludable], details: { path: 'body', atHeight: tip.height } })
     }
-    return verdict.account.member
+    const sender = senderOf(reader, transaction, block.timeMs, verdict.account)
+    throttle.mustAllow(sender.scope, transaction.key)
+    return sender
   }
 }

@@ -47,7 +47,12 @@ export class HandOver {
   /** Hands over at most a batch: at once, or behind what waits already. */
   give(transactions: readonly Transaction[]): void {
     if (this.#busy) this.#left.push(...transactions)
-    else void this.#hand(transactions).then((refused) => this.#keep(refused))
+    else this.giveNow(transactions)
+  }
+
+  /** Hands over at most a batch at once, whatever waits. */
+  giveNow(transactions: readonly Transaction[]): void {
+    void this.#hand(transactions).then((refused) => this.#keep(refused))
   }
 
   /** Another node leads, of which nobody knows what it has: it gets all that waits for a block. */

@@ -13,7 +13,7 @@ const DELAY_MS = 5
 /** What waits for so long is told to everybody, in ms: the leader may have lost it, leave it out, or soon be another. */
 const STALE_MS = 1_000
 
-/** `known`: sound, and here already. `full`: there was no room to look at it. */
+/** `known`: sound, and here already. `full`: there is no room for it now. */
 type Verdict = GossipVerdict | 'known' | 'full'
 
 export interface RelayPorts {
@@ -73,9 +73,10 @@ export class Relay {
     this.#handOver.startAnew(to === 0 || to === this.#ports.self ? [] : [...this.#ports.waiting()])
   }
 
-  /** Queues a transaction that this node admitted. The first after a pause leaves at once. A leader keeps its own. */
-  relay(transaction: Transaction): void {
+  /** Queues a transaction that this node admitted. The first after a pause leaves at once. A leader keeps its own. An urgent one passes all that waits. */
+  relay(transaction: Transaction, isUrgent = false): void {
     if (this.#ports.leader() === this.#ports.self) return
+    if (isUrgent) return this.#handOver.giveNow([transaction])
     if (this.#batchBytes + transaction.bytes.length > BATCH.bytesMax) this.#flush()
     this.#batch.push(transaction)
     this.#batchBytes += transaction.bytes.length
@@ -116,7 +117,7 @@ export class Relay {
       return 'accept'
     } catch (error) {
       const code = errorCode(error)
-      if (code === 'CONSENSUS_BUSY') return 'full'
+      if (code === 'CONSENSUS_BUSY' || code === 'ACCOUNT_THROTTLED') return 'full'
       // A sound node verified these before it passed them on; the other codes depend on how far each node is.
       const guilty = code === 'TX_SIGNATURE_INVALID' || code === 'TX_WRONG_CHAIN' || code?.startsWith('CODEC_') === true
       if (code === undefined) this.#ports.logger.error({ error }, 'a relayed transaction could not be judged')

@@ -13,7 +13,7 @@ export const txStatus = record({
   status: oneOf(TX_STATUSES),
   height: nullable(height),
   position: nullable(Type.Integer({ minimum: 0, maximum: 0xffff_ffff, description: 'place in the block, from 0' })),
-  code: described(nullable(slug), 'result code once the transaction is in a block: `OK`, or why it had no effect'),
+  code: described(nullable(slug), 'result code once the transaction is in a block: `OK`, or why it had no effect; with `unknown`, why this node dropped it'),
   final: Type.Boolean({ description: 'a quorum of members has certified the block; also applies to failed transactions' }),
   asOf,
 }, 'what the node knows of a transaction')

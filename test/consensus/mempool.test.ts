@@ -7,6 +7,8 @@ import type { Transaction } from '../../primitives/transaction.ts'
 const signer = createSigner(new Uint8Array(32).fill(5))
 const transaction = (n: number, validUntil = 1000n, argsBytes = 0): Transaction => createTransaction({ chain: new Uint8Array(32), account: new Uint8Array(32), contract: 'consent', call: 'grant', args: new Uint8Array(argsBytes), validUntil, salt: new Uint8Array(16).fill(n) }, signer)
 
+const from = (member: number, changes = {}) => ({ member, account: String(member), pendingMax: Infinity, isUrgent: false, ...changes })
+
 t.test('transactions come out in the order they came in, within count and bytes', (t) => {
   const pool = new Mempool()
   const some = [1, 2, 3, 4].map((n) => transaction(n))
@@ -90,17 +92,17 @@ t.test('what is held can be cut by another node, expire, or be removed', (t) => 
 t.test('a member that floods leaves the others their part of the room, and its own transactions their places in the block', (t) => {
   const pool = new Mempool({ transactionsMax: 80, bytesMax: 1e6 }, () => 4)
   let flooded = 0
-  t.throws(() => { for (let i = 0; ; i++, flooded++) pool.add(transaction(i), 1) }, { code: 'CONSENSUS_BUSY', details: { member: 1, waiting: 50 } })
+  t.throws(() => { for (let i = 0; ; i++, flooded++) pool.add(transaction(i), from(1)) }, { code: 'CONSENSUS_BUSY', details: { member: 1, waiting: 50 } })
   t.equal(flooded, 50, 'half of all, and its own part of the other half')
-  for (const member of [2, 3, 4]) for (let i = 0; i < 10; i++) t.ok(pool.add(transaction(1000 * member + i), member))
-  t.throws(() => pool.add(transaction(5000), 2), { code: 'CONSENSUS_BUSY' }, 'full is full')
+  for (const member of [2, 3, 4]) for (let i = 0; i < 10; i++) t.ok(pool.add(transaction(1000 * member + i), from(member)))
+  t.throws(() => pool.add(transaction(5000), from(2)), { code: 'CONSENSUS_BUSY' }, 'full is full')
   const block = [...pool.peek(20, 1e6)].map(({ key }) => key)
   const of = (member: number): string[] => Array.from({ length: 10 }, (_, i) => transaction(1000 * member + i).key)
   t.same([2, 3, 4].map((member) => of(member).filter((key) => block.includes(key)).length), [5, 5, 5], 'equal places, although the flood came first')
   t.same(block.filter((_, i) => i % 4 === 0), Array.from({ length: 5 }, (_, i) => transaction(i).key), 'in order of arrival, one of each member after the other')
   t.equal([...pool.peek(100, 1e6)].length, 80, 'when all fit, all go')
   for (const key of block) pool.remove(key)
-  t.ok(pool.add(transaction(6000), 1), 'what was cut makes room')
+  t.ok(pool.add(transaction(6000), from(1)), 'what was cut makes room')
   for (let i = 0; i < 50; i++) pool.remove(transaction(i).key)
   t.equal([...pool.peek(20, 1e6)].length, 16)
   t.end()
@@ -108,9 +110,9 @@ t.test('a member that floods leaves the others their part of the room, and its o
 
 t.test('members take turns from block to block, though a block has room for fewer than there are members', (t) => {
   const pool = new Mempool(undefined, () => 4)
-  for (let i = 0; i < 200; i++) pool.add(transaction(i), 1 + (i % 2))
+  for (let i = 0; i < 200; i++) pool.add(transaction(i), from(1 + (i % 2)))
   const late = [transaction(201), transaction(202)]
-  late.forEach((each, i) => pool.add(each, 3 + i))
+  late.forEach((each, i) => pool.add(each, from(3 + i)))
   const blocks = Array.from({ length: 2 }, () => {
     const keys = [...pool.peek(1000, 1e6)].slice(0, 2).map(({ key }) => key)
     for (const key of keys) pool.markCut(key)
@@ -122,8 +124,8 @@ t.test('members take turns from block to block, though a block has room for fewe
 
 t.test('members share the room of a block: neither large nor small ones of one member crowd out those of another', (t) => {
   const pool = new Mempool(undefined, () => 4)
-  for (let i = 0; i < 40; i++) pool.add(transaction(i, 1000n, 60_000), 1)
-  for (let i = 40; i < 250; i++) for (const member of [2, 3, 4, 5]) pool.add(transaction(i, BigInt(member)), member)
+  for (let i = 0; i < 40; i++) pool.add(transaction(i, 1000n, 60_000), from(1))
+  for (let i = 40; i < 250; i++) for (const member of [2, 3, 4, 5]) pool.add(transaction(i, BigInt(member)), from(member))
   const candidates = [...pool.peek(1000, 1024 * 1024)]
   const large = candidates.filter(({ bytes }) => bytes.length > 60_000).length
   t.ok(large > 10, `${large} large ones, though a block has places for a thousand only`)
@@ -135,11 +137,11 @@ t.test('bytes are shared like places, and room that members of a smaller consort
   let members = 2
   const { length } = transaction(1).bytes
   const pool = new Mempool({ transactionsMax: 1000, bytesMax: 8 * length }, () => members)
-  for (let i = 0; i < 6; i++) pool.add(transaction(i), 1)
-  t.throws(() => pool.add(transaction(7), 1), { code: 'CONSENSUS_BUSY' })
+  for (let i = 0; i < 6; i++) pool.add(transaction(i), from(1))
+  t.throws(() => pool.add(transaction(7), from(1)), { code: 'CONSENSUS_BUSY' })
   members = 4
-  t.ok(pool.add(transaction(8), 2))
-  t.throws(() => pool.add(transaction(9), 1), { code: 'CONSENSUS_BUSY' })
-  t.ok(pool.add(transaction(10), 3))
+  t.ok(pool.add(transaction(8), from(2)))
+  t.throws(() => pool.add(transaction(9), from(1)), { code: 'CONSENSUS_BUSY' })
+  t.ok(pool.add(transaction(10), from(3)))
   t.end()
 })

@@ -114,7 +114,7 @@ t.test('a feed looks up again what has changed, and nothing else', async (t) => 
 })
 
 t.test('a wait of somebody who has gone ends at once', async (t) => {
-  const parts = { book: new TransactionBook(), mempool: new Set(), store: { locate: () => undefined } }
+  const parts = { book: new TransactionBook(), throttle: { refusalOf: () => undefined }, mempool: new Set(), store: { locate: () => undefined } }
   const transactions = new NodeTransactions({ parts } as unknown as SteleNode, { asOf: {} } as never)
   t.match(await transactions.wait('00'.repeat(32), 'committed', 600_000, AbortSignal.abort()), { status: 'unknown' })
 })
