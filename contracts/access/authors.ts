@@ -34,7 +34,7 @@ export function authorLimit(
   directives: readonly ListedDirective[],
   use: Pick<RuleUse, 'action' | 'purpose'>,
 ): AuthorLimit | undefined {
-  const { timeMs, protocol, charge } = sources
+  const { timeMs, protocol } = sources
   if (protocol < AUTHORITY_PROTOCOL) return undefined
   const written = directives.filter(({ author, patient }) => !equalBytes(author, patient))
   if (written.length === 0) return undefined
@@ -48,7 +48,7 @@ export function authorLimit(
     const matcher = directiveMatcher(
       refusals.map(({ terms }) => forEveryUse(terms)),
       { ...asked, timeMs, requester, scope: 'personal' },
-      charge,
+      sources,
     )
     return (items) =>
       items.every((item) => matcher.rulingsOn(item).every(({ effect }) => effect !== 'deny'))
