@@ -16,6 +16,8 @@ import { forbidden, Refusal, unauthenticated } from './refusal.ts'
 
 export interface Signer {
   readonly account: Uint8Array
+  /** The key that signed the request. */
+  readonly key: Uint8Array
   readonly kind: AccountKind
   readonly member: number
   /** What the account's own institution certifies now. */
@@ -48,7 +50,14 @@ export class Signatures {
     const auth = this.#authentic(header, method, params)
     if (await this.#isOperatorBeforeFirstBlock(auth)) {
       this.#use(toHex(auth.account) + toHex(auth.nonce))
-      return { account: auth.account, kind: 'institution', member, role: undefined, isOwn: true }
+      return {
+        account: auth.account,
+        key: auth.signer,
+        kind: 'institution',
+        member,
+        role: undefined,
+        isOwn: true,
+      }
     }
     const found = await provenStanding(client, auth.account)
     const hasKey = found?.signKeys.some(({ key }) => toHex(key) === toHex(auth.signer))
@@ -60,6 +69,7 @@ export class Signatures {
       throw forbidden('a coin account or an anonymous account cannot do that')
     return {
       account: auth.account,
+      key: auth.signer,
       kind,
       member: found.member,
       role,

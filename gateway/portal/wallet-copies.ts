@@ -1,6 +1,7 @@
 /** Keeps each account's recovery copy: an encrypted wallet that this institution cannot read. */
 import { Type } from 'typebox'
 import { listErasures } from '../../client/actions/erase.ts'
+import { provenStanding } from '../../client/portal/standing.ts'
 import { COPY_LIMITS } from '../../client/portal/wallet-copies.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -15,6 +16,8 @@ interface Copy {
   readonly codeBox: string
   readonly version: number
   readonly isPatient: boolean
+  /** The key that signed it in. Copies of release 0.2.0 have none. */
+  readonly key?: string
 }
 
 const SWEEP_PAUSE_MS = 3_600_000
@@ -38,6 +41,17 @@ const unknown = (): Refusal => new Refusal(404, 'WALLET_COPY_UNKNOWN', 'there is
 function ownerOf({ account, isOwn }: Signer): string {
   if (!isOwn) throw forbidden('this institution keeps copies only for its own accounts')
   return toHex(account)
+}
+
+/** A copy ends with the key that left it, which may have been a thief's. */
+async function isOfLostKey(
+  context: GatewayContext,
+  account: string,
+  key: string | undefined,
+): Promise<boolean> {
+  if (key === undefined) return false
+  const found = await provenStanding(context.institution.client, fromHex(account))
+  return found?.signKeys.some((each) => toHex(each.key) === key) !== true
 }
 
 export async function serveWalletCopies(api: PortalApi, context: GatewayContext): Promise<void> {
@@ -93,6 +107,7 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
         await copies.put(account, {
           ...copy,
           version: version + 1,
+          key: toHex(signer.key),
           isPatient: signer.kind === 'patient',
         })
         if (held !== undefined && held.id !== copy.id) await setOwner(held.id, account, false)
@@ -103,8 +118,9 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
   )
 
   api.signed('ownWalletCopy', nothing, async (_, signer) => {
-    const { version = 0, copy, codeBox } = (await copies.get(await livingOwnerOf(signer))) ?? {}
-    return { version, copy, codeBox }
+    const account = await livingOwnerOf(signer)
+    const { version = 0, copy, codeBox, key } = (await copies.get(account)) ?? {}
+    return (await isOfLostKey(context, account, key)) ? { version } : { version, copy, codeBox }
   })
 
   api.open(
@@ -114,19 +130,19 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
       for (const account of (await owners.get(id)) ?? []) {
         const held = await copies.get(account)
         if (held?.id !== id || (held.isPatient && (await dropIfErased(account)))) continue
-        return { copy: held.copy }
+        if (!(await isOfLostKey(context, account, held.key))) return { copy: held.copy }
       }
       throw unknown()
     },
     READ,
   )
 
-  serveOffers(api)
+  serveOffers(api, context)
 }
 
 /** Copies for another device. They are only in memory, and each account has one at a time. */
-function serveOffers(api: PortalApi): void {
-  const offers = new Map<string, { id: string; copy: string; untilMs: number }>()
+function serveOffers(api: PortalApi, context: GatewayContext): void {
+  const offers = new Map<string, { id: string; copy: string; key: string; untilMs: number }>()
   const dropExpired = (): void => {
     for (const [account, { untilMs }] of offers) if (untilMs <= Date.now()) offers.delete(account)
   }
@@ -139,7 +155,11 @@ function serveOffers(api: PortalApi): void {
       offers.delete(ownerOf(signer))
       if (offers.size >= OFFERS_MAX)
         throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many devices are being added')
-      offers.set(ownerOf(signer), { ...copy, untilMs: Date.now() + OFFER_MS })
+      offers.set(ownerOf(signer), {
+        ...copy,
+        key: toHex(signer.key),
+        untilMs: Date.now() + OFFER_MS,
+      })
       return { validMs: OFFER_MS }
     },
     WRITE,
@@ -153,6 +173,7 @@ function serveOffers(api: PortalApi): void {
       const found = [...offers].find(([, each]) => each.id === id)
       if (found === undefined) throw unknown()
       offers.delete(found[0])
+      if (await isOfLostKey(context, found[0], found[1].key)) throw unknown()
       return { copy: found[1].copy }
     },
     READ,
