@@ -11,6 +11,7 @@ import { Problem } from '../ui/states.tsx'
 import { clientOf } from './accounts.ts'
 import { Choices } from './choices.tsx'
 import { Claims, Requests } from './decisions.tsx'
+import { KeyReviews } from './key-review.tsx'
 import { NoticeList } from './notices.tsx'
 import { useNoticeWatch } from './use-notice-watch.ts'
 
@@ -29,6 +30,7 @@ export default function Emergency(): JSX.Element {
     <Page title={text.title} lead={text.lead}>
       {!isLive && <Note tone="warning">{text.notLive}</Note>}
       {families.error !== undefined && <Problem error={families.error} onRetry={families.reload} />}
+      <KeyReviews />
       <Requests families={families.value ?? []} onChange={reload} />
       <Claims notices={notices.value?.notices ?? []} onChange={reload} />
       <Card>

@@ -39,7 +39,7 @@ export function choiceSentences(choices: SharingChoices, name: string): string[]
 }
 
 export function termsSentences(
-  { rules, choices }: SharedTerms,
+  { rules, choices }: Pick<SharedTerms, 'rules' | 'choices'>,
   name: string,
   { people }: Pick<Sharing, 'people'>,
   { institution }: Pick<Network, 'institution'>,

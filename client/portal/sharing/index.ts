@@ -13,3 +13,4 @@ export { openStaffSearch, type StaffFound, type StaffSearch } from './staff-sear
 export { stopSharing } from './stop.ts'
 export { isOpeningCause } from './causes.ts'
 export { researchConsentAt, setResearchConsent } from './research.ts'
+export { listOpenKeyReviews, type OpenKeyReview } from './key-review.ts'
