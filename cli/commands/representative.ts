@@ -68,7 +68,9 @@ export function register(program: Command): void {
     .addHelpText('after', '\nExample:\n  stele representative resign --for mia')
     .action(resign)
   registerNewKeys(parent, 'handover')
-    .description("give the account to the patient's own new wallet, after 7 days")
+    .description(
+      "give the account to the patient's own new wallet; every representative runs it, then 7 days pass",
+    )
     .addHelpText(
       'after',
       '\nExample:\n  stele representative handover --for mia --request mia.request',

@@ -30,6 +30,7 @@ const FIELDS = {
   ...{ until: NO_END, reviewDueMs: 0n, readyMs: null, outcome: 'justified', attested: true },
   ...{ aim: 'recovery', by: 'guardians', approvals: 1, needed: 2 },
   ...{ claim: id, claimant: 2, answer: 'disputed' },
+  ...{ cause: 'theft', guardians: [], representatives: [ben] },
 }
 let height = 0
 
@@ -72,6 +73,15 @@ t.test('every kind of notice has a sentence, for the patient and for others', as
       if (contract !== 'consent') t.match(sentence(eva), toHex(ana).slice(0, 12), name)
     }
   }
+})
+
+t.test('a change of keys asks the patient for a review, until she confirms', async (t) => {
+  const [asked, changed] = [item('guardians.approved'), item('guardians.keysChanged')]
+  t.same(
+    [ana, ben].map((reader) => steps(reader, [asked, changed])),
+    ['- check', '- -'],
+  )
+  t.equal(steps(ana, [changed, item('guardians.confirmed')]), '- -')
 })
 
 t.test('a petition asks each reader for their own step, until it is over', async (t) => {

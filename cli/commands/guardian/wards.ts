@@ -6,7 +6,7 @@ import { listWalletWards } from '../../../client/actions/list-wallet-wards.ts'
 import type { WalletWard } from '../../../client/actions/list-wallet-wards.ts'
 import { checkLabel } from '../../../client/wallet-wards.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
-import { SteleError } from '../../../primitives/error.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { personOptions } from '../../support/command-options.ts'
 import type { Person, PersonOptions } from '../../support/command-options.ts'
 import { atWards, report, withWallet } from '../../support/family-options.ts'
@@ -109,7 +109,7 @@ function accept(
         const held = wallet.wards
           .named(label)
           .find((each) => equalBytes(each.account, ward.account))
-        const tags = await obtainTags(signer, ward.account, held?.tagKey)
+        const tags = await obtainTags(signer, ward.account, held?.tagKey).catch(withoutTagKey)
         await person.change((now) => now.wards.set({ ...ward, ...tags }))
       }
       return rolesOf(found)
@@ -117,6 +117,12 @@ function accept(
     const text = (roles: string): string => `saved as ${label}; you are ${roles}`
     await report(client, outcomes, { ...options, field: 'roles' }, text)
   })
+}
+
+/** A representative who gets no tag key can still read, and write consents that need no tags. */
+function withoutTagKey(error: unknown): undefined {
+  if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
+  say('note: you get no tag key now, so your consents cannot name types, codes, topics or dates')
 }
 
 function byPrefix(wards: readonly WalletWard[], text: string): WalletWard {

@@ -222,7 +222,10 @@ If the enrolling institution has left the network, each other one can suspend th
     .addHelpText('after', `
 Examples:
   stele identity keys --config city-hospital/custodian.yaml --account HEX
-  stele identity resume --config city-hospital/custodian.yaml --account HEX --without KEY`)
+  stele identity resume --config city-hospital/custodian.yaml --account HEX --without KEY
+
+Removing a key ends a patient's guardians and representatives, and pauses the earlier consents until
+the patient runs \`stele wallet review --confirm\`.`)
     .action(({ account, without = [], ...options }: AccountOptions & { readonly without?: AccountKey[] }) => carryOut(options, (client) =>
       sendAndWait(client, { contract: 'identity', call: 'resume', args: { account, without } }), 'resumed'))
   command('keys', 'list an account\'s keys and the block from which each is valid')

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
+import { getAccountRow } from '../../../client/actions/check-account.ts'
 import { finishRecovery, resendPatientNotes } from '../../../client/actions/finish-recovery.ts'
 import type { FamilyOutcome } from '../../../client/actions/family-everywhere.ts'
 import { attempt } from '../../../client/charts/own-accounts.ts'
@@ -156,6 +157,10 @@ async function finish(
       now.setAccount(relation, account, { checked: true })
       if (holder !== undefined) now.setHolder(holder)
     })
+    if ((await getAccountRow(signingAs(nodes, wallet, relation)))?.suspended === true) {
+      say('the account is yours, but suspended: ask the hospital to resume it, then run this again')
+      return relation
+    }
     say('the account is yours: you can read the chart, and list and revoke consents')
     const { tagKey: held } = wallet.relations[relation]!
     const { tagKey, meanings } = await obtainTags(signingAs(nodes, wallet, relation), account, held)
