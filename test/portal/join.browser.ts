@@ -13,9 +13,16 @@ import {
   getAccount,
 } from '../../client/index.ts'
 import { getDirectories, grantConsent, importWallet, listConsents } from '../../client/index.ts'
+import { exportWallet, listDirectives, revokeConsent } from '../../client/index.ts'
+import { sendAndWait, setDirective } from '../../client/index.ts'
+import { sendUntilAccepted } from '../../client/consent-sequence.ts'
+import { getKeyChange } from '../../client/family/index.ts'
 import * as sdk from '../../client/portal/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { checkScreen, goTo, see, startBrowser } from '../helpers/browser.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import { checkScreen, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import { ruleOf, termsOf } from '../helpers/consent-world.ts'
+import { bytes32, signerOf } from '../helpers/contract-world.ts'
 import {
   addPasskeyDevice,
   identify,
@@ -351,4 +358,42 @@ t.test('staff join, and are locked out when idle', LONG, async (t) => {
   await page.clock.setSystemTime((await page.evaluate(() => Date.now())) + 600_000)
   await see(page, 'Welcome back')
   t.equal(await page.getByText('Dr Ode').count(), 0)
+})
+
+t.test("a thief's wallet copy ends with his key, and the patient reviews", LONG, async (t) => {
+  const [ana, rao] = await Promise.all(['ana', 'rao'].map(net.person))
+  const send = (client, call, args) =>
+    sendAndWait(client, { contract: 'identity', call, args }, { until: 'final' })
+  const signer = signerOf('a stolen device')
+  const key = { kind: 'sign', value: ed25519KeyId(signer.publicKey) }
+  await sendUntilAccepted(ana.client, {}, (seq) => send(ana.client, 'addKey', { seq, key }))
+  const thief = clientOf({ id: ana.id, signer })
+  const refusal = termsOf([ruleOf('deny', { actors: [{ kind: 'account', value: rao.id }] })])
+  await revokeConsent(thief, (await setDirective(ana.client, refusal)).consent)
+
+  const owner = { client: thief, at: at(1), seed: bytes32('seed') }
+  const recovery = { code: sdk.newRecoveryCode(), generation: 9 }
+  const content = { wallet: exportWallet(ana.wallet), name: NAME, recovery }
+  await sdk.putWalletCopy(owner, content, (await sdk.ownWalletCopy(owner)).version)
+  const { token } = await sdk.offerWallet(thief, at(1), content)
+  const fetchCopy = () => sdk.recoverWallet(clientOf(), at(1), recovery.code)
+  t.equal((await fetchCopy()).name, NAME)
+  await send(net.institution(1).client, 'suspend', { account: ana.id })
+  await send(net.institution(1).client, 'resume', { account: ana.id, without: [key] })
+  await t.rejects(fetchCopy(), { code: 'WALLET_COPY_UNKNOWN' })
+  await t.rejects(sdk.takeWallet(clientOf(), at(1), token), { code: 'WALLET_COPY_UNKNOWN' })
+
+  const page = await openDevice(net.gateway(1).portal)
+  await signInAs(page, 'Ana Silva')
+  await page.getByRole('link', { name: /An old device was shut out/ }).click()
+  await see(page, 'Your earlier sharing is paused')
+  await checkScreen(t, page, 'key-review')
+  await press(page, 'Refuse this again')
+  await page.getByText('This refusal was lifted').waitFor({ state: 'detached' })
+  await press(page, 'Everything left is mine')
+  await page.getByText('Your earlier sharing is paused').waitFor({ state: 'detached' })
+  t.match(await getKeyChange(ana.client), { cause: 'theft', confirmed: true })
+  const [restored] = await listDirectives(ana.client, { consistency: 'linearizable' })
+  t.same([restored.status, restored.terms], ['active', refusal])
+  t.strictSame(page.faults, [])
 })
