@@ -1,4 +1,5 @@
 import { writeFile } from 'node:fs/promises'
+import { renderAuthority } from './generate/authority.ts'
 import { renderCommandSummaries, renderErrorTables } from './generate/cli.ts'
 import { renderConfiguration } from './generate/configuration.ts'
 import { renderErrors } from './generate/errors.ts'
@@ -8,6 +9,7 @@ import { renderRpcTypes } from './generate/rpc-types.ts'
 /** The files that are made from the sources, by their path from docs/; tests compare the files with what this would write. docs/reference/rpc.md comes from rpc/generate-docs.ts. */
 export const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   'reference/configuration.md': renderConfiguration,
+  'reference/authority.md': renderAuthority,
   'errors.md': renderErrors,
   'reference/metrics.md': renderMetrics,
   '../cli/command-summaries.ts': renderCommandSummaries,
