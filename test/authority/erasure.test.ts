@@ -12,8 +12,9 @@ import { CHART_LIMITS, erasureDecisionBytes } from '../../primitives/calls/chart
 import { erasureKeys } from '../../primitives/calls/erasures.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
-import { ChartWorld } from '../helpers/chart-world.ts'
+import { ChartWorld, DAY_MS } from '../helpers/chart-world.ts'
 import { bytes32, sectionOf, signerOf } from '../helpers/contract-world.ts'
+import { familyScene, HANDOVER, RECOVERY } from '../helpers/family-scene.ts'
 
 const OLD = bytes32('a record of format 1')
 const names = (count, prefix) => Array.from({ length: count }, (_, i) => `${prefix}${i}`)
@@ -175,6 +176,25 @@ t.test('keys from a claim erase at once only after one delay', async (t) => {
   world.block([], ERASURE_TIMES.delayMs)
   t.equal(isErasedBy(late), true)
 })
+
+for (const aim of [RECOVERY, HANDOVER]) {
+  t.test(`keys from a ${aim.kind} erase at once only after one delay`, async (t) => {
+    const { world, subject, kin, name, appoint, petition, complete, recovered } = familyScene()
+    if (aim === RECOVERY) name()
+    else appoint(kin[0])
+    const started = petition(kin.slice(0, aim === RECOVERY ? 2 : 1), aim)
+    world.wait(aim === RECOVERY ? DAY_MS : 7n * DAY_MS)
+    t.equal(complete(started), 'OK')
+    const ordered = (label) => {
+      const args = { subject, records: [world.recordId(label)] }
+      t.equal(world.call(recovered, 'charts', 'erase', args).code, 'OK')
+      return world.reader.get(tables.erasureCount) ?? 0
+    }
+    t.equal(ordered('lab'), 0)
+    world.wait(ERASURE_TIMES.delayMs)
+    t.equal(ordered('topic'), 1)
+  })
+}
 
 t.test("replaced backup copies wait quietly, but follow a patient's erasure at once", async (t) => {
   const { world, subject, send, facts } = scene()

@@ -427,13 +427,19 @@ t.test('the governance key brings back a chart that the operator key attacked', 
   await requests.accept('rao', { id: '1', terms: { identifier }, auth: '' })
   await requests.deliver('rao')
   t.equal((await requests.list(invitation.account)).length, 1)
-  // Without a custodian nobody completes an erasure, however slow this machine is.
-  await Promise.all(custodians.map((each) => each.kill()))
 
   const { chart } = await getChartLog(hospital, subject)
   const { pack, slots } = chart.entries.find(({ key }) =>
     toHex(kept.record).startsWith(toHex(key)),
   ).pack
+  // A gateway can also reach the custodian's socket, which replaces no key.
+  const noise = slots.map((slot) => ({ slot, key: random(32), note: new Uint8Array(0) }))
+  const conflict = { code: 'CUSTODIAN_REFUSED', details: { code: 'KEY_STORE_CONFLICT' } }
+  await t.rejects(own.door.keepPack({ subject, pack, entries: noise }), conflict)
+  await t.rejects(own.door.keepRelation(subject, random(32)), conflict)
+  // Without a custodian nobody completes an erasure, however slow this machine is.
+  await Promise.all(custodians.map((each) => each.kill()))
+
   const { value } = await getStateProof(hospital, { key: dealings.keyOf(pack) })
   const { number } = decode(dealings.value, value).current
   for (const next of [number + 1, number + 2]) {

@@ -1,5 +1,6 @@
 // Which packs a node lists, which of its shares it finds lost, and when a pack needs repair.
 import t from 'tap'
+import { ERASURE_TIMES } from '../../../contracts/charts/announce-erasure.ts'
 import { PackIndex } from '../../../node/charts/pack-index.ts'
 import { PackInventory } from '../../../node/charts/pack-inventory.ts'
 import { toHex } from '../../../primitives/bytes.ts'
@@ -77,7 +78,7 @@ function scene() {
     t.equal(receipt.code, 'OK')
     inventory.committed(height(), [receipt])
     inventory.catchUp()
-    return args.pack && toHex(args.pack)
+    return args.pack ? toHex(args.pack) : receipt.tx
   }
   return { world, disk, inventory, call }
 }
@@ -95,7 +96,10 @@ t.test('the index follows imports and erasures, and equals a fresh scan', async 
   t.same(listed(inventory), [single], 'an incomplete import does not count')
   const last = call('registerPack', world.packArgs(['c'], { import: { id, part: 1, last: true } }))
   t.same(listed(inventory), [single, first, last].sort())
-  call('erase', { subject: world.patient.account, records: [world.recordId('a')] })
+  const erasure = call('erase', { subject: world.patient.account, records: [world.recordId('a')] })
+  t.same(listed(inventory), [single, first, last].sort(), 'its keys are kept during the delay')
+  world.block([], ERASURE_TIMES.developmentDelayMs)
+  call('completeErasure', { erasure })
   t.same(listed(inventory), [first, last].sort())
   const fresh = new PackInventory({ node: 1, reader: () => world.reader })
   await fresh.scan(signal)
