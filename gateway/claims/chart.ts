@@ -66,6 +66,7 @@ export async function storeIn(
   json: string,
 ): Promise<boolean> {
   const file = { name: 'claim.json', bytes: utf8Bytes(json) }
-  const store = () => importFile(context, file, { account, writer: 'Billing office' }, () => {})
+  const control = { report: () => {}, signal: context.signal }
+  const store = () => importFile(context, file, { account, writer: 'Billing office' }, control)
   return (await context.locks.run(`billing records of ${account}`, store)).leftOut === 0
 }

@@ -3,18 +3,15 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { Static, TSchema } from 'typebox'
 import { Value } from 'typebox/value'
 import { signedMethod } from '../../client/gateway/call.ts'
-import type { LimitedKind } from '../../primitives/ids.ts'
 import type { GatewayContext } from './context.ts'
 import { badRequest } from './refusal.ts'
 import { RequestLog } from './request-log.ts'
-import { Signatures, type Signer } from './signatures.ts'
+import { Signatures, type Signer, type SignerOptions } from './signatures.ts'
 
-export interface MethodOptions {
+export interface MethodOptions extends SignerOptions {
   readonly bodyBytesMax?: number
   /** For one address. The default is that of the whole listener. */
   readonly perMinute?: number
-  /** Accounts of this limited kind may sign too. */
-  readonly openTo?: LimitedKind
 }
 
 export class PortalApi {
@@ -68,7 +65,7 @@ export class PortalApi {
     options?: MethodOptions,
   ): void {
     const withSigner = async (params: Static<S>, request: FastifyRequest): Promise<object> =>
-      answer(params, await this.signerOf(request, method, params, options?.openTo))
+      answer(params, await this.signerOf(request, method, params, options))
     this.open(method, schema, withSigner, options)
   }
 
@@ -76,11 +73,11 @@ export class PortalApi {
     request: FastifyRequest,
     method: string,
     params: unknown,
-    openTo?: LimitedKind,
+    options?: SignerOptions,
   ): Promise<Signer> {
     const name = signedMethod(this.#context.institution.member, method)
     const auth = request.headers['stele-auth']?.toString()
-    const signer = await this.#context.service(Signatures).verify(auth, name, params, openTo)
+    const signer = await this.#context.service(Signatures).verify(auth, name, params, options)
     this.#log.signed(request, signer)
     return signer
   }

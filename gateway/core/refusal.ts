@@ -25,6 +25,9 @@ export const unauthenticated = (message: string): Refusal =>
   new Refusal(401, 'GATEWAY_UNAUTHENTICATED', message)
 export const forbidden = (message: string): Refusal =>
   new Refusal(403, 'GATEWAY_FORBIDDEN', message)
+/** An administrator has shut the caller out, whatever the request is. */
+export const barred = (reason: 'suspended' | 'role' | 'licence', message: string): Refusal =>
+  new Refusal(403, 'GATEWAY_FORBIDDEN', message, { barred: reason })
 export const notFound = (message = 'not found'): Refusal =>
   new Refusal(404, 'GATEWAY_NOT_FOUND', message)
 export const tooLarge = (message: string): Refusal => new Refusal(413, 'GATEWAY_TOO_LARGE', message)

@@ -1,6 +1,6 @@
 /** Checks a signed request to the portal's API against the account on the ledger. */
 import { toHex } from '../../primitives/bytes.ts'
-import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
+import type { Role } from '../../primitives/calls/attributes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { LIMITED_KINDS, type AccountKind, type LimitedKind } from '../../primitives/ids.ts'
 import {
@@ -11,8 +11,9 @@ import {
 } from '../../primitives/request.ts'
 import { ed25519KeyId, keyIdToPublicKey, verify } from '../../primitives/signature.ts'
 import { provenStanding } from '../../client/portal/standing.ts'
+import { catchUp } from '../../client/proven-rows.ts'
 import type { GatewayContext } from './context.ts'
-import { forbidden, Refusal, unauthenticated } from './refusal.ts'
+import { barred, forbidden, Refusal, unauthenticated } from './refusal.ts'
 
 export interface Signer {
   readonly account: Uint8Array
@@ -24,6 +25,13 @@ export interface Signer {
   readonly role: Role | undefined
   /** Whether this gateway's institution enrolled it. */
   readonly isOwn: boolean
+}
+
+export interface SignerOptions {
+  /** Accounts of this limited kind may sign too. */
+  readonly openTo?: LimitedKind
+  /** Judges the signer by the node's last final block, for a method that helps during an outage. */
+  readonly worksWithoutQuorum?: boolean
 }
 
 const NONCES_MAX = 200_000
@@ -39,12 +47,12 @@ export class Signatures {
     this.#context = context
   }
 
-  /** Throws `GATEWAY_UNAUTHENTICATED`. */
+  /** Throws `GATEWAY_UNAUTHENTICATED`, or `GATEWAY_FORBIDDEN` for a suspended account. */
   async verify(
     header: string | undefined,
     method: string,
     params: unknown,
-    openTo?: LimitedKind,
+    { openTo, worksWithoutQuorum = false }: SignerOptions = {},
   ): Promise<Signer> {
     const { client, member } = this.#context.institution
     const auth = this.#authentic(header, method, params)
@@ -59,10 +67,12 @@ export class Signatures {
         isOwn: true,
       }
     }
+    if (!worksWithoutQuorum) await catchUp(client, {})
     const found = await provenStanding(client, auth.account)
     const hasKey = found?.signKeys.some(({ key }) => toHex(key) === toHex(auth.signer))
-    if (found === undefined || hasKey !== true || found.suspended)
+    if (found === undefined || hasKey !== true)
       throw unauthenticated('the key does not belong to an active account')
+    if (found.suspended) throw barred('suspended', 'the account is suspended')
     this.#use(toHex(auth.account) + toHex(auth.nonce))
     const { kind, role } = found
     if (kind !== openTo && LIMITED_KINDS.some((each) => each === kind))
@@ -118,9 +128,15 @@ export class Signatures {
 }
 
 /** The institution's own account, which the command line uses, has every role. */
-export function requireRole(signer: Signer, roles: readonly (keyof typeof ROLES)[]): void {
-  const { isOwn, kind, role } = signer
+export function hasRole(
+  { isOwn, kind, role }: Pick<Signer, 'isOwn' | 'kind' | 'role'>,
+  roles: readonly Role[],
+): boolean {
   const isStaff = kind !== 'patient' && kind !== 'device' && kind !== 'service'
-  if (isOwn && (kind === 'institution' || (isStaff && roles.some((each) => each === role)))) return
-  throw forbidden(`only this institution's ${roles.join(' or ')} may do that`)
+  return isOwn && (kind === 'institution' || (isStaff && roles.some((each) => each === role)))
+}
+
+export function requireRole(signer: Signer, roles: readonly Role[]): void {
+  if (!hasRole(signer, roles))
+    throw forbidden(`only this institution's ${roles.join(' or ')} may do that`)
 }

@@ -2,9 +2,11 @@
 import { isBatchSigned, pointFault, type Batch } from '../../client/devices/batch.ts'
 import { consentsToCollect } from '../../client/devices/consents.ts'
 import type { ReceivedBatch } from '../../client/devices/entries.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { accounts } from '../../contracts/identity/accounts.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { Refusal } from '../core/refusal.ts'
+import { barred, Refusal } from '../core/refusal.ts'
 import { collectableOf, consentsOf, refuse } from './chart.ts'
 import { seriesObservation } from './observations.ts'
 import { batchId, type KeptDevice, type Owner } from './owners.ts'
@@ -47,11 +49,15 @@ async function requireAllowed(context: GatewayContext, owner: Owner, batch: Batc
   const { institution } = context
   const { patient } = owner
   const { account } = usableDevice(owner, batch.key)
-  const [head, consents] = await Promise.all([
+  const state = remoteState(institution.client, 'linearizable', { signal: context.signal })
+  const [head, consents, rows] = await Promise.all([
     context.service(DeviceWriter).checkChart(patient),
     consentsOf(institution, patient),
+    state.read((reader) => [account, patient].map((id) => reader.get(accounts, fromHex(id)))),
   ])
   if (head.erased) throw unknownDevice()
+  if (rows.some((row) => row?.suspended === true))
+    throw barred('suspended', "the device's or the patient's account is suspended")
   if (consentsToCollect(consents, account, Date.now()).length === 0)
     throw refuse(403, 'DEVICE_NO_CONSENT', 'the patient does not allow this device to add data')
   if (head.bytes >= DEVICE_LIMITS.chartBytesMax)

@@ -5,8 +5,14 @@ import { nothing } from '../core/schemas.ts'
 import { requireRole } from '../core/signatures.ts'
 
 export function serveClusterStatus(api: PortalApi, { institution }: GatewayContext): void {
-  api.signed('clusterStatus', nothing, async (_params, signer) => {
-    requireRole(signer, ['administrator'])
-    return institution.client.call('cluster_status', {})
-  })
+  const options = { worksWithoutQuorum: true }
+  api.signed(
+    'clusterStatus',
+    nothing,
+    async (_params, signer) => {
+      requireRole(signer, ['administrator'])
+      return institution.client.call('cluster_status', {})
+    },
+    options,
+  )
 }

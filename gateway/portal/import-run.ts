@@ -24,16 +24,20 @@ const OF_THE_INPUT = /^(?:FHIR|PATIENT|IMPORT|USAGE)_/
 /** `writer` is a name, or the account of the member of staff who uploaded the file. */
 type Choices = ImportChoices & { readonly writer: string | Uint8Array }
 
-type Report = (progress: Partial<ImportStatus>) => void
+interface Control {
+  readonly report: (progress: Partial<ImportStatus>) => void
+  /** Stops the import before its next patient. */
+  readonly signal: AbortSignal
+}
 
 export function importFile(
   context: GatewayContext,
   file: Upload,
   choices: Choices,
-  report: Report,
+  control: Control,
 ): Promise<ImportResult> {
   return withUploadPlan(context, file, (plan) =>
-    store(context, plan, choices, report).catch((error: unknown) => {
+    store(context, plan, choices, control).catch((error: unknown) => {
       const isOfInput = error instanceof SteleError && OF_THE_INPUT.test(error.code)
       throw isOfInput && !error.retryable ? asRefusal(error) : error
     }),
@@ -47,10 +51,10 @@ async function authorshipOf({ client, member }: Institution, account: string): P
 }
 
 async function store(
-  { institution, locks, signal }: GatewayContext,
+  { institution, locks }: GatewayContext,
   plan: ImportPlan,
   { enrol = false, account, writer }: Choices,
-  report: Report,
+  { report, signal }: Control,
 ): Promise<ImportResult> {
   report({ records: plan.count })
   const matched = account === undefined ? await matchPatients(institution, plan) : []

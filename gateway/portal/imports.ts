@@ -5,8 +5,9 @@ import type { FastifyRequest } from 'fastify'
 import { Type } from 'typebox'
 import { UPLOAD_BYTES_MAX, type ImportStatus, type Upload } from '../../client/portal/imports.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { actorOf, mayStillAct, type Actor } from '../core/acting.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { notFound, Refusal, refusalOf, tooLarge } from '../core/refusal.ts'
+import { forbidden, notFound, Refusal, refusalOf, tooLarge } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
 import { CLOSED, hex, hex32 } from '../core/schemas.ts'
 import { requireRole } from '../core/signatures.ts'
@@ -16,6 +17,7 @@ import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
 /** Each holds a file and its plan in memory. */
 const UPLOADS_AT_ONCE = 2
 const STATUS_WAIT_MS = 1_000
+const RECHECK_MS = 1_000
 /** A result can name patients. */
 const RESULT_KEPT_MS = 600_000
 
@@ -52,11 +54,16 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     uploads++
     try {
       const file: Upload = { name: params.name, bytes: await readSignedBody(request, params) }
-      return { params, owner: toHex(signer.account), file }
+      return { params, actor: actorOf(signer), file }
     } catch (error) {
       uploads--
       throw error
     }
+  }
+
+  async function stopUnlessActing(actor: Actor, stop: AbortController): Promise<void> {
+    if (!(await mayStillAct(context, actor, RECORDS_OFFICE)))
+      stop.abort(forbidden('the person who started the import was suspended, or lost the role'))
   }
 
   await api.app.register(async (app) => {
@@ -71,14 +78,26 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     })
 
     app.post('/api/startImport', async (request) => {
-      const { params, owner, file } = await receive(request, 'startImport')
+      const { params, actor, file } = await receive(request, 'startImport')
       const id = randomBytes(16).toString('hex')
       const report = (change: Partial<ImportStatus>): void => {
         job.status = { ...job.status, ...change }
       }
-      const ended = import('./import-run.ts')
+      const stop = new AbortController()
+      const signal = AbortSignal.any([context.signal, stop.signal])
+      const watch = setInterval(
+        () => context.spawn('checking an importer', () => stopUnlessActing(actor, stop)),
+        RECHECK_MS,
+      )
+      const ended = stopUnlessActing(actor, stop)
+        .then(() => import('./import-run.ts'))
         .then(({ importFile }) =>
-          importFile(context, file, { ...params, writer: fromHex(owner) }, report),
+          importFile(
+            context,
+            file,
+            { ...params, writer: fromHex(actor.account) },
+            { report, signal },
+          ),
         )
         .then(
           (result) => report({ result }),
@@ -89,10 +108,11 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
           },
         )
         .finally(() => {
+          clearInterval(watch)
           uploads--
           setTimeout(() => jobs.delete(id), RESULT_KEPT_MS).unref()
         })
-      const job: Job = { owner, ended, status: { records: 0, stored: 0 } }
+      const job: Job = { owner: actor.account, ended, status: { records: 0, stored: 0 } }
       jobs.set(id, job)
       context.spawn('importing a file', () => ended)
       return { job: id }

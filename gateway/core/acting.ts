@@ -1,0 +1,35 @@
+/** Checks that the person behind an invitation or a running import may still act. */
+import { provenStanding } from '../../client/portal/standing.ts'
+import { catchUp } from '../../client/proven-rows.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import type { Role } from '../../primitives/calls/attributes.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import type { GatewayContext } from './context.ts'
+import { hasRole, type Signer } from './signatures.ts'
+
+/** An account, and the key with which it signed, in hex. What a stolen key began ends with that key. */
+export interface Actor {
+  readonly account: string
+  readonly key: string
+}
+
+export const actorOf = ({ account, key }: Signer): Actor => ({
+  account: toHex(account),
+  key: toHex(key),
+})
+
+/** Throws if the ledger cannot be asked. */
+export async function mayStillAct(
+  { institution: { client, member }, signal }: GatewayContext,
+  { account, key }: Actor,
+  roles: readonly Role[],
+): Promise<boolean> {
+  const { id, signer } = client.signer()
+  // A new network can prove nothing yet, and the gateway itself acts with this key.
+  if (account === toHex(id) && key === toHex(ed25519KeyId(signer.publicKey))) return true
+  await catchUp(client, { signal })
+  const found = await provenStanding(client, fromHex(account), { signal })
+  if (found === undefined || found.suspended) return false
+  const hasKey = found.signKeys.some((each) => toHex(each.key) === key)
+  return hasKey && hasRole({ ...found, isOwn: found.member === member }, roles)
+}
