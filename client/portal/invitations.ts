@@ -35,6 +35,11 @@ export interface Invitation {
   readonly role?: Role
   /** In hex. Staff have none until they join. */
   readonly account?: string
+  /**
+   * Who made it, with the account in hex. The list adds the name from the staff directory. Absent
+   * for an invitation of release 0.2.0.
+   */
+  readonly author?: { readonly account: string; readonly name?: string }
   readonly createdMs: number
   readonly expiresMs: number
   /** `locked`: the birth date was wrong too often. */

@@ -1,7 +1,7 @@
 /** Codes of invitations and wallet copies. Code → what it means; what to do next. */
 export const INVITATION_ERRORS = {
   INVITATION_UNKNOWN:
-    'The invitation has expired, was cancelled or replaced, or the link is incomplete. Ask the institution for a new one.',
+    'The invitation has expired, was cancelled or replaced, has ended because its author was suspended or lost the role, or the link is incomplete. Ask the institution for a new one.',
   INVITATION_USED:
     'Someone has joined with this invitation. If it was not you, tell the institution.',
   INVITATION_BIRTH_DATE:

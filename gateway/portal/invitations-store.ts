@@ -7,9 +7,11 @@ import type {
 } from '../../client/portal/invitations.ts'
 import { newLinkToken } from '../../client/portal/links.ts'
 import { isUnclaimed } from '../../institution/unclaimed.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { DAY_MS } from '../../primitives/time.ts'
+import { mayStillAct, type Actor } from '../core/acting.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { closedAmong } from '../core/ledger.ts'
 import { Refusal } from '../core/refusal.ts'
@@ -21,10 +23,15 @@ const VALID_MS = 7 * DAY_MS
 /** After the expiry, a person whose joining was interrupted can finish it for this long. */
 const REPEAT_MS = 30 * DAY_MS
 const TRIES_MAX = 5
+const AUTHORS_AT_ONCE = 4
+
+export const INVITERS = { patient: ['administrator', 'clerk'], staff: ['administrator'] } as const
 
 /** Stored under the hash of its token. */
 interface Stored {
   readonly invitee: Invitee
+  /** Release 0.2.0 stored none. Such an invitation lasts until it expires or is cancelled. */
+  readonly author?: Actor
   readonly account?: string
   readonly createdMs: number
   readonly wrongTries: number
@@ -50,6 +57,8 @@ const locked = (): Refusal =>
 export class Invitations {
   readonly #context: GatewayContext
   readonly #store: Store<Stored>
+  /** The invitations that can end with their author's role, by id. */
+  readonly #watched = new Map<string, Stored>()
 
   private constructor(context: GatewayContext, store: Store<Stored>) {
     this.#context = context
@@ -61,11 +70,15 @@ export class Invitations {
   }
 
   /** Ends the person's earlier invitation. */
-  async create(invitee: Invitee): Promise<{ token: string; invitation: Invitation }> {
+  async create(
+    invitee: Invitee,
+    author: Actor,
+  ): Promise<{ token: string; invitation: Invitation }> {
     const { client } = this.#context.institution
     const account = invitee.kind === 'patient' && (await patientAccount(this.#context, invitee))
     const stored: Stored = {
       invitee,
+      author,
       ...(account && { account: toHex(account) }),
       createdMs: Date.now(),
       wrongTries: 0,
@@ -73,16 +86,17 @@ export class Invitations {
     return this.#store.exclusive(personOf(stored), async () => {
       if (account && !(await isUnclaimed(client, account))) throw alreadyClaimed()
       for (const [id, earlier] of await this.#all())
-        if (personOf(earlier) === personOf(stored) && !earlier.hasJoined)
-          await this.#store.delete(id)
+        if (personOf(earlier) === personOf(stored) && !earlier.hasJoined) await this.#delete(id)
       const token = newLinkToken()
       await this.#store.put(idOf(token), stored)
+      this.#watched.set(idOf(token), stored)
       return { token, invitation: describe(idOf(token), stored) }
     })
   }
 
   async list(): Promise<Invitation[]> {
     await this.deleteErased()
+    await this.endOrphaned()
     return (await this.#all())
       .map(([id, stored]) => describe(id, stored))
       .filter(({ expiresMs }) => Date.now() < expiresMs)
@@ -95,7 +109,7 @@ export class Invitations {
       if (stored === undefined) return
       authorise(stored.invitee.kind)
       if (stored.hasJoined) throw used()
-      await this.#store.delete(id)
+      await this.#delete(id)
     })
   }
 
@@ -103,6 +117,7 @@ export class Invitations {
     const id = idOf(token)
     return this.#change(id, async (found) => {
       const stored = usable(found, undefined)
+      if (await this.#endIfOrphaned(id, stored)) throw unknown()
       const { kind, name, role, expiresMs } = describe(id, stored)
       if (kind === 'patient' && birthDate === undefined) return { kind, expiresMs }
       await this.#checkBirthDate(id, stored, birthDate)
@@ -118,6 +133,7 @@ export class Invitations {
     return this.#change(id, async (found) => {
       const stored = usable(found, keys)
       if (stored.hasJoined) return stored.account!
+      if (await this.#endIfOrphaned(id, stored)) throw unknown()
       if (stored.keys === undefined) {
         await this.#checkBirthDate(id, stored, birthDate)
         await this.#store.put(id, { ...stored, keys })
@@ -128,14 +144,16 @@ export class Invitations {
           : await enrolStaff(institution, stored.invitee, publicKeys),
       )
       await this.#store.put(id, { ...stored, keys, account, hasJoined: true })
+      this.#watched.delete(id)
       return account
     })
   }
 
   async deleteExpired(): Promise<void> {
     for (const [id, stored] of await this.#all()) {
+      if (stored.author !== undefined && !stored.hasJoined) this.#watched.set(id, stored)
       if (!isOver(stored)) continue
-      await this.#change(id, async (now) => now && isOver(now) && this.#store.delete(id))
+      await this.#change(id, async (now) => now && isOver(now) && this.#delete(id))
     }
   }
 
@@ -153,8 +171,47 @@ export class Invitations {
       patients.map(({ account }) => account),
     )
     for (const { id, account } of patients) {
-      if (closed.has(account)) await this.#store.exclusive(account, () => this.#store.delete(id))
+      if (closed.has(account)) await this.#store.exclusive(account, () => this.#delete(id))
     }
+  }
+
+  /** Deletes the invitations of authors who may no longer invite, so that no later act revives them. */
+  async endOrphaned(): Promise<void> {
+    const byAuthor = Map.groupBy(this.#watched, ([, { author, invitee }]) =>
+      JSON.stringify([author, invitee.kind]),
+    )
+    await forEachBounded([...byAuthor.values()], AUTHORS_AT_ONCE, async (group) => {
+      if (!(await this.#isOrphaned(group[0]![1]))) return
+      for (const [id] of group) {
+        await this.#change(
+          id,
+          async (stored) => stored && !stored.hasJoined && this.#end(id, stored),
+        )
+        this.#watched.delete(id)
+      }
+    })
+  }
+
+  async #endIfOrphaned(id: string, stored: Stored): Promise<boolean> {
+    const isOrphaned = await this.#isOrphaned(stored)
+    if (isOrphaned) await this.#end(id, stored)
+    return isOrphaned
+  }
+
+  async #isOrphaned({ author, invitee }: Stored): Promise<boolean> {
+    if (author === undefined) return false
+    return !(await mayStillAct(this.#context, author, INVITERS[invitee.kind]))
+  }
+
+  async #end(id: string, { author, account, invitee }: Stored): Promise<void> {
+    await this.#delete(id)
+    const fields = { author: author?.account, invited: account ?? invitee.kind }
+    this.#context.logger.info(fields, "an invitation has ended with its author's role")
+  }
+
+  async #delete(id: string): Promise<void> {
+    await this.#store.delete(id)
+    this.#watched.delete(id)
   }
 
   async #checkBirthDate(id: string, stored: Stored, birthDate: string | undefined): Promise<void> {
@@ -189,13 +246,14 @@ function usable(stored: Stored | undefined, keys: string | undefined): Stored {
 }
 
 function describe(id: string, stored: Stored): Invitation {
-  const { invitee, account, createdMs, wrongTries, hasJoined } = stored
+  const { invitee, author, account, createdMs, wrongTries, hasJoined } = stored
   return {
     id,
     kind: invitee.kind,
     name: invitee.name,
     ...(invitee.kind === 'staff' && { role: invitee.role }),
     ...(account !== undefined && { account }),
+    ...(author !== undefined && { author: { account: author.account } }),
     createdMs,
     expiresMs: expiryOf(stored),
     state: hasJoined ? 'joined' : wrongTries >= TRIES_MAX ? 'locked' : 'waiting',

@@ -1,26 +1,28 @@
 /** The methods with which staff invite people, and people join. */
 import { Type } from 'typebox'
+import { getDirectories, type StaffEntry } from '../../client/actions/get-directories.ts'
 import { isDate } from '../../client/charts/filter.ts'
 import { redemptionBytes } from '../../client/portal/invitations.ts'
-import type { Invitee, NewInvitation } from '../../client/portal/invitations.ts'
+import type { Invitation, Invitee, NewInvitation } from '../../client/portal/invitations.ts'
 import { portalLink } from '../../client/portal/links.ts'
-import { fromHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { ROLES, SPECIALTIES } from '../../primitives/calls/attributes.ts'
 import type { Role, Specialty } from '../../primitives/calls/attributes.ts'
 import { keyIdToPublicKey, verify } from '../../primitives/signature.ts'
 import { DIRECTORY_LIMITS, displayText } from '../../primitives/staff-directory.ts'
 import { DAY_MS } from '../../primitives/time.ts'
+import { actorOf } from '../core/acting.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, unauthenticated } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
 import { addToLog } from '../core/request-log.ts'
 import { CLOSED, hex, hex32, nothing } from '../core/schemas.ts'
-import { Invitations } from './invitations-store.ts'
+import { Invitations, INVITERS } from './invitations-store.ts'
 import { requireRole, type Signer } from '../core/signatures.ts'
 
-const INVITERS = { patient: ['administrator', 'clerk'], staff: ['administrator'] } as const
 const SWEEP_PAUSE_MS = 3_600_000
 const ERASED_PAUSE_MS = 60_000
+const AUTHORS_PAUSE_MS = 5_000
 const OPEN = { bodyBytesMax: 1024, perMinute: 120 }
 
 const date = Type.String({ pattern: '^\\d{4}-\\d\\d-\\d\\d$' })
@@ -58,10 +60,13 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
   context.every('deleting the invitations of erased patients', ERASED_PAUSE_MS, () =>
     invitations.deleteErased(),
   )
+  context.every('checking the authors of invitations', AUTHORS_PAUSE_MS, () =>
+    invitations.endOrphaned(),
+  )
 
   async function invite(invitee: Invitee, signer: Signer): Promise<NewInvitation> {
     requireRole(signer, INVITERS[invitee.kind])
-    const { token, invitation } = await invitations.create(checkedInvitee(invitee))
+    const { token, invitation } = await invitations.create(checkedInvitee(invitee), actorOf(signer))
     // The inviter holds a link that claims the account.
     addToLog(signer, { invited: invitation.account ?? invitee.kind })
     const { member } = context.institution
@@ -74,7 +79,8 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
   api.signed('listInvitations', nothing, async (_, signer) => {
     requireRole(signer, INVITERS.patient)
     const all = await invitations.list()
-    return { items: all.filter(({ kind }) => kind === 'patient' || signer.role !== 'clerk') }
+    const items = all.filter(({ kind }) => kind === 'patient' || signer.role !== 'clerk')
+    return { items: await withAuthorNames(context, items) }
   })
 
   api.signed('cancelInvitation', Type.Object({ id: hex32 }, CLOSED), async ({ id }, signer) => {
@@ -98,6 +104,28 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
     },
     OPEN,
   )
+}
+
+async function withAuthorNames(
+  { institution: { client, member } }: GatewayContext,
+  items: readonly Invitation[],
+): Promise<readonly Invitation[]> {
+  const authors = new Set(items.flatMap(({ author }) => author?.account ?? []))
+  // A network without a block can prove no directory, and only the institution has invited then.
+  const own = toHex(client.signer().id)
+  const names = new Map([[own, 'the operator']])
+  if ([...authors].some((account) => account !== own)) {
+    const filter = ({ account }: StaffEntry): boolean => authors.has(toHex(account))
+    const [directory] = await getDirectories(client, { members: [member], filter })
+    for (const { account, name } of directory?.staff ?? []) names.set(toHex(account), name)
+  }
+  return items.map(({ author, ...item }) => {
+    const name = author && names.get(author.account)
+    return {
+      ...item,
+      ...(author && { author: { ...author, ...(name !== undefined && { name }) } }),
+    }
+  })
 }
 
 function checkedInvitee(invitee: Invitee): Invitee {

@@ -140,7 +140,10 @@ function OpenInvitations(): JSX.Element {
                 <Row
                   key={each.id}
                   title={each.name}
-                  detail={detailOf(each)}
+                  detail={[
+                    detailOf(each),
+                    ...(each.author ? [text.by(each.author.name)] : []),
+                  ].join(' · ')}
                   aside={
                     <Button
                       kind="quiet"

@@ -46,6 +46,7 @@ export const text = {
   noneOpen: 'No open invitations',
   aPatient: 'Patient',
   until: (what: string, when: string): string => `${what} · until ${when}`,
+  by: (name: string | undefined): string => `invited by ${name ?? 'a colleague'}`,
   locked: 'Locked after too many wrong dates of birth',
   cancel: 'Cancel',
   cancelOf: (name: string): string => `Cancel the invitation of ${name}`,
