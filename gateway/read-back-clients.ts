@@ -2,7 +2,7 @@
 import { enrol } from '../institution/enrolment.ts'
 import type { Institution } from '../institution/institution.ts'
 import { SteleError } from '../primitives/error.ts'
-import { callerKeys } from './auth/accounts.ts'
+import { callerKeys } from './auth/enrolled.ts'
 import { profileOf } from './auth/tokens.ts'
 import type { GatewayConfig } from './config/config.ts'
 import { deriveSecret } from './core/context.ts'

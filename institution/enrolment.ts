@@ -29,7 +29,7 @@ export interface EnrolDesk { readonly member: number; readonly client: Client; r
 export interface UnclaimedCard extends Pick<Card, 'sealKey' | 'tagKey'> { readonly id: Uint8Array; readonly account?: never }
 
 /** What a card is known by: its public keys. */
-const cardId = (card: Card | UnclaimedCard): Uint8Array => 'id' in card ? card.id : sha256(concatBytes(utf8Bytes('stele/card/v1\0'), card.signKey, card.sealKey))
+export const cardId = (card: Card | UnclaimedCard): Uint8Array => 'id' in card ? card.id : sha256(concatBytes(utf8Bytes('stele/card/v1\0'), card.signKey, card.sealKey))
 
 /** Refusals after which the account of an earlier try cannot come to be any more. */
 const OVER: ReadonlySet<string | undefined> = new Set(['TX_EXPIRED', 'TX_CANCELLED', 'CLIENT_TX_EXPIRED', 'CLIENT_TX_FAILED'])

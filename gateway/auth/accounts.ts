@@ -1,115 +1,150 @@
-/** Gives each system and member of staff a ledger account of its own, so the trail names them. */
-import { keysFromSeeds } from '../../client/account.ts'
-import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
+/**
+ * Gives each system and member of staff a ledger account of its own, so the trail names them, and
+ * admits a caller only while the ledger does.
+ */
 import { publishDirectory } from '../../client/actions/publish-directory.ts'
-import { addToGroup } from '../../client/actions/staff-groups.ts'
 import type { Client } from '../../client/create-client.ts'
-import type { Card } from '../../institution/card-file.ts'
-import { enrol } from '../../institution/enrolment.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
-import type { Role } from '../../primitives/calls/attributes.ts'
-import { READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
-import { ed25519KeyId } from '../../primitives/signature.ts'
-import { DAY_MS } from '../../primitives/time.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { barred } from '../core/refusal.ts'
+import { planCertifications, wantedFor, type Held, type Plan } from './certifications.ts'
+import { callerKeys, callersOf, entryOf, findOrEnrol, historyOf } from './enrolled.ts'
+import type { Enrolled, Profile } from './enrolled.ts'
 import { ReadBackApprovals } from './read-back.ts'
+import { readStanding, writeFact } from './standing.ts'
 
-/** What the institution says about a caller. */
-export interface Profile {
-  /** Never changes for one caller, such as `client lab`. */
-  readonly id: string
-  readonly kind: 'service' | 'clinician'
-  readonly name: string
-  readonly role: Role | undefined
-  readonly readBack: boolean
+export type { Profile }
+
+export interface Admitted {
+  /** Signs as the caller's own account. */
+  readonly client: Client
+  /** With the name, role and read-back that hold, which may not be those that were asked for. */
+  readonly profile: Profile
 }
 
-interface Enrolled extends Profile {
-  readonly account: string
-  readonly untilMs: number
-}
-
-/** Certifications lapse after this, unless the caller returns. */
-const CERTIFIED_MS = 30 * DAY_MS
-
-/** A caller's keys follow from the gateway's key file and the id of its profile. */
-export function callerKeys(
-  secret: (label: string) => Uint8Array,
-  id: string,
-): { readonly keys: ReturnType<typeof keysFromSeeds>; readonly card: Card } {
-  const keys = keysFromSeeds(secret(`caller sign ${id}`), secret(`caller seal ${id}`))
-  const signKey = ed25519KeyId(keys.signer.publicKey)
-  return { keys, card: { signKey, sealKey: keys.sealKeys.publicKey, tagKey: new Uint8Array(32) } }
+interface Known {
+  readonly client: Client
+  enrolled: Enrolled
+  /** From the newest token, so that two valid tokens cannot switch a role back and forth. */
+  newest: Profile
 }
 
 export class CallerAccounts {
   readonly #context: GatewayContext
-  readonly #known = new Map<string, { readonly enrolled: Enrolled; readonly client: Client }>()
+  readonly #known = new Map<string, Known>()
 
   constructor(context: GatewayContext) {
     this.#context = context
   }
 
-  /** Enrols the caller on first use, and brings the ledger up to date with the profile. */
   async clientOf(profile: Profile): Promise<Client> {
-    if (profile.readBack)
-      await this.#context.service(ReadBackApprovals).require(await this.#accountOf(profile))
-    return this.#upToDateClient(profile)
+    return (await this.admit(profile)).client
   }
 
-  /** A new caller is enrolled without read-back, which needs an approval of its account first. */
-  async #accountOf(profile: Profile): Promise<Uint8Array> {
-    const store = await this.#context.store<Enrolled>('callers')
-    const enrolled = this.#known.get(profile.id)?.enrolled ?? (await store.get(profile.id))
-    if (enrolled !== undefined) return fromHex(enrolled.account)
-    return (await this.#upToDateClient({ ...profile, readBack: false })).signer().id
+  /**
+   * Enrols the caller on first use, and renews what the gateway has certified. Asks the ledger every
+   * time. Throws `GATEWAY_FORBIDDEN` if an administrator has suspended the account, or has ended its
+   * role or licence.
+   */
+  async admit(stated: Profile): Promise<Admitted> {
+    const known = this.#known.get(stated.id) ?? (await this.#open(stated))
+    if ((stated.issuedAtS ?? Infinity) >= (known.newest.issuedAtS ?? 0)) known.newest = stated
+    const checked = await this.#check(known)
+    if (hasNewName(known)) await this.#publishName(known)
+    if (stated.readBack)
+      await this.#context.service(ReadBackApprovals).require(known.client.signer().id)
+    const held = isCurrent(known, checked.plan) ? checked.held : await this.#certify(known)
+    const nowMs = Date.now()
+    const roleValue = held.role && nowMs < held.role.untilMs ? held.role.value : undefined
+    const profile = {
+      ...stated,
+      name: known.enrolled.name,
+      role: (Object.keys(ROLES) as Role[]).find((role) => ROLES[role] === roleValue),
+      readBack: stated.readBack && nowMs < (held.readBack?.untilMs ?? 0),
+    }
+    return { client: known.client, profile }
   }
 
-  async #upToDateClient(profile: Profile): Promise<Client> {
-    const known = this.#known.get(profile.id)
-    if (known !== undefined && isCurrent(known.enrolled, profile)) return known.client
-    const store = await this.#context.store<Enrolled>('callers')
-    return store.exclusive(profile.id, async () => {
-      const { keys, card } = callerKeys((label) => this.#context.secret(label), profile.id)
-      let enrolled = await store.get(profile.id)
-      if (enrolled === undefined || !isCurrent(enrolled, profile)) {
-        const account = enrolled
-          ? fromHex(enrolled.account)
-          : (await enrol(this.#context.institution, profile.kind, card)).account
-        enrolled = await this.#certify(account, profile, enrolled)
-        await store.put(profile.id, enrolled)
-      }
-      const client = this.#context.clientOf({ id: fromHex(enrolled.account), ...keys })
-      this.#known.set(profile.id, { enrolled, client })
-      return client
+  #open(profile: Profile): Promise<Known> {
+    const context = this.#context
+    return this.#exclusive(profile.id, async () => {
+      const opened = this.#known.get(profile.id)
+      if (opened !== undefined) return opened
+      const enrolled = await findOrEnrol(context, profile)
+      const { keys } = callerKeys((label) => context.secret(label), profile.id)
+      const client = context.clientOf({ id: fromHex(enrolled.account), ...keys })
+      const known = { client, enrolled, newest: profile }
+      this.#known.set(profile.id, known)
+      return known
     })
   }
 
-  async #certify(account: Uint8Array, profile: Profile, before?: Enrolled): Promise<Enrolled> {
-    const { client } = this.#context.institution
-    const { name, role, readBack } = profile
-    const untilMs = Date.now() + CERTIFIED_MS
-    const steps: Promise<unknown>[] = [publishDirectory(client, { add: [{ account, name }] })]
-    if (role !== undefined) {
-      const facts = [
-        { attribute: 'role', value: role },
-        { attribute: 'licence', value: 'active' },
-      ]
-      steps.push(...facts.map((fact) => certifyAttribute(client, { account, ...fact, untilMs })))
-    } else if (before?.role !== undefined) {
-      steps.push(decertifyAttribute(client, { account, attribute: 'role' }))
+  async #check({ enrolled, newest }: Known): Promise<{ held: Held; plan: Plan }> {
+    const { account } = enrolled
+    const { suspended, held } = await readStanding(this.#context, fromHex(account))
+    if (suspended) throw barred('suspended', `the account ${account} is suspended`)
+    const key = this.#context.secret(`certifications ${account}`)
+    const wanted = wantedFor(newest.role, newest.readBack)
+    const plan = planCertifications(key, { held, wanted, history: historyOf(enrolled) }, Date.now())
+    if (plan.ended !== undefined) {
+      const message = `the ${plan.ended} of the account ${account} has ended; only an administrator can certify it again`
+      throw barred(plan.ended, message)
     }
-    if (readBack || before?.readBack === true) {
-      const membership = { account, group: READ_BACK_GROUP, untilMs: readBack ? untilMs : 0 }
-      steps.push(addToGroup(client, membership))
-    }
-    await Promise.all(steps)
-    return { ...profile, account: toHex(account), untilMs }
+    return { held, plan }
+  }
+
+  /** Returns what the account holds afterwards. */
+  #certify(known: Known): Promise<Held> {
+    const context = this.#context
+    const account = fromHex(known.enrolled.account)
+    return this.#exclusive(known.enrolled.id, async () => {
+      // Read again just before writing, because the ledger cannot make a write conditional.
+      const { held, plan } = await this.#check(known)
+      const writes = await Promise.allSettled(
+        plan.changes.map(([fact, change]) => writeFact(context, account, fact, change)),
+      )
+      const failed = plan.changes.filter((_, at) => writes[at]!.status === 'rejected')
+      const before = historyOf(known.enrolled).granted
+      const granted = plan.granted.filter(
+        (fact) => before.includes(fact) || !failed.some(([each]) => each === fact),
+      )
+      await this.#save(known, { granted })
+      for (const write of writes) if (write.status === 'rejected') throw write.reason
+      return { ...held, ...Object.fromEntries(plan.changes) }
+    })
+  }
+
+  /** Leaves an entry alone that an administrator has added, renamed, marked as left or deleted. */
+  #publishName(known: Known): Promise<void> {
+    return this.#exclusive(known.enrolled.id, async () => {
+      if (!hasNewName(known)) return
+      const { enrolled } = known
+      const { name } = enrolled.kind === 'service' ? known.newest : enrolled
+      const account = fromHex(enrolled.account)
+      const entry = await entryOf(this.#context, account)
+      if (entry ? entry.name === enrolled.name && !entry.left : enrolled.isUnlisted === true) {
+        const add = [{ account, name, title: entry?.title }]
+        await publishDirectory(this.#context.institution.client, { add })
+      }
+      await this.#save(known, { name, isUnlisted: false })
+    })
+  }
+
+  async #save(known: Known, change: Partial<Enrolled>): Promise<void> {
+    const changed = { ...known.enrolled, ...change }
+    await (await callersOf(this.#context)).put(changed.id, changed)
+    known.enrolled = changed
+  }
+
+  async #exclusive<T>(id: string, task: () => Promise<T>): Promise<T> {
+    return (await callersOf(this.#context)).exclusive(id, task)
   }
 }
 
-const isCurrent = (enrolled: Enrolled, { name, role, readBack }: Profile): boolean =>
-  enrolled.name === name &&
-  enrolled.role === role &&
-  enrolled.readBack === readBack &&
-  enrolled.untilMs - Date.now() > CERTIFIED_MS / 2
+/** The operator names a system in the configuration. People can edit their names at the provider. */
+const hasNewName = ({ enrolled, newest }: Known): boolean =>
+  enrolled.isUnlisted === true || (newest.kind === 'service' && newest.name !== enrolled.name)
+
+const isCurrent = ({ enrolled }: Known, { changes, granted }: Plan): boolean =>
+  changes.length === 0 && granted.join() === historyOf(enrolled).granted.join()

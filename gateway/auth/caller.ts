@@ -14,7 +14,10 @@ export interface Grant {
 }
 
 export interface Caller {
+  /** Its profile has the name, role and read-back that hold on the ledger. */
   readonly grant: Grant
+  /** For work that outlasts its request. Throws once an administrator has shut the caller out. */
+  readonly recheck: () => Promise<void>
   /** Signs as the caller's own account. Every read must use it, never the institution's. */
   readonly client: Client
   readonly scopes: Scopes
@@ -34,12 +37,14 @@ export async function callerOf(
     throw badRequest('X-Purpose-Of-Use must be an HL7 purpose of use, such as TREAT')
   if (grant.purpose !== undefined && purpose !== grant.purpose)
     throw forbidden(`the token is for the purpose ${grant.purpose}`)
+  const { client, profile } = await context.service(CallerAccounts).admit(grant.profile)
   return {
-    grant: { ...grant, purpose },
-    client: await context.service(CallerAccounts).clientOf(grant.profile),
+    grant: { ...grant, profile, purpose },
+    client,
+    recheck: async () => void (await callerOf(context, grant, purpose)),
     scopes: new Scopes(grant.scope),
     purpose,
-    details: { who: grant.profile.name, device: 'FHIR gateway' },
+    details: { who: profile.name, device: 'FHIR gateway' },
   }
 }
 

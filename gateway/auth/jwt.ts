@@ -1,23 +1,32 @@
 /** Verifies JSON Web Tokens against configured key sets, and says why one is refused. */
-import { createLocalJWKSet, createRemoteJWKSet, errors, jwtVerify } from 'jose'
+import { createLocalJWKSet, errors, jwtVerify } from 'jose'
 import type { JSONWebKeySet, JWTPayload, JWTVerifyGetKey, JWTVerifyOptions } from 'jose'
 import { readText } from '../../host/yaml.ts'
-import { SteleError } from '../../primitives/error.ts'
-import { invalidConfig, type GatewayConfig } from '../config/config.ts'
+import { invalidConfig } from '../config/config.ts'
+import type { GatewayContext } from '../core/context.ts'
 import { isLoopback } from '../core/listener.ts'
-import { unauthenticated } from '../core/refusal.ts'
+import { Refusal, unauthenticated } from '../core/refusal.ts'
+import { remoteKeySet } from './key-set.ts'
 
 /** Never a shared secret, which a public key could be passed off as. */
 export const ALGORITHMS = ['RS384', 'ES384', 'RS256', 'ES256', 'PS256', 'EdDSA']
 export const CLOCK_TOLERANCE_S = 30
 
+export const isUrl = (source: string): boolean => /^https?:\/\//.test(source)
+
 /** `source` is a file or URL from the configuration. A token's own `jku` is never followed. */
-export function keySetOf(config: GatewayConfig, key: string, source: string): JWTVerifyGetKey {
-  if (/^https?:\/\//.test(source)) {
+export function keySetOf(
+  { config, logger }: GatewayContext,
+  key: string,
+  source: string,
+): JWTVerifyGetKey {
+  if (isUrl(source)) {
     const url = new URL(source)
     if (url.protocol === 'http:' && !isLoopback(url.hostname))
       throw invalidConfig(key, 'must be a file or an https URL')
-    return createRemoteJWKSet(url)
+    return remoteKeySet(url, (cause) =>
+      logger.warn({ key, cause }, 'a key set could not be fetched'),
+    )
   }
   const text = readText(config.file(source))
   try {
@@ -28,7 +37,7 @@ export function keySetOf(config: GatewayConfig, key: string, source: string): JW
   }
 }
 
-/** Throws `GATEWAY_UNAUTHENTICATED`, or `GATEWAY_UNAVAILABLE` if the keys cannot be fetched. */
+/** Throws `GATEWAY_UNAUTHENTICATED`, or `GATEWAY_KEYS_UNAVAILABLE` if the keys cannot be fetched. */
 export async function verifyJwt(
   token: string,
   keys: JWTVerifyGetKey,
@@ -38,20 +47,19 @@ export async function verifyJwt(
     const defaults = { algorithms: ALGORITHMS, clockTolerance: CLOCK_TOLERANCE_S }
     return (await jwtVerify(token, keys, { ...defaults, ...options })).payload
   } catch (error) {
+    if (error instanceof Refusal) throw error
     if (error instanceof errors.JWTExpired) throw unauthenticated('the token has expired')
     if (error instanceof errors.JWTClaimValidationFailed) {
-      const claim = error.claim === 'aud' ? 'audience (aud)' : `claim ${error.claim}`
-      throw unauthenticated(`the token's ${claim} is missing or wrong`)
+      if (error.claim !== 'aud')
+        throw unauthenticated(`the token's claim ${error.claim} is missing or wrong`)
+      const stated = JSON.stringify(error.payload.aud)?.slice(0, 200) ?? 'missing'
+      throw unauthenticated(
+        `the token's audience (aud) is ${stated}, and must include ${JSON.stringify(options.audience)}`,
+      )
     }
     if (error instanceof errors.JWKSNoMatchingKey)
       throw unauthenticated('no registered key fits the token; check its kid and alg')
-    const isFetchFault =
-      error instanceof errors.JWKSTimeout ||
-      (error instanceof errors.JOSEError && error.code === 'ERR_JOSE_GENERIC') ||
-      (error instanceof TypeError && error.message === 'fetch failed')
-    if (!isFetchFault) throw unauthenticated("the token's form or signature is not valid")
-    const message = 'the key set could not be fetched'
-    throw new SteleError({ code: 'GATEWAY_UNAVAILABLE', message, retryable: true, cause: error })
+    throw unauthenticated("the token's form or signature is not valid")
   }
 }
 

@@ -1,5 +1,6 @@
-/** Accepts the tokens that the hospital's OpenID Connect provider issues to its staff. */
-import type { JWTPayload, JWTVerifyGetKey } from 'jose'
+/** Accepts the access tokens that the hospital's OpenID Connect provider issues to its staff. */
+import { decodeProtectedHeader, type JWTPayload, type JWTVerifyGetKey } from 'jose'
+import type { Role } from '../../primitives/calls/attributes.ts'
 import { isPurpose, type Purpose } from '../../primitives/calls/purposes.ts'
 import { DIRECTORY_LIMITS, printable } from '../../primitives/staff-directory.ts'
 import type { GatewayConfig } from '../config/config.ts'
@@ -7,31 +8,79 @@ import { forbidden, unauthenticated } from '../core/refusal.ts'
 import type { Grant } from './caller.ts'
 import { verifyJwt } from './jwt.ts'
 import { Scopes } from './scopes.ts'
+import { claimAt, type StaffIds } from './staff-ids.ts'
+
+export type OpenIdConfig = NonNullable<GatewayConfig['openId']>
+
+/** Keycloak's claim `typ` in its other tokens. */
+const OTHER_TYPES = ['ID', 'Serialized-ID', 'Refresh', 'Offline', 'Logout']
+/** Entra ID, Okta and Auth0 put one of these into an ID token, and scopes into a person's access token. */
+const SIGN_IN_CLAIMS = ['tid', 'amr', 'auth_time', 'sid', 'updated_at']
 
 export async function staffGrantOf(
   token: string,
-  { issuer, audience, scopes, roleClaim, roles }: NonNullable<GatewayConfig['openId']>,
-  keys: JWTVerifyGetKey,
+  config: OpenIdConfig,
+  { keys, ids }: { readonly keys: JWTVerifyGetKey; readonly ids: StaffIds },
 ): Promise<Grant> {
+  const { issuer, audience } = config
   const claims = await verifyJwt(token, keys, { issuer, audience, requiredClaims: ['exp', 'sub'] })
-  const groups = [claimAt(claims, roleClaim)].flat()
-  const role = roles.find(({ claim }) => groups.includes(claim))?.role
-  if (role === undefined) throw forbidden(`the claim ${roleClaim} gives this person no role here`)
-  const stated = [claims['scope'] ?? claims['scp'] ?? ''].flat().join(' ')
-  // Many providers know no SMART scopes. A patient's scope, which is not supported, grants nothing.
-  const hasSmartScopes = /(?:^|\s)(?:patient|user|system)\//.test(stated)
-  const id = `staff ${issuer} ${claims.sub}`
+  if (isIdToken(decodeProtectedHeader(token).typ, claims))
+    throw unauthenticated("this is an ID token or a provider's own token; send the access token")
+  const role = roleOf(claims, config)
+  const scope = scopeOf(claims, config)
+  const name = nameOf(claims)
+  const purpose = purposeOf(claims)
+  const id = await ids.idOf(claims)
   return {
-    profile: { id, kind: 'clinician', name: nameOf(claims), role, readBack: false },
-    scope: hasSmartScopes ? new Scopes(scopes).narrow(stated) : scopes,
-    purpose: purposeOf(claims),
+    profile: { id, kind: 'clinician', name, role, readBack: false, issuedAtS: claims.iat },
+    scope,
+    purpose,
   }
 }
 
-/** A claim's own name may hold dots, as a URL does. */
-const claimAt = (claims: JWTPayload, path: string): unknown =>
-  claims[path] ??
-  path.split('.').reduce<unknown>((value, key) => (value as JWTPayload | undefined)?.[key], claims)
+/** No standard marks an ID token, so this goes by what each provider puts into its tokens. */
+function isIdToken(headerType: string | undefined, claims: JWTPayload): boolean {
+  const has = (claim: string): boolean => claims[claim] !== undefined
+  if (['at_hash', 'c_hash', 's_hash'].some(has)) return true
+  if (OTHER_TYPES.includes(String(claims['typ'])) || claims['token_use'] === 'id') return true
+  // Okta.
+  if (String(claims.jti).startsWith('ID.')) return true
+  // RFC 9068, and Keycloak, whose access tokens had a nonce before version 25.
+  if (/^(?:application\/)?at\+jwt$/i.test(headerType ?? '') || claims['typ'] === 'Bearer')
+    return false
+  return has('nonce') || (!has('scope') && !has('scp') && SIGN_IN_CLAIMS.some(has))
+}
+
+function roleOf(claims: JWTPayload, { roleClaim, roles }: OpenIdConfig): Role {
+  const stated = claimAt(claims, roleClaim)
+  if (stated === undefined) {
+    const advice = 'realm_access' in claims ? ', which for Keycloak is realm_access.roles' : ''
+    throw forbidden(`the token has no claim ${roleClaim}; check openId.roleClaim${advice}`)
+  }
+  const role = roles.find(({ claim }) => [stated].flat().includes(claim))?.role
+  if (role !== undefined) return role
+  throw forbidden(`the claim ${roleClaim} gives this person no role here; see openId.roles`)
+}
+
+function scopeOf(claims: JWTPayload, { scopes, smartScopes }: OpenIdConfig): string {
+  const words = [claims['scope'] ?? [], claims['scp'] ?? []].flat().join(' ').split(/\s+/)
+  const stated = words.filter((word) => /^(?:patient|user|system)[/.]/.test(word))
+  if (stated.length === 0) {
+    if (!smartScopes) return scopes
+    throw forbidden(
+      'the token has no SMART scope, such as user/Observation.rs; ask the provider for one, or set openId.smartScopes to false if it has none',
+    )
+  }
+  const scope = new Scopes(scopes).narrow(stated.map(inSmartSpelling).join(' '))
+  if (scope !== '') return scope
+  throw forbidden(
+    `no scope of the token is within ${scopes}; patient scopes and scopes with a query grant nothing`,
+  )
+}
+
+/** Entra ID allows no `/` or `*` in a scope, so `user/*.read` is `user.all.read` there. */
+const inSmartSpelling = (scope: string): string =>
+  scope.replace(/^(\w+)\./, '$1/').replaceAll(/(?<=[/.])all(?=\.|$)/g, '*')
 
 function nameOf({ name }: JWTPayload): string {
   const line = typeof name === 'string' ? printable(name) : ''

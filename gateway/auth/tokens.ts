@@ -11,6 +11,7 @@ import type { Grant } from './caller.ts'
 import { issuerOf, keySetOf, verifyJwt } from './jwt.ts'
 import { purposeOf, staffGrantOf } from './open-id.ts'
 import { Scopes } from './scopes.ts'
+import { StaffIds } from './staff-ids.ts'
 
 export type ClientConfig = GatewayConfig['clients'][number]
 
@@ -32,6 +33,7 @@ export class Tokens {
   readonly #self: string
   readonly #secret: Uint8Array
   readonly #staffKeys: JWTVerifyGetKey | undefined
+  readonly #staffIds: StaffIds
   /** By digest, so that the time of a lookup tells nothing about a token. */
   readonly #fixed = new Map<string, ClientConfig>()
 
@@ -40,7 +42,8 @@ export class Tokens {
     this.#config = config
     this.#self = `${config.fhir?.url}/fhir`
     this.#secret = context.secret('access tokens')
-    this.#staffKeys = config.openId && keySetOf(config, 'openId.keys', config.openId.keys)
+    this.#staffKeys = config.openId && keySetOf(context, 'openId.keys', config.openId.keys)
+    this.#staffIds = context.service(StaffIds)
     for (const [at, client] of config.clients.entries()) {
       if (config.clients.findIndex(({ id }) => id === client.id) !== at)
         throw invalidConfig(`clients.${at}.id`, 'must be unique')
@@ -77,8 +80,11 @@ export class Tokens {
     const { openId, clients } = this.#config
     const issuer = issuerOf(token)
     if (openId !== undefined && issuer === openId.issuer)
-      return staffGrantOf(token, openId, this.#staffKeys!)
-    if (issuer !== this.#self) throw unauthenticated("the token's issuer is not trusted here")
+      return staffGrantOf(token, openId, { keys: this.#staffKeys!, ids: this.#staffIds })
+    if (issuer !== this.#self)
+      throw unauthenticated(
+        "the token's issuer is not trusted here; its iss must equal openId.issuer",
+      )
     const options = { algorithms: ['HS256'], audience: this.#self, clockTolerance: 0 }
     const claims = await verifyJwt(token, () => this.#secret, options)
     const client = clients.find(({ id }) => id === claims.sub)

@@ -62,6 +62,17 @@ export const openIdSchema = Type.Object(
       default: 'user/*.rs',
       description: 'The most that staff may do. SMART scopes in a token narrow it.',
     }),
+    smartScopes: Type.Boolean({
+      default: true,
+      description:
+        'Set it to false if the provider issues no SMART scopes. A token without one then gets `scopes` instead of a refusal.',
+    }),
+    idClaim: Type.String({
+      default: 'sub',
+      minLength: 1,
+      description:
+        "The claim that identifies a person and is never given to another, such as Okta's `uid`.",
+    }),
     roleClaim: Type.String({
       default: 'roles',
       description: "The claim with a person's groups. Dots lead into nested claims.",

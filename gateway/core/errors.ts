@@ -11,10 +11,13 @@ export const GATEWAY_ERRORS = {
   GATEWAY_NOT_FOUND: 'There is nothing at this address, or the caller may not know of it.',
   GATEWAY_UNAUTHENTICATED:
     'The request has no valid signature or token. The message says what is wrong with it.',
-  GATEWAY_FORBIDDEN: 'The caller lacks the role or scope that this request needs.',
+  GATEWAY_FORBIDDEN:
+    'The caller lacks the role or scope that this request needs, or an administrator has suspended its account or ended its role or licence. The message says which.',
   GATEWAY_RATE_LIMITED: 'The caller sent too many requests. Wait, and try again.',
   GATEWAY_UNAVAILABLE:
     'The network or the custodian is not available. It is safe to send the request again.',
+  GATEWAY_KEYS_UNAVAILABLE:
+    'The gateway could not fetch the public keys of a client or of the identity provider. The message and the log name the cause, such as a certificate that is not trusted.',
   GATEWAY_STORE_TOO_NEW:
     "A newer release wrote a value in the gateway's `dataDir`. This release does not read, overwrite or delete it, even for an erasure. Run the newer release again.",
   GATEWAY_INTERNAL: "The gateway failed. Its log has the cause under the response's trace id.",

@@ -1,6 +1,6 @@
 /** What all FHIR routes share: the caller of a request, responses and OperationOutcomes. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { callerOf, type Caller } from '../auth/caller.ts'
+import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
 import { Tokens } from '../auth/tokens.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { Refusal } from '../core/refusal.ts'
@@ -32,18 +32,22 @@ const ISSUE_TYPES: Readonly<Record<number, string>> = {
 
 export const baseUrlOf = ({ config }: GatewayContext): string => `${config.fhir!.url}/fhir`
 
-const callers = new WeakMap<FastifyRequest, Promise<Caller>>()
+/** A body can take minutes to arrive, and its sender may be suspended meanwhile. */
+const ADMISSION_AGE_MS_MAX = 250
+
+const admissions = new WeakMap<FastifyRequest, { grant: Grant; caller: Caller; atMs: number }>()
 
 /** Call it in a route's `onRequest` too, so that no body is read for a stranger. */
-export function authenticate(context: GatewayContext, request: FastifyRequest): Promise<Caller> {
+export async function authenticate(
+  context: GatewayContext,
+  request: FastifyRequest,
+): Promise<Caller> {
   const { authorization, 'x-purpose-of-use': purpose } = request.headers
-  const caller =
-    callers.get(request) ??
-    context
-      .service(Tokens)
-      .verify(authorization)
-      .then((grant) => callerOf(context, grant, purpose?.toString()))
-  callers.set(request, caller)
+  const earlier = admissions.get(request)
+  if (earlier && performance.now() - earlier.atMs < ADMISSION_AGE_MS_MAX) return earlier.caller
+  const grant = earlier?.grant ?? (await context.service(Tokens).verify(authorization))
+  const caller = await callerOf(context, grant, purpose?.toString())
+  admissions.set(request, { grant, caller, atMs: performance.now() })
   return caller
 }
 

@@ -16,7 +16,7 @@ interface Selection {
 /** The answer includes every consent, revocation and record that was committed before the call. */
 export async function readableCharts(
   { institution, signal }: GatewayContext,
-  { client, purpose }: Caller,
+  { client, purpose, recheck }: Caller,
   selection: Selection,
 ): Promise<ReadableChart[]> {
   const reader = toHex(client.signer().id)
@@ -32,6 +32,8 @@ export async function readableCharts(
     charts.push(...page.items)
     from = page.next
   } while (from !== null)
+  // A caller who has been shut out must get a refusal, not an answer that looks complete.
+  if (charts.length === 0) await recheck()
   return charts
 }
 

@@ -2,6 +2,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { CountRequest } from '../../custodian/genomics/requests.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { CallerAccounts } from '../auth/accounts.ts'
 import { Scopes } from '../auth/scopes.ts'
 import { profileOf, Tokens } from '../auth/tokens.ts'
 import { invalidConfig } from '../config/config.ts'
@@ -84,6 +85,7 @@ async function clientOf(
   const client = context.config.clients.find((each) => profileOf(each).id === profile.id)
   if (client?.beacon === undefined)
     throw forbidden('the institution has not registered this caller for the Beacon')
+  await context.service(CallerAccounts).admit(profile)
   return { client: client.id, ...client.beacon }
 }
 

@@ -6,6 +6,8 @@ export interface Failure {
   readonly message: string
   /** The same message may succeed later. */
   readonly isPassing: boolean
+  /** The sender is refused, whatever the message holds. */
+  readonly isSenderBarred?: boolean
 }
 
 /** Call it once the message is committed, or has failed. */
@@ -15,9 +17,15 @@ export function acknowledgementsOf(header: Header | undefined, failure?: Failure
   )
 }
 
+/** The codes of the accept acknowledgement and of the application acknowledgement. */
+function outcomeCodes(failure: Failure | undefined): [AckCode, AckCode] {
+  if (failure === undefined) return ['CA', 'AA']
+  if (failure.isSenderBarred === true) return ['CR', 'AR']
+  return failure.isPassing ? ['CE', 'AR'] : ['CR', 'AE']
+}
+
 function codesOf(header: Header | undefined, failure: Failure | undefined): AckCode[] {
-  const [accept, application]: [AckCode, AckCode] =
-    failure === undefined ? ['CA', 'AA'] : failure.isPassing ? ['CE', 'AR'] : ['CR', 'AE']
+  const [accept, application] = outcomeCodes(failure)
   if (!header?.acceptAck && !header?.applicationAck) return [application]
   const isWanted = (condition: string): boolean =>
     !['', 'NE', failure === undefined ? 'ER' : 'SU'].includes(condition)

@@ -51,18 +51,19 @@ async function store(context: GatewayContext, grant: Grant, message: Uint8Array)
     import('../fhir/write/store-converted.ts'),
   ])
   const { conversions } = convertMessage(message)
+  const caller = await callerOf(context, grant)
   await unlessStored(context, message, async () => {
-    const caller = await callerOf(context, grant)
     for (const { bundle } of conversions) await storeConverted(context, caller, bundle)
   })
 }
 
 function failureOf({ logger }: GatewayContext, error: unknown): Failure {
   const isMalformed = error instanceof SteleError && error.code.startsWith('HL7_')
-  const { code, message, status } = isMalformed
-    ? { code: error.code, message: error.message, status: 400 }
+  const { code, message, status, details } = isMalformed
+    ? { code: error.code, message: error.message, status: 400, details: {} }
     : refusalOf(error, logger)
   // A sender may have asked for no acknowledgement, so the operator must be able to see it too.
   logger.warn({ code }, 'an HL7 v2 message was not stored')
-  return { code, message, isPassing: status === 429 || status >= 500 }
+  const isPassing = status === 429 || status >= 500
+  return { code, message, isPassing, isSenderBarred: 'barred' in details }
 }

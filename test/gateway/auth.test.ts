@@ -1,9 +1,10 @@
-// Tokens for systems and staff, against the real routes. No ledger is needed before a first read.
+// Tokens for systems and staff, against the real routes. No ledger is needed.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import t from 'tap'
+import { CallerAccounts } from '../../gateway/auth/accounts.ts'
 import { Scopes } from '../../gateway/auth/scopes.ts'
 import { serveSmart } from '../../gateway/auth/smart.ts'
 import { Tokens } from '../../gateway/auth/tokens.ts'
@@ -25,6 +26,7 @@ const OPEN_ID = {
   issuer: 'https://login.hospital.example',
   audience: 'stele',
   keys: 'provider.json',
+  smartScopes: false,
   roleClaim: 'realm.roles',
   roles: [{ claim: 'doctors', role: 'physician' }],
 }
@@ -43,6 +45,8 @@ async function gatewayIn(t, folder, changes = {}) {
   const parts = { institution, masterKey: new Uint8Array(32), logger: createLogger('error') }
   const context = new GatewayContext(config, parts)
   t.teardown(() => context.stop())
+  // What the ledger says of a caller is tested in callers.long.test.ts.
+  context.service(CallerAccounts).admit = async () => ({})
   const tokens = context.service(Tokens)
   const app = createListener(config, config.fhir)
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
@@ -155,7 +159,7 @@ t.test("a provider's token names the person", async (t) => {
     (await verify(await staffToken({ scope: 'user/Patient.cruds' }))).scope,
     'user/Patient.rs',
   )
-  t.equal((await verify(await staffToken({ scope: 'patient/*.rs' }))).scope, '')
+  await t.rejects(verify(await staffToken({ scope: 'patient/*.rs' })), { status: 403 })
   await t.rejects(verify(await staffToken({ aud: 'mail' })), /audience/)
   await t.rejects(verify(await staffToken({ exp: nowS() - 120 })), /expired/)
   await t.rejects(verify(await staffToken({ exp: undefined })), /exp/)

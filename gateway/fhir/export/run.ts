@@ -80,6 +80,7 @@ async function readPatient(
   { caller, request: { types, sinceMs: since, filters } }: Run,
   subject: string,
 ): Promise<{ readonly resources: readonly Served[]; readonly gaps: readonly string[] }> {
+  await caller.recheck()
   // Asked now, so that a consent that has ended meanwhile leaves no denial in the trail.
   const readable = await readableCharts(context, caller, { subject })
   if (readable.length === 0) return { resources: [], gaps: [] }

@@ -81,6 +81,7 @@ export async function* download(
   const sent = new Set<string>()
   for (const [number, each] of [...job.parts.entries()]) {
     if (each !== type) continue
+    await caller.recheck()
     const lines = await store.get(`${job.id} ${number}`)
     if (lines === undefined) throw new Refusal(404, 'GATEWAY_NOT_FOUND', 'the export has ended')
     for (const [subject, own] of Map.groupBy(lines, (line) => line.subject)) {

@@ -85,6 +85,7 @@ class BulkImport {
 
   async store(lines: readonly Line[]): Promise<void> {
     this.#context.signal.throwIfAborted()
+    await this.#caller.recheck()
     const bytes = lines.reduce((sum, { length }) => sum + length, 0)
     if (lines.length > ENTRIES_MAX || bytes > BODY_BYTES_MAX) {
       const limit = `${ENTRIES_MAX} resources and ${BODY_BYTES_MAX / 2 ** 20} MiB`

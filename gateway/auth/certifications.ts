@@ -1,0 +1,100 @@
+/**
+ * Decides what the gateway may certify for a caller. It changes only what it certified itself.
+ *
+ * The gateway and the administrators sign with the same key, so the ledger does not say who wrote a
+ * row. The gateway therefore puts a keyed mark into the last minutes of each end date. A row without
+ * that mark is an administrator's, and so is the absence of a row that was there before.
+ */
+import { createHmac } from 'node:crypto'
+import { LICENCES, ROLES, type Role } from '../../primitives/calls/attributes.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+
+export const FACTS = ['role', 'licence', 'readBack'] as const
+export type Fact = (typeof FACTS)[number]
+
+export interface Certification {
+  readonly value: number
+  readonly untilMs: number
+}
+
+/** The value of `readBack`, which is the membership of a group. */
+export const MEMBER = 1
+/** Certifications lapse after this, unless the caller returns. */
+const CERTIFIED_MS = 30 * DAY_MS
+/** About 17 minutes. One in this many of the administrators' end dates looks marked. */
+const MARK_RANGE_MS = 2 ** 20
+
+export type Held = Readonly<Partial<Record<Fact, Certification | undefined>>>
+export type Wanted = Readonly<Record<Fact, number | undefined>>
+
+export const wantedFor = (role: Role | undefined, readBack: boolean): Wanted => ({
+  role: role && ROLES[role],
+  licence: role && LICENCES.active,
+  readBack: readBack ? MEMBER : undefined,
+})
+
+export interface History {
+  /** The facts that the account has had. If one is missing now, an administrator withdrew it. */
+  readonly granted: readonly Fact[]
+  /** What release 0.2.0 last certified, which has no mark. */
+  readonly unmarked: { readonly values: Wanted; readonly untilMs: number }
+}
+
+export interface Plan {
+  /** Set if an administrator has ended this fact. The caller is refused, and nothing changes. */
+  readonly ended?: 'role' | 'licence'
+  /** Undefined removes the fact. */
+  readonly changes: readonly (readonly [Fact, Certification | undefined])[]
+  /** `History.granted` after the changes. */
+  readonly granted: readonly Fact[]
+}
+
+/** `key` is a secret of the gateway for this one account. */
+export function planCertifications(
+  key: Uint8Array,
+  { held, wanted, history }: { held: Held; wanted: Wanted; history: History },
+  nowMs: number,
+): Plan {
+  const isOwn = (fact: Fact, { value, untilMs }: Certification): boolean =>
+    untilMs === marked(key, fact, value, untilMs) ||
+    (untilMs === history.unmarked.untilMs && value === history.unmarked.values[fact])
+  const hasEnded = (fact: Fact): boolean => {
+    const row = held[fact]
+    if (fact === 'licence' && row?.value === LICENCES.lapsed) return true
+    if (wanted[fact] === undefined) return false
+    if (row === undefined) return history.granted.includes(fact)
+    return row.untilMs <= nowMs && !isOwn(fact, row)
+  }
+  const ended = (['role', 'licence'] as const).find(hasEnded)
+  if (ended !== undefined) return { ended, changes: [], granted: history.granted }
+
+  const changes: [Fact, Certification | undefined][] = []
+  const granted = new Set(history.granted)
+  for (const fact of FACTS) {
+    const row = held[fact]
+    const value = wanted[fact]
+    if (value === undefined) {
+      // Turning `readBack` off must also end a membership that an administrator has restored.
+      const isTurnedOff = fact === 'readBack' && granted.has(fact)
+      if (row === undefined || !(isOwn(fact, row) || isTurnedOff)) continue
+      changes.push([fact, undefined])
+      granted.delete(fact)
+      continue
+    }
+    const isDue =
+      row === undefined
+        ? !granted.has(fact)
+        : isOwn(fact, row) && (row.value !== value || row.untilMs - nowMs < CERTIFIED_MS / 2)
+    const untilMs = marked(key, fact, value, nowMs + CERTIFIED_MS - MARK_RANGE_MS)
+    if (isDue) changes.push([fact, { value, untilMs }])
+    granted.add(fact)
+  }
+  return { changes, granted: FACTS.filter((fact) => granted.has(fact)) }
+}
+
+/** The one marked time in the range that holds `timeMs`. */
+function marked(key: Uint8Array, fact: Fact, value: number, timeMs: number): number {
+  const startMs = timeMs - (timeMs % MARK_RANGE_MS)
+  const mac = createHmac('sha256', key).update(`${fact} ${value} ${startMs}`).digest()
+  return startMs + (mac.readUInt32BE() % MARK_RANGE_MS)
+}

@@ -1,0 +1,101 @@
+/** Finds the ledger account of a caller, or enrols one, and remembers it in the store `callers`. */
+import { keysFromSeeds } from '../../client/account.ts'
+import { getDirectories, type StaffEntry } from '../../client/actions/get-directories.ts'
+import type { Card } from '../../institution/card-file.ts'
+import { cardId, enrol } from '../../institution/enrolment.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import type { Role } from '../../primitives/calls/attributes.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
+import type { Store } from '../core/store.ts'
+import { FACTS, wantedFor, type Fact, type History } from './certifications.ts'
+import { readStanding } from './standing.ts'
+
+/** What the configuration or the identity provider says about a caller. */
+export interface Profile {
+  /** Never changes for one caller, such as `client lab`. */
+  readonly id: string
+  readonly kind: 'service' | 'clinician'
+  readonly name: string
+  readonly role: Role | undefined
+  readonly readBack: boolean
+  /** When the provider said so, in seconds. */
+  readonly issuedAtS?: number | undefined
+}
+
+/** `role`, `readBack` and `untilMs` are what release 0.2.0 last certified. */
+export interface Enrolled extends Profile {
+  /** In hex. Empty until the first enrolment has finished. */
+  readonly account: string
+  readonly untilMs: number
+  readonly granted?: readonly Fact[]
+  /** The staff directory has yet to get the name. */
+  readonly isUnlisted?: boolean
+}
+
+export const callersOf = (context: GatewayContext): Promise<Store<Enrolled>> =>
+  context.store('callers')
+
+/** A caller's keys follow from the gateway's key file and the id of its profile. */
+export function callerKeys(
+  secret: (label: string) => Uint8Array,
+  id: string,
+): { readonly keys: ReturnType<typeof keysFromSeeds>; readonly card: Card } {
+  const keys = keysFromSeeds(secret(`caller sign ${id}`), secret(`caller seal ${id}`))
+  const signKey = ed25519KeyId(keys.signer.publicKey)
+  return { keys, card: { signKey, sealKey: keys.sealKeys.publicKey, tagKey: new Uint8Array(32) } }
+}
+
+export function historyOf({ role, readBack, untilMs, granted }: Enrolled): History {
+  const values = wantedFor(role, readBack)
+  return {
+    granted: granted ?? FACTS.filter((fact) => values[fact] !== undefined),
+    unmarked: { values, untilMs },
+  }
+}
+
+/** The custodian remembers every enrolment, also after the gateway has lost its store. */
+export async function wasEnrolled(context: GatewayContext, id: string): Promise<boolean> {
+  const { card } = callerKeys((label) => context.secret(label), id)
+  return (await context.institution.door.enrolment(cardId(card))) !== undefined
+}
+
+/** The caller holds the store's lock for `profile.id`. */
+export async function findOrEnrol(context: GatewayContext, profile: Profile): Promise<Enrolled> {
+  const { id, kind, name, role, readBack } = profile
+  const store = await callersOf(context)
+  const stored = await store.get(id)
+  if (stored !== undefined && stored.account !== '') return stored
+  const base = { id, kind, name, role, readBack, account: '', untilMs: 0 }
+  const fresh = { ...base, granted: [], isUnlisted: true }
+  // Written first, so that an interrupted enrolment is not taken for one whose record was lost.
+  const isFirst = stored !== undefined || !(await wasEnrolled(context, id))
+  if (isFirst) await store.put(id, fresh)
+  const { card } = callerKeys((label) => context.secret(label), id)
+  const { account, isNew } = await enrol(context.institution, kind, card, () => {
+    // Without the custodian's memory, a suspended caller would get a second account.
+    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian is not available; try again')
+  })
+  // With the record lost, whatever the account lacks counts as withdrawn.
+  const isLost = !isFirst && !isNew && !(readBack && (await isBlank(context, account)))
+  const enrolled = { ...(isLost ? base : fresh), account: toHex(account) }
+  if (isLost && kind === 'clinician') enrolled.name = (await entryOf(context, account))?.name ?? ''
+  await store.put(id, enrolled)
+  return enrolled
+}
+
+/** The command that approves read-back enrols a client before the gateway has seen it. */
+async function isBlank(context: GatewayContext, account: Uint8Array): Promise<boolean> {
+  const { held } = await readStanding(context, account)
+  return (held.role ?? held.licence ?? (await entryOf(context, account))) === undefined
+}
+
+export async function entryOf(
+  { institution: { client, member } }: GatewayContext,
+  account: Uint8Array,
+): Promise<StaffEntry | undefined> {
+  const filter = (entry: StaffEntry): boolean => equalBytes(entry.account, account)
+  const [directory] = await getDirectories(client, { members: [member], filter })
+  return directory?.staff[0]
+}

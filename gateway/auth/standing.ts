@@ -1,0 +1,67 @@
+/** Reads and writes what the ledger says about a caller's account. */
+import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
+import { addToGroup } from '../../client/actions/staff-groups.ts'
+import { groupReference } from '../../client/directives/choices.ts'
+import { accounts, attributes } from '../../contracts/identity/accounts.ts'
+import { groups } from '../../contracts/identity/groups.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { groupId, READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { MEMBER, type Certification, type Fact, type Held } from './certifications.ts'
+
+export interface Standing {
+  readonly suspended: boolean
+  /** Only what this institution has certified, whether or not it has expired. */
+  readonly held: Held
+}
+
+const READ_BACK_ID = groupId(groupReference(READ_BACK_GROUP))
+
+/** Includes every block that was committed before the call. Throws if the ledger cannot be asked. */
+export async function readStanding(
+  { institution: { client, member }, signal }: GatewayContext,
+  account: Uint8Array,
+): Promise<Standing> {
+  const rows = await remoteState(client, 'linearizable', { signal }).read((reader) => ({
+    account: reader.get(accounts, account),
+    role: reader.get(attributes, account, 'role', member),
+    licence: reader.get(attributes, account, 'licence', member),
+    readBack: reader.get(groups, account)?.find(({ group }) => equalBytes(group, READ_BACK_ID)),
+  }))
+  if (rows.account === undefined) {
+    throw new SteleError({
+      code: 'GATEWAY_UNAVAILABLE',
+      message: "the node does not know the caller's account",
+      details: { account: toHex(account) },
+      retryable: true,
+    })
+  }
+  const { role, licence, readBack } = rows
+  return {
+    suspended: rows.account.suspended,
+    held: {
+      role: role && { value: role.value, untilMs: Number(role.until) },
+      licence: licence && { value: licence.value, untilMs: Number(licence.until) },
+      readBack: readBack && { value: MEMBER, untilMs: Number(readBack.until) },
+    },
+  }
+}
+
+/** Undefined removes the fact. */
+export async function writeFact(
+  { institution: { client } }: GatewayContext,
+  account: Uint8Array,
+  fact: Fact,
+  certification: Certification | undefined,
+): Promise<void> {
+  if (fact === 'readBack') {
+    const untilMs = certification?.untilMs ?? 0
+    await addToGroup(client, { account, group: READ_BACK_GROUP, untilMs })
+  } else if (certification === undefined) {
+    await decertifyAttribute(client, { account, attribute: fact })
+  } else {
+    await certifyAttribute(client, { account, attribute: fact, ...certification })
+  }
+}
