@@ -9,7 +9,6 @@ import { parseFhirJson } from '../json.ts'
 import { etagOf } from './instance.ts'
 import { answer, INTERACTIONS, type Interaction } from './interactions.ts'
 import { updatedMs } from '../read/served.ts'
-import { dropOldMismatches } from '../write/mismatches.ts'
 
 const ALIAS_SWEEP_MS = 3_600_000
 
@@ -42,7 +41,6 @@ function postedBy(
 export function serveReads(app: FastifyInstance, context: GatewayContext): void {
   context.spawn('id spaces', async () => void (await context.service(Aliases).olderSpaces()))
   context.every('aliases', ALIAS_SWEEP_MS, () => context.service(Aliases).dropErased())
-  context.every('mismatches', ALIAS_SWEEP_MS, () => dropOldMismatches(context))
   for (const { path, post, isPostOnly } of INTERACTIONS) {
     app.route({
       method: [...(isPostOnly ? [] : ['GET']), ...(post ? ['POST'] : [])],

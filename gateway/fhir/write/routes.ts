@@ -4,11 +4,13 @@ import type { GatewayContext } from '../../core/context.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate } from '../http.ts'
 import { Journal } from './journal.ts'
+import { dropOldMismatches } from './mismatches.ts'
 import { notDeleted } from './refusals.ts'
 
 export const BODY_BYTES_MAX = 64 * 2 ** 20
 export const IMPORT_BYTES_MAX = 2 ** 30
 const JOURNAL_PAUSE_MS = 2000
+const MISMATCH_SWEEP_MS = 3_600_000
 
 interface Accepted {
   readonly types: RegExp
@@ -48,6 +50,7 @@ function checkHeaders({ headers }: FastifyRequest, accepted: Accepted): void {
 
 export async function serveWrites(app: FastifyInstance, context: GatewayContext): Promise<void> {
   context.every('transactions', JOURNAL_PAUSE_MS, () => context.service(Journal).finish())
+  context.every('mismatches', MISMATCH_SWEEP_MS, () => dropOldMismatches(context))
   const route = (
     server: FastifyInstance,
     [method, url]: readonly [string, string],
