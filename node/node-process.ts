@@ -21,7 +21,9 @@ import { AlertService } from './alerts/alert-service.ts'
 import type { NodeCluster } from './api/cluster.ts'
 import { createRpcPorts } from './api/index.ts'
 import { ChartService } from './charts/chart-service.ts'
+import { MAIN, PARTS } from './directory/directory-formats.ts'
 import { DirectoryService } from './directory/directory-service.ts'
+import type { Directories } from './directory/directory-service.ts'
 import { PackMonitor } from './charts/pack-monitor.ts'
 import { lateBoundPorts } from './api/late-bound.ts'
 import { NodeReads } from './api/reads.ts'
@@ -50,7 +52,7 @@ export class NodeProcess {
   readonly #createNode: (reason?: JoinReason) => SteleNode
   #node: SteleNode
   #vault: VaultService | undefined
-  #directories: DirectoryService | undefined
+  #directories: Directories | undefined
   #rpc: RpcServer | undefined
   #cluster: NodeCluster | undefined
   #charts: ChartService | undefined
@@ -160,8 +162,9 @@ export class NodeProcess {
     this.#indexCleanup.start()
     this.#monitor = new PackMonitor(this.#node, { store: charts.store, logger: this.#logger, metrics: this.#register })
     this.#monitor.start()
-    this.#directories = new DirectoryService(keys, { parts: this.#node.parts, logger: this.#logger })
-    await this.#directories.start()
+    const forDirectories = { parts: this.#node.parts, logger: this.#logger }
+    this.#directories = { main: new DirectoryService(keys, MAIN, forDirectories), parts: new DirectoryService(keys, PARTS, forDirectories) }
+    for (const service of Object.values(this.#directories)) await service.start()
     this.#alerts = new AlertService(this.#node.parts, { logger: this.#logger, metrics: this.#register })
     this.#alerts.start()
     const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, this.#directories, this.#monitor, this.#alerts.log, searchKeys, searches, this.#logger)
@@ -175,7 +178,7 @@ export class NodeProcess {
     // Readiness turns first, so that callers go elsewhere before the listener closes.
     if (this.#stopping !== undefined) this.#node.announceStop()
     if (this.#rpc !== undefined) await ended('rpc', this.#rpc.stop(), this.#logger)
-    if (this.#directories !== undefined) await ended('directories', this.#directories.stop(), this.#logger)
+    if (this.#directories !== undefined) for (const service of Object.values(this.#directories)) await ended('directories', service.stop(), this.#logger)
     if (this.#indexCleanup !== undefined) await ended('search index', this.#indexCleanup.stop(), this.#logger)
     if (this.#charts !== undefined) await ended('charts', this.#charts.stop(), this.#logger)
     if (this.#vault !== undefined) await ended('vault', this.#vault.stop(), this.#logger)

@@ -186,7 +186,9 @@ const rpc: Rows = {
   identity_readBack: ['institution', '(about its own accounts)'],
   identity_members: ['anyone'],
   directory_get: ANY_SIGNER,
+  directory_parts: ANY_SIGNER,
   directory_publish: OWN_NODE,
+  directory_publishPart: OWN_NODE,
 
   consent_list: [
     'patient',

@@ -34,7 +34,7 @@ export const PRIMITIVES_ERRORS = {
   RECOVERY_SIGNATURE_INVALID: 'A member signed the recovery statement twice, or the key is not that member\'s governance key. Nothing was signed or opened. Check the member number and the keystore.',
 
   DIRECTORY_INVALID: 'The staff directory is malformed, or is not signed with the member\'s operator key. A name or title is one line of 1 to 100 characters.',
-  DIRECTORY_TOO_LARGE: 'A staff directory holds at most 4,000 entries and 448 KiB. Delete people who left long ago with `stele staff remove --forget`.',
+  DIRECTORY_TOO_LARGE: 'A document of the staff directory would exceed 4,000 entries or 448 KiB. A node of release 0.2.0 holds only one document: upgrade it. Otherwise delete people who left long ago with `stele staff remove --forget`.',
   DIRECTORY_NOT_STAFF: 'A directory lists only staff accounts that its institution enrolled, and never patients. Check the account id.',
   DIRECTORY_NOT_LISTED: 'The staff directory has no entry for this account. See `stele staff list`.',
   DIRECTORY_STALE: 'Another change to the staff directory came first. Repeat yours.',

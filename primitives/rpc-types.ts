@@ -1335,6 +1335,11 @@ export interface SignedMethods {
     readonly result: {
       /** signed staff directory */
       readonly directory: string | null
+      /** the parts that hold further entries, if any */
+      readonly parts?: readonly {
+        readonly part: number
+        readonly sequence: number
+      }[]
     }
   }
   /** Replaces the caller's staff directory with one that has a higher sequence number. */
@@ -1342,6 +1347,28 @@ export interface SignedMethods {
     readonly params: {
       /** signed staff directory */
       readonly directory: string
+    }
+    readonly result: {
+      /** nodes that store it */
+      readonly copies: number
+    }
+  }
+  /** Returns signed parts of a member's staff directory, in the order asked for. */
+  directory_parts: {
+    readonly params: {
+      /** member institution, from 1 */
+      readonly member: number
+      readonly parts: readonly number[]
+    }
+    readonly result: {
+      readonly items: ReadonlyArray<string | null>
+    }
+  }
+  /** Replaces one part of the caller's staff directory. */
+  directory_publishPart: {
+    readonly params: {
+      /** signed staff directory */
+      readonly part: string
     }
     readonly result: {
       /** nodes that store it */

@@ -20,6 +20,7 @@ import { verify } from './signature.ts'
 import type { Signer } from './signature.ts'
 
 export const DIRECTORY_LIMITS = {
+  /** Of one document. Further entries go into parts (staff-directory-parts.ts). */
   staffMax: 4_000,
   /** UTF-16 units of a name or title. */
   charactersMax: 100,
@@ -39,7 +40,7 @@ export const displayText = where(
   'must be one line of text, without control characters or spaces at either end',
 )
 
-const staffEntry = struct({
+export const staffEntry = struct({
   account: fixedBytes(32),
   name: displayText,
   title: optional(displayText),
@@ -70,16 +71,16 @@ export type SignedDirectory = Infer<typeof signedDirectory>
 const signedBytes = (chain: Uint8Array, directory: StaffDirectory): Uint8Array =>
   domainBytes('staff-directory', chain, encode(staffDirectory, directory))
 
-function checkSize(what: 'entries' | 'bytes', size: number, max: number): void {
+export function checkSize(what: 'entries' | 'bytes', size: number, max: number): void {
   if (size <= max) return
   throw new SteleError({
     code: 'DIRECTORY_TOO_LARGE',
-    message: `a staff directory has at most ${max} ${what}`,
+    message: `a document of a staff directory has at most ${max} ${what}`,
     details: { [what]: size },
   })
 }
 
-const invalid = (message: string, details = {}): SteleError =>
+export const invalid = (message: string, details = {}): SteleError =>
   new SteleError({ code: 'DIRECTORY_INVALID', message, details })
 
 /** Throws `DIRECTORY_INVALID` or `DIRECTORY_TOO_LARGE`. */
@@ -121,7 +122,7 @@ export function openDirectory(chain: Uint8Array, bytes: Uint8Array): SignedDirec
  */
 export function supersedes(
   offered: { readonly key: Uint8Array; readonly sequence: number },
-  held: SignedDirectory | undefined,
+  held: { readonly key: Uint8Array; readonly directory: { readonly sequence: number } } | undefined,
   operatorKey: Uint8Array,
 ): boolean {
   if (!equalBytes(offered.key, operatorKey)) return false

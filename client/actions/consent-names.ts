@@ -12,14 +12,11 @@ export async function findActorNames(
 ): Promise<(actor: Actor) => string | undefined> {
   const actors = consents.flatMap(({ rules }) => rules.flatMap((rule) => rule.actors))
   if (actors.length === 0) return () => undefined
-  const wanted = new Set(
-    actors.flatMap(({ kind, value }) => (kind === 'account' ? toHex(value) : [])),
-  )
-  const filter = ({ account }: { account: Uint8Array }): boolean => wanted.has(toHex(account))
+  const accounts = actors.flatMap(({ kind, value }) => (kind === 'account' ? [value] : []))
   const names = new Map<string | number, string>()
   for (const { member, memberName, staff } of await getDirectories(client, {
     ...options,
-    filter,
+    accounts,
   })) {
     names.set(member, memberName)
     for (const { account, name } of staff) names.set(toHex(account), `${name} (${memberName})`)

@@ -27,6 +27,8 @@ export interface DirectoryOptions extends SignedOptions {
   readonly members?: readonly number[]
   /** Keeps only these entries. That saves proving the other accounts, 64 to a request. */
   readonly filter?: (entry: StaffEntry) => boolean
+  /** Keeps only the entries of these accounts. That also saves fetching most of a large directory. */
+  readonly accounts?: readonly Uint8Array[]
 }
 
 /**
@@ -35,17 +37,24 @@ export interface DirectoryOptions extends SignedOptions {
  */
 export async function getDirectories(
   client: Client,
-  { members, filter = () => true, ...options }: DirectoryOptions = {},
+  { members, filter = () => true, accounts: only, ...options }: DirectoryOptions = {},
 ): Promise<Directory[]> {
   const numbers =
     members ??
     (await client.call('identity_members', {}, options)).items.map(({ member }) => member)
   const rows = await provenMembers(client, numbers, options)
+  const wanted = only && new Set(only.map(toHex))
+  const isKept = (entry: StaffEntry): boolean =>
+    (wanted?.has(toHex(entry.account)) ?? true) && filter(entry)
   const directories = await Promise.all(
     [...rows].map(async ([member, { name: memberName, operatorKey }]) => {
-      const { state, directory } = await fetchDirectory(client, { member, operatorKey }, options)
+      const { state, directory } = await fetchDirectory(
+        client,
+        { member, operatorKey, accounts: only },
+        options,
+      )
       const { name = memberName, sequence = 0, staff = [] } = directory ?? {}
-      return { member, memberName, name, state, sequence, staff: staff.filter(filter) }
+      return { member, memberName, name, state, sequence, staff: staff.filter(isKept) }
     }),
   )
   const listed = directories.flatMap(({ staff }) => staff.map(({ account }) => account))

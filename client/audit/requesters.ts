@@ -54,7 +54,7 @@ export async function loadRequesters(
   })
   const fetching = [...members].map(async ([member, { operatorKey }]) => {
     const found = await attempt('names', () =>
-      fetchDirectory(client, { member, operatorKey }, options),
+      fetchDirectory(client, { member, operatorKey, accounts: ids }, options),
     )
     const staff = new Map(found?.directory?.staff.map((entry) => [toHex(entry.account), entry]))
     return [member, { ...found, staff }] as const

@@ -56,8 +56,13 @@ export async function getOpening(client: Client, account: Uint8Array): Promise<O
   let holder: Opening['holder'] = null
   if (parts.length >= row.needed) {
     const point = combineParts(sealed, parts)
-    const [directory] = await getDirectories(client, { members: [issuer] })
-    const found = directory?.staff.find((each) => equalBytes(holderPoint(each.account), point))
+    // Each comparison costs a scalar multiplication, so none follows the match.
+    let isFound = false
+    const [directory] = await getDirectories(client, {
+      members: [issuer],
+      filter: (each) => !isFound && (isFound = equalBytes(holderPoint(each.account), point)),
+    })
+    const found = directory?.staff[0]
     if (found !== undefined) holder = { account: found.account, name: found.name }
   }
   const tally = { needed: row.needed, votes: row.votes, passed: row.passedMs !== null }

@@ -20,8 +20,20 @@ export interface StaffMember extends Partial<Readonly<Record<StaffAttribute, Cer
   readonly suspended: boolean
 }
 
+/** Everybody. The gateway proves each entry, so use `searchStaff` at a large institution. */
 export async function listStaff(client: Client, at: PortalAddress): Promise<StaffMember[]> {
   return (await callPortalSigned<{ staff: StaffMember[] }>(client, at, 'listStaff', {})).staff
+}
+
+export interface StaffPage {
+  /** The first 100 matches, by name. */
+  readonly staff: readonly StaffMember[]
+  readonly total: number
+}
+
+/** The people whose name contains `search`, ignoring case. */
+export function searchStaff(client: Client, at: PortalAddress, search: string): Promise<StaffPage> {
+  return callPortalSigned<StaffPage>(client, at, 'listStaff', { search })
 }
 
 /** Null withdraws the attribute. Returns once the change is final. */

@@ -8,7 +8,7 @@ export async function memberNumbers(
   { institution, signal }: GatewayContext,
   names: readonly string[],
 ): Promise<number[]> {
-  const all = await getDirectories(institution.client, { filter: () => false, signal })
+  const all = await getDirectories(institution.client, { accounts: [], signal })
   return names.map((name) => {
     const found = all.find(({ member, memberName }) =>
       [String(member), memberName].includes(name.toLowerCase()),

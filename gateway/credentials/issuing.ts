@@ -5,7 +5,7 @@ import { policyInForce } from '../../contracts/policy/in-force.ts'
 import { principalOf } from '../../contracts/policy/principal.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
-import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import { ATTRIBUTES, attributeValues } from '../../primitives/calls/attributes.ts'
 import { SLOTS } from '../../primitives/calls/credentials.ts'
 import { DAY_MS } from '../../primitives/time.ts'
@@ -53,8 +53,7 @@ export async function issue(
   const { credential: key } = await context.service(Issuer).keys()
   if (!isOwn || !['clinician', 'researcher', 'auditor'].includes(kind))
     throw refused("only this institution's staff get a credential")
-  const filter = (entry: { account: Uint8Array }): boolean => equalBytes(entry.account, account)
-  const [directory] = await getDirectories(client, { members: [member], filter })
+  const [directory] = await getDirectories(client, { members: [member], accounts: [account] })
   if (directory?.staff[0]?.left !== false)
     throw refused('you must be in the staff directory, so that a vote could name you')
   if (!knowsSecret(secret, account)) throw badRequest('the proof of the secret does not hold')

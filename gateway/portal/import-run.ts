@@ -1,5 +1,5 @@
 /** Imports an uploaded file as `stele record put` does, and can first enrol its patients. */
-import { getDirectories, type StaffEntry } from '../../client/actions/get-directories.ts'
+import { getDirectories } from '../../client/actions/get-directories.ts'
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type {
   ImportChoices,
@@ -45,8 +45,10 @@ export function importFile(
 }
 
 async function authorshipOf({ client, member }: Institution, account: string): Promise<Authorship> {
-  const filter = (entry: StaffEntry): boolean => toHex(entry.account) === account
-  const [directory] = await getDirectories(client, { members: [member], filter })
+  const [directory] = await getDirectories(client, {
+    members: [member],
+    accounts: [fromHex(account)],
+  })
   return { writer: directory?.staff[0]?.name ?? 'Records office', writerAccount: account }
 }
 

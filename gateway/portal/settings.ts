@@ -15,7 +15,7 @@ export function serveSettings(app: FastifyInstance, context: GatewayContext): vo
     throw invalidConfig('institutions', 'must list this member, and should list all')
   const names = new Map(client.chain.genesis.members.map(({ member, name }) => [member, name]))
   context.every('reading the names of institutions', NAMES_PAUSE_MS, async () => {
-    for (const { member, name } of await getDirectories(client, { filter: () => false, signal }))
+    for (const { member, name } of await getDirectories(client, { accounts: [], signal }))
       names.set(member, name)
   })
   app.get('/settings.json', async (): Promise<PortalSettings> => ({

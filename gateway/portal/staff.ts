@@ -1,13 +1,13 @@
 /** Lets an administrator list the institution's staff, and certify or withdraw their attributes. */
 import { Type } from 'typebox'
-import { getDirectories } from '../../client/actions/get-directories.ts'
 import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
 import {
   STAFF_ATTRIBUTES,
   type StaffAttribute,
   type StaffMember,
 } from '../../client/portal/staff.ts'
-import { provenAccounts, provenValues } from '../../client/proven-rows.ts'
+import { provenAccounts, provenMembers, provenValues } from '../../client/proven-rows.ts'
+import { fetchDirectory } from '../../client/staff/fetch-directory.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { attributeKey, roleRow } from '../../primitives/audit-rows.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
@@ -19,10 +19,13 @@ import type { GatewayContext } from '../core/context.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
 import { addToLog } from '../core/request-log.ts'
-import { CLOSED, hex32, nothing } from '../core/schemas.ts'
+import { CLOSED, hex32 } from '../core/schemas.ts'
 import { methodsFor } from '../core/staff-methods.ts'
 
 const CERTIFIED_MS_MAX = 3650 * DAY_MS
+const MATCHES_MAX = 100
+
+const listing = Type.Object({ search: Type.Optional(Type.String({ maxLength: 200 })) }, CLOSED)
 
 const change = Type.Object(
   {
@@ -40,17 +43,25 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
   const { client, member } = context.institution
   const define = methodsFor(['administrator'], api)
 
-  define('listStaff', nothing, async () => {
-    const [directory] = await getDirectories(client, { members: [member] })
-    const entries = directory?.staff ?? []
+  define('listStaff', listing, async ({ search }) => {
+    const { operatorKey } = (await provenMembers(client, [member], {})).get(member)!
+    const { directory } = await fetchDirectory(client, { member, operatorKey }, {})
+    const wanted = search?.trim().toLowerCase() ?? ''
+    const matches = (directory?.staff ?? [])
+      .filter(({ name }) => name.toLowerCase().includes(wanted))
+      .sort((a, b) => a.name.localeCompare(b.name))
+    // Each entry costs four proofs.
+    const entries = search === undefined ? matches : matches.slice(0, MATCHES_MAX)
     const ids = entries.map(({ account }) => account)
     const accounts = await provenAccounts(client, ids, {})
     const certifiedOf = await readCertified(context.institution, ids)
-    const staff = entries.map(({ account, name, left }): StaffMember => {
-      const { kind, suspended } = accounts.get(toHex(account))!
-      return { account: toHex(account), name, kind, left, suspended, ...certifiedOf(account) }
-    })
-    return { staff: staff.sort((a, b) => a.name.localeCompare(b.name)) }
+    const staff = entries
+      .filter(({ account }) => isStaffOf(member, accounts.get(toHex(account))))
+      .map(({ account, name, left }): StaffMember => {
+        const { kind, suspended } = accounts.get(toHex(account))!
+        return { account: toHex(account), name, kind, left, suspended, ...certifiedOf(account) }
+      })
+    return { staff, total: matches.length }
   })
 
   define('certifyStaff', change, async ({ account: id, attribute, certified }, signer) => {

@@ -8,7 +8,7 @@ import { studyError } from '../../datasets/studies/errors.ts'
 import { riskOf } from '../../datasets/studies/risk.ts'
 import { dayOf } from '../../datasets/studies/series.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { fromHex } from '../../primitives/bytes.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { forbidden, Refusal } from '../core/refusal.ts'
@@ -56,7 +56,7 @@ async function describe(context: GatewayContext, id: string, offer: Offer): Prom
     throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many studies are waiting for the steward')
   const [directory] = await getDirectories(client, {
     members: [offer.owner],
-    filter: ({ account }) => toHex(account) === offer.requester,
+    accounts: [fromHex(offer.requester)],
     signal: context.signal,
   })
   const requester = await provenStanding(client, fromHex(offer.requester))

@@ -77,6 +77,6 @@ export async function institutionNames({
   institution: { client },
   signal,
 }: GatewayContext): Promise<(member: number) => string> {
-  const published = await getDirectories(client, { filter: () => false, signal })
+  const published = await getDirectories(client, { accounts: [], signal })
   return (member) => published.find((each) => each.member === member)?.name ?? `Member ${member}`
 }

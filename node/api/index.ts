@@ -2,7 +2,7 @@ import type { Logger } from '../../primitives/ports.ts'
 import type { RpcPorts } from '../../rpc/methods/index.ts'
 import type { AlertLog } from '../alerts/alert-log.ts'
 import type { ChartService } from '../charts/chart-service.ts'
-import type { DirectoryService } from '../directory/directory-service.ts'
+import type { Directories } from '../directory/directory-service.ts'
 import type { PackMonitor } from '../charts/pack-monitor.ts'
 import type { ReleaseCheck } from '../records/release-check.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
@@ -31,7 +31,7 @@ import { NodeTransactions } from './transactions.ts'
 import { NodeMailbox, NodeVault } from './vault.ts'
 
 /** Everything RPC asks of a node. */
-export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: DirectoryService, monitor: PackMonitor, alerts: AlertLog, searchKeys: SearchKeyHolder, searches: SearchRelay, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
+export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: Directories, monitor: PackMonitor, alerts: AlertLog, searchKeys: SearchKeyHolder, searches: SearchRelay, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
   const head = new Head(node)
   const readers = new NodeReaders(node, head)
   const transactions = new NodeTransactions(node, head)

@@ -2,8 +2,9 @@
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { Account } from '../../primitives/calls/identity.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { isStaffOf, openDirectory, supersedes } from '../../primitives/staff-directory.ts'
+import { isStaffOf, supersedes } from '../../primitives/staff-directory.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import { slotOf } from './directory-formats.ts'
 import type { DirectoryStore } from './directory-store.ts'
 
 export interface DirectoryLedger {
@@ -13,6 +14,7 @@ export interface DirectoryLedger {
 }
 
 export interface DirectoryHead {
+  /** The document's slot. Peers of release 0.2.0 know it by this name. */
   readonly member: number
   readonly key: Uint8Array
   readonly sequence: number
@@ -29,19 +31,21 @@ export class DirectoryKeeper {
   }
 
   heads(): DirectoryHead[] {
-    return this.#store
-      .all()
-      .map(({ key, directory: { member, sequence } }) => ({ member, key, sequence }))
+    return this.#store.all().map(({ key, directory }) => ({
+      member: slotOf(this.#store.format, directory),
+      key,
+      sequence: directory.sequence,
+    }))
   }
 
   wants(head: DirectoryHead): boolean {
-    const key = this.#ledger.operatorKey(head.member)
+    const key = this.#ledger.operatorKey(Math.floor(head.member / this.#store.format.perMember))
     return key !== undefined && supersedes(head, this.#store.get(head.member), key)
   }
 
   /** Stores a directory, or throws DIRECTORY_*. Taking the same bytes again is no error. */
   async take(bytes: Uint8Array): Promise<void> {
-    const signed = openDirectory(this.#ledger.chain, bytes)
+    const signed = this.#store.format.open(this.#ledger.chain, bytes)
     const { member, sequence, staff } = signed.directory
     const operatorKey = this.#ledger.operatorKey(member)
     if (operatorKey === undefined || !equalBytes(operatorKey, signed.key)) {
@@ -59,10 +63,11 @@ export class DirectoryKeeper {
         details: { account: toHex(foreign.account) },
       })
     }
-    await this.#locks.run(String(member), async () => {
-      const held = this.#store.get(member)
+    const slot = slotOf(this.#store.format, signed.directory)
+    await this.#locks.run(String(slot), async () => {
+      const held = this.#store.get(slot)
       if (held !== undefined && equalBytes(held.bytes, bytes)) return
-      if (this.wants({ member, key: signed.key, sequence }))
+      if (this.wants({ member: slot, key: signed.key, sequence }))
         return this.#store.put({ ...signed, bytes })
       throw new SteleError({
         code: 'DIRECTORY_STALE',

@@ -18,12 +18,13 @@ import {
 import type { Infer, Schema } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
+import { PART_COUNT } from '../../primitives/staff-directory-parts.ts'
 import { DIRECTORY_LIMITS } from '../../primitives/staff-directory.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
+import type { DirectoryFormat } from './directory-formats.ts'
 import { DirectoryKeeper } from './directory-keeper.ts'
 import { DirectoryStore } from './directory-store.ts'
 
-const METHOD = 'directories'
 const TIMEOUT_MS = 4_000
 /** One peer is asked each time, in turn. */
 const POLL_MS = 5_000
@@ -31,9 +32,14 @@ const POLL_MS = 5_000
 const document = bytes({ max: DIRECTORY_LIMITS.bytesMax })
 const question = variant({ heads: array(u32, { max: 0 }), get: u32, offer: document })
 type Question = Infer<typeof question>
-const heads = array(struct({ member: u32, key: fixedBytes(32), sequence: u32 }), { max: 1024 })
+const heads = array(struct({ member: u32, key: fixedBytes(32), sequence: u32 }), {
+  max: 1024 * PART_COUNT,
+})
 
 type Parts = Pick<NodeParts, 'config' | 'executor' | 'network' | 'rules' | 'world'>
+
+/** One for the main documents, and one for the parts. */
+export type Directories = Readonly<Record<'main' | 'parts', DirectoryService>>
 
 export class DirectoryService {
   readonly store: DirectoryStore
@@ -44,12 +50,16 @@ export class DirectoryService {
   readonly #running = new Set<Promise<unknown>>()
   #timer: NodeJS.Timeout | undefined
 
-  constructor(keys: NodeKeys, { parts, logger }: { parts: Parts; logger: Logger }) {
+  constructor(
+    keys: NodeKeys,
+    format: DirectoryFormat,
+    { parts, logger }: { parts: Parts; logger: Logger },
+  ) {
     this.#parts = parts
     this.#logger = logger
     const { chain } = parts.rules
-    const folder = join(parts.config.dataDir, 'directories')
-    this.store = new DirectoryStore({ folder, chain, secret: keys.attestation }, logger)
+    const folder = join(parts.config.dataDir, format.name)
+    this.store = new DirectoryStore({ format, folder, chain, secret: keys.attestation }, logger)
     // The newest executed state, so that an account can be listed as soon as it is enrolled.
     const reader = (): Reader => readerOf(parts.executor.tip.layer ?? parts.world.view())
     this.#keeper = new DirectoryKeeper(this.store, {
@@ -63,7 +73,7 @@ export class DirectoryService {
     if (this.#timer !== undefined) return
     await this.store.start()
     const { sync, raft } = this.#parts.network
-    sync.handle(METHOD, (_from, body) => this.#answer(decode(question, body)))
+    sync.handle(this.store.format.name, (_from, body) => this.#answer(decode(question, body)))
     raft.onPeerChange((node, connected) => {
       if (connected) this.#inBackground(this.#pull(node))
     })
@@ -162,7 +172,10 @@ export class DirectoryService {
     const options = { timeoutMs: TIMEOUT_MS, maxBytes: DIRECTORY_LIMITS.bytesMax + 16, signal }
     try {
       const body = encode(question, asked)
-      return decode(answer, await this.#parts.network.sync.request(node, METHOD, body, options))
+      return decode(
+        answer,
+        await this.#parts.network.sync.request(node, this.store.format.name, body, options),
+      )
     } catch (error) {
       this.#logger.debug({ node, code: errorCode(error) }, 'no answer about staff directories')
       return undefined

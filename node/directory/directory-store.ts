@@ -4,15 +4,17 @@ import { rm } from 'node:fs/promises'
 import { u32Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { DIRECTORY_LIMITS, openDirectory } from '../../primitives/staff-directory.ts'
-import type { SignedDirectory } from '../../primitives/staff-directory.ts'
+import { DIRECTORY_LIMITS } from '../../primitives/staff-directory.ts'
 import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { slotOf } from './directory-formats.ts'
+import type { DirectoryFormat, SignedDocument } from './directory-formats.ts'
 
-export interface HeldDirectory extends SignedDirectory {
+export interface HeldDirectory extends SignedDocument {
   readonly bytes: Uint8Array
 }
 
 export interface DirectoryStoreOptions {
+  readonly format: DirectoryFormat
   readonly folder: string
   readonly chain: Uint8Array
   /** The node's attestation seed, from which the key of the files is derived. */
@@ -23,12 +25,14 @@ export interface DirectoryStoreOptions {
 const UNREADABLE = ['KEY_STORE_DAMAGED', 'KEY_STORE_WRONG_KEY', 'DIRECTORY_INVALID']
 
 export class DirectoryStore {
+  readonly format: DirectoryFormat
   readonly #options: DirectoryStoreOptions
   readonly #logger: Logger
   readonly #files: EncryptedFiles
   readonly #held = new Map<number, HeldDirectory>()
 
   constructor(options: DirectoryStoreOptions, logger: Logger) {
+    this.format = options.format
     this.#options = options
     this.#logger = logger
     const key = hkdfSync('sha256', options.secret, '', 'stele/directory-store/v1', 32)
@@ -43,8 +47,8 @@ export class DirectoryStore {
     try {
       await this.#files.start()
       for await (const { value } of this.#files.entries()) {
-        const signed = openDirectory(this.#options.chain, value)
-        this.#held.set(signed.directory.member, { ...signed, bytes: value })
+        const signed = this.format.open(this.#options.chain, value)
+        this.#held.set(slotOf(this.format, signed.directory), { ...signed, bytes: value })
       }
     } catch (error) {
       const code = errorCode(error) ?? ''
@@ -56,8 +60,9 @@ export class DirectoryStore {
     }
   }
 
-  get(member: number): HeldDirectory | undefined {
-    return this.#held.get(member)
+  /** By the number that `slotOf` gives. */
+  get(slot: number): HeldDirectory | undefined {
+    return this.#held.get(slot)
   }
 
   all(): HeldDirectory[] {
@@ -66,7 +71,8 @@ export class DirectoryStore {
 
   /** On disk when this returns. The earlier copy is overwritten. */
   async put(held: HeldDirectory): Promise<void> {
-    await this.#files.put(u32Bytes(held.directory.member), held.bytes)
-    this.#held.set(held.directory.member, held)
+    const slot = slotOf(this.format, held.directory)
+    await this.#files.put(u32Bytes(slot), held.bytes)
+    this.#held.set(slot, held)
   }
 }

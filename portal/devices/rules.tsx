@@ -1,7 +1,7 @@
 /** A patient's alert rules, and the dialog that adds one. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { getDirectories, toHex } from 'stele'
+import { fromHex, getDirectories, toHex } from 'stele'
 import { listCarers, MEASURES, removeAlertRule, setAlertRule } from 'stele/portal'
 import type { DeviceList, Measure } from 'stele/portal'
 import { measures, text } from '../text/devices.ts'
@@ -25,9 +25,8 @@ interface People {
 
 async function findPeople({ client, at }: Place, named: readonly string[]): Promise<People> {
   const carers = await listCarers(client, at)
-  const wanted = new Set([...carers, ...named])
-  const filter = ({ account }: { account: Uint8Array }): boolean => wanted.has(toHex(account))
-  const directories = wanted.size === 0 ? [] : await getDirectories(client, { filter })
+  const accounts = [...carers, ...named].map((account) => fromHex(account))
+  const directories = accounts.length === 0 ? [] : await getDirectories(client, { accounts })
   const names = new Map(
     directories.flatMap(({ name: place, staff }) =>
       staff.map(({ account, name }) => [toHex(account), `${name} (${place})`]),

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { toHex } from 'stele'
-import { listStaff, STAFF_ATTRIBUTES, type StaffMember } from 'stele/portal'
+import { searchStaff, STAFF_ATTRIBUTES, type StaffMember, type StaffPage } from 'stele/portal'
 import { roleName } from '../text/common.ts'
 import { text } from '../text/staff.ts'
 import { Button } from '../ui/button.tsx'
@@ -16,6 +16,7 @@ import { useStaff } from './use-staff.ts'
 
 /** A shorter list needs no search. */
 const SEARCH_FROM = 10
+const TYPING_PAUSE_MS = 400
 
 function summaryOf({ kind, role, specialty, licence }: StaffMember): string {
   const parts = [
@@ -34,9 +35,26 @@ function badgeOf(person: StaffMember, isSelf: boolean): JSX.Element | undefined 
   return isSelf ? <Badge>{text.you}</Badge> : undefined
 }
 
+/** Asks the gateway, for an institution with more staff than one answer holds. */
+function Found(props: {
+  readonly search: string
+  readonly children: (page: StaffPage) => JSX.Element
+}): JSX.Element {
+  const { client, at } = useStaff()
+  const found = useLoad(
+    async (signal) => {
+      await new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE_MS))
+      signal.throwIfAborted()
+      return searchStaff(client, at, props.search)
+    },
+    [client, props.search],
+  )
+  return <Loaded load={found}>{props.children}</Loaded>
+}
+
 export default function Staff(): JSX.Element {
   const { client, at, account } = useStaff()
-  const staff = useLoad(() => listStaff(client, at), [client])
+  const staff = useLoad(() => searchStaff(client, at, ''), [client])
   const [chosen, setChosen] = useState<StaffMember>()
   const [wanted, setWanted] = useState('')
   const isSelf = (person: StaffMember): boolean => person.account === toHex(account.id)
@@ -54,6 +72,24 @@ export default function Staff(): JSX.Element {
       />
     )
   }
+  const listOf = ({ staff: shown, total }: StaffPage): JSX.Element => (
+    <>
+      {shown.length === 0 && <Empty icon="people" title={text.empty} />}
+      {total > shown.length && <p>{text.more(shown.length, total)}</p>}
+      <List>
+        {shown.map((person) => (
+          <Row
+            key={person.account}
+            avatar={person.name}
+            title={person.name}
+            detail={summaryOf(person)}
+            aside={badgeOf(person, isSelf(person))}
+            onClick={() => setChosen(person)}
+          />
+        ))}
+      </List>
+    </>
+  )
   const invite = (
     <Button to="/invite" icon="invite">
       {text.invite}
@@ -62,28 +98,21 @@ export default function Staff(): JSX.Element {
   return (
     <Page title={text.title} lead={text.lead} actions={invite}>
       <Loaded load={staff}>
-        {(all) => {
-          const shown = all.filter(({ name }) =>
-            name.toLowerCase().includes(wanted.trim().toLowerCase()),
-          )
+        {(first) => {
+          const search = wanted.trim().toLowerCase()
+          const shown = first.staff.filter(({ name }) => name.toLowerCase().includes(search))
           return (
             <Card>
-              {all.length >= SEARCH_FROM && (
+              {first.total >= SEARCH_FROM && (
                 <Field type="search" label={text.search} value={wanted} onInput={setWanted} />
               )}
-              {shown.length === 0 && <Empty icon="people" title={text.empty} />}
-              <List>
-                {shown.map((person) => (
-                  <Row
-                    key={person.account}
-                    avatar={person.name}
-                    title={person.name}
-                    detail={summaryOf(person)}
-                    aside={badgeOf(person, isSelf(person))}
-                    onClick={() => setChosen(person)}
-                  />
-                ))}
-              </List>
+              {first.total === first.staff.length ? (
+                listOf({ staff: shown, total: shown.length })
+              ) : search === '' ? (
+                listOf(first)
+              ) : (
+                <Found search={search}>{listOf}</Found>
+              )}
             </Card>
           )
         }}

@@ -4,6 +4,8 @@ export const text = {
   lead: 'What your institution certifies decides what each person may do.',
   search: 'Find by name',
   empty: 'Nobody is listed',
+  more: (shown: number, total: number): string =>
+    `These are the first ${shown} of ${total}. Search by name to find the others.`,
   invite: 'Invite a colleague',
   you: 'You',
   left: 'Has left',

@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { changeDirectory } from '../../client/staff/change-directory.ts'
 import { chooseDirectory } from '../../client/staff/fetch-directory.ts'
+import { MAIN } from '../../node/directory/directory-formats.ts'
 import { DirectoryKeeper } from '../../node/directory/directory-keeper.ts'
 import { DirectoryStore } from '../../node/directory/directory-store.ts'
 import { toHex, u32Bytes } from '../../primitives/bytes.ts'
@@ -91,7 +92,7 @@ t.test('a person who left keeps the name until forgotten', async (t) => {
 async function openNode(folder, secret = id(7)) {
   const warnings = []
   const store = new DirectoryStore(
-    { folder, chain, secret },
+    { format: MAIN, folder, chain, secret },
     { warn: (w) => warnings.push(w.code) },
   )
   await store.start()

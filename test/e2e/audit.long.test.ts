@@ -37,6 +37,7 @@ import { openedEvent } from '../../primitives/calls/chart-requests.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { partOf, signPart } from '../../primitives/staff-directory-parts.ts'
 import { signDirectory } from '../../primitives/staff-directory.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
@@ -226,6 +227,24 @@ await t.test('changes at the same time all stay, also on nodes that lost them', 
     (await findStaff(patient.client, 'kim', options)).map(({ name }) => name).sort()
   t.same(await found(), ['Kim 2', 'Kim 3'])
   t.same(await found({ includeLeft: true }), ['Kim 0', 'Kim 2', 'Kim 3'])
+})
+
+await t.test('a part of a directory reaches every node, and the commands change it', async (t) => {
+  const { id: account } = await enrol(1, 'researcher')
+  const staff = [{ account, name: 'Pat Okafor', title: null, left: false }]
+  const content = { member: 1, part: partOf(account), sequence: 1, staff }
+  const part = toHex(signPart(chain.id, content, hospital.account.signer))
+  for (const client of [atNode(hospital, 1), atNode(clinic, 1), atNode(patient.client, 0)])
+    await t.rejects(client.callSigned('directory_publishPart', { part }), { code: 'RPC_FORBIDDEN' })
+  await atNode(hospital, 0).callSigned('directory_publishPart', { part })
+  for (const i of [0, 1, 2, 3]) {
+    await eventually(
+      () => findStaff(atNode(patient.client, i), 'okafor'),
+      (found) => found.length === 1,
+    )
+  }
+  await stele('staff', 'remove', ...config(1), '--account', toHex(account))
+  t.match(await stele('staff', 'list', ...config(1)), /Pat Okafor +left/)
 })
 
 await t.test('the trail names the reader and counts what was read', async (t) => {

@@ -179,6 +179,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
       ({ name }) => name === 'Jo Weber',
     )
     t.equal(listed.specialty.value, 'public-health')
+    t.same(await portal.searchStaff(adler.client, at, 'jo WEB'), { staff: [listed], total: 1 })
     await button(desk, 'Change specialty').click()
     await button(desk, 'Withdraw').click()
     await see(desk, 'Saved. This change is final.')

@@ -78,7 +78,7 @@ async function describe(
     provenAccounts(client, ids, {}),
     getDirectories(client, {
       members: [member],
-      filter: ({ account }) => ids.some((id) => equalBytes(id, account)),
+      accounts: ids,
     }),
   ])
   return ids.map((id) => ({

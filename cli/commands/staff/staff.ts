@@ -3,9 +3,10 @@ import type { Command } from 'commander'
 import { publishDirectory } from '../../../client/actions/index.ts'
 import type { DirectoryChange, StaffDirectory, StaffEntry } from '../../../client/actions/index.ts'
 import { withTransport } from '../../../client/create-client.ts'
+import { joinParts } from '../../../client/staff/fetch-parts.ts'
+import { readOwnDirectory } from '../../../client/staff/own-directory.ts'
 import type { Institution } from '../../../institution/institution.ts'
-import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
-import { openDirectory } from '../../../primitives/staff-directory.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { institutionOptions, openDesk } from '../../support/command-options.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 import { directoryText, staffName } from '../../support/staff-options.ts'
@@ -128,12 +129,14 @@ async function publish(options: StaffOptions & { institution?: string }): Promis
 async function list(options: StaffOptions): Promise<void> {
   const directory = await withInstitution(options, async (own) => {
     const { member, client } = own
-    const { directory: copy } = await ownNode(own).callSigned('directory_get', { member })
-    if (copy === null) return null
-    const signed = openDirectory(client.chain.id, fromHex(copy))
-    if (!equalBytes(signed.key, client.signer().signer.publicKey))
+    const { main, parts } = await readOwnDirectory(ownNode(own), member, undefined)
+    if (main === undefined) return null
+    if ([main, ...parts].some(({ key }) => !equalBytes(key, client.signer().signer.publicKey)))
       say('warning: signed with another operator key; check it, then run `stele staff publish`')
-    return signed.directory
+    return joinParts(
+      main.directory,
+      parts.map((part) => part.directory),
+    )
   })
   if (options.json === true) printJson(directory)
   else if (directory === null) print('no directory yet; start one with `stele staff add`')

@@ -43,7 +43,7 @@ function show<T>(
     const answer = await call<T>(method, params)
     if (options.json === true) printJson(answer)
     else {
-      const members = await getDirectories(client, { filter: () => false })
+      const members = await getDirectories(client, { accounts: [] })
       const names = new Map(members.map(({ member, memberName }) => [member, memberName]))
       print(textOf(answer, (member) => names.get(member) ?? `member ${member}`))
     }
