@@ -1,4 +1,5 @@
 /** Withdraws misfiled records of either format. For the institution that keeps the chart. */
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CHART_LIMITS, type WithdrawalReason } from '../../primitives/calls/charts.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
@@ -29,7 +30,7 @@ export async function withdrawRecords(
   }
   // It names a missing upgrade vote, or another institution's patient, before anything is sent.
   await getChartLog(client, subject, signed)
-  const args = { subject, records: [...records], reason }
+  const args = { subject, records: [...new Set(records.map(toHex))].map(fromHex), reason }
   const call = { contract: 'charts', call: 'withdraw', args } as const
   const waiting = { ...(until && { until }), ...(waitMs !== undefined && { waitMs }) }
   try {

@@ -128,7 +128,7 @@ export function packLabelsOf(
   const indexesOf = (entry: EntryLabels): number[] =>
     [...new Set(entry.tags.map((tag) => positions.get(bytesToText(tag))!))].sort((a, b) => a - b)
   return {
-    kinds: [...kinds],
+    kinds: [...new Set(kinds)],
     tags,
     keys: entries.map(({ record }) => firstHalf(record)),
     flags: entries.map(encodeFlags),

@@ -1,6 +1,7 @@
 // No single key destroys a chart at once, and records can be closed on a full chart.
 import { isProxy } from 'node:util/types'
 import t from 'tap'
+import { packLabelsOf } from '../../client/packs/plan-packs.ts'
 import { ERASURE_TIMES } from '../../contracts/charts/announce-erasure.ts'
 import { isErasedInFormatOne, keptPacks, readChart } from '../../contracts/charts/read.ts'
 import * as tables from '../../contracts/charts/tables.ts'
@@ -240,6 +241,7 @@ t.test('no list names the same thing twice', async (t) => {
     world.call(world.hospital, 'charts', 'setAuditors', { auditors: [auditor, auditor] }).code,
   ]
   t.same(codes, Array(5).fill('DUPLICATE_ID'))
+  t.same(packLabelsOf([], labels.kinds, {}).kinds, ['type'], 'the SDK names each kind once')
 })
 
 t.test('a log with repeated ids from protocol 2 visits each version a few times', async (t) => {
@@ -258,6 +260,7 @@ t.test('a log with repeated ids from protocol 2 visits each version a few times'
   const counting = {
     get: (list, key) => ((visits += Number(/^\d+$/.test(String(key)))), list[key]),
   }
+  // oxlint-disable-next-line no-extend-native -- only while the fold runs
   Map.prototype.get = function (key) {
     const value = get.call(this, key)
     return Array.isArray(value) && !isProxy(value) && value[0]?.history
@@ -267,6 +270,7 @@ t.test('a log with repeated ids from protocol 2 visits each version a few times'
   try {
     foldChart(subject, rows)
   } finally {
+    // oxlint-disable-next-line no-extend-native -- puts the original back
     Map.prototype.get = get
   }
   t.ok(visits > 30 * 255 && visits < 4 * 30 * 255, `${visits} visits`)

@@ -18,6 +18,7 @@ import {
   requestChart,
   sendAndWait,
   storeEntries,
+  withdrawRecords,
 } from '../../client/actions/index.ts'
 import { dealKeys, findHolders } from '../../client/packs/deal-keys.ts'
 import { createWallet } from '../../client/wallet.ts'
@@ -413,6 +414,14 @@ t.test('the operator key destroys no key before the delay has passed', async (t)
   t.ok(Date.now() >= dueMs, 'no key went earlier')
   t.match(await getErasureStatus(patient, erasures[0].id, { waitMs: 90_000 }), { complete: true })
   t.same(await search(entry.record), [])
+})
+
+t.test('the SDK still withdraws a record that a program names twice', async (t) => {
+  const entry = entryOf(subject, random(40))
+  await store(subject, [entry])
+  const records = [entry.record, entry.record]
+  await withdrawRecords(hospital, { subject, records, reason: 'duplicate' })
+  t.notOk((await chartOf(patient)).includes(toHex(entry.record)))
 })
 
 t.test('the governance key brings back a chart that the operator key attacked', async (t) => {
