@@ -134,7 +134,7 @@ t.test('an institution that genesis does not name has a custodian too; whether t
     if (method === 'custody_repairs') return { state: '', items: [] }
     if (method === 'family_tagKeyRequests') return { items: [] }
     // The checks of due erasures and of dealings ask for proofs, and try again later.
-    if (method.startsWith('state_proof')) throw new BaseError({ code: 'RPC_NOT_FOUND', message: 'no final block' })
+    if (method.startsWith('chain_proof')) throw new BaseError({ code: 'RPC_NOT_FOUND', message: 'no final block' })
     t.equal(method, 'access_permits')
     asked++
     await new Promise((resolve) => setTimeout(resolve, 5))
