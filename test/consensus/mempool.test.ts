@@ -145,3 +145,65 @@ t.test('bytes are shared like places, and room that members of a smaller consort
   t.ok(pool.add(transaction(10), from(3)))
   t.end()
 })
+
+const numbered = (n: number): Transaction => ({ key: String(n), bytes: new Uint8Array(300), body: { validUntil: 1000n } }) as Transaction
+const keysOf = (pool: Mempool, count: number): number[] => [...pool.peek(count, 1e9)].map(({ key }) => Number(key))
+
+/** Adds until the mempool refuses; returns how many it took. */
+function flood(pool: Mempool, first: number, senderOf: (n: number) => ReturnType<typeof from>): number {
+  for (let n = 0; ; n++) {
+    try {
+      pool.add(numbered(first + n), senderOf(n))
+    } catch (error) {
+      if ((error as { code?: string }).code !== 'CONSENSUS_BUSY') throw error
+      return n
+    }
+  }
+}
+
+t.test('an account has a limit of its own, and is told when to try again', (t) => {
+  const pool = new Mempool(undefined, () => 4)
+  const patient = from(1, { account: 'patient', pendingMax: 64 })
+  t.equal(flood(pool, 0, () => patient), 64)
+  t.throws(() => pool.add(numbered(64), patient), { code: 'CONSENSUS_BUSY', retryable: true, details: { accountMax: 64, retryAfterMs: 250 } })
+  t.ok(pool.add(numbered(100), from(1, { account: 'another', pendingMax: 64 })))
+  pool.remove('0')
+  t.ok(pool.add(numbered(64), patient))
+  t.end()
+})
+
+t.test('an import leaves room and turns to the other accounts of its hospital', (t) => {
+  const pool = new Mempool(undefined, () => 4)
+  t.ok(flood(pool, 0, () => from(1)) > 5_000)
+  for (const n of [10_000, 10_001]) t.ok(pool.add(numbered(n), from(1, { account: 'nurse' })))
+  t.same(keysOf(pool, 5), [0, 10_000, 1, 10_001, 2])
+  pool.markCut('0')
+  t.same(keysOf(pool, 2), [10_000, 1], 'also from block to block')
+  t.end()
+})
+
+t.test('break-glass gets in and goes first, though many accounts of every member have filled the mempool', (t) => {
+  const pool = new Mempool(undefined, () => 4)
+  for (const member of [1, 2, 3, 4]) flood(pool, 10_000 * member, (n) => from(member, { account: `${member} ${n}` }))
+  t.equal(pool.size, 10_000)
+  const physician = from(1, { account: 'physician', isUrgent: true })
+  t.ok(pool.add(numbered(1), physician))
+  t.same(keysOf(pool, 2), [1, 20_000])
+  t.equal(flood(pool, 2, () => physician), 31, 'its own places are few')
+  t.ok(pool.add(numbered(100), { ...physician, account: 'colleague' }))
+  t.same(keysOf(pool, 5), [1, 20_000, 30_000, 40_000, 100], 'and other members keep their turns')
+  t.end()
+})
+
+t.test('what found a block too full goes first, one for each member, and a break-glass takes that place', (t) => {
+  const pool = new Mempool(undefined, () => 4)
+  for (const n of [10, 11, 20, 21]) pool.add(numbered(n), from(Math.floor(n / 10), { account: String(n) }))
+  for (const key of ['21', '20']) pool.prefer(key)
+  t.same(keysOf(pool, 9), [21, 10, 20, 11])
+  pool.add(numbered(22), from(2, { isUrgent: true }))
+  pool.prefer('22')
+  t.same(keysOf(pool, 1), [22])
+  pool.markCut('22')
+  t.same(keysOf(pool, 9), [10, 20, 11, 21])
+  t.end()
+})
