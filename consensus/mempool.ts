@@ -22,8 +22,8 @@ export const URGENT_LIMITS = { perAccount: 32, perMember: 2048, transactionBytes
 const FEW = { transactions: 64, bytes: 256 * 1024 } as const
 const LAST_PART = 32
 
-/** About the time in which a full block is committed. */
-const RETRY_MS = 250
+/** The SDK waits exactly this long, eight times. Together that must outlast a burst or an election. */
+const RETRY_MS = 1_000
 
 /** A transaction, whose room it takes, how much of a block that is, and where it is: it waits for a block, is held back, or is cut into a block that is not yet committed. */
 interface Entry extends Omit<Sender, 'pendingMax'> { readonly transaction: Transaction; readonly room: number; place: 'waiting' | 'held' | 'cut' }

@@ -165,7 +165,7 @@ t.test('an account has a limit of its own, and is told when to try again', (t) =
   const pool = new Mempool(undefined, () => 4)
   const patient = from(1, { account: 'patient', pendingMax: 64 })
   t.equal(flood(pool, 0, () => patient), 64)
-  t.throws(() => pool.add(numbered(64), patient), { code: 'CONSENSUS_BUSY', retryable: true, details: { accountMax: 64, retryAfterMs: 250 } })
+  t.throws(() => pool.add(numbered(64), patient), { code: 'CONSENSUS_BUSY', retryable: true, details: { accountMax: 64, retryAfterMs: 1_000 } })
   t.ok(pool.add(numbered(100), from(1, { account: 'another', pendingMax: 64 })))
   pool.remove('0')
   t.ok(pool.add(numbered(64), patient))
