@@ -17,6 +17,12 @@ export class Refusal extends SteleError {
     super({ code, message, details, retryable: status === 429 || status === 503 })
     this.status = status
   }
+
+  /** The value of the header `Retry-After`, in seconds, for a refusal that is retryable. */
+  retryAfter(usualSeconds: number): string {
+    const { retryAfterMs } = this.details
+    return String(typeof retryAfterMs === 'number' ? Math.ceil(retryAfterMs / 1000) : usualSeconds)
+  }
 }
 
 export const badRequest = (message: string): Refusal =>
@@ -37,6 +43,13 @@ export function refusalOf(error: unknown, logger: Logger): Refusal {
   if (error instanceof Refusal) return error
   const code = errorCode(error)
   if (code === 'FEATURE_OFF') return new Refusal(409, code, (error as Error).message)
+  if (code === 'TX_COST_TOO_HIGH')
+    return new Refusal(422, code, 'the request costs more than the ledger allows for a whole block')
+  if (code === 'ACCOUNT_THROTTLED') {
+    const { retryAfterMs } = (error as SteleError).details
+    const message = 'an earlier request of this account cost too much or aborted; try again later'
+    return new Refusal(429, code, message, { retryAfterMs })
+  }
   const { statusCode = 500 } = (error ?? {}) as { statusCode?: number }
   if (statusCode === 413) return tooLarge('the request body is too large')
   if (statusCode === 429) return new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many requests')

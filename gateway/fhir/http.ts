@@ -81,6 +81,6 @@ export function outcomeOfRefusal({ status, code, message, details }: Refusal): o
 
 export function sendRefusal(reply: FastifyReply, refusal: Refusal): FastifyReply {
   if (refusal.status === 401) reply.header('www-authenticate', 'Bearer error="invalid_token"')
-  if (refusal.retryable) reply.header('retry-after', '2')
+  if (refusal.retryable) reply.header('retry-after', refusal.retryAfter(2))
   return sendFhir(reply, refusal.status, outcomeOfRefusal(refusal))
 }

@@ -52,9 +52,10 @@ export async function serveBeacon(app: FastifyInstance, context: GatewayContext)
 
   const plugin = async (beacon: FastifyInstance): Promise<void> => {
     beacon.setErrorHandler((error, request, reply) => {
-      const { status, code, message, retryable } = refusalOf(error, context.logger)
+      const refusal = refusalOf(error, context.logger)
+      const { status, code, message, retryable } = refusal
       if (status === 401) reply.header('www-authenticate', 'Bearer error="invalid_token"')
-      if (retryable) reply.header('retry-after', '10')
+      if (retryable) reply.header('retry-after', refusal.retryAfter(10))
       return reply.code(status).send({
         meta: metaOf(context, received.get(request)),
         error: { errorCode: status, errorMessage: `${code}: ${message}` },

@@ -17,6 +17,7 @@ const PROBLEMS: Readonly<Record<string, keyof typeof text.problems>> = {
   RPC_UNAUTHENTICATED: 'unauthenticated',
   GATEWAY_UNAUTHENTICATED: 'unauthenticated',
   RPC_RATE_LIMITED: 'busy',
+  ACCOUNT_THROTTLED: 'busy',
   GATEWAY_RATE_LIMITED: 'busy',
 }
 
