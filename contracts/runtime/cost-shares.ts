@@ -2,8 +2,8 @@ import type { Transaction } from '../../primitives/transaction.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Reader } from './table.ts'
 
-/** Candidates of one member, by position, and the work spent on them so far. */
-export interface Share { readonly positions: number[]; next: number; cost: number }
+/** Candidates of one member, by position, and the work and time spent on them so far. */
+export interface Share { readonly positions: number[]; next: number; cost: number; spentMs: number }
 
 /** Sorts candidates by the member that enrolled their account. */
 export function sharesOf(reader: Reader, candidates: readonly Transaction[]): readonly Share[] {
@@ -11,7 +11,7 @@ export function sharesOf(reader: Reader, candidates: readonly Transaction[]): re
   candidates.forEach(({ body }, position) => {
     const member = reader.get(accounts, body.account)?.member ?? 0
     const share = shares.get(member)
-    if (share === undefined) shares.set(member, { positions: [position], next: 0, cost: 0 })
+    if (share === undefined) shares.set(member, { positions: [position], next: 0, cost: 0, spentMs: 0 })
     else share.positions.push(position)
   })
   return [...shares.values()]
@@ -22,4 +22,23 @@ export function nextShare(shares: readonly Share[]): Share | undefined {
   let least: Share | undefined
   for (const share of shares) if (share.next < share.positions.length && (least === undefined || share.cost < least.cost)) least = share
   return least
+}
+
+/** A proposer's own limit. It decides only which transactions go into a block, and never their results. */
+export interface TimeLimit { readonly budgetMs: number; readonly monotonicMs: () => number }
+
+/**
+ * Some calls take several times as long as their cost says. The returned function books the time since its last call to a share.
+ * Once the budget is spent, it closes every share that has had its equal part, so a slow member does not end the block for the others.
+ */
+export function timekeeper(shares: readonly Share[], { budgetMs, monotonicMs }: TimeLimit): (share: Share) => void {
+  const startMs = monotonicMs()
+  let lastMs = startMs
+  return (share) => {
+    const nowMs = monotonicMs()
+    share.spentMs += nowMs - lastMs
+    lastMs = nowMs
+    if (nowMs - startMs < budgetMs) return
+    for (const each of shares) if (each.spentMs * shares.length >= budgetMs) each.next = each.positions.length
+  }
 }

@@ -21,7 +21,8 @@ import type { AuthorisationCode, BlockCode } from './codes.ts'
 import { TransactionContext } from './context.ts'
 import type { BlockContext, Call } from './contract.ts'
 import { COST, CostMeter } from './cost.ts'
-import { nextShare, sharesOf } from './cost-shares.ts'
+import { nextShare, sharesOf, timekeeper } from './cost-shares.ts'
+import type { TimeLimit } from './cost-shares.ts'
 import type { StateStore, Verified } from './ports.ts'
 import type { Registry } from './registry.ts'
 import { minuteOf } from './replay-window.ts'
@@ -227,7 +228,7 @@ export function executeRecovery(ports: ExecutionPorts, block: ExecutionBlock, se
  * send stays in its order, and the next is always of the member that has cost least so far. So one dear transaction takes the place of many cheap ones of the same member, not of others.
  * Work on a transaction that is stopped counts for its member too. Behind one that is deferred, the others of its account wait.
  */
-export function proposeBlock(ports: ExecutionPorts, block: ExecutionBlock, candidates: readonly Transaction[]): Proposal {
+export function proposeBlock(ports: ExecutionPorts, block: ExecutionBlock, candidates: readonly Transaction[], limit?: TimeLimit): Proposal {
   invariant(block.timeMs >= block.parentTimeMs, 'a proposer keeps block time from going back')
   const execution = new BlockExecution(ports, block)
   const included: number[] = []
@@ -235,6 +236,7 @@ export function proposeBlock(ports: ExecutionPorts, block: ExecutionBlock, candi
   const deferred: number[] = []
   const waiting = new Set<string>()
   const shares = sharesOf(readerOf(ports.state), candidates)
+  const bookTime = limit && timekeeper(shares, limit)
   for (let share = nextShare(shares); share !== undefined && execution.room > 0; share = nextShare(shares)) {
     const position = share.positions[share.next++]!
     const transaction = candidates[position]!
@@ -242,6 +244,7 @@ export function proposeBlock(ports: ExecutionPorts, block: ExecutionBlock, candi
     const { work, isNearlyFull } = execution
     const step = execution.step(transaction)
     share.cost += execution.work - work
+    bookTime?.(share)
     if ('receipt' in step) {
       included.push(position)
       continue

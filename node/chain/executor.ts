@@ -16,7 +16,7 @@ import type { SignatureItem, Signer } from '../../primitives/signature.ts'
 import { signatureItems } from '../../primitives/transaction.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { executeActivation, executeBlock, executeRecovery, proofsOf, proposeBlock } from '../../contracts/runtime/execute.ts'
-import type { BlockOutcome, VoterChange } from '../../contracts/index.ts'
+import type { BlockOutcome, VoterChange, TimeLimit } from '../../contracts/index.ts'
 import type { AuthorisationCode } from '../../contracts/runtime/codes.ts'
 import type { ExecutionBlock } from '../../contracts/index.ts'
 import type { Registry } from '../../contracts/runtime/registry.ts'
@@ -259,13 +259,13 @@ export class Executor {
   }
 
   /** Cuts the next block at (`index`, `term`) from `candidates`, which have verified signatures. Undefined when none of them can go in, unless `mayExpire` and one of them has expired: then the block is empty. `dropped` says which never will, as things stand. */
-  propose(index: number, term: number, nowMs: bigint, candidates: readonly Transaction[], mayExpire = false): ({ readonly data: Uint8Array; readonly block: ExecutedBlock } & LeftOut) | LeftOut {
+  propose(index: number, term: number, nowMs: bigint, candidates: readonly Transaction[], mayExpire = false, limit?: TimeLimit): ({ readonly data: Uint8Array; readonly block: ExecutedBlock } & LeftOut) | LeftOut {
     const tip = this.tip
     const timeMs = nowMs > tip.timeMs ? nowMs : tip.timeMs
     const layer = this.#ports.world.newLayer(tip.layer)
     const window = this.#newWindow(tip)
     const height = BigInt(tip.height + 1)
-    const outcome = proposeBlock({ state: this.store(layer), window, registry: this.#ports.registry, verified: (item) => this.#verified(item) }, { height, timeMs, parentTimeMs: tip.timeMs, chainId: this.#options.chain }, candidates)
+    const outcome = proposeBlock({ state: this.store(layer), window, registry: this.#ports.registry, verified: (item) => this.#verified(item) }, { height, timeMs, parentTimeMs: tip.timeMs, chainId: this.#options.chain }, candidates, limit)
     const dropped = outcome.dropped.map(({ position, ...why }) => ({ transaction: candidates[position]!, ...why }))
     const deferred = outcome.deferred.map((position) => candidates[position]!)
     // An empty block moves block time on, so that what expired while nothing happened is told so everywhere.

@@ -19,6 +19,9 @@ import { isWaste } from '../transactions/throttle.ts'
 import type { TransactionBook } from '../transactions/tracker.ts'
 import type { WastedWork } from '../transactions/wasted-work.ts'
 
+/** The time that the default cost limit stands for. Every node executes a block without a pause, so it must stay far below an election timeout. */
+const PROPOSAL_MS = 100
+
 export interface BlockExecutionOptions {
   /** Waiting for the clock longer than this makes this node forget the leader. */
   readonly patienceMs: number
@@ -138,7 +141,8 @@ export class BlockExecution implements Execution {
     // The next heartbeat asks again.
     if (this.#cutting.restMs > 0) return undefined
     const candidates = [...mempool.peek(rules.limits.blockTransactionsMax, rules.limits.blockBytesMax)]
-    const outcome = this.#cutting.run(() => executor.propose(index, term, BigInt(clock.nowMs()), candidates, clock.nowMs() - this.#expiryCutMs >= EXPIRY_BLOCK_MS))
+    const limit = { budgetMs: PROPOSAL_MS, monotonicMs: () => clock.monotonicMs() }
+    const outcome = this.#cutting.run(() => executor.propose(index, term, BigInt(clock.nowMs()), candidates, clock.nowMs() - this.#expiryCutMs >= EXPIRY_BLOCK_MS, limit))
     for (const { key } of outcome.deferred) mempool.prefer(key)
     for (const { transaction, code, cause } of outcome.dropped) {
       if (isWaste(code)) {

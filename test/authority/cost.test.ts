@@ -50,7 +50,7 @@ function worldWith(protocol, apply) {
   return {
     world,
     send,
-    propose: (list, state) => proposeBlock(ports(state), nextBlock(world), list),
+    propose: (list, state, limit) => proposeBlock(ports(state), nextBlock(world), list, limit),
     execute: (list) => executeBlock(ports(), nextBlock(world), list),
   }
 }
@@ -84,6 +84,17 @@ t.test('dropped work counts against the proposal and against its member', async 
   t.same(deferred, [1])
   t.equal(work, 2 * LIMIT)
   t.ok(done.steps <= (2 * LIMIT) / 1000)
+})
+
+t.test('slow calls that cost little end their own member’s part of a block', async (t) => {
+  let nowMs = 0
+  const { send, propose } = worldWith(3, (_, n) => void (nowMs += n))
+  const limit = { budgetMs: 100, monotonicMs: () => nowMs }
+  const times = (count, member, ms) => Array.from({ length: count }, () => send(member, ms))
+  const slowAndQuick = [...times(10, 1, 120), ...times(4, 2, 1)]
+  t.same(propose(slowAndQuick, undefined, limit).included, [0, 10, 11, 12, 13])
+  const uneven = [...times(9, 1, 10), send(2, 1), send(3, 1)]
+  t.equal(propose(uneven, undefined, limit).included.length, 11, 'within the budget, all go in')
 })
 
 t.test('a transaction that finds the block full does not end it for the others', async (t) => {
