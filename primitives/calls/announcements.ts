@@ -12,13 +12,12 @@ type Change = ChartRow['change']
 /** The rows that announce an erasure. No records: all of them. */
 export function announcingChanges(erasure: Uint8Array, records: readonly Uint8Array[]): Change[] {
   const perRow = CHART_LIMITS.recordsPerCallMax - 1
-  return Array.from({ length: Math.max(1, Math.ceil(records.length / perRow)) }, (_, i) => ({
-    kind: 'withdrawal',
-    value: {
-      records: [erasure, ...records.slice(i * perRow, (i + 1) * perRow)],
-      reason: 'deleted-at-source',
-    },
-  }))
+  const changes: Change[] = []
+  for (let at = 0; at === 0 || at < records.length; at += perRow) {
+    const named = [erasure, ...records.slice(at, at + perRow)]
+    changes.push({ kind: 'withdrawal', value: { records: named, reason: 'deleted-at-source' } })
+  }
+  return changes
 }
 
 /** The row with which `transaction` undoes an announced erasure. */
