@@ -23,7 +23,12 @@ export interface Admitted {
   readonly profile: Profile
 }
 
+/** An administrator's change of a person's name reaches her requests after at most this long. */
+const NAME_AGE_MS_MAX = 60_000
+
 interface Known {
+  /** When the name was last compared with the staff directory. */
+  namedAtMs?: number
   readonly client: Client
   enrolled: Enrolled
   /** From the newest token, so that two valid tokens cannot switch a role back and forth. */
@@ -55,6 +60,7 @@ export class CallerAccounts {
     if (stated.readBack)
       await this.#context.service(ReadBackApprovals).require(known.client.signer().id)
     const held = isCurrent(known, checked.plan) ? checked.held : await this.#certify(known)
+    if (stated.kind === 'clinician') await this.#followName(known)
     const nowMs = Date.now()
     const roleValue = held.role && nowMs < held.role.untilMs ? held.role.value : undefined
     const profile = {
@@ -129,6 +135,15 @@ export class CallerAccounts {
       }
       await this.#save(known, { name, isUnlisted: false })
     })
+  }
+
+  /** Each audit entry and each record states the name that holds when it is made. */
+  async #followName(known: Known): Promise<void> {
+    if (performance.now() - (known.namedAtMs ?? -Infinity) < NAME_AGE_MS_MAX) return
+    const { name } = (await entryOf(this.#context, known.client.signer().id)) ?? known.enrolled
+    if (name !== known.enrolled.name)
+      await this.#exclusive(known.enrolled.id, () => this.#save(known, { name }))
+    known.namedAtMs = performance.now()
   }
 
   async #save(known: Known, change: Partial<Enrolled>): Promise<void> {
