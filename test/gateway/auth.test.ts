@@ -1,10 +1,14 @@
 // Tokens for systems and staff, against the real routes. No ledger is needed.
-import { writeFileSync } from 'node:fs'
+import { once as onceEmitted } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { createServer as createTlsServer } from 'node:https'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import t from 'tap'
 import { CallerAccounts } from '../../gateway/auth/accounts.ts'
+import { lifetimeMsOf } from '../../gateway/auth/key-set.ts'
 import { Scopes } from '../../gateway/auth/scopes.ts'
 import { serveSmart } from '../../gateway/auth/smart.ts'
 import { Tokens } from '../../gateway/auth/tokens.ts'
@@ -12,6 +16,7 @@ import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { createListener } from '../../gateway/core/listener.ts'
 import { createLogger } from '../../host/logger.ts'
+import { createAuthority } from '../helpers/certificates.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 const ORIGIN = 'http://127.0.0.1:8600'
@@ -51,12 +56,13 @@ async function gatewayIn(t, folder, changes = {}) {
   const app = createListener(config, config.fhir)
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
   await serveSmart(app, context)
-  const ask = async (assertion, scope = 'system/*.rs') => {
+  const ask = async (assertion, scope = 'system/*.rs', fields = {}) => {
     const payload = new URLSearchParams({
       grant_type: 'client_credentials',
       client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
       client_assertion: assertion,
       scope,
+      ...fields,
     }).toString()
     return (await app.inject({ method: 'POST', url: '/auth/token', payload })).json()
   }
@@ -64,8 +70,8 @@ async function gatewayIn(t, folder, changes = {}) {
 }
 
 const nowS = () => Math.floor(Date.now() / 1000)
-const sign = (claims, { privateKey }) =>
-  new SignJWT(claims).setProtectedHeader({ alg: 'ES384' }).sign(privateKey)
+const sign = (claims, { privateKey, header }) =>
+  new SignJWT(claims).setProtectedHeader({ alg: 'ES384', ...header }).sign(privateKey)
 const assertion = (changes = {}, key = lab) =>
   sign(
     {
@@ -166,6 +172,118 @@ t.test("a provider's token names the person", async (t) => {
   await t.rejects(verify(await staffToken({ name: undefined })), /name/)
   await t.rejects(verify(await staffToken({ realm: null })), { status: 403 })
   await t.rejects(verify(await staffToken({}, stranger)), /signature/)
+})
+
+/** Serves `served.keys` on loopback, with `served.headers` and `served.status`. */
+async function serveKeys(t, tls) {
+  const served = { keys: [await exportJWK(lab.publicKey)], headers: {}, status: 200, fetches: 0 }
+  const answer = (_request, response) => {
+    served.fetches++
+    response.writeHead(served.status, served.headers).end(JSON.stringify({ keys: served.keys }))
+  }
+  const server = tls ? createTlsServer(tls, answer) : createServer(answer)
+  await onceEmitted(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => server.close().closeAllConnections())
+  served.url = `${tls ? 'https' : 'http'}://127.0.0.1:${server.address().port}/jwks`
+  return served
+}
+
+t.test('an assertion with another jku or client_id is refused', async (t) => {
+  const [own, other] = [await serveKeys(t), await serveKeys(t)]
+  const withJku = (jku) => assertion({}, { ...lab, header: { jku } })
+  const refused = (cause) => ({ error: 'invalid_client', error_description: cause })
+  const { ask } = await gatewayIn(t, testDirectory(t), { clients: [{ ...LAB, keys: own.url }] })
+  t.ok((await ask(await withJku(own.url), LAB.scopes, { client_id: 'lab' })).access_token)
+  t.match(await ask(await withJku(other.url)), refused(/jku/))
+  t.equal(other.fetches, 0)
+  t.match(await ask(await assertion(), LAB.scopes, { client_id: 'ehr' }), refused(/client_id/))
+  const withFile = await gatewayIn(t, testDirectory(t))
+  t.match(await withFile.ask(await withJku(LAB.keys)), refused(/jku/))
+})
+
+t.test('a key set is cached only as long as its response allows', async (t) => {
+  for (const [control, error, fetches] of [
+    ['no-store', 'invalid_client', 2],
+    ['max-age=300', undefined, 1],
+  ]) {
+    const served = await serveKeys(t)
+    served.headers = { 'cache-control': control }
+    const clients = [{ ...LAB, keys: served.url }]
+    const { ask } = await gatewayIn(t, testDirectory(t), { clients })
+    t.ok((await ask(await assertion())).access_token, control)
+    served.keys = []
+    t.equal((await ask(await assertion())).error, error, `${control}, with the key withdrawn`)
+    t.equal(served.fetches, fetches, control)
+  }
+  const date = 'Thu, 01 Jan 2026 10:00:00 GMT'
+  for (const [headers, seconds] of [
+    [{}, 600],
+    [{ 'cache-control': 'public, max-age=86400' }, 600],
+    [{ 'cache-control': 'max-age=60', age: '45' }, 15],
+    [{ 'cache-control': 'max-age=60, No-Cache' }, 0],
+    [{ 'cache-control': 'max-age=soon' }, 0],
+    [{ pragma: 'no-cache' }, 0],
+    [{ date, expires: 'Thu, 01 Jan 2026 10:00:20 GMT' }, 20],
+    [{ date, expires: '0' }, 0],
+  ])
+    t.equal(lifetimeMsOf(new Headers(headers)), seconds * 1000, JSON.stringify(headers))
+})
+
+t.test('a key set that cannot be fetched is reported with its cause', async (t) => {
+  const folder = testDirectory(t)
+  const { certificate, key } = createAuthority(folder).issue('provider')
+  const untrusted = await serveKeys(t, { cert: readFileSync(certificate), key: readFileSync(key) })
+  const missing = Object.assign(await serveKeys(t), { status: 404 })
+  const { ask, verify } = await gatewayIn(t, folder, {
+    openId: { ...OPEN_ID, keys: untrusted.url },
+    clients: [{ ...LAB, keys: missing.url }],
+  })
+  await t.rejects(verify(await staffToken()), {
+    status: 503,
+    code: 'GATEWAY_KEYS_UNAVAILABLE',
+    message: /certificate is not trusted.*NODE_EXTRA_CA_CERTS/,
+  })
+  t.match(await ask(await assertion()), {
+    error: 'temporarily_unavailable',
+    error_description: /status 404/,
+  })
+})
+
+t.test('an ID token is refused, also where a token needs no scope', async (t) => {
+  const { verify } = await gatewayIn(t, testDirectory(t))
+  for (const claims of [
+    { nonce: 'n' },
+    { at_hash: 'h', scope: 'user/*.rs' },
+    { typ: 'ID' },
+    { token_use: 'id' },
+    { jti: 'ID.4711' },
+    { tid: 'tenant', ver: '2.0' },
+    { auth_time: nowS() },
+  ]) {
+    const refusal = { status: 401, message: /ID token/ }
+    await t.rejects(verify(await staffToken(claims)), refusal, JSON.stringify(claims))
+  }
+  await t.resolves(verify(await staffToken({ tid: 'tenant', scp: 'user.all.read' })))
+  const marked = { ...provider, header: { typ: 'at+jwt' } }
+  await t.resolves(verify(await staffToken({ auth_time: nowS() }, marked)))
+})
+
+t.test('a token without an understood scope gives no access', async (t) => {
+  const { smartScopes: _, ...openId } = OPEN_ID
+  const strict = await gatewayIn(t, testDirectory(t), { openId })
+  const lenient = await gatewayIn(t, testDirectory(t))
+  for (const scope of [undefined, 'openid profile', 'launch/patient']) {
+    const token = await staffToken({ scope })
+    await t.rejects(strict.verify(token), { status: 403, message: /smartScopes/ })
+    t.equal((await lenient.verify(token)).scope, 'user/*.rs')
+  }
+  for (const { verify } of [strict, lenient]) {
+    const scopeOf = async (scp) => (await verify(await staffToken({ scp }))).scope
+    t.equal(await scopeOf('user.Observation.read'), 'user/Observation.read')
+    t.equal(await scopeOf(['openid', 'user.all.all']), 'user/*.rs')
+    for (const scp of ['patient.all.read', 'user/Observation.rs?code=1', 'user/Patient.c'])
+      await t.rejects(scopeOf(scp), { status: 403, message: /no scope of the token/ }, scp)
+  }
 })
 
 t.test('unsafe settings stop the start, and other host names are refused', async (t) => {
