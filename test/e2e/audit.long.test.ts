@@ -231,7 +231,7 @@ await t.test('changes at the same time all stay, also on nodes that lost them', 
 
 await t.test('a part of a directory reaches every node, and the commands change it', async (t) => {
   const { id: account } = await enrol(1, 'researcher')
-  const staff = [{ account, name: 'Pat Okafor', title: null, left: false }]
+  const staff = [{ account, name: 'Pat Lindqvist', title: null, left: false }]
   const content = { member: 1, part: partOf(account), sequence: 1, staff }
   const part = toHex(signPart(chain.id, content, hospital.account.signer))
   for (const client of [atNode(hospital, 1), atNode(clinic, 1), atNode(patient.client, 0)])
@@ -239,12 +239,12 @@ await t.test('a part of a directory reaches every node, and the commands change 
   await atNode(hospital, 0).callSigned('directory_publishPart', { part })
   for (const i of [0, 1, 2, 3]) {
     await eventually(
-      () => findStaff(atNode(patient.client, i), 'okafor'),
+      () => findStaff(atNode(patient.client, i), 'lindqvist'),
       (found) => found.length === 1,
     )
   }
   await stele('staff', 'remove', ...config(1), '--account', toHex(account))
-  t.match(await stele('staff', 'list', ...config(1)), /Pat Okafor +left/)
+  t.match(await stele('staff', 'list', ...config(1)), /Pat Lindqvist +left/)
 })
 
 await t.test('the trail names the reader and counts what was read', async (t) => {
