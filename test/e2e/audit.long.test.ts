@@ -472,6 +472,15 @@ await t.test('no name is readable in the files of a node', async (t) => {
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name))
   t.ok(files.some((path) => path.includes('/directories/files/')))
-  const leaks = (path) => ['Dr Rao', 'Lakeside Clinic'].some((n) => readFileSync(path).includes(n))
+  function leaks(path) {
+    try {
+      const bytes = readFileSync(path)
+      return ['Dr Rao', 'Lakeside Clinic', 'Pat Lindqvist'].some((name) => bytes.includes(name))
+    } catch (error) {
+      // A running node renames its temporary files.
+      if (error.code === 'ENOENT') return false
+      throw error
+    }
+  }
   t.same(files.filter(leaks), [])
 })
