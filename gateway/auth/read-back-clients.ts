@@ -1,11 +1,11 @@
 /** Finds the accounts of a gateway's `readBack` clients, whether or not the gateway runs. */
-import { enrol } from '../institution/enrolment.ts'
-import type { Institution } from '../institution/institution.ts'
-import { SteleError } from '../primitives/error.ts'
-import { callerKeys } from './auth/enrolled.ts'
-import { profileOf } from './auth/tokens.ts'
-import type { GatewayConfig } from './config/config.ts'
-import { deriveSecret } from './core/context.ts'
+import { enrol } from '../../institution/enrolment.ts'
+import type { Institution } from '../../institution/institution.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { callerKeys } from './enrolled.ts'
+import { profileOf } from './tokens.ts'
+import type { GatewayConfig } from '../config/config.ts'
+import { deriveSecret } from '../core/context.ts'
 
 export interface ReadBackClient {
   readonly id: string
