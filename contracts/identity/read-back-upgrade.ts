@@ -38,16 +38,18 @@ export function adoptConfirmedAccounts(writer: Writer, height: bigint): void {
   const proposal = upgradeProposal(writer)
   if (proposal === undefined) return
   for (let member = 1; member < readGovernance(writer).nextMember; member++) {
+    const { account } = writer.get(members, member)!
+    const staged = stagedIds(writer, account)
+    if (staged.length > 0) {
+      const others = writer.get(groups, account)!.filter(({ until }) => until !== STAGED_UNTIL)
+      writer.put(groups, [account], others)
+    }
     const ballot = writer.get(ballots, proposal, member)
     if (ballot === undefined || ballot.text === null || !isConfirmationText(ballot.text)) {
       writer.put(readBackUpgrades, [member], { height, confirmed: null })
       continue
     }
-    const { account } = writer.get(members, member)!
-    const staged = stagedIds(writer, account)
     const confirmed = equalBytes(ballot.text, confirmationText(staged)) ? staged : []
     writer.put(readBackUpgrades, [member], { height: ballot.height, confirmed })
-    const others = writer.get(groups, account)?.filter(({ until }) => until !== STAGED_UNTIL)
-    if (others !== undefined) writer.put(groups, [account], others)
   }
 }
