@@ -17,6 +17,7 @@ import { ended, endedInTime } from '../host/shutdown.ts'
 import type { Executor } from './chain/executor.ts'
 import { createBlockMetrics } from './chain/block-metrics.ts'
 import { isFork, readHold, writeHold } from './divergence/quarantine.ts'
+import { AccountMonitor } from './alerts/account-monitor.ts'
 import { AlertService } from './alerts/alert-service.ts'
 import type { NodeCluster } from './api/cluster.ts'
 import { createRpcPorts } from './api/index.ts'
@@ -59,6 +60,7 @@ export class NodeProcess {
   #indexCleanup: IndexCleanup | undefined
   #monitor: PackMonitor | undefined
   #alerts: AlertService | undefined
+  #accounts: AccountMonitor | undefined
   #restarting: Promise<void> | undefined
   /** What is being started now; settles with it. */
   #busy: Promise<unknown> = Promise.resolve()
@@ -167,7 +169,9 @@ export class NodeProcess {
     for (const service of Object.values(this.#directories)) await service.start()
     this.#alerts = new AlertService(this.#node.parts, { logger: this.#logger, metrics: this.#register })
     this.#alerts.start()
-    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, this.#directories, this.#monitor, this.#alerts.log, searchKeys, searches, this.#logger)
+    this.#accounts = new AccountMonitor(this.#node, { logger: this.#logger, metrics: this.#register })
+    this.#accounts.start()
+    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, this.#directories, this.#monitor, this.#alerts.log, this.#accounts, searchKeys, searches, this.#logger)
     cluster.start()
     served = ports
     this.#cluster = cluster
@@ -188,6 +192,7 @@ export class NodeProcess {
     this.#cluster = undefined
     await this.#monitor?.stop()
     await this.#alerts?.stop()
+    await this.#accounts?.stop()
     await this.#node.stop()
   }
 

@@ -461,6 +461,8 @@ export interface RpcClusterStatus {
   readonly nodes: readonly RpcClusterNode[]
   /** the protocol of the next block; absent in release 0.1.0, and while the node starts or repairs */
   readonly protocol?: number
+  /** From protocol 3 on: the read-back accounts of this node's member that lack an approval. */
+  readonly unapprovedReadBack?: RpcUnapprovedReadBack
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
@@ -967,6 +969,13 @@ export interface RpcReadBackAccounts {
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
+
+/** From protocol 3 on: the read-back accounts of this node's member that lack an approval. */
+export type RpcUnapprovedReadBack = ReadonlyArray<{
+  /** account id */
+  readonly account: string
+  readonly standing: 'approved' | 'carried-over' | 'unapproved' | 'keys-changed' | 'withdrawn'
+}>
 
 export interface RpcRecordVersion {
   /** record id */

@@ -66,7 +66,7 @@ const ALLOWED: Record<string, string> = {
   'node/charts': inNode('chain membership records'),
   'node/search': inNode('chain membership records charts'),
   'node/directory': inNode(),
-  'node/alerts': inNode(),
+  'node/alerts': inNode('chain'),
   'node/api': inNode('alerts chain membership records directory charts search runtime'),
   node: `${BELOW_NODE} node/*`,
 

@@ -41,6 +41,7 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_gateway_requests_total: 'Over 5 % with status `5xx` for 5 min: warn.',
   stele_erasures_waiting: 'Above 0: page. Undo the erasures that your institution did not ask for ([runbook](../operators/runbooks.md#steleerasurewaiting)).',
   stele_key_recovery_open: '1: page. Cancel the recovery unless your institution started it ([runbook](../operators/keys.md#recover-a-lost-custodian)).',
+  stele_account_claims_alarm: '1: page. The operator key may be stolen ([runbook](../operators/runbooks.md#stelemanyclaims)).',
   stele_access_alerts: 'Above 0: notify the privacy officer, who runs `stele alerts` ([thresholds](../staff/audit.md#alerts)).',
   stele_vault_used_bytes: 'Above 80 % of `vault.bytesMax`: warn. A full vault refuses uploads.',
   stele_vault_damage_total: 'Any increase: page. The disk is corrupting data; the vault repairs it from other members.',

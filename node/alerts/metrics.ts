@@ -10,3 +10,16 @@ export function createAlertMetrics(register: MetricsRegister) {
     ),
   }
 }
+
+export function createAccountMetrics(register: MetricsRegister) {
+  return {
+    claims: register.gauge(
+      'stele_account_claims',
+      'Unclaimed patient accounts that this institution gave keys to in the last day, since the node started',
+    ),
+    claimsAlarm: register.gauge(
+      'stele_account_claims_alarm',
+      '1 while `stele_account_claims` is above `alarms.claimsPerDay`',
+    ),
+  }
+}

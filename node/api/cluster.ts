@@ -10,7 +10,7 @@ import { membershipOf } from './membership.ts'
 import type { ClusterStatus, EvidenceList, Membership, NodeInfo } from '../../rpc/shapes/cluster.ts'
 import { readerOf, readMember } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
-import { PROTOCOL_CONTRACT } from '../../primitives/protocol.ts'
+import { AUTHORITY_PROTOCOL, PROTOCOL_CONTRACT } from '../../primitives/protocol.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { memberOfNode } from '../membership/roster.ts'
 import { RefusedBy, refusalsIn } from '../membership/refused-by.ts'
@@ -20,6 +20,7 @@ import { STELE_VERSION, VERSIONS } from '../../host/version.ts'
 import { isCustodian } from './caller-rights.ts'
 import type { Head } from './head.ts'
 import type { ReleaseChecker } from '../../rpc/methods/access.ts'
+import type { AccountMonitor } from '../alerts/account-monitor.ts'
 import type { NodeView } from './node-view.ts'
 
 type ClusterNode = NodeView<'clock' | 'clocks' | 'config' | 'contradictions' | 'driver' | 'evidence' | 'executor' | 'finality' | 'ledger' | 'maker' | 'mempool' | 'network' | 'ownKeys' | 'presence' | 'registry' | 'rules' | 'store' | 'versions' | 'world', 'databaseBytes' | 'finalityLagMs' | 'freeBytes' | 'isHeld' | 'leaderChanges' | 'ledgerBytes' | 'mode' | 'repairReason' | 'startedAtMs'>
@@ -37,8 +38,10 @@ export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
   readonly #head: Head
   readonly #refusedBy: RefusedBy
   readonly #keyProblems: () => readonly string[]
+  readonly #accounts: AccountMonitor | undefined
 
-  constructor(node: ClusterNode, release: ReleaseCheck, head: Head, logger: Logger, keyProblems: () => readonly string[] = () => []) {
+  constructor(node: ClusterNode, release: ReleaseCheck, head: Head, logger: Logger, keyProblems: () => readonly string[] = () => [], accounts?: AccountMonitor) {
+    this.#accounts = accounts
     this.#keyProblems = keyProblems
     this.#node = node
     this.#release = release
@@ -64,6 +67,7 @@ export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
       const status = node === config.node ? own : await this.#ask(node, signal)
       return { node, member, name, status }
     }))
+    const unapprovedReadBack = this.#protocol() >= AUTHORITY_PROTOCOL ? await this.#accounts?.unapprovedReadBack() : undefined
     const voters = rules.members.voters.length
     const newest = Math.max(own.height, believedHeight(answers.flatMap(({ status }) => status?.height ?? []), voters))
     const reachable = answers.filter(({ node, status }) => status !== undefined && presence.refused(node) === undefined && (node !== config.node || this.#refusedBy.nodes.length === 0)).length
@@ -80,7 +84,7 @@ export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
       nodes: answers.map(({ node, member, name, status }) => status === undefined
         ? { node, member, name, role: 'unreachable' as const, reachable: false, term: null, height: null, finalHeight: null, lag: null, version: null, newestProtocol: null, uptimeMs: null, problems: [...foundOut(node), `no answer within ${STATUS_TIMEOUT_MS} ms${network.raft.reachable().includes(node) ? '' : ', not connected'}`] }
         : { node, member, name, reachable: true, lag: Math.max(0, newest - status.height), role: status.role, term: status.term, height: status.height, finalHeight: status.finalHeight, version: status.version, newestProtocol: status.newestProtocol, uptimeMs: status.uptimeMs, problems: [...foundOut(node), ...status.problems] }),
-      protocol: this.#protocol(), asOf: this.#head.asOf,
+      protocol: this.#protocol(), ...(unapprovedReadBack && { unapprovedReadBack }), asOf: this.#head.asOf,
     }
   }
 
@@ -154,7 +158,7 @@ export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
       const reason = presence.refused(node)
       return reason === undefined ? [] : [{ node, reason }]
     })
-    const problems = [...(fence === undefined ? [] : [`fenced: nodes ${fence.refusals.map(({ peer }) => peer).join(', ')} refused its blocks, and without them there is no majority`]), ...(ledger.failure() === undefined ? [] : ['ledger failed']), ...(ownKeys.standing === 'ahead' ? ['its ledger names other keys for it: it has no vote'] : []), ...versions.problems(store.height), ...this.#keyProblems(), ...(clocks.isSound ? [] : [`clock ${Math.round(-clocks.offsetMs)} ms off the members' median: it does not lead`]), ...(this.#refusedBy.nodes.length === 0 ? [] : [`has no vote: nodes ${this.#refusedBy.nodes.join(', ')} refuse it`]), ...refuses.slice(0, 8).map(({ node, reason }) => `node ${node} is refused: ${reason}`), ...contradictions.list.slice(0, 8).map(({ node, height }) => `node ${node} attests to another block than the one here at height ${height}`), ...evidence.accused.slice(0, 8).map((node) => `evidence against node ${node}: see cluster_evidence`)]
+    const problems = [...(fence === undefined ? [] : [`fenced: nodes ${fence.refusals.map(({ peer }) => peer).join(', ')} refused its blocks, and without them there is no majority`]), ...(ledger.failure() === undefined ? [] : ['ledger failed']), ...(ownKeys.standing === 'ahead' ? ['its ledger names other keys for it: it has no vote'] : []), ...versions.problems(store.height), ...this.#keyProblems(), ...(this.#accounts?.problems ?? []), ...(clocks.isSound ? [] : [`clock ${Math.round(-clocks.offsetMs)} ms off the members' median: it does not lead`]), ...(this.#refusedBy.nodes.length === 0 ? [] : [`has no vote: nodes ${this.#refusedBy.nodes.join(', ')} refuse it`]), ...refuses.slice(0, 8).map(({ node, reason }) => `node ${node} is refused: ${reason}`), ...contradictions.list.slice(0, 8).map(({ node, height }) => `node ${node} attests to another block than the one here at height ${height}`), ...evidence.accused.slice(0, 8).map((node) => `evidence against node ${node}: see cluster_evidence`)]
     const newestProtocol = this.#node.parts.registry.newest().find(({ name }) => name === PROTOCOL_CONTRACT)?.version ?? 1
     return { role: this.#role(), term, height: store.height, finalHeight: finality.finalHeight, version: STELE_VERSION, newestProtocol, uptimeMs: clock.nowMs() - this.#node.startedAtMs, problems, refuses }
   }

@@ -1,5 +1,6 @@
 import type { Logger } from '../../primitives/ports.ts'
 import type { RpcPorts } from '../../rpc/methods/index.ts'
+import type { AccountMonitor } from '../alerts/account-monitor.ts'
 import type { AlertLog } from '../alerts/alert-log.ts'
 import type { ChartService } from '../charts/chart-service.ts'
 import type { Directories } from '../directory/directory-service.ts'
@@ -31,7 +32,7 @@ import { NodeTransactions } from './transactions.ts'
 import { NodeMailbox, NodeVault } from './vault.ts'
 
 /** Everything RPC asks of a node. */
-export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: Directories, monitor: PackMonitor, alerts: AlertLog, searchKeys: SearchKeyHolder, searches: SearchRelay, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
+export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: Directories, monitor: PackMonitor, alerts: AlertLog, accounts: AccountMonitor, searchKeys: SearchKeyHolder, searches: SearchRelay, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
   const head = new Head(node)
   const readers = new NodeReaders(node, head)
   const transactions = new NodeTransactions(node, head)
@@ -40,7 +41,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
   cancel.start()
   const chain = new NodeChain(node, head)
   const audit = new NodeAudit(node, vault, head, logger)
-  const cluster = new NodeCluster(node, release, head, logger, () => monitor.problems)
+  const cluster = new NodeCluster(node, release, head, logger, () => monitor.problems, accounts)
   const ports: RpcPorts = {
     requests, reads: new NodeReads(node), transactions, cancellations: cancel, chain, identity: readers, records: readers, audit, cluster,
     consents: { list: (patient, page, caller) => readers.consents(patient, page, caller), directives: (patient, page, caller) => readers.directives(patient, page, caller) },

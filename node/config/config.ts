@@ -53,6 +53,9 @@ export const configSchema = Type.Object({
     transactionsMax: Type.Integer({ minimum: 1, maximum: 1_000_000, default: 10_000, description: 'Maximum number of pending transactions. A low value refuses bursts; a high one adds delay.' }),
     bytesMax: Type.Integer({ minimum: 65_536, maximum: 1_073_741_824, default: 33_554_432, description: 'Maximum total size of pending transactions, in bytes.' }),
   }, { ...closed, default: {} }),
+  alarms: Type.Object({
+    claimsPerDay: Type.Integer({ minimum: 1, maximum: 1_000_000, default: 100, description: 'The node raises an alarm when its institution claims more patient accounts than this in a day. Set it above your busiest day of portal sign-ups.' }),
+  }, { ...closed, default: {} }),
   verifier: Type.Object({
     threads: Type.Integer({ minimum: 0, maximum: 64, default: 1, description: 'Signature verification threads; 0 verifies on the event loop.' }),
   }, { ...closed, default: {} }),

@@ -6,6 +6,17 @@ import { ACCOUNT_KINDS } from './identity.ts'
 
 export const READ_BACK_LISTED_MAX = 1_000
 
+export const UNAPPROVED_SHOWN_MAX = 32
+
+export const unapprovedReadBack = Type.Array(
+  record({ account: accountId, standing: oneOf([...READ_BACK_STANDINGS]) }),
+  {
+    maxItems: UNAPPROVED_SHOWN_MAX,
+    description:
+      "From protocol 3 on: the read-back accounts of this node's member that lack an approval.",
+  },
+)
+
 const count = (description: string) => Type.Integer({ minimum: 0, description })
 
 export const readBackAccount = record({
