@@ -172,3 +172,8 @@ export async function openDesk(options: { readonly config: string; readonly rpc:
   institutionPassphrases.set(options, passphrase)
   return openInstitution(config, passphrase, options.rpc)
 }
+
+/** The passphrase with which `openDesk` opened the operator key for these options. */
+export function institutionPassphrase(options: object): string {
+  return institutionPassphrases.get(options)!
+}

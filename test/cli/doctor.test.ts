@@ -15,6 +15,7 @@ import { STELE_VERSION } from '../../host/version.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { silentLogger } from '../../primitives/ports.ts'
+import { checkAuthority } from '../../cli/commands/doctor/authority.ts'
 import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
@@ -152,4 +153,20 @@ t.test('thresholds of the disk, and versions', async (t) => {
   t.match(of(NEWEST_PROTOCOL, node, { node: 2, reachable: false }), [{ status: 'ok' }])
   t.match(of(1, node, old), [{ status: 'warn', text: /^node 2 runs/ }])
   t.match(of(1, node), [{ status: 'warn', next: /stele member upgrade/ }])
+})
+
+t.test('rules that wait for the vote, and read-back accounts without an approval', async (t) => {
+  const of = (protocol, unapprovedReadBack) =>
+    checkAuthority({ value: { protocol, unapprovedReadBack } })
+  t.match(of(2)[0], { status: 'warn', text: /operator key alone/, next: /stele member upgrade/ })
+  t.same(
+    of(3, []).map(({ status }) => status),
+    ['ok'],
+  )
+  const findings = of(3, [
+    { account: 'aa', standing: 'carried-over' },
+    { account: 'bb', standing: 'unapproved' },
+  ])
+  t.match(findings[0], { status: 'warn', text: /aa reads every chart/, next: /member upgrade/ })
+  t.match(findings[1], { status: 'warn', text: /bb is not approved/, next: /read-back approve/ })
 })

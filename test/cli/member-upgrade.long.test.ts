@@ -66,11 +66,11 @@ t.test('a node that lacks the protocol is named, and nothing is sent', async (t)
   t.capture(registry, 'newest', () => [{ name: 'membership', version: 1 }])
   await t.rejects(upgrade(1), {
     code: 'UPGRADE_NODES_NOT_READY',
-    message: 'node 3 (lab-c) runs software without protocol 2',
+    message: 'node 3 (lab-c) runs software without protocol 3',
     details: { outdated: [3] },
   })
   const status = formatClusterStatus(await hospital.call('cluster_status', {}))
-  t.match(status, /^software without protocol 2: node 3$/m)
+  t.match(status, /^software without protocol 3: node 3$/m)
   t.equal(height(), 0)
 })
 
@@ -112,11 +112,11 @@ t.test('a proposal that traffic overtakes is renewed, and the network switches',
   while ((await open())?.ballots.length !== 2) await new Promise((go) => setTimeout(go, 100))
 
   const last = await upgrade(3)
-  t.match(last, { state: 'active', protocol: 2 })
+  t.match(last, { state: 'active', protocol: 3 })
   t.ok(last.height > first.height)
   t.same(await Promise.all(waiting), [last, last])
   await allInStep()
-  for (const client of institutions) t.equal((await client.call('node_info', {})).protocol, 2)
+  for (const client of institutions) t.equal((await client.call('node_info', {})).protocol, 3)
   t.same((await getChartLog(hospital, hospital.signer().id)).rows, [])
   t.same(await upgrade(4, { keyOf: 1 }), last, 'a late member needs no key')
 })

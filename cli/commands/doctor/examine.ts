@@ -1,5 +1,6 @@
 /** Runs all of the doctor's checks. */
 import { askCluster, askMetrics } from './ask.ts'
+import { checkAuthority } from './authority.ts'
 import { checkClock } from './clock.ts'
 import { checkCertificates, checkDisks, checkPermissions } from './files.ts'
 import type { Finding } from './finding.ts'
@@ -33,5 +34,6 @@ export async function examine(
     ...peers,
     ...checkShares(metrics),
     ...checkVersions(cluster),
+    ...checkAuthority(cluster),
   ]
 }

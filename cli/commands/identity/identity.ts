@@ -27,6 +27,7 @@ import type { PatientOptions } from '../../support/patient-options.ts'
 import { nameToPublish } from '../../support/staff-options.ts'
 import { registerEnrolmentAnswers } from './enrolment-answers.ts'
 import { registerGroup } from './group.ts'
+import { registerReadBack } from './read-back.ts'
 import { accountId } from '../../support/references.ts'
 import { checkElsewhere } from '../../../institution/identity-elsewhere.ts'
 import { sayCheck } from './identity-checks.ts'
@@ -95,6 +96,7 @@ certified, and a policy may allow that.`)
     .action(({ account, attribute, ...options }: AccountOptions & { attribute: string }) => carryOut(options, (client) =>
       decertifyAttribute(client, { account, attribute }).catch(asUsage), `${attribute} is no longer certified`))
   registerGroup(identity)
+  registerReadBack(identity)
   registerSuspension(identity)
   institutionOptions(identity.command('history')
     .description('list the account changes signed with the institution\'s operator key, for example after the key was stolen')

@@ -1,15 +1,26 @@
 /** `stele member upgrade`: this member's vote for the newest protocol. */
+import { Option } from 'commander'
 import type { Command } from 'commander'
+import type { Institution } from '../../../institution/institution.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import {
+  confirmationText,
+  isConfirmationText,
+  stagedId,
+} from '../../../primitives/calls/read-back.ts'
 import type { Signer } from '../../../primitives/signature.ts'
-import { openDesk } from '../../support/command-options.ts'
+import { collect, openDesk } from '../../support/command-options.ts'
 import { print, printJson, say } from '../../support/output.ts'
+import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
+import { staffId } from '../../support/references.ts'
+import { formatAccounts, GATEWAY_OPTION } from '../identity/read-back-accounts.ts'
+import type { NamedAccount, NamedAccounts } from '../identity/read-back-accounts.ts'
+import { ReadBackConfirmation } from './confirm-read-back.ts'
+import type { ConfirmOptions } from './confirm-read-back.ts'
 import { upgradeProtocol } from './protocol-upgrade.ts'
 import type { UpgradeStatus } from './protocol-upgrade.ts'
 
-interface Options {
-  readonly config: string
-  readonly rpc: readonly string[]
-  readonly json?: boolean
+interface Options extends ConfirmOptions {
   readonly wait?: boolean
 }
 
@@ -17,9 +28,18 @@ const HELP = `
 Examples:
   stele member upgrade --config city-hospital/custodian.yaml --governance governance.json
   stele member upgrade --config lake-clinic/custodian.yaml --governance governance.json --wait
+  stele member upgrade --config lake-clinic/custodian.yaml --governance governance.json --confirm Laboratory 3fa9c1
 
 Update every node first, then run this at each member. The first run proposes, the others vote, and
-the run that casts the deciding vote returns when the network has switched. It is safe to repeat.`
+the run that casts the deciding vote returns when the network has switched. It is safe to repeat.
+
+From protocol 3 on, an account reads the institution's charts without consent only if the governance
+key approved it. The command lists those accounts, and asks about each. Those that you do not confirm
+stop at the switch. Without a terminal and without a --confirm option, all of them keep reading until
+you run the command again after the switch.`
+
+const UNDECIDED =
+  'note: your read-back accounts are not confirmed, so all of them keep reading. After the switch, run this again on a terminal or with --confirm.'
 
 /** `command` has the options of an institution and of its governance key. */
 export function registerUpgrade(
@@ -32,17 +52,40 @@ export function registerUpgrade(
       '--wait',
       'keep running until the network has switched, and vote again if the proposal lapses',
     )
+    .option(
+      '--confirm <account...>',
+      'approve exactly these read-back accounts, by name, account id or id prefix',
+      collect(staffId),
+    )
+    .addOption(
+      new Option(
+        '--confirm-all',
+        'approve every read-back account that is not suspended',
+      ).conflicts(['confirm', 'confirmNone']),
+    )
+    .addOption(new Option('--confirm-none', 'approve no read-back account').conflicts('confirm'))
+    .option(...GATEWAY_OPTION)
     .addHelpText('after', HELP)
     .action(async (options: Options) => {
       const institution = await openDesk(options)
       try {
         const { client, member } = institution
+        let key: Promise<Signer> | undefined
+        const openKey = (): Promise<Signer> => (key ??= governanceKey(options))
+        const confirmation = new ReadBackConfirmation(institution, options)
         const status = await upgradeProtocol(
-          { client, member, governanceKey: () => governanceKey(options) },
+          { client, member, governanceKey: openKey, ballotText: () => confirmation.ballotText() },
           { wait: options.wait === true, onProgress: say },
         )
-        if (options.json === true) printJson(status)
-        else print(describe(status))
+        const accounts = await confirmation.finish(async () => {
+          const signer = await openKey()
+          mustBeGovernanceKey(signer.publicKey, member, await client.call('cluster_membership', {}))
+          return signer
+        })
+        const readBack = await outcomeOf(institution, status, accounts)
+        if (options.json === true) printJson({ ...status, readBack })
+        else print([describe(status), ...describeReadBack(readBack, accounts)].join('\n'))
+        if (!readBack.decided && readBack.accounts.length > 0) say(UNDECIDED)
       } finally {
         await institution.close()
       }
@@ -59,4 +102,42 @@ function describe(status: UpgradeStatus): string {
     `not voted yet: ${waitingFor.map(({ name }) => name).join(', ')}`,
     `they must run \`stele member upgrade\` within ${blocksLeft} blocks; on a busy network, use --wait`,
   ].join('\n')
+}
+
+interface ReadBackOutcome {
+  /** False while the member's whole read-back group is, or will be, carried over. */
+  readonly decided: boolean
+  readonly accounts: readonly (NamedAccount & { readonly confirmed: boolean })[]
+}
+
+async function outcomeOf(
+  { client, member }: Institution,
+  status: UpgradeStatus,
+  { items, staged, carriesOver }: NamedAccounts,
+): Promise<ReadBackOutcome> {
+  if (status.state === 'active') {
+    const accounts = items.map((item) => ({ ...item, confirmed: item.standing === 'approved' }))
+    return { decided: !carriesOver, accounts }
+  }
+  const { proposals } = await client.call('cluster_membership', {})
+  const { ballots = [] } = proposals.find(({ proposal }) => proposal === status.proposal) ?? {}
+  const text = ballots.find((ballot) => ballot.member === member)?.text ?? null
+  const isStaged = (account: string): boolean => staged.includes(toHex(stagedId(fromHex(account))))
+  const isSigned = text === toHex(confirmationText(staged.map(fromHex)))
+  return {
+    decided: text !== null && isConfirmationText(fromHex(text)),
+    accounts: items.map((item) => ({ ...item, confirmed: isSigned && isStaged(item.account) })),
+  }
+}
+
+function describeReadBack({ decided, accounts }: ReadBackOutcome, listed: NamedAccounts): string[] {
+  if (accounts.length === 0) return []
+  const lines = ['', 'read-back accounts:', formatAccounts(listed)]
+  if (!decided) return lines
+  const confirmed = accounts.filter((each) => each.confirmed)
+  const ids = confirmed.map(({ account }) => `${account.slice(0, 12)}…`)
+  lines.push(`confirmed: ${ids.join(', ') || 'none'}`)
+  if (confirmed.length < accounts.length)
+    lines.push('under protocol 3 the others need `stele identity read-back approve`')
+  return lines
 }

@@ -37,6 +37,8 @@ export interface Voter {
   readonly member: number
   /** Called only if a vote is needed. */
   governanceKey(): Promise<Signer>
+  /** What the ballot states besides its vote. Called before the member proposes or votes. */
+  ballotText?(): Promise<Uint8Array | null>
 }
 
 export interface UpgradeOptions {
@@ -68,6 +70,7 @@ export async function upgradeProtocol(
 ): Promise<UpgradeStatus> {
   const { client, member } = voter
   let key: Signer | undefined
+  let text: Uint8Array | null | undefined
   let followed: string | undefined
   let lastSent = 0
   let lastLine = ''
@@ -94,9 +97,14 @@ export async function upgradeProtocol(
     requireReady(await client.call('cluster_status', {}))
     key ??= await voter.governanceKey()
     mustBeGovernanceKey(key.publicKey, member, membership)
+    if (text === undefined) {
+      // The operator may take a while to answer, so the proposal is looked up again.
+      text = (await voter.ballotText?.()) ?? null
+      continue
+    }
     try {
       const sending = open
-        ? voteYes(client, key, open.proposal)
+        ? voteYes(client, key, open.proposal, text)
         : propose(client, membership, report)
       lastSent = (await sending).height
     } catch (error) {
@@ -223,8 +231,13 @@ async function propose(
   return sendAndWait(client, { contract: 'membership', call: 'propose', args })
 }
 
-function voteYes(client: Client, key: Signer, proposal: string): Promise<ConfirmedReceipt> {
-  const ballot = { proposal: fromHex(proposal), vote: 'yes', reason: 'agreed', text: null } as const
+function voteYes(
+  client: Client,
+  key: Signer,
+  proposal: string,
+  text: Uint8Array | null,
+): Promise<ConfirmedReceipt> {
+  const ballot = { proposal: fromHex(proposal), vote: 'yes', reason: 'agreed', text } as const
   const args = { ballot, signature: key.sign(ballotBytes(client.chain.id, ballot)) }
   return sendAndWait(client, { contract: 'membership', call: 'vote', args })
 }

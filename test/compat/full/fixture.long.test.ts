@@ -5,6 +5,7 @@ import t from 'tap'
 import { folderOf, THIS_CHECKOUT } from '../release.ts'
 import { openFixture, RELEASE } from './open.ts'
 import { OFFLINE, ONLINE, take, type Readings } from './readings.ts'
+import { switchProtocol } from './switch-protocol.ts'
 
 const TIMEOUT = { timeout: 600_000 }
 const expected = JSON.parse(readFileSync(join(folderOf(RELEASE), 'expected.json'), 'utf8'))
@@ -36,4 +37,7 @@ t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
   await compare(OFFLINE)
   await fixture.resume()
   await compare(ONLINE)
+  await t.test('it switches to protocol 3, and its systems keep working', TIMEOUT, (t) =>
+    switchProtocol(t, fixture),
+  )
 })
