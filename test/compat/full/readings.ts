@@ -106,6 +106,8 @@ export const OFFLINE: Readings = {
 }
 
 export const ONLINE: Readings = {
+  // First, because a client's first token adds it to the directory.
+  staff: reading(['Kim Adler', 'Development system'], (f) => call(f, 'adler', 'listStaff')),
   'a used SMART assertion stays used': reading(['invalid_client', 'bearer'], async (f) => [
     pick(await requestToken(f, 'used'), 'error'),
     pick(await requestToken(f, 'new'), 'token_type', 'scope'),
@@ -124,7 +126,6 @@ export const ONLINE: Readings = {
     stored(f, (await f.as('weber', 'search log')).searches),
   ),
   emergency: reading(['unconscious after a fall'], (f) => f.as('weber', 'emergency reviews')),
-  staff: reading(['Kim Adler', 'Development system'], (f) => call(f, 'adler', 'listStaff')),
   consents: reading(['HRESCH'], (f) => f.as('ana', 'consent list --all-hospitals')),
   directive: reading(['"deny"', '"namesAllergies":true'], async (f) =>
     (await f.as('ana', 'consent list --directives')).map(({ meaning, ...directive }) => ({

@@ -35,6 +35,9 @@ export async function switchProtocol(t, f: Fixture): Promise<void> {
     await fhir(member, 'PUT', 'Observation/cara-weight', weightOf('cara', 'cara-weight', 62.5))
   }
 
+  // The last reading stopped it.
+  await f.stele.start('custodian', `${folder(1)}/custodian.yaml`)
+
   // Under protocol 2 the operator key alone lets an account read back.
   const [ana, rao] = await Promise.all([f.person('ana'), f.person('rao')])
   const adler = await f.person('adler')
