@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { getDirectories, listReadBack } from '../../../client/actions/index.ts'
 import type { ReadBackClient } from '../../../gateway/auth/read-back-clients.ts'
 import type { Institution } from '../../../institution/institution.ts'
-import { toHex } from '../../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { AUTHORITY_PROTOCOL } from '../../../primitives/protocol.ts'
 import type { RpcReadBackAccounts } from '../../../primitives/rpc-types.ts'
@@ -29,6 +29,9 @@ export type NamedAccount = RpcReadBackAccounts['items'][number] & {
 export type NamedAccounts = Omit<RpcReadBackAccounts, 'items'> & {
   readonly items: readonly NamedAccount[]
 }
+
+/** A gateway renews only the memberships that it set, so those that a command sets do not lapse. */
+export const NO_END_MS = Date.UTC(9999, 11, 31)
 
 export const GATEWAY_OPTION = [
   '--gateway <file>',
@@ -80,10 +83,9 @@ export async function namedAccounts(
     if (items.some((item) => item.account === toHex(account))) continue
     items.push(...(await listReadBack(client, { account })).items)
   }
-  const ids = new Set(items.map(({ account }) => account))
-  const filter = ({ account }: { account: Uint8Array }): boolean => ids.has(toHex(account))
+  const accounts = items.map(({ account }) => fromHex(account))
   const [directory] =
-    ids.size > 0 ? await getDirectories(client, { members: [member], filter }) : []
+    accounts.length > 0 ? await getDirectories(client, { members: [member], accounts }) : []
   const named = items.map((item) => {
     const isItem = ({ account }: { account: Uint8Array }): boolean =>
       toHex(account) === item.account
@@ -102,13 +104,18 @@ const STANDINGS: Readonly<Record<NamedAccount['standing'], string>> = {
   withdrawn: 'withdrawn',
 }
 
+function untilText(until: number | null): string {
+  if (until === null) return '-'
+  return until >= NO_END_MS ? 'no end' : dayText(until)
+}
+
 export function formatAccounts({ items, more, protocol }: NamedAccounts): string {
   const rows = items.map(({ account, name, client, kind, suspended, standing, ...item }) => [
     name ?? '-',
     client ?? '-',
     suspended ? `${kind}, suspended` : kind,
     protocol < AUTHORITY_PROTOCOL ? '-' : STANDINGS[standing],
-    item.until === null ? '-' : dayText(Math.min(item.until, Date.UTC(9999, 11, 31))),
+    untilText(item.until),
     String(item.signKeys),
     String(item.enrolledAt),
     account,

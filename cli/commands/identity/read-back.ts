@@ -23,6 +23,7 @@ import {
   GATEWAY_OPTION,
   gatewayClients,
   namedAccounts,
+  NO_END_MS,
 } from './read-back-accounts.ts'
 import type { ReadBackOptions } from './read-back-accounts.ts'
 
@@ -67,9 +68,8 @@ export function registerReadBack(identity: Command): void {
   voterOptions(aboutAccount(subcommand('approve', 'approve an account, with the governance key')))
     .option(
       '--days <n>',
-      'how long an account that is not in the group joins it; a gateway renews its clients',
+      'an account that is not in the group joins it for this long (default: without an end)',
       integer(1, 3650),
-      365,
     )
     .action(approve)
   institutionOptions(
@@ -106,14 +106,15 @@ async function list(options: ReadBackOptions): Promise<void> {
   }
 }
 
-function approve(options: AccountOptions & VoterOptions & { days: number }): Promise<void> {
+function approve(options: AccountOptions & VoterOptions & { days?: number }): Promise<void> {
   return withVoter(options, async (institution, governanceKey) => {
     const { client } = institution
     const account = await chosenAccount(institution, options)
     const { id, height } = await approveReadBack(client, { account, governanceKey })
     const [item] = (await listReadBack(client, { account })).items
     if ((item?.until ?? 0) <= client.nowMs()) {
-      const untilMs = client.nowMs() + options.days * DAY_MS
+      const { days } = options
+      const untilMs = days === undefined ? NO_END_MS : client.nowMs() + days * DAY_MS
       await addToGroup(client, { account, group: READ_BACK_GROUP, untilMs })
     }
     if (options.json === true) printJson({ account, transaction: id, height })

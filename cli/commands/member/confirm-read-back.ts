@@ -18,10 +18,14 @@ import { READ_BACK_GROUP } from '../../../primitives/calls/directives.ts'
 import { confirmationText, STAGED_UNTIL, stagedId } from '../../../primitives/calls/read-back.ts'
 import { AUTHORITY_PROTOCOL, CHARTS_PROTOCOL } from '../../../primitives/protocol.ts'
 import type { Signer } from '../../../primitives/signature.ts'
-import { DAY_MS } from '../../../primitives/time.ts'
 import { plain, say } from '../../support/output.ts'
 import { usage } from '../../support/usage.ts'
-import { formatAccounts, gatewayClients, namedAccounts } from '../identity/read-back-accounts.ts'
+import {
+  formatAccounts,
+  gatewayClients,
+  namedAccounts,
+  NO_END_MS,
+} from '../identity/read-back-accounts.ts'
 import type {
   NamedAccount,
   NamedAccounts,
@@ -33,9 +37,6 @@ export interface ConfirmOptions extends ReadBackOptions {
   readonly confirmAll?: boolean
   readonly confirmNone?: boolean
 }
-
-/** As long as a gateway lets a client's membership last. */
-const CLIENT_MEMBERSHIP_MS = 30 * DAY_MS
 
 const isCandidate = ({ kind, standing }: NamedAccount): boolean =>
   kind !== 'institution' && standing !== 'approved' && standing !== 'withdrawn'
@@ -105,8 +106,8 @@ export class ReadBackConfirmation {
     // A client that has made no request yet must be in the group to be carried over.
     for (const { account, until } of (await this.#accounts()).items) {
       if (until !== null) continue
-      const untilMs = client.nowMs() + CLIENT_MEMBERSHIP_MS
-      await addToGroup(client, { account: fromHex(account), group: READ_BACK_GROUP, untilMs })
+      const membership = { account: fromHex(account), group: READ_BACK_GROUP, untilMs: NO_END_MS }
+      await addToGroup(client, membership)
     }
     return null
   }
