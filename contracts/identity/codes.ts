@@ -21,3 +21,23 @@ export const IDENTITY_V2_CODES = {
   ACCOUNT_CLAIMED: 'the account already has keys; a patient who has lost them needs a recovery',
   GROUPS_TOO_MANY: 'the account is already in 32 groups; remove it from one first',
 } as const
+
+export const LINK_CODES = {
+  ACCOUNT_NOT_PERSON: 'only accounts of clinicians, researchers and auditors can be linked',
+  LINK_TO_ITSELF: 'a link needs two different accounts',
+  LINKS_TOO_MANY:
+    'an account has at most 7 links, former ones included; remove one with the governance key',
+  LINK_NOT_FOUND: 'the accounts are not linked; an administrator must link them first',
+  LINK_APPROVAL_INVALID:
+    "the approval is not signed with the member's governance key, or an account was unlinked since",
+} as const
+
+export const READ_BACK_CODES = {
+  READ_BACK_NOT_APPROVED:
+    'the governance key has not approved this account for read-back; run `stele identity read-back approve`',
+  READ_BACK_INSTITUTION:
+    "an institution's own account cannot read back; enrol an account for the system that needs it",
+  READ_BACK_APPROVAL_STALE:
+    "the account's keys or approvals have changed since this approval was signed; check the account, and approve it again",
+  READ_BACK_SIGNATURE_INVALID: "the approval is not signed with the member's governance key",
+} as const

@@ -20,18 +20,8 @@ import { call, pass, refuserOf } from '../runtime/contract.ts'
 import type { CheckContext } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { accounts } from './accounts.ts'
-import { IDENTITY_CODES } from './codes.ts'
+import { IDENTITY_CODES, LINK_CODES } from './codes.ts'
 import { persons } from './persons.ts'
-
-export const LINK_CODES = {
-  ACCOUNT_NOT_PERSON: 'only accounts of clinicians, researchers and auditors can be linked',
-  LINK_TO_ITSELF: 'a link needs two different accounts',
-  LINKS_TOO_MANY:
-    'an account has at most 7 links, former ones included; remove one with the governance key',
-  LINK_NOT_FOUND: 'the accounts are not linked; an administrator must link them first',
-  LINK_APPROVAL_INVALID:
-    "the approval is not signed with the member's governance key, or an account was unlinked since",
-} as const
 
 const refuse = refuserOf({ ...IDENTITY_CODES, ...LINK_CODES })
 

@@ -24,18 +24,8 @@ import { defineTable, idPart, u32Part } from '../runtime/table.ts'
 import type { Reader } from '../runtime/table.ts'
 import { accounts } from './accounts.ts'
 import type { Account } from './accounts.ts'
-import { IDENTITY_CODES } from './codes.ts'
+import { IDENTITY_CODES, READ_BACK_CODES } from './codes.ts'
 import { groups, GROUPS_MAX } from './groups.ts'
-
-export const READ_BACK_CODES = {
-  READ_BACK_NOT_APPROVED:
-    'the governance key has not approved this account for read-back; run `stele identity read-back approve`',
-  READ_BACK_INSTITUTION:
-    "an institution's own account cannot read back; enrol an account for the system that needs it",
-  READ_BACK_APPROVAL_STALE:
-    "the account's keys or approvals have changed since this approval was signed; check the account, and approve it again",
-  READ_BACK_SIGNATURE_INVALID: "the approval is not signed with the member's governance key",
-} as const
 
 const refuse = refuserOf({ ...IDENTITY_CODES, ...READ_BACK_CODES })
 

@@ -1,15 +1,10 @@
 /** Version 3 of `identity`. */
 import { keyChangeNotices } from '../guardians/key-changes.ts'
 import { defineContract } from '../runtime/contract.ts'
-import {
-  approveReadBack,
-  endCarryOver,
-  guardReadBack,
-  READ_BACK_CODES,
-  withdrawReadBack,
-} from './read-back.ts'
+import { approveReadBack, endCarryOver, guardReadBack, withdrawReadBack } from './read-back.ts'
 import { auditorCalls, withdrawn } from './auditors.ts'
-import { LINK_CODES, linkCalls } from './links.ts'
+import { LINK_CODES, READ_BACK_CODES } from './codes.ts'
+import { linkCalls } from './links.ts'
 import { recordingRemoval, recordingTheft } from './lost-keys.ts'
 import { persons } from './persons.ts'
 import { identityV2 } from './version-2.ts'
