@@ -21,6 +21,7 @@ import { servePages } from './portal/pages.ts'
 import { serveSamples } from './portal/samples.ts'
 import { serveSettings } from './portal/settings.ts'
 import { serveStaff } from './portal/staff.ts'
+import { serveStaffPeople } from './portal/staff-people.ts'
 import { serveVotes } from './portal/votes.ts'
 import { serveWalletCopies } from './portal/wallet-copies.ts'
 
@@ -43,6 +44,7 @@ const PARTS: readonly Part[] = [
   serveStudies,
   serveCredentials,
   serveStaff,
+  serveStaffPeople,
   serveVotes,
   serveClusterStatus,
 ]

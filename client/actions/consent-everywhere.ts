@@ -19,7 +19,7 @@ import { compileConsent } from '../consent-choices.ts'
 import type { ConsentChoices } from '../consent-choices.ts'
 import type { Client } from '../create-client.ts'
 import { storedDirectives, storedGrant } from '../directives/stored.ts'
-import { matchTarget } from '../directives/targets.ts'
+import { linkedTo, matchTarget } from '../directives/targets.ts'
 import type { AccountConsents, ConsentTarget } from '../directives/targets.ts'
 import { clientError } from '../errors.ts'
 import { checkHolder } from '../wallet-holder.ts'
@@ -112,7 +112,7 @@ export async function findConsents(
     ),
   )
   const nowMs = client.nowMs()
-  const matches = matchTarget(own, target, nowMs)
+  const matches = matchTarget(own, target, nowMs, await linkedTo(client, own, target, options))
   if (matches === undefined) {
     const details = { field: 'consent', rule: 'must be a consent of this wallet' }
     throw (

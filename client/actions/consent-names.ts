@@ -2,6 +2,7 @@
 import { toHex } from '../../primitives/bytes.ts'
 import type { Actor, DirectiveTerms } from '../../primitives/calls/directives.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
+import { entryOfPerson, provenPeople, withLinked } from '../staff/people.ts'
 import { getDirectories } from './get-directories.ts'
 
 /** For `describeConsent`. The names come from the verified staff directories. */
@@ -13,14 +14,19 @@ export async function findActorNames(
   const actors = consents.flatMap(({ rules }) => rules.flatMap((rule) => rule.actors))
   if (actors.length === 0) return () => undefined
   const accounts = actors.flatMap(({ kind, value }) => (kind === 'account' ? [value] : []))
+  const accountsOf = await provenPeople(client, accounts, options)
   const names = new Map<string | number, string>()
   for (const { member, memberName, staff } of await getDirectories(client, {
     ...options,
-    accounts,
+    accounts: withLinked(accountsOf, accounts),
   })) {
     names.set(member, memberName)
     for (const { account, name } of staff) names.set(toHex(account), `${name} (${memberName})`)
   }
   return ({ kind, value }) =>
-    kind === 'account' ? names.get(toHex(value)) : kind === 'member' ? names.get(value) : undefined
+    kind === 'account'
+      ? entryOfPerson(withLinked(accountsOf, [value]), names)
+      : kind === 'member'
+        ? names.get(value)
+        : undefined
 }

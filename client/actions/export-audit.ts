@@ -6,6 +6,7 @@ import { loadRequesters } from '../audit/requesters.ts'
 import type { Requester } from '../audit/requesters.ts'
 import { accountingStart, auditedPatients, trailPages } from '../audit/trail-range.ts'
 import type { Client } from '../create-client.ts'
+import { provenPeople, withLinked } from '../staff/people.ts'
 import { describeAudit } from './describe-audit.ts'
 import type { DescribedEntry, DescribeOptions } from './describe-audit.ts'
 import type { AuditEntry, AuditWarning } from './list-audit.ts'
@@ -19,7 +20,7 @@ export interface ExportedEntry extends DescribedEntry {
 export interface ExportOptions extends DescribeOptions {
   /** One patient, or for an auditor `all` of the institution. Default: the signing account. */
   readonly subject?: Uint8Array | 'all' | undefined
-  /** Only the requests of this account. */
+  /** Only the requests of this account, and of those linked to it. */
   readonly requester?: Uint8Array | undefined
   /** Default: the start of the UTC day six years ago. */
   readonly sinceMs?: number | undefined
@@ -47,8 +48,10 @@ export async function* exportAudit(
     subject === 'all'
       ? auditedPatients(client, range.sinceMs, options)
       : [subject ?? client.signer(options.account).id]
+  const wanted =
+    requester && withLinked(await provenPeople(client, [requester], options), [requester])
   const isWanted = ({ decision }: AuditEntry): boolean =>
-    requester === undefined || equalBytes(decision.requester, requester)
+    wanted?.some((account) => equalBytes(decision.requester, account)) ?? true
 
   const describe = async (batch: readonly AuditEntry[]): Promise<ExportedEntry[]> => {
     const described = await describeAudit(client, batch, { ...options, tagKey })

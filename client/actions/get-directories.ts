@@ -6,6 +6,7 @@ import type { Client, SignedOptions } from '../create-client.ts'
 import { provenAccounts, provenMembers } from '../proven-rows.ts'
 import { fetchDirectory } from '../staff/fetch-directory.ts'
 import { wordsOf } from '../staff/name-words.ts'
+import { mainAccount, provenPeople } from '../staff/people.ts'
 import type { DirectoryState } from '../staff/fetch-directory.ts'
 
 export type { DirectoryState, StaffEntry }
@@ -75,7 +76,8 @@ export interface StaffMatch extends StaffEntry {
 /**
  * Everyone whose name has all the words of `name`, ignoring case, accents and punctuation: "rao"
  * finds "Dr Rao". Any institution can list any name, so treat several matches as ambiguous, and
- * show the institution. People who have left are found only with `includeLeft`.
+ * show the institution. People who have left are found only with `includeLeft`. Of one person's
+ * linked accounts that match, only the main one is returned.
  */
 export async function findStaff(
   client: Client,
@@ -92,7 +94,15 @@ export async function findStaff(
     return (includeLeft || !entry.left) && wanted.every((word) => words.includes(word))
   }
   const directories = await getDirectories(client, { ...options, filter })
-  return directories.flatMap(({ member, memberName, name: institution, staff }) =>
+  const matches = directories.flatMap(({ member, memberName, name: institution, staff }) =>
     staff.map((entry) => ({ ...entry, member, memberName, institution })),
   )
+  if (matches.length < 2) return matches
+  const ids = matches.map(({ account }) => account)
+  const found = new Set(ids.map(toHex))
+  const accountsOf = await provenPeople(client, ids, options)
+  return matches.filter(({ account }) => {
+    const main = mainAccount(accountsOf(account).filter((each) => found.has(toHex(each.account))))
+    return toHex(main?.account ?? account) === toHex(account)
+  })
 }

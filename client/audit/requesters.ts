@@ -10,6 +10,7 @@ import type { Client, SignedOptions } from '../create-client.ts'
 import { provenAccounts, provenMembers, provenValues } from '../proven-rows.ts'
 import { fetchDirectory } from '../staff/fetch-directory.ts'
 import type { DirectoryState } from '../staff/fetch-directory.ts'
+import { entryOfPerson, provenPeople, withLinked } from '../staff/people.ts'
 import type { Attempt } from './attempt.ts'
 
 /** Nothing here comes from what the requester typed. */
@@ -23,7 +24,10 @@ export interface Requester {
   readonly institution: string
   /** `unavailable`: no node served directories. */
   readonly directory: DirectoryState | 'unavailable'
+  /** The person's name, which is the same for all linked accounts. */
   readonly name: string | null
+  /** The person's accounts in hex, if there are several. */
+  readonly accounts?: readonly string[]
   readonly title: string | null
   readonly left: boolean
   /** The role that this institution last certified, unless that had ended before the request. */
@@ -52,9 +56,12 @@ export async function loadRequesters(
       ? [roleKey(id, account.member)]
       : []
   })
+  const accountsOf = await attempt('names', () => provenPeople(client, ids, options, accounts))
+  const linkedTo = (own: readonly Uint8Array[]): readonly Uint8Array[] =>
+    accountsOf ? withLinked(accountsOf, own) : own
   const fetching = [...members].map(async ([member, { operatorKey }]) => {
     const found = await attempt('names', () =>
-      fetchDirectory(client, { member, operatorKey, accounts: ids }, options),
+      fetchDirectory(client, { member, operatorKey, accounts: linkedTo(ids) }, options),
     )
     const staff = new Map(found?.directory?.staff.map((entry) => [toHex(entry.account), entry]))
     return [member, { ...found, staff }] as const
@@ -70,7 +77,8 @@ export async function loadRequesters(
     const { kind, member } = account
     const memberName = members.get(member)?.name ?? `member ${member}`
     const found = directories.get(member)
-    const entry = isStaffOf(member, account) ? found?.staff.get(toHex(id)) : undefined
+    const linked = linkedTo([id])
+    const entry = isStaffOf(member, account) ? entryOfPerson(linked, found?.staff) : undefined
     const row = roles?.(roleKey(id, member))
     const certified = row === undefined ? undefined : decode(roleRow, row)
     const holds = certified !== undefined && timeMs < certified.until
@@ -81,6 +89,7 @@ export async function loadRequesters(
       institution: found?.directory?.name ?? memberName,
       directory: found?.state ?? 'unavailable',
       name: entry?.name ?? null,
+      ...(linked.length > 1 && { accounts: linked.map(toHex) }),
       title: entry?.title ?? null,
       left: entry?.left ?? false,
       role: holds ? (ROLE_WORDS.get(certified.value) ?? null) : null,

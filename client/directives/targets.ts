@@ -1,7 +1,10 @@
 /** Picks the consents that a revocation or an amendment means, at each of a patient's accounts. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { Actor } from '../../primitives/calls/directives.ts'
+import { errorCode } from '../../primitives/error.ts'
 import type { ConsentChoices } from '../consent-choices.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { provenPeople, withLinked } from '../staff/people.ts'
 import { actorOf } from './choices.ts'
 import { isCurrent, meansTheSame, translated } from './stored.ts'
 import type { PatientAccount, StoredConsent } from './stored.ts'
@@ -48,12 +51,16 @@ export function matchTarget(
   accounts: readonly AccountConsents[],
   target: ConsentTarget,
   nowMs: number,
+  /** From `linkedTo`. Their consents are those of the target's grantee too. */
+  linked: readonly Uint8Array[] = [],
 ): StoredConsent[][] | undefined {
   const select = (test: (each: StoredConsent, at: AccountConsents) => boolean): StoredConsent[][] =>
     accounts.map((at) => at.stored.filter((each) => isCurrent(each, nowMs) && test(each, at)))
   const ofGrantee = (wanted: ConsentChoices['grantee'] | undefined): StoredConsent[][] =>
     select((each) => {
       const grantee = granteeOf(each)
+      if (grantee && 'account' in grantee && linked.some((id) => equalBytes(id, grantee.account)))
+        return true
       return Boolean(wanted && grantee && isSameActor(actorOf(wanted), actorOf(grantee)))
     })
   if ('grantee' in target) return ofGrantee(target.grantee)
@@ -68,6 +75,35 @@ export function matchTarget(
     const wanted = there.get(at)
     return each.kind === kind && wanted !== undefined && meansTheSame(each.terms, wanted, nowMs)
   })
+}
+
+/**
+ * The accounts of the person that the target names. The ledger is asked only if a consent names some
+ * other account. A suspended patient may revoke but cannot read links, and then gets none.
+ */
+export async function linkedTo(
+  client: Client,
+  accounts: readonly (AccountConsents & Pick<PatientAccount, 'account'>)[],
+  target: ConsentTarget,
+  { signal }: Pick<SignedOptions, 'signal'> = {},
+): Promise<Uint8Array[]> {
+  if (!('grantee' in target && 'account' in target.grantee)) return []
+  const { account: named } = target.grantee
+  const isOfAnother = (consent: StoredConsent): boolean => {
+    const grantee = isCurrent(consent, client.nowMs()) ? granteeOf(consent) : undefined
+    return grantee !== undefined && 'account' in grantee && !equalBytes(grantee.account, named)
+  }
+  for (const { account } of accounts.filter(({ stored }) => stored.some(isOfAnother))) {
+    try {
+      return withLinked(
+        await provenPeople(client, [named], { account, ...(signal && { signal }) }),
+        [named],
+      )
+    } catch (error) {
+      if (!['RPC_UNAUTHENTICATED', 'RPC_NOT_FOUND'].includes(errorCode(error) ?? '')) throw error
+    }
+  }
+  return []
 }
 
 /** Current directives that permit this grantee among others, which revoking by grantee leaves. */

@@ -25,6 +25,8 @@ export type Invitee =
       readonly specialty?: Specialty
       /** Certifies an active licence to practise. */
       readonly licensed?: boolean
+      /** In hex: the person's sign-in at the gateway. The new account is linked to it. */
+      readonly sameAs?: string
     }
 
 export interface Invitation {

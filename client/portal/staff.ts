@@ -1,6 +1,10 @@
-/** Lists and certifies an institution's own staff through its gateway, as an administrator. */
+/** Lists, certifies and links an institution's own staff through its gateway, as an administrator. */
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import type { PersonRow } from '../../primitives/calls/persons.ts'
+import type { Signer } from '../../primitives/signature.ts'
 import type { Client } from '../create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
+import { signLinkApproval } from '../staff/link-calls.ts'
 
 export const STAFF_ATTRIBUTES = ['role', 'specialty', 'licence'] as const
 export type StaffAttribute = (typeof STAFF_ATTRIBUTES)[number]
@@ -18,6 +22,12 @@ export interface StaffMember extends Partial<Readonly<Record<StaffAttribute, Cer
   readonly kind: string
   readonly left: boolean
   readonly suspended: boolean
+  /** All accounts of this person, in hex. Patients see the name of the first that is listed. */
+  readonly accounts: readonly string[]
+  /** `none`: the person holds the keys. `unmatched`: a sign-in whose person may have another account. */
+  readonly signIn: PersonRow['signIn']
+  /** The linked accounts whose consents also hold for this one. */
+  readonly usesConsentsOf: readonly string[]
 }
 
 /** Everybody. The gateway proves each entry, so use `searchStaff` at a large institution. */
@@ -26,7 +36,7 @@ export async function listStaff(client: Client, at: PortalAddress): Promise<Staf
 }
 
 export interface StaffPage {
-  /** The first 100 matches, by name. */
+  /** The first 100 matches, by name, and then the accounts that are linked to them. */
   readonly staff: readonly StaffMember[]
   readonly total: number
 }
@@ -36,7 +46,19 @@ export function searchStaff(client: Client, at: PortalAddress, search: string): 
   return callPortalSigned<StaffPage>(client, at, 'listStaff', { search })
 }
 
-/** Null withdraws the attribute. Returns once the change is final. */
+/** The listed accounts of the person who has `account`. */
+export async function getStaffPerson(
+  client: Client,
+  at: PortalAddress,
+  account: string,
+): Promise<readonly StaffMember[]> {
+  return (await callPortalSigned<StaffPage>(client, at, 'listStaff', { account })).staff
+}
+
+/**
+ * Null withdraws the attribute. A licence changes for all of the person's accounts. Returns once the
+ * change is final.
+ */
 export async function certifyStaff(
   client: Client,
   at: PortalAddress,
@@ -47,4 +69,58 @@ export async function certifyStaff(
   },
 ): Promise<void> {
   await callPortalSigned(client, at, 'certifyStaff', change)
+}
+
+interface LinkChange {
+  readonly account: string
+  /** Only its signature is sent. */
+  readonly governanceKey?: Signer | undefined
+}
+
+async function approvalOf(
+  client: Client,
+  call: 'link' | 'unlink',
+  ids: readonly string[],
+  key: Signer | undefined,
+): Promise<{ readonly approval?: string }> {
+  const signature = await signLinkApproval(client, call, ids.map(fromHex), key)
+  return signature === null ? {} : { approval: toHex(signature) }
+}
+
+/** As `linkAccounts`. */
+export async function linkStaff(
+  client: Client,
+  at: PortalAddress,
+  { account, other, governanceKey }: LinkChange & { readonly other: string },
+): Promise<void> {
+  const approval = await approvalOf(client, 'link', [account, other], governanceKey)
+  await callPortalSigned(client, at, 'linkStaff', { account, other, ...approval })
+}
+
+/** As `unlinkAccount`. */
+export async function unlinkStaff(
+  client: Client,
+  at: PortalAddress,
+  { account, governanceKey }: LinkChange,
+): Promise<void> {
+  const approval = await approvalOf(client, 'unlink', [account], governanceKey)
+  await callPortalSigned(client, at, 'unlinkStaff', { account, ...approval })
+}
+
+/** As `markOnlyAccount`. */
+export async function markOnlyStaffAccount(
+  client: Client,
+  at: PortalAddress,
+  { account }: { readonly account: string },
+): Promise<void> {
+  await callPortalSigned(client, at, 'markOnlyStaffAccount', { account })
+}
+
+/** As `recordDeparture`. Returns the suspended accounts, in hex. */
+export function recordStaffDeparture(
+  client: Client,
+  at: PortalAddress,
+  { account }: { readonly account: string },
+): Promise<{ readonly accounts: readonly string[] }> {
+  return callPortalSigned(client, at, 'recordStaffDeparture', { account })
 }

@@ -4,6 +4,7 @@
  */
 import { publishDirectory } from '../../client/actions/publish-directory.ts'
 import type { Client } from '../../client/create-client.ts'
+import { provenPeople, withLinked } from '../../client/staff/people.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -12,6 +13,7 @@ import { planCertifications, wantedFor, type Held, type Plan } from './certifica
 import { callerKeys, callersOf, entryOf, findOrEnrol, historyOf } from './enrolled.ts'
 import type { Enrolled, Profile } from './enrolled.ts'
 import { ReadBackApprovals } from './read-back.ts'
+import { markSignIn } from './sign-ins.ts'
 import { readStanding, writeFact } from './standing.ts'
 
 export type { Profile }
@@ -33,6 +35,8 @@ interface Known {
   enrolled: Enrolled
   /** From the newest token, so that two valid tokens cannot switch a role back and forth. */
   newest: Profile
+  /** The ledger knows that the account is a sign-in. */
+  isMarked?: boolean
 }
 
 export class CallerAccounts {
@@ -56,6 +60,8 @@ export class CallerAccounts {
     const known = this.#known.get(stated.id) ?? (await this.#open(stated))
     if ((stated.issuedAtS ?? Infinity) >= (known.newest.issuedAtS ?? 0)) known.newest = stated
     const checked = await this.#check(known)
+    // Before the account gets a role, so that it never reads without its colleagues' refusals.
+    if (stated.kind === 'clinician' && known.isMarked !== true) await this.#markSignIn(known)
     if (hasNewName(known)) await this.#publishName(known)
     if (stated.readBack)
       await this.#context.service(ReadBackApprovals).require(known.client.signer().id)
@@ -100,6 +106,12 @@ export class CallerAccounts {
     return { held, plan }
   }
 
+  #markSignIn(known: Known): Promise<void> {
+    return this.#exclusive(known.enrolled.id, async () => {
+      known.isMarked ||= await markSignIn(this.#context, fromHex(known.enrolled.account))
+    })
+  }
+
   /** Returns what the account holds afterwards. */
   #certify(known: Known): Promise<Held> {
     const context = this.#context
@@ -140,7 +152,10 @@ export class CallerAccounts {
   /** Each audit entry and each record states the name that holds when it is made. */
   async #followName(known: Known): Promise<void> {
     if (performance.now() - (known.namedAtMs ?? -Infinity) < NAME_AGE_MS_MAX) return
-    const { name } = (await entryOf(this.#context, known.client.signer().id)) ?? known.enrolled
+    const own = [known.client.signer().id]
+    const linked = withLinked(await provenPeople(this.#context.institution.client, own), own)
+    const entries = await Promise.all(linked.map((account) => entryOf(this.#context, account)))
+    const { name } = entries.find(Boolean) ?? known.enrolled
     if (name !== known.enrolled.name)
       await this.#exclusive(known.enrolled.id, () => this.#save(known, { name }))
     known.namedAtMs = performance.now()

@@ -1,6 +1,7 @@
 /** What an invitation does on the ledger. Every step is safe to repeat. */
 import { certifyAttribute } from '../../client/actions/identity.ts'
 import { publishDirectory } from '../../client/actions/publish-directory.ts'
+import { linkAccounts } from '../../client/actions/staff-links.ts'
 import { resultOf } from '../../client/failed-call.ts'
 import type { Invitee } from '../../client/portal/invitations.ts'
 import { toIdentity } from '../../custodian/patient-identity.ts'
@@ -77,7 +78,7 @@ export async function claimPatient(
 
 export async function enrolStaff(
   institution: Institution,
-  { name, role, specialty, licensed }: Extract<Invitee, { kind: 'staff' }>,
+  { name, role, specialty, licensed, sameAs }: Extract<Invitee, { kind: 'staff' }>,
   keys: PublicKeys,
 ): Promise<Uint8Array> {
   const { client } = institution
@@ -87,6 +88,8 @@ export async function enrolStaff(
     // Without the custodian's memory, a repeat would make a second account.
     throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian is not available; try again')
   })
+  // Before the account gets a role, so that it never reads without the person's refusals.
+  if (sameAs !== undefined) await linkAccounts(client, { account, other: fromHex(sameAs) })
   const untilMs = Date.now() + CERTIFIED_MS
   const attributes = Object.entries({ role, specialty, licence: licensed ? 'active' : undefined })
   await Promise.all([

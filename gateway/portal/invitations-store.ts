@@ -1,4 +1,5 @@
 /** The life of an invitation: issued, tried, redeemed once, and deleted. */
+import { getLinkedAccounts } from '../../client/actions/staff-links.ts'
 import type {
   Invitation,
   InvitationPreview,
@@ -178,7 +179,7 @@ export class Invitations {
   /** Deletes the invitations of authors who may no longer invite, so that no later act revives them. */
   async endOrphaned(): Promise<void> {
     const byAuthor = Map.groupBy(this.#watched, ([, { author, invitee }]) =>
-      JSON.stringify([author, invitee.kind]),
+      JSON.stringify([author, invitee.kind, invitee.kind === 'staff' && invitee.sameAs]),
     )
     await forEachBounded([...byAuthor.values()], AUTHORS_AT_ONCE, async (group) => {
       if (!(await this.#isOrphaned(group[0]![1]))) return
@@ -200,7 +201,12 @@ export class Invitations {
 
   async #isOrphaned({ author, invitee }: Stored): Promise<boolean> {
     if (author === undefined) return false
-    return !(await mayStillAct(this.#context, author, INVITERS[invitee.kind]))
+    if (!(await mayStillAct(this.#context, author, INVITERS[invitee.kind]))) return true
+    if (invitee.kind !== 'staff' || invitee.sameAs === undefined) return false
+    // The invited person may have left since.
+    const { client } = this.#context.institution
+    const accounts = await getLinkedAccounts(client, fromHex(invitee.sameAs))
+    return accounts.every(({ suspended }) => suspended)
   }
 
   async #end(id: string, { author, account, invitee }: Stored): Promise<void> {

@@ -18,6 +18,7 @@ import type { PortalApi } from '../core/api.ts'
 import { addToLog } from '../core/request-log.ts'
 import { CLOSED, hex, hex32, nothing } from '../core/schemas.ts'
 import { Invitations, INVITERS } from './invitations-store.ts'
+import { colleagueOf } from './staff-people.ts'
 import { requireRole, type Signer } from '../core/signatures.ts'
 
 const SWEEP_PAUSE_MS = 3_600_000
@@ -46,6 +47,7 @@ const staff = Type.Object(
     role: Type.Unsafe<Role>(Type.Enum(Object.keys(ROLES))),
     specialty: Type.Optional(Type.Unsafe<Specialty>(Type.Enum(Object.keys(SPECIALTIES)))),
     licensed: Type.Optional(Type.Boolean()),
+    sameAs: Type.Optional(hex32),
   },
   CLOSED,
 )
@@ -66,6 +68,12 @@ export async function serveInvitations(api: PortalApi, context: GatewayContext):
 
   async function invite(invitee: Invitee, signer: Signer): Promise<NewInvitation> {
     requireRole(signer, INVITERS[invitee.kind])
+    if (invitee.kind === 'staff' && invitee.sameAs !== undefined) {
+      const person = await colleagueOf(context, signer, invitee.sameAs)
+      const named = person.find(({ account }) => toHex(account) === invitee.sameAs)!
+      if (named.signIn === 'none' || named.suspended)
+        throw badRequest('sameAs must be a gateway sign-in that is not suspended, under protocol 3')
+    }
     const { token, invitation } = await invitations.create(checkedInvitee(invitee), actorOf(signer))
     // The inviter holds a link that claims the account.
     addToLog(signer, { invited: invitation.account ?? invitee.kind })

@@ -6,8 +6,9 @@ import {
   type StaffAttribute,
   type StaffMember,
 } from '../../client/portal/staff.ts'
-import { provenAccounts, provenMembers, provenValues } from '../../client/proven-rows.ts'
+import { provenMembers, provenValues } from '../../client/proven-rows.ts'
 import { fetchDirectory } from '../../client/staff/fetch-directory.ts'
+import { provenPeople, sharesConsents, withLinked } from '../../client/staff/people.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { attributeKey, roleRow } from '../../primitives/audit-rows.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
@@ -16,16 +17,20 @@ import { decode } from '../../primitives/codec.ts'
 import { isStaffOf } from '../../primitives/staff-directory.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { badRequest, forbidden } from '../core/refusal.ts'
+import { badRequest } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
 import { addToLog } from '../core/request-log.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'
 import { methodsFor } from '../core/staff-methods.ts'
+import { colleagueOf } from './staff-people.ts'
 
 const CERTIFIED_MS_MAX = 3650 * DAY_MS
 const MATCHES_MAX = 100
 
-const listing = Type.Object({ search: Type.Optional(Type.String({ maxLength: 200 })) }, CLOSED)
+const listing = Type.Object(
+  { search: Type.Optional(Type.String({ maxLength: 200 })), account: Type.Optional(hex32) },
+  CLOSED,
+)
 
 const change = Type.Object(
   {
@@ -43,37 +48,47 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
   const { client, member } = context.institution
   const define = methodsFor(['administrator'], api)
 
-  define('listStaff', listing, async ({ search }) => {
+  define('listStaff', listing, async ({ search, account: only }) => {
     const { operatorKey } = (await provenMembers(client, [member], {})).get(member)!
     const { directory } = await fetchDirectory(client, { member, operatorKey }, {})
     const wanted = search?.trim().toLowerCase() ?? ''
     const matches = (directory?.staff ?? [])
       .filter(({ name }) => name.toLowerCase().includes(wanted))
+      .filter(({ account }) => only === undefined || toHex(account) === only)
       .sort((a, b) => a.name.localeCompare(b.name))
-    // Each entry costs four proofs.
+    // Each entry costs five proofs.
     const entries = search === undefined ? matches : matches.slice(0, MATCHES_MAX)
-    const ids = entries.map(({ account }) => account)
-    const accounts = await provenAccounts(client, ids, {})
-    const certifiedOf = await readCertified(context.institution, ids)
-    const staff = entries
-      .filter(({ account }) => isStaffOf(member, accounts.get(toHex(account))))
-      .map(({ account, name, left }): StaffMember => {
-        const { kind, suspended } = accounts.get(toHex(account))!
-        return { account: toHex(account), name, kind, left, suspended, ...certifiedOf(account) }
-      })
-    return { staff, total: matches.length }
+    const shown = entries.map(({ account }) => account)
+    const accountsOf = await provenPeople(client, shown)
+    const listed = new Map(directory?.staff.map((entry) => [toHex(entry.account), entry]))
+    const ids = [...new Set([...shown, ...withLinked(accountsOf, shown)].map(toHex))].filter((id) =>
+      listed.has(id),
+    )
+    const certifiedOf = await readCertified(context.institution, ids.map(fromHex))
+    const staff = ids.flatMap((id): StaffMember[] => {
+      const { account, name, left } = listed.get(id)!
+      const person = accountsOf(account)
+      const own = person.find((each) => equalBytes(each.account, account))
+      if (own === undefined || !isStaffOf(member, own)) return []
+      const linked = person.map((each) => each.account)
+      const { kind, suspended, signIn } = own
+      const accounts = linked.map(toHex)
+      const usesConsentsOf = linked.filter((lender) => sharesConsents(lender, own)).map(toHex)
+      const links = { signIn, accounts, usesConsentsOf }
+      return [{ account: id, name, kind, left, suspended, ...links, ...certifiedOf(account) }]
+    })
+    return { staff, total: matches.length + ids.length - shown.length }
   })
 
   define('certifyStaff', change, async ({ account: id, attribute, certified }, signer) => {
     addToLog(signer, { staff: id, attribute, isWithdrawn: certified === null })
-    const account = fromHex(id)
-    if (!isStaffOf(member, (await provenAccounts(client, [account], {})).get(id)))
-      throw forbidden("this is not an account of this institution's staff")
-    if (equalBytes(account, signer.account))
-      throw forbidden('another administrator must change your own attributes')
+    const person = await colleagueOf(context, signer, id)
+    // A licence is the person's, whereas each account has a role of its own.
+    const ids = attribute === 'licence' ? person.map(({ account }) => account) : [fromHex(id)]
     if (certified === null) {
-      const isHeld = attribute in (await readCertified(context.institution, [account]))(account)
-      if (isHeld) await decertifyAttribute(client, { account, attribute })
+      const certifiedOf = await readCertified(context.institution, ids)
+      const held = ids.filter((account) => attribute in certifiedOf(account))
+      await Promise.all(held.map((account) => decertifyAttribute(client, { account, attribute })))
       return {}
     }
     const words = Object.keys(attributeValues(attribute)!)
@@ -82,7 +97,9 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
     const leftMs = certified.untilMs - client.nowMs()
     if (leftMs <= 0 || leftMs > CERTIFIED_MS_MAX)
       throw badRequest('the end date must be in the next ten years')
-    await certifyAttribute(client, { account, attribute, ...certified })
+    await Promise.all(
+      ids.map((account) => certifyAttribute(client, { account, attribute, ...certified })),
+    )
     return {}
   })
 }

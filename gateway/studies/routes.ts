@@ -1,5 +1,7 @@
 /** The API of studies, for researchers, stewards, patients and the other members' gateways. */
 import { Type, type Static, type TSchema } from 'typebox'
+import { actsAsAuditor } from '../../contracts/identity/auditors.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { STUDY_FILE_CHARACTERS_MAX } from '../../client/studies/studies.ts'
 import type { StudyFile } from '../../client/studies/study-types.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -29,10 +31,17 @@ function requireResearcher(signer: Signer): void {
   requireRole(signer, ['researcher', 'public-health-officer'])
 }
 
-/** A privacy officer has an auditor's account or the certified role. */
-function requireSteward(signer: Signer): void {
-  if (!signer.isOwn || signer.kind !== 'auditor')
-    requireRole(signer, ['privacy-officer', 'administrator'])
+/** A privacy officer has the certified role, or an auditor's account whose role has not ended. */
+async function requireSteward(
+  { institution: { client }, signal }: GatewayContext,
+  signer: Signer,
+): Promise<void> {
+  const isAuditor =
+    signer.isOwn &&
+    (await remoteState(client, 'final', { signal }).read((reader) =>
+      actsAsAuditor(reader, signer.account, signer, BigInt(client.nowMs())),
+    ))
+  if (!isAuditor) requireRole(signer, ['privacy-officer', 'administrator'])
 }
 
 function requirePatient({ kind, isOwn }: Signer): void {
@@ -44,7 +53,7 @@ const encoded = (files: readonly StudyFile[]): object => ({
 })
 
 const methodsOf =
-  (api: PortalApi, admit: (signer: Signer) => void, options?: MethodOptions) =>
+  (api: PortalApi, admit: (signer: Signer) => void | Promise<void>, options?: MethodOptions) =>
   <S extends TSchema>(
     method: string,
     schema: S,
@@ -54,7 +63,7 @@ const methodsOf =
       method,
       schema,
       async (params, signer) => {
-        admit(signer)
+        await admit(signer)
         const methods = await load()
         try {
           return await answer(methods, params, signer)
@@ -131,7 +140,7 @@ function serveResearchers(api: PortalApi, context: GatewayContext): void {
 }
 
 function serveStewards(api: PortalApi, context: GatewayContext): void {
-  const method = methodsOf(api, requireSteward)
+  const method = methodsOf(api, (signer) => requireSteward(context, signer))
   method('study_offers', nothing, async (m) => ({
     items: (await m.listOffers(context)).map(m.viewOf),
   }))

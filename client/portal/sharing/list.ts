@@ -35,6 +35,8 @@ export interface SharedTerms {
 /** All consents of one grantee. A refusal, or a permit for several, is a group of its own. */
 export interface SharingGroup {
   readonly key: string
+  /** The `granteeKey` of each of the person's linked accounts, or else just `key`. */
+  readonly keys: readonly string[]
   readonly effect: 'permit' | 'deny'
   readonly grantee: Grantee | undefined
   readonly terms: readonly SharedTerms[]
@@ -91,16 +93,6 @@ export async function listSharing(sharer: Sharer, signal: AbortSignal): Promise<
         .map(({ at }) => at.member),
     }
   }
-  const byGrantee = groupBy(all, ({ consent, meaning }) => {
-    const grantee = granteeOf(consent)
-    return grantee === undefined ? meaning : granteeKey(grantee)
-  })
-  const groups = [...byGrantee].map(([key, own]) => ({
-    key,
-    effect: own[0]!.rules[0]!.effect,
-    grantee: granteeOf(own[0]!.consent),
-    terms: [...groupBy(own, ({ meaning }) => meaning).values()].map(termsOf),
-  }))
   const actors = all.flatMap(({ rules }) => rules.flatMap((rule) => rule.actors))
   const ids = actors.flatMap(({ kind, id }) => (kind === 'account' ? [fromHex(id)] : []))
   // A name that cannot be found must not hide a consent, or the patient could not stop it.
@@ -111,6 +103,21 @@ export async function listSharing(sharer: Sharer, signal: AbortSignal): Promise<
     const person = personAt?.(id, nowMs)
     return person ? [[toHex(id), person] as const] : []
   })
+  const accountsOfPerson = new Map(people.map(([id, person]) => [id, person.accounts]))
+  /** Linked accounts are one grantee. */
+  const keysOf = ({ consent, meaning }: (typeof all)[number]): readonly string[] => {
+    const grantee = granteeOf(consent)
+    const key = grantee === undefined ? meaning : granteeKey(grantee)
+    return accountsOfPerson.get(key) ?? [key]
+  }
+  const byGrantee = groupBy(all, (each) => keysOf(each)[0]!)
+  const groups = [...byGrantee].map(([key, own]) => ({
+    key,
+    keys: keysOf(own[0]!),
+    effect: own[0]!.rules[0]!.effect,
+    grantee: granteeOf(own[0]!.consent),
+    terms: [...groupBy(own, ({ meaning }) => meaning).values()].map(termsOf),
+  }))
   const unread = accounts.filter((_, i) => results[i] instanceof SteleError)
   return { groups, people: new Map(people), unread: unread.map(({ member }) => member) }
 }

@@ -11,7 +11,7 @@ import type { Client } from '../../create-client.ts'
 import { asGrant } from '../../directives/amend.ts'
 import { isCurrent, meansTheSame, storedConsents, translated } from '../../directives/stored.ts'
 import type { StoredConsent } from '../../directives/stored.ts'
-import { granteeOf } from '../../directives/targets.ts'
+import { granteeOf, linkedTo } from '../../directives/targets.ts'
 import type { Holder } from '../../wallet-holder.ts'
 import { accountsOf, atEach, hasChart } from './accounts.ts'
 import type { HospitalOutcome, Sharer, SharerAccount } from './accounts.ts'
@@ -129,9 +129,11 @@ async function store(
   const stored = await storedConsents(client, at)
   const nowMs = client.nowMs()
   const current = stored.filter((each) => isCurrent(each, nowMs))
-  const earlier = current.filter(
-    (each) =>
-      replaced !== undefined && isOf(replaced, each) && !isOwnResearchConsent(each, at.member),
+  const replaceable = current.filter((each) => !isOwnResearchConsent(each, at.member))
+  const earlier = replaceable.filter((each) => replaced !== undefined && isOf(replaced, each))
+  const linked = replaced && (await linkedTo(client, [{ ...at, stored }], { grantee: replaced }))
+  const ofOtherAccounts = replaceable.filter(
+    (each) => !earlier.includes(each) && linked?.some((account) => isOf({ account }, each)),
   )
   const same = current.find((each) => meansTheSame(each.terms, terms, nowMs))
   const kept = same ?? earlier[0]
@@ -152,6 +154,7 @@ async function store(
       .map((each) => toHex(each.id))
     id = await grantOnce(client, grant, revoked, signed)
   }
-  for (const each of earlier) if (each !== kept) await revokeConsent(client, each.id, signed)
+  for (const each of [...earlier, ...ofOtherAccounts])
+    if (each !== kept) await revokeConsent(client, each.id, signed)
   return id
 }

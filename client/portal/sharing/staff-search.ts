@@ -6,7 +6,8 @@ import type { Client } from '../../create-client.ts'
 import { provenMembers } from '../../proven-rows.ts'
 import { fetchDirectory } from '../../staff/fetch-directory.ts'
 import { wordsOf } from '../../staff/name-words.ts'
-import { provenStanding, type Standing } from '../standing.ts'
+import { entryOfPerson, mainAccount, provenPeople } from '../../staff/people.ts'
+import { provenStanding } from '../standing.ts'
 
 const MATCHES_MAX = 8
 
@@ -47,13 +48,35 @@ export async function openStaffSearch(client: Client, signal: AbortSignal): Prom
         return { account, name, member, institution, words: wordsOf(`${name} ${institution}`) }
       }),
   )
-  const proven = new Map<string, Standing | undefined>()
-  async function prove({ words: _, ...entry }: (typeof listed)[number]): Promise<StaffFound[]> {
-    const key = toHex(entry.account)
-    if (!proven.has(key)) proven.set(key, await provenStanding(client, entry.account, { signal }))
-    const standing = proven.get(key)
-    const isActive = standing?.suspended === false && isStaffOf(entry.member, standing)
-    return isActive ? [{ ...entry, role: standing.role }] : []
+  const entries = new Map(
+    directories.map(({ member, staff }) => [
+      member,
+      new Map(staff.map((entry) => [toHex(entry.account), entry])),
+    ]),
+  )
+  const proven = new Map<string, StaffFound[]>()
+  /** Linked accounts give one and the same result. */
+  async function prove({
+    account: id,
+    member,
+    institution,
+  }: (typeof listed)[number]): Promise<StaffFound[]> {
+    const known = proven.get(`${member} ${toHex(id)}`)
+    if (known !== undefined) return known
+    const person = (await provenPeople(client, [id], { signal }))(id)
+    const main = mainAccount(person)
+    const found: StaffFound[] = []
+    if (main?.suspended === false && isStaffOf(member, main)) {
+      const { account } = main
+      const { name } = entryOfPerson(
+        person.map((each) => each.account),
+        entries.get(member),
+      )!
+      const role = (await provenStanding(client, account, { signal }))?.role
+      found.push({ account, name, member, institution, role })
+    }
+    proven.set(`${member} ${toHex(id)}`, found)
+    return found
   }
   return {
     institutions,
@@ -62,8 +85,9 @@ export async function openStaffSearch(client: Client, signal: AbortSignal): Prom
       const fits = (words: readonly string[]): boolean =>
         wanted.every((start) => words.some((word) => word.startsWith(start)))
       const matches = wanted.length === 0 ? [] : listed.filter(({ words }) => fits(words))
+      const found = (await Promise.all(matches.slice(0, MATCHES_MAX).map(prove))).flat()
       return {
-        people: (await Promise.all(matches.slice(0, MATCHES_MAX).map(prove))).flat(),
+        people: [...new Map(found.map((each) => [toHex(each.account), each])).values()],
         institutions: institutions.filter(({ name }) => fits(wordsOf(name))),
         hasMore: matches.length > MATCHES_MAX,
       }

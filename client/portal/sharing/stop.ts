@@ -4,7 +4,7 @@ import { SteleError } from '../../../primitives/error.ts'
 import { outcomeOf, revokeFound } from '../../charts/consent-steps.ts'
 import { attempt } from '../../charts/own-accounts.ts'
 import { storedConsents } from '../../directives/stored.ts'
-import { matchTarget } from '../../directives/targets.ts'
+import { linkedTo, matchTarget } from '../../directives/targets.ts'
 import { accountsOf, type HospitalOutcome, type Sharer, type SharerAccount } from './accounts.ts'
 import type { SharingGroup } from './list.ts'
 
@@ -18,7 +18,8 @@ export function stopSharing(sharer: Sharer, group: SharingGroup): Promise<Hospit
     const { at: from, consent: first } = copies[0]!
     const original = { tags: from.tags, stored: [first] }
     const target = grantee ? { grantee } : { consent: first.id }
-    const [, matches] = matchTarget([original, here], target, client.nowMs())!
+    const linked = await linkedTo(client, [{ ...here, account: at.account }], target)
+    const [, matches] = matchTarget([original, here], target, client.nowMs(), linked)!
     const listed = here.stored.filter(
       ({ id, status }) =>
         status === 'active' && copies.some(({ consent }) => equalBytes(consent.id, id)),
