@@ -21,7 +21,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   access: "request access to a record without downloading it, or explain a decision",
   invite: "invite a patient or a member of staff to the portal",
   identity: "enrol, certify and suspend accounts; patients confirm or dispute an enrolment",
-  staff: "publish the names of an institution's staff, for patients' audit trails",
+  staff: "name an institution's staff, link their accounts, and record who has left",
   custodian: "run the service that stores the institution's record keys and releases them to permitted readers",
   custody: "check the key shares of your records, and recover lost keys",
   erasure: "list the erasures that wait, and undo them or skip their delay",

@@ -10,7 +10,7 @@ import type { Role, Specialty } from '../../primitives/calls/attributes.ts'
 import { institutionOptions, openDesk } from '../support/command-options.ts'
 import { print, printJson, table } from '../support/output.ts'
 import { parseIdentifier } from '../support/patient-options.ts'
-import { patientId } from '../support/references.ts'
+import { patientId, staffId } from '../support/references.ts'
 import { usage } from '../support/usage.ts'
 
 interface InviteOptions {
@@ -25,6 +25,7 @@ interface InviteOptions {
   readonly role?: Role
   readonly specialty?: Specialty
   readonly licensed?: boolean
+  readonly sameAs?: Uint8Array
 }
 
 const HELP = `
@@ -54,6 +55,11 @@ export function register(program: Command): void {
     )
     .addOption(new Option('--specialty <name>', 'with --role').choices(Object.keys(SPECIALTIES)))
     .option('--licensed', 'with --role: certify an active licence to practise')
+    .option(
+      '--same-as <person>',
+      "with --role: link the new account to this person's gateway sign-in",
+      staffId,
+    )
     .option('--gateway <file>', 'gateway configuration (default: gateway.yaml beside --config)')
   institutionOptions(command).addHelpText('after', HELP).action(run)
 }
@@ -80,13 +86,21 @@ async function run(options: InviteOptions): Promise<void> {
 }
 
 async function inviteeOf(options: InviteOptions, { door }: Institution): Promise<Invitee> {
-  const { role, specialty, licensed = false, identifier, subject } = options
+  const { role, specialty, licensed = false, identifier, subject, sameAs } = options
   const known = subject && (await door.identity(subject))
   const name = options.name ?? known?.names[0]
   if (name === undefined) throw usage('give --name')
   if (role !== undefined)
-    return { kind: 'staff', name, role, licensed, ...(specialty && { specialty }) }
+    return {
+      kind: 'staff',
+      name,
+      role,
+      licensed,
+      ...(specialty && { specialty }),
+      ...(sameAs && { sameAs: toHex(sameAs) }),
+    }
   if (specialty !== undefined || licensed) throw usage('--specialty and --licensed need --role')
+  if (sameAs !== undefined) throw usage('--same-as needs --role')
   const birthDate = options.birthDate ?? known?.birthDates[0] ?? ''
   if (!/^\d{4}-\d\d-\d\d$/.test(birthDate))
     throw usage('give --birth-date as YYYY-MM-DD for a patient, or --role for staff')

@@ -1,6 +1,7 @@
 /** Finds the account that a name, an identifier or an id prefix stands for (docs/reference/contexts.md). */
 import { getDirectories } from '../../client/actions/get-directories.ts'
 import { listPatients } from '../../client/actions/list-patients.ts'
+import { mainAccount, provenPeople } from '../../client/staff/people.ts'
 import { hasName } from '../../custodian/patient-identity.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -26,8 +27,12 @@ export async function findAccount(reference: Reference, lookup: Lookup): Promise
   const named = saved.filter(({ person }) => person === text.toLowerCase())
   const found = named.length > 0 ? named : await search({ ...reference, text }, saved, lookup)
 
+  const here = found.filter(isThere)
+  const isByName = named.length === 0 && prefixOf(text) === undefined
+  const people = isByName ? await asPeople(reference, here, lookup) : here
+
   const candidates: Candidate[] = []
-  for (const { account, member: at, name } of found.filter(isThere)) {
+  for (const { account, member: at, name } of people) {
     candidates.push({ id: toHex(account), label: `${name}@${await lookup.memberName(at)}` })
   }
   const place = member === undefined ? '' : ` at ${await lookup.memberName(member)}`
@@ -35,6 +40,29 @@ export async function findAccount(reference: Reference, lookup: Lookup): Promise
   const { id, label } = onlyMatch(reference, candidates, hint)
   if (named.length === 0) say(table([[`${reference.text} is ${label} (${id.slice(0, 12)}…)`]]))
   return fromHex(id)
+}
+
+/**
+ * Replaces linked accounts by their person's main one. Not for an operator's commands on single
+ * accounts, which would leave the person's other accounts untouched without saying so.
+ */
+async function asPeople(
+  { kind }: Reference,
+  found: readonly Known[],
+  lookup: Lookup,
+): Promise<readonly Known[]> {
+  const meansPerson =
+    kind === 'staff person' || (kind === 'account' && (await lookup.institution()) === undefined)
+  const signer = meansPerson && found.length > 0 ? await lookup.signer() : undefined
+  if (signer === undefined) return found
+  const accountsOf = await provenPeople(
+    signer,
+    found.map(({ account }) => account),
+  )
+  return found.map((each) => ({
+    ...each,
+    account: mainAccount(accountsOf(each.account))?.account ?? each.account,
+  }))
 }
 
 /** Splits `name@member`. Without a member, operators and auditors mean their own institution. */
@@ -61,7 +89,7 @@ async function search(
     kind === 'patient account'
       ? (await ownPatients(lookup)).filter(fits)
       : await inDirectories(fits, lookup)
-  const patients = kind === 'staff account' ? [] : await atCustodian(text, lookup)
+  const patients = kind.startsWith('staff') ? [] : await atCustodian(text, lookup)
   return [...saved.filter(fits), ...listed, ...patients]
 }
 

@@ -15,6 +15,7 @@ export type ReferenceKind =
   | 'own account'
   | 'patient account'
   | 'staff account'
+  | 'staff person'
   | 'member'
   | 'relation'
   | 'claim'
@@ -65,6 +66,8 @@ export const ownAccountId = idOrName('own account')
 export const patientId = idOrName('patient account')
 /** One of the institution's staff. Patients are not searched, so the custodian may be down. */
 export const staffId = idOrName('staff account')
+/** As `staffId`, but a name that only linked accounts share is not ambiguous. */
+export const staffPersonId = idOrName('staff person')
 export const consentId = idOrPrefix('consent')
 export const recordId = idOrPrefix('record')
 export const proposalId = idOrPrefix('proposal')

@@ -27,6 +27,7 @@ const ORDER: readonly ReferenceKind[] = [
   'own account',
   'patient account',
   'staff account',
+  'staff person',
   'consent',
   'record',
   'proposal',

@@ -76,7 +76,11 @@ export function registerExport(audit: Command): void {
         'allPatients',
       ]),
     )
-    .option('--requester <account>', 'only the requests of this account', accountId)
+    .option(
+      '--requester <account>',
+      'only the requests of this account and those linked to it',
+      accountId,
+    )
     .addHelpText('after', HELP)
     .action(run)
 }

@@ -7,7 +7,7 @@ import { revokeConsent } from '../../../client/actions/consent.ts'
 import { attempt } from '../../../client/charts/own-accounts.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { hasEffect, storedDirectives } from '../../../client/directives/stored.ts'
-import { matchTarget, sharedPermits } from '../../../client/directives/targets.ts'
+import { linkedTo, matchTarget, sharedPermits } from '../../../client/directives/targets.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { findConsent, listAt } from '../../support/consent-accounts.ts'
@@ -33,7 +33,8 @@ export async function revokeFor(
     return [consent]
   }
   const listed = found?.all ?? (await listAt(patient, patient.known))
-  const matches = matchTarget(listed, target, client.nowMs())!
+  const linked = await linkedTo(client, listed, target)
+  const matches = matchTarget(listed, target, client.nowMs(), linked)!
   const accounts: AccountOutcome[] = []
   // One after another, because one account of the representative may sign for several.
   for (const [i, at] of listed.entries()) {

@@ -12,6 +12,7 @@ import { print, printJson, say, table } from '../../support/output.ts'
 import { directoryText, staffName } from '../../support/staff-options.ts'
 import { staffId } from '../../support/references.ts'
 import { registerAuditors } from './staff-auditors.ts'
+import { registerPeople } from './staff-people.ts'
 
 interface StaffOptions {
   readonly config: string
@@ -28,7 +29,7 @@ const CONFIG = '--config lakeside/custodian.yaml'
 export function register(program: Command): void {
   const staff = program
     .command('staff')
-    .description("publish the names of an institution's staff, for patients' audit trails")
+    .description("name an institution's staff, link their accounts, and record who has left")
     .addHelpText(
       'after',
       `
@@ -63,7 +64,7 @@ network can read it. The institution's own node must be running.`,
     'mark a person as having left; old audit entries keep the name',
     ` --account HEX
 
-This does not end the account's access. \`stele identity suspend\` does.`,
+This does not end the account's access. \`stele staff left\` does both.`,
   )
     .requiredOption('--account <person>', 'name, account id or id prefix', staffId)
     .option('--forget', 'delete the entry, so that old audit entries lose the name too')
@@ -84,6 +85,7 @@ the entries that \`stele staff list\` shows, so check them first if the old key 
     .action(publish)
 
   registerAuditors(staff)
+  registerPeople(staff)
 }
 
 async function withInstitution<T>(
