@@ -12,15 +12,17 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { Empty, Problem } from '../ui/states.tsx'
 import { refresh } from './enter.ts'
+import { LinkedAccounts } from './linked-accounts.tsx'
 import { changeStored, removals } from './storage.ts'
 import { currentVault, type Vault } from './vault.ts'
 import './account.css'
 
 export default function Account(): JSX.Element {
-  const { name, sample } = useSession()
+  const { name, sample, staff } = useSession()
   return (
     <Page title={text.account} lead={name}>
       {sample === undefined ? <Own vault={currentVault()!} /> : <Sample />}
+      {staff && <LinkedAccounts staff={staff} />}
     </Page>
   )
 }

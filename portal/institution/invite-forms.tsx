@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { attributeValues, createInvitation } from 'stele/portal'
-import type { Invitee, NewInvitation, OwnPatient, Role, Specialty } from 'stele/portal'
+import type { Invitee, NewInvitation, OwnPatient, Role, Specialty, StaffMember } from 'stele/portal'
 import { roleName } from '../text/common.ts'
 import { text } from '../text/invite.ts'
 import { Button } from '../ui/button.tsx'
@@ -98,9 +98,13 @@ export function PatientForm({
   )
 }
 
-export function StaffForm(props: Props): JSX.Element {
-  const [name, setName] = useState('')
-  const [role, setRole] = useState<Role>('physician')
+/** `same` is an account that the person has already. The new one is linked to it. */
+export function StaffForm({
+  same,
+  ...props
+}: Props & { readonly same?: StaffMember }): JSX.Element {
+  const [name, setName] = useState(same?.name ?? '')
+  const [role, setRole] = useState((same?.role?.value ?? 'physician') as Role)
   const [specialty, setSpecialty] = useState<Specialty>()
   const [licensed, setLicensed] = useState(false)
   const invitee: Invitee = {
@@ -109,9 +113,11 @@ export function StaffForm(props: Props): JSX.Element {
     role,
     licensed,
     ...(specialty && { specialty }),
+    ...(same && { sameAs: same.account }),
   }
   return (
     <InviteForm {...props} title={text.colleague} invitee={invitee}>
+      <Note>{same ? text.willLink : text.hasSignIn}</Note>
       <Field label={text.name} value={name} onInput={setName} required />
       <Select<Role> label={text.role} options={optionsOf('role')} value={role} onChange={setRole} />
       <Select<Specialty | undefined>

@@ -1,5 +1,5 @@
 /** Certifies or withdraws one person's role, specialty and licence. */
-import type { JSX } from 'preact'
+import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { attributeValues, certifyStaff, STAFF_ATTRIBUTES } from 'stele/portal'
 import type { Certified, StaffAttribute, StaffMember } from 'stele/portal'
@@ -25,8 +25,9 @@ function stateOf(certified: Certified | undefined): string {
 export function StaffPerson(props: {
   readonly person: StaffMember
   readonly isSelf: boolean
-  readonly onChange: (person: StaffMember) => void
+  readonly onChange: () => void
   readonly onBack: () => void
+  readonly children: ComponentChildren
 }): JSX.Element {
   const { person, isSelf } = props
   const { client, at } = useStaff()
@@ -37,7 +38,7 @@ export function StaffPerson(props: {
       await certifyStaff(client, at, { account: person.account, attribute, certified }).catch(
         explainWith(text.refused),
       )
-      props.onChange({ ...person, [attribute]: certified ?? undefined })
+      props.onChange()
       setEditing(undefined)
     })
   const edit = (attribute: StaffAttribute): void => {
@@ -68,6 +69,7 @@ export function StaffPerson(props: {
           ))}
         </List>
       </Card>
+      {props.children}
       {editing === undefined ? (
         <ChangeStatus change={change}>{text.saved}</ChangeStatus>
       ) : (

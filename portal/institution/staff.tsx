@@ -2,7 +2,8 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { toHex } from 'stele'
-import { searchStaff, STAFF_ATTRIBUTES, type StaffMember, type StaffPage } from 'stele/portal'
+import { getStaffPerson, searchStaff, STAFF_ATTRIBUTES } from 'stele/portal'
+import type { NewInvitation, StaffMember, StaffPage } from 'stele/portal'
 import { roleName } from '../text/common.ts'
 import { text } from '../text/staff.ts'
 import { Button } from '../ui/button.tsx'
@@ -10,13 +11,16 @@ import { Field } from '../ui/form.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Badge, Card, Page } from '../ui/page.tsx'
-import { Empty } from '../ui/states.tsx'
+import { Empty, Problem } from '../ui/states.tsx'
+import { InvitationLink } from './invitation-link.tsx'
+import { StaffForm } from './invite-forms.tsx'
+import { isPerson, StaffAccounts } from './staff-accounts.tsx'
 import { StaffPerson } from './staff-person.tsx'
+import { Found } from './staff-search.tsx'
 import { useStaff } from './use-staff.ts'
 
 /** A shorter list needs no search. */
 const SEARCH_FROM = 10
-const TYPING_PAUSE_MS = 400
 
 function summaryOf({ kind, role, specialty, licence }: StaffMember): string {
   const parts = [
@@ -27,29 +31,66 @@ function summaryOf({ kind, role, specialty, licence }: StaffMember): string {
   return parts.filter(Boolean).join(' · ') || text.nothing
 }
 
-function badgeOf(person: StaffMember, isSelf: boolean): JSX.Element | undefined {
-  if (person.suspended) return <Badge tone="danger">{text.suspended}</Badge>
-  if (person.left) return <Badge>{text.left}</Badge>
+/** One item for each person: the account that gives the name, and all their accounts. */
+function peopleOf(all: readonly StaffMember[]): { person: StaffMember; own: StaffMember[] }[] {
+  const byId = new Map(all.map((each) => [each.account, each]))
+  return all
+    .map((person) => ({ person, own: person.accounts.flatMap((id) => byId.get(id) ?? []) }))
+    .filter(({ person, own }) => own[0] === person)
+}
+
+function badgeOf(own: readonly StaffMember[], isSelf: boolean): JSX.Element | undefined {
+  const person = own[0]!
+  if (own.every(({ left, suspended }) => left && suspended)) return <Badge>{text.left}</Badge>
+  if (own.every(({ suspended }) => suspended)) return <Badge tone="danger">{text.suspended}</Badge>
+  if (own.some(({ left, suspended }) => left || suspended))
+    return <Badge tone="warning">{text.stillActive}</Badge>
+  if (person.signIn === 'unmatched') return <Badge tone="warning">{text.unmatched}</Badge>
   if (STAFF_ATTRIBUTES.some((each) => (person[each]?.untilMs ?? Infinity) <= Date.now()))
     return <Badge tone="warning">{text.expired}</Badge>
   return isSelf ? <Badge>{text.you}</Badge> : undefined
 }
 
-/** Asks the gateway, for an institution with more staff than one answer holds. */
-function Found(props: {
-  readonly search: string
-  readonly children: (page: StaffPage) => JSX.Element
+/** Shows `first` until the person's accounts have loaded. */
+function Chosen(props: {
+  readonly first: StaffMember
+  readonly isSelf: (person: StaffMember) => boolean
+  readonly onChoose: (person: StaffMember | undefined) => void
+  readonly onChange: () => void
 }): JSX.Element {
+  const { first, onChoose } = props
   const { client, at } = useStaff()
-  const found = useLoad(
-    async (signal) => {
-      await new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE_MS))
-      signal.throwIfAborted()
-      return searchStaff(client, at, props.search)
-    },
-    [client, props.search],
+  const own = useLoad(() => getStaffPerson(client, at, first.account), [client])
+  const [invitation, setInvitation] = useState<NewInvitation | 'form'>()
+  const person = own.value?.find(({ account }) => account === first.account) ?? first
+  const isSelf = props.isSelf(person)
+  const done = (): void => setInvitation(undefined)
+  if (invitation === 'form') return <StaffForm same={person} onBack={done} onMade={setInvitation} />
+  if (invitation !== undefined) return <InvitationLink invitation={invitation} onDone={done} />
+  const changed = (): void => {
+    own.reload()
+    props.onChange()
+  }
+  return (
+    <StaffPerson
+      person={person}
+      isSelf={isSelf}
+      onChange={changed}
+      onBack={() => onChoose(undefined)}
+    >
+      {own.error !== undefined && <Problem error={own.error} onRetry={own.reload} />}
+      {isPerson(person.kind) && (
+        <StaffAccounts
+          person={person}
+          own={own.value ?? [person]}
+          isSelf={isSelf}
+          onChoose={onChoose}
+          onInvite={() => setInvitation('form')}
+          onChanged={changed}
+        />
+      )}
+    </StaffPerson>
   )
-  return <Loaded load={found}>{props.children}</Loaded>
 }
 
 export default function Staff(): JSX.Element {
@@ -57,18 +98,15 @@ export default function Staff(): JSX.Element {
   const staff = useLoad(() => searchStaff(client, at, ''), [client])
   const [chosen, setChosen] = useState<StaffMember>()
   const [wanted, setWanted] = useState('')
-  const isSelf = (person: StaffMember): boolean => person.account === toHex(account.id)
+  const isSelf = (person: StaffMember): boolean => person.accounts.includes(toHex(account.id))
   if (chosen !== undefined) {
-    const changed = (person: StaffMember): void => {
-      setChosen((shown) => (shown?.account === person.account ? person : shown))
-      staff.reload()
-    }
     return (
-      <StaffPerson
-        person={chosen}
-        isSelf={isSelf(chosen)}
-        onChange={changed}
-        onBack={() => setChosen(undefined)}
+      <Chosen
+        key={chosen.account}
+        first={chosen}
+        isSelf={isSelf}
+        onChoose={setChosen}
+        onChange={staff.reload}
       />
     )
   }
@@ -77,13 +115,13 @@ export default function Staff(): JSX.Element {
       {shown.length === 0 && <Empty icon="people" title={text.empty} />}
       {total > shown.length && <p>{text.more(shown.length, total)}</p>}
       <List>
-        {shown.map((person) => (
+        {peopleOf(shown).map(({ person, own }) => (
           <Row
             key={person.account}
             avatar={person.name}
             title={person.name}
             detail={summaryOf(person)}
-            aside={badgeOf(person, isSelf(person))}
+            aside={badgeOf(own, isSelf(person))}
             onClick={() => setChosen(person)}
           />
         ))}
@@ -100,7 +138,9 @@ export default function Staff(): JSX.Element {
       <Loaded load={staff}>
         {(first) => {
           const search = wanted.trim().toLowerCase()
-          const shown = first.staff.filter(({ name }) => name.toLowerCase().includes(search))
+          const shown = peopleOf(first.staff)
+            .filter(({ own }) => own.some(({ name }) => name.toLowerCase().includes(search)))
+            .flatMap(({ own }) => own)
           return (
             <Card>
               {first.total >= SEARCH_FROM && (

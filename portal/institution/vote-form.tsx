@@ -1,18 +1,18 @@
 /** Opens the governance key in the browser, and signs the ballot with it. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { castBallot, errorCode, openGovernanceKey, type Proposal } from 'stele/portal'
+import { castBallot, type Proposal } from 'stele/portal'
 import { text } from '../text/proposals.ts'
 import { Button } from '../ui/button.tsx'
 import type { Change } from '../ui/change.tsx'
 import { Choice, Field, FileField, Form, Select } from '../ui/form.tsx'
 import { Card } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
+import { keyOf } from './governance-key.ts'
 import { explainWith, useStaff } from './use-staff.ts'
 
 type Reason = keyof typeof text.reasons
 
-const KEY_FILE_BYTES_MAX = 64 * 1024
 const VOTES = [
   { value: 'yes', label: text.voteYes },
   { value: 'no', label: text.voteNo },
@@ -21,20 +21,6 @@ const REASONS = Object.entries(text.reasons).map(([value, label]) => ({
   value: value as Reason,
   label,
 }))
-const KEY_PROBLEMS: Readonly<Record<string, string>> = {
-  KEYSTORE_MALFORMED: text.notAKey,
-  KEYSTORE_KIND: text.notAKey,
-  KEYSTORE_WRONG_PASSPHRASE: text.wrongPassphrase,
-  KEYSTORE_DAMAGED: text.damaged,
-}
-
-async function keyOf(file: File, passphrase: string): ReturnType<typeof openGovernanceKey> {
-  if (file.size > KEY_FILE_BYTES_MAX) throw new UserError(text.notAKey)
-  return openGovernanceKey(await file.text(), passphrase).catch((error: unknown) => {
-    const problem = KEY_PROBLEMS[errorCode(error) ?? '']
-    throw problem === undefined ? error : new UserError(problem)
-  })
-}
 
 export function VoteForm(props: {
   readonly proposal: Proposal

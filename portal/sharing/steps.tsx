@@ -71,7 +71,7 @@ function Questions(props: {
 }): JSX.Element {
   const { draft, sharing, first, onBack } = props
   const network = useNetwork()
-  const group = sharing.groups.find(({ key }) => key === granteeKey(draft.grantee))
+  const group = sharing.groups.find(({ keys }) => keys.includes(granteeKey(draft.grantee)))
   const [nowMs] = useState(() => network.client.nowMs())
   const [choices, setChoices] = useState(() => firstChoices(draft, group, nowMs))
   const [at, setAt] = useState(0)

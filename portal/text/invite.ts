@@ -24,6 +24,9 @@ export const text = {
   numberHint: 'Imported files find the patient by it.',
   system: 'System of the record number',
   systemHint: 'Exactly as in your files, such as https://hospital.example/mrn.',
+  willLink: 'The new account is linked to this person’s hospital sign-in.',
+  hasSignIn:
+    'If the person is listed under Staff already, invite them from there, so that they stay one person.',
   role: 'Role',
   specialty: 'Specialty',
   noSpecialty: 'None',

@@ -27,6 +27,41 @@ export const text = {
   withdraw: 'Withdraw',
   licenceHint:
     'If a licence has ended, certify it as lapsed. A withdrawn licence counts as never certified, and the policy may allow that.',
+  stillActive: 'Still has access',
+  unmatched: 'Needs matching',
+  accounts: 'Accounts',
+  accountsLead: 'Patients see linked accounts as one person, and a refusal of one holds for all.',
+  waysIn: { none: 'Portal or wallet', matched: 'Hospital sign-in', unmatched: 'Hospital sign-in' },
+  accountOf: (wayIn: string, id: string): string => `${wayIn}, account ${id}`,
+  unmatchedHint:
+    'Nobody has said whether this person has another account. Until then, a patient’s refusal of any colleague without a hospital sign-in also holds for this account.',
+  notShared:
+    'Some consents hold for only one of these accounts. Link them again with the governance key, or ask the person to confirm the link under Account.',
+  link: 'Link another account',
+  only: 'Has no other account',
+  inviteSame: 'Invite to the portal',
+  unlink: 'Unlink this account',
+  otherAccount: 'The same person’s other account',
+  otherAccountHint: 'Check that it is not a namesake.',
+  noMatch: 'No other account has this name.',
+  chooseAccount: 'Choose the other account.',
+  keyFile: 'Governance key file (optional)',
+  linkKeyHint: 'With it, consents hold for both accounts at once.',
+  unlinkKeyHint: 'Without it, the accounts keep sharing their refusals.',
+  save: 'Save',
+  hasLeft: 'This person has left',
+  leftTitle: (name: string): string => `Has ${name} left?`,
+  leftEffect:
+    'This suspends all their linked accounts, and ends their roles, tokens, sessions, invitations and place among the auditors. Old audit entries keep the name.',
+  leftHint:
+    'An account that is not linked keeps its access. Also disable the person at your identity provider.',
+  endAccess: 'End all access',
+  ownLinks: 'Your linked accounts',
+  ownLinksLead:
+    'Confirm only an account that is yours. It can then read what patients share with you, under your name.',
+  usesYours: 'Uses the consents that name you',
+  usesNotYours: 'Cannot use the consents that name you yet',
+  isMine: 'This is mine',
   saved: 'Saved. This change is final.',
   refused: (reason: string): string => `Nothing was changed: ${reason}.`,
 }
