@@ -3,6 +3,8 @@ import { createHash, randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { keysFromSeeds } from '../../client/account.ts'
+import { enrolAccount, getLinkedAccounts, publishDirectory } from '../../client/actions/all.ts'
 import { breakGlass } from '../../client/actions/break-glass.ts'
 import { getEmergencyChoices } from '../../client/actions/emergency-choices.ts'
 import { listEmergencies } from '../../client/actions/emergency-reviews.ts'
@@ -184,6 +186,38 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     await button(desk, 'Withdraw').click()
     await see(desk, 'Saved. This change is final.')
     t.equal(await specialty(), undefined)
+  })
+
+  await t.test('an administrator links two accounts, and the person leaves', LONG, async (t) => {
+    const { client } = institution(1)
+    const bytes = () => crypto.getRandomValues(new Uint8Array(32))
+    const accounts = []
+    for (const name of ['Dr Liv Strand', 'L. Strand']) {
+      const keys = keysFromSeeds(bytes(), bytes())
+      const { account } = await enrolAccount(client, { kind: 'clinician', keys })
+      await publishDirectory(client, { add: [{ account, name }] })
+      accounts.push(account)
+    }
+    await goTo(desk, '/invite')
+    await goTo(desk, '/staff')
+    await desk.getByRole('button', { name: 'Dr Liv Strand' }).click()
+    await button(desk, 'Link another account').click()
+    await desk.getByLabel('Find by name').fill('strand')
+    await desk.getByRole('radio', { name: 'L. Strand' }).check()
+    await checkScreen(t, desk, 'staff-link')
+    await button(desk, 'Save').click()
+    await see(desk, /Some consents hold for only one of these accounts/)
+    await checkScreen(t, desk, 'staff-person')
+    await button(desk, 'This person has left').click()
+    await button(desk, 'End all access').click()
+    await desk.getByText('Suspended', { exact: true }).nth(1).waitFor()
+    t.same(
+      (await getLinkedAccounts(client, accounts[1])).map(({ account, suspended }) => [
+        account,
+        suspended,
+      ]),
+      accounts.map((account) => [account, true]),
+    )
   })
 
   await t.test(

@@ -1,0 +1,306 @@
+// A member of staff with a wallet and a gateway sign-in is one person, until she leaves.
+import { randomBytes } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { exportJWK, generateKeyPair, SignJWT } from 'jose'
+import t from 'tap'
+import * as stele from '../../client/index.ts'
+import * as portal from '../../client/portal/index.ts'
+import { groups as groupRows } from '../../contracts/identity/groups.ts'
+import { enrol } from '../../institution/enrolment.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { decode } from '../../primitives/codec.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+import { person, ruleOf } from '../helpers/consent-world.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { spawnStele } from '../helpers/stele.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+const MEMBER = 2
+const ISSUER = 'https://login.people.example'
+const FORBIDDEN = { code: 'GATEWAY_FORBIDDEN' }
+
+const net = await startSampleNetwork(t)
+const { chain, transport } = net
+const institution = net.institution(MEMBER)
+const { client: operator } = institution
+const folder = net.folderOf(MEMBER)
+const at = { member: MEMBER, portal: net.gateway(MEMBER).portal }
+const { signal } = new AbortController()
+
+const { privateKey, publicKey } = await generateKeyPair('ES384')
+writeFileSync(join(folder, 'people.json'), JSON.stringify({ keys: [await exportJWK(publicKey)] }))
+const roles = [{ claim: 'physician', role: 'physician' }]
+await net.restartGateway(MEMBER, {
+  openId: { issuer: ISSUER, audience: 'stele', keys: 'people.json', roles },
+})
+
+async function command(...args) {
+  const config = join(folder, 'custodian.yaml')
+  const { code, stdout, stderr } = await spawnStele([...args, '--config', config, '--json'])
+  if (code !== 0) throw new Error(stderr)
+  return JSON.parse(stdout)
+}
+
+const newKeys = () => stele.keysFromSeeds(randomBytes(32), randomBytes(32))
+const clientOf = (id, keys) => stele.createClient({ chain, transport, account: { id, ...keys } })
+const certify = (account, attribute, value) =>
+  stele.certifyAttribute(operator, { account, attribute, value, untilMs: Date.now() + DAY_MS })
+
+async function newStaff(name, role, kind = 'clinician') {
+  const keys = newKeys()
+  const signKey = ed25519KeyId(keys.signer.publicKey)
+  const card = { signKey, sealKey: keys.sealKeys.publicKey, tagKey: randomBytes(32) }
+  const { account } = await enrol(institution, kind, card)
+  await Promise.all([
+    certify(account, 'role', role),
+    certify(account, 'licence', 'active'),
+    stele.publishDirectory(operator, { add: [{ account, name }] }),
+  ])
+  return { account, id: toHex(account), client: clientOf(account, keys) }
+}
+
+/** Signs in for the first time. The token stays the same. */
+async function newSignIn(name) {
+  const token = await new SignJWT({ sub: name, name, roles: ['physician'], scope: 'user/*.rs' })
+    .setProtectedHeader({ alg: 'ES384' })
+    .setIssuer(ISSUER)
+    .setAudience('stele')
+    .setExpirationTime('1h')
+    .sign(privateKey)
+  const get = (path) =>
+    net.fhir(MEMBER, 'GET', path, undefined, { authorization: `Bearer ${token}` })
+  await get('Subscription')
+  const [{ account }] = await stele.findStaff(operator, name, { members: [MEMBER] })
+  async function reads({ id }) {
+    const { status, json } = await get(`Observation?patient=${id}`)
+    if (status !== 200) throw new Error(`status ${status}`)
+    return (json.entry ?? []).some(({ resource }) => resource.resourceType === 'Observation')
+  }
+  return { account, id: toHex(account), get, reads }
+}
+
+async function newPatient() {
+  const wallet = stele.createWallet({ chain: chain.id })
+  const { index } = wallet.addRelation(MEMBER)
+  const { signer, sealKeys } = wallet.keys(index)
+  const { tagKey } = wallet.relations[index]
+  const card = { signKey: ed25519KeyId(signer.publicKey), sealKey: sealKeys.publicKey, tagKey }
+  const { account } = await enrol(institution, 'patient', card)
+  wallet.setAccount(index, account)
+  const client = stele.createClient({ chain, transport, account: wallet.account(index) })
+  const subject = { reference: `Patient/${toHex(account)}` }
+  const resource = {
+    resourceType: 'Observation',
+    status: 'final',
+    code: { text: 'Weight' },
+    subject,
+  }
+  await net.fhir(MEMBER, 'POST', 'Observation', resource)
+  const allow = (grantee) =>
+    stele.grantConsentEverywhere(client, wallet, { grantee, purposes: ['TREAT'], days: 30 })
+  const sharer = { client, wallet, relations: [index] }
+  return { account, id: toHex(account), client, wallet, sharer, allow }
+}
+
+const refusalOf = (refused) => ({
+  active: true,
+  exclusive: false,
+  document: null,
+  rules: [ruleOf('deny', { actors: [person(refused)] })],
+})
+const decisionOn = async ({ client }, { account: subject }) =>
+  (
+    await stele.requestChart(client, {
+      subject,
+      purpose: 'TREAT',
+      details: { who: 'Ingrid', device: 'test', reason: 'care' },
+    })
+  ).decision.decision
+
+const [admin, wallet, officer] = await Promise.all([
+  newStaff('Aud Moen', 'administrator'),
+  newStaff('Dr Ingrid Solberg', 'physician'),
+  newStaff('Pal Tveit', 'privacy-officer', 'auditor'),
+])
+const [signIn, colleague] = await Promise.all(['I. Solberg', 'Nils Vik'].map(newSignIn))
+
+t.test('a refusal holds by both ways in, before and after the link', LONG, async (t) => {
+  const patient = await newPatient()
+  await patient.allow({ member: MEMBER })
+  t.ok(await signIn.reads(patient))
+  await stele.setDirective(patient.client, refusalOf(wallet))
+  t.equal(await decisionOn(wallet, patient), 'deny')
+  t.notOk(await signIn.reads(patient), 'nobody has linked the accounts yet')
+  t.notOk(await colleague.reads(patient), 'any unmatched sign-in could be hers')
+  const { unmatched } = await command('staff', 'accounts')
+  t.same(unmatched.map(({ name }) => name).sort(), ['I. Solberg', 'Nils Vik'])
+  await portal.markOnlyStaffAccount(admin.client, at, { account: colleague.id })
+  t.ok(await colleague.reads(patient))
+
+  const pair = { account: wallet.id, other: signIn.id }
+  await t.rejects(portal.linkStaff(wallet.client, at, pair), FORBIDDEN)
+  await t.rejects(portal.linkStaff(admin.client, at, { ...pair, other: patient.id }), FORBIDDEN)
+  await t.rejects(portal.linkStaff(admin.client, at, { ...pair, other: admin.id }), FORBIDDEN)
+  const governanceKey = newKeys().signer
+  await t.rejects(portal.linkStaff(admin.client, at, { ...pair, governanceKey }), {
+    code: 'LINK_APPROVAL_INVALID',
+  })
+  await portal.linkStaff(admin.client, at, pair)
+  t.notOk(await signIn.reads(patient))
+
+  const seen = new Set()
+  const onWarning = (warning) => t.fail(warning.kind)
+  const options = { requester: wallet.account, onWarning, onGap: ({ error }) => t.error(error) }
+  for await (const { requester, decision } of stele.exportAudit(patient.client, options))
+    seen.add(`${toHex(decision.requester)} ${requester.name}`)
+  t.same(
+    [...seen],
+    [signIn, wallet].map(({ id }) => `${id} Dr Ingrid Solberg`),
+    'one name, also in the earlier entries',
+  )
+})
+
+t.test('a patient sees one grantee, whose consents hold by both ways in', LONG, async (t) => {
+  const [first, second] = await Promise.all([newPatient(), newPatient()])
+  const search = await portal.openStaffSearch(first.client, signal)
+  const { people } = await search.find('solberg')
+  t.same(
+    people.map(({ name, account }) => [name, toHex(account)]),
+    [['Dr Ingrid Solberg', wallet.id]],
+  )
+  t.same(
+    (await stele.findStaff(first.client, 'solberg')).map(({ account }) => account),
+    [wallet.account],
+  )
+
+  await Promise.all([
+    first.allow({ account: wallet.account }),
+    second.allow({ account: signIn.account }),
+  ])
+  t.notOk(await signIn.reads(first), 'the operator key alone shares no consent')
+  await stele.confirmLink(wallet.client, { other: signIn.account })
+  t.ok(await signIn.reads(first))
+  t.equal(await decisionOn(wallet, second), 'deny')
+  const governance = ['--governance', join(folder, 'governance.json')]
+  t.hasStrict(
+    await command('staff', 'link', '--account', wallet.id, '--with', 'I. Solberg', ...governance),
+    {
+      accounts: [
+        { account: wallet.id, usesConsentsOf: [signIn.id] },
+        { account: signIn.id, usesConsentsOf: [wallet.id] },
+      ],
+    },
+  )
+  t.equal(await decisionOn(wallet, second), 'permit')
+
+  await second.allow({ account: wallet.account })
+  const { groups, people: named } = await portal.listSharing(second.sharer, signal)
+  t.same(
+    groups.map(({ keys }) => keys),
+    [[wallet.id, signIn.id]],
+  )
+  t.equal(named.get(signIn.id).name, 'Dr Ingrid Solberg')
+  const grantee = { account: wallet.account }
+  await stele.revokeConsentEverywhere(second.client, second.wallet, { grantee })
+  t.notOk(await signIn.reads(second), 'revoking the person ends the consents of both accounts')
+})
+
+const invite = async ({ client }, invitee) =>
+  portal.parsePortalLink(
+    (await portal.createInvitation(client, at, { kind: 'staff', ...invitee })).link,
+  )
+
+t.test('an invitation links the new account, and ends if the person leaves', LONG, async (t) => {
+  const invitee = { name: 'Nils Vik', role: 'physician', sameAs: colleague.id }
+  await t.rejects(invite(admin, { ...invitee, sameAs: officer.id }), {
+    code: 'GATEWAY_BAD_REQUEST',
+  })
+  await portal.redeemInvitation(at, { token: (await invite(admin, invitee)).token }, newKeys())
+  const accounts = await stele.getLinkedAccounts(operator, colleague.account)
+  t.same(
+    accounts.map(({ signIn: kind }) => kind),
+    ['none', 'matched'],
+  )
+
+  const { token } = await invite(admin, invitee)
+  t.same(await command('staff', 'left', '--account', 'Nils Vik'), {
+    accounts: accounts.map(({ account }) => toHex(account)),
+    namesakes: [],
+  })
+  t.equal((await colleague.get('Subscription')).status, 403)
+  await t.rejects(portal.redeemInvitation(at, { token }, newKeys()), { code: 'INVITATION_UNKNOWN' })
+})
+
+t.test('a privacy officer whose role is withdrawn is no steward of studies', LONG, async (t) => {
+  const offers = () => portal.callPortalSigned(officer.client, at, 'study_offers', {})
+  await t.resolves(offers())
+  const withdrawal = { account: officer.id, attribute: 'role', certified: null }
+  await portal.certifyStaff(admin.client, at, withdrawal)
+  await t.rejects(offers(), FORBIDDEN)
+  await certify(officer.account, 'role', 'privacy-officer')
+  await t.resolves(offers())
+})
+
+t.test(
+  '"has left" ends every role, token, invitation and place among the auditors',
+  LONG,
+  async (t) => {
+    await Promise.all([
+      portal.linkStaff(admin.client, at, { account: wallet.id, other: officer.id }),
+      certify(wallet.account, 'role', 'administrator'),
+      stele.addToGroup(operator, {
+        account: signIn.account,
+        group: 'ward',
+        untilMs: Date.now() + DAY_MS,
+      }),
+    ])
+    const lapsed = {
+      attribute: 'licence',
+      certified: { value: 'lapsed', untilMs: Date.now() + DAY_MS },
+    }
+    await t.rejects(
+      portal.certifyStaff(wallet.client, at, { account: signIn.id, ...lapsed }),
+      FORBIDDEN,
+    )
+    await t.rejects(
+      portal.recordStaffDeparture(wallet.client, at, { account: officer.id }),
+      FORBIDDEN,
+    )
+    const { token } = await invite(wallet, { name: 'A Friend', role: 'administrator' })
+    const auditors = async () => (await stele.getAuditors(operator, MEMBER)).map(toHex)
+    const before = await auditors()
+    t.ok(before.includes(officer.id))
+
+    const all = [wallet.id, officer.id, signIn.id]
+    for (const when of ['first', 'repeated']) {
+      const ended = await portal.recordStaffDeparture(admin.client, at, { account: signIn.id })
+      t.same(ended.accounts, all, when)
+    }
+    t.equal((await signIn.get('Subscription')).status, 403)
+    await t.rejects(portal.listStaff(wallet.client, at), FORBIDDEN)
+    await t.rejects(stele.listAudit(officer.client), { code: 'RPC_UNAUTHENTICATED' })
+    await t.rejects(portal.redeemInvitation(at, { token }, newKeys()), {
+      code: 'INVITATION_UNKNOWN',
+    })
+    t.same(
+      await auditors(),
+      before.filter((id) => id !== officer.id),
+    )
+    const listed = (await portal.listStaff(admin.client, at)).filter(({ account }) =>
+      all.includes(account),
+    )
+    t.same(
+      listed.map(({ left, suspended, role, licence }) => [left, suspended, role, licence]),
+      all.map(() => [true, true, undefined, undefined]),
+    )
+    const { value } = await stele.getStateProof(operator, { key: groupRows.keyOf(signIn.account) })
+    t.same(decode(groupRows.value, value), [])
+    const patient = await net.person('ben')
+    await t.rejects(stele.recordDeparture(net.institution(1).client, { account: patient.id }), {
+      code: 'DIRECTORY_NOT_STAFF',
+    })
+  },
+)
