@@ -1,0 +1,71 @@
+// Fixes that `--without` takes out of the source as it is loaded. No production file knows of it.
+//
+// `check` is the check that must then fail. `seed` is where the test starts to search. If the
+// generators change, the test goes on to the next seeds, and prints the one to put here.
+
+export const FIXES = {
+  'cost-limit': {
+    bug: 'Requests run past the cost limit, and dropped ones count for nothing.',
+    check: 'work',
+    seed: 190,
+    edits: [
+      {
+        file: 'contracts/runtime/cost.ts',
+        find: 'if (this.spent > this.limit) throw LIMIT_PASSED',
+        put: '',
+      },
+      {
+        file: 'contracts/runtime/execute.ts',
+        find: 'this.work += Math.min(meter.total, room)',
+        put: 'this.work += meter.isExceeded ? 0 : meter.total',
+      },
+      {
+        file: 'primitives/calls/directive-matcher.ts',
+        find: 'meter!.protocol >= AUTHORITY_PROTOCOL',
+        put: 'false',
+      },
+    ],
+  },
+  'order-counts': {
+    bug: 'The count of units under a drug order overflows, and the call throws.',
+    check: 'throws',
+    seed: 6998,
+    edits: [{ file: 'contracts/drugs/steps.ts', find: 'Math.min(units, UNITS_MAX)', put: 'units' }],
+  },
+  'stolen-key': {
+    bug: "A thief's representative still reads after the stolen key has ended.",
+    check: 'permit',
+    seed: 730,
+    edits: [
+      {
+        file: 'contracts/guardians/key-changes.ts',
+        find: 'isRemoval ? family.representatives : []',
+        put: 'family.representatives',
+      },
+    ],
+  },
+  'second-emergency': {
+    bug: 'A second break-glass outlives the review that found the first unjustified.',
+    check: 'permit',
+    seed: 299,
+    edits: [
+      {
+        file: 'contracts/emergency/version-2.ts',
+        find: "if (args.outcome !== 'unjustified') return",
+        put: 'return',
+      },
+    ],
+  },
+  'removed-member': {
+    bug: "A removed member's read-back accounts keep reading.",
+    check: 'permit',
+    seed: 287,
+    edits: [
+      {
+        file: 'contracts/access/capacities.ts',
+        find: 'takesPart(reader, member) && allowsReadBack(standing)',
+        put: 'allowsReadBack(standing)',
+      },
+    ],
+  },
+}

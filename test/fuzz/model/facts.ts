@@ -1,0 +1,136 @@
+// What the model knows: it follows the calls that took effect, and never reads the ledger's state.
+// No file of this folder imports anything from the product. Ids are hex.
+import { demand } from '../finding.ts'
+import { CHART_EFFECTS } from './charts.ts'
+import { FAMILY_EFFECTS, represents } from './family.ts'
+import { carryOverReadBack, IDENTITY_EFFECTS, newAccount } from './identity.ts'
+import { PERSON_EFFECTS } from './persons.ts'
+
+/** The same value with hex in place of bytes. */
+export function plain(value) {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString('hex')
+  if (Array.isArray(value)) return value.map(plain)
+  if (typeof value !== 'object' || value === null) return value
+  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, plain(each)]))
+}
+
+const refuses = ({ terms }) => terms.rules?.some(({ effect }) => effect === 'deny')
+
+function write(facts, { by, call }, id, patient, terms) {
+  const before = facts.consents.get(id)
+  if (before !== undefined && before.patient !== patient) return
+  const isAllowed =
+    by === patient ||
+    (represents(facts, patient, by) &&
+      !(before?.author === patient && refuses(before)) &&
+      !(facts.protocol >= 3 && facts.accounts.get(patient).suspended))
+  demand(isAllowed, 'authority', () => `${call} changed the consents of another patient`)
+  if (terms === undefined) facts.consents.delete(id)
+  else facts.consents.set(id, { patient, author: by, terms, height: facts.height })
+}
+
+const CONSENT_EFFECTS = {
+  'consent.grant': (facts, sent) => write(facts, sent, sent.id, sent.by, sent.args),
+  'consent.amend': (facts, sent) => write(facts, sent, sent.args.consent, sent.by, sent.args),
+  'consent.revoke': (facts, sent) => write(facts, sent, sent.args.consent, sent.by),
+  'consent.revokeFor': (facts, sent) => write(facts, sent, sent.args.consent, sent.args.patient),
+  'consent.direct'(facts, sent) {
+    const { replaces, patient, terms } = sent.args
+    write(facts, sent, replaces?.consent ?? sent.id, patient, terms)
+  },
+}
+
+const propose = (facts, { id, args }) => facts.proposals.set(id, args)
+
+const GOVERNANCE_EFFECTS = {
+  'membership.propose': propose,
+  'policy.propose': propose,
+  'membership.vote'(facts, { events: { decided } }) {
+    if (decided?.state !== 'passed') return
+    const { change } = facts.proposals.get(decided.proposal)
+    const height = change.kind === 'activate' ? change.value.height : facts.height + 1n
+    facts.changes.push({ ...change, height })
+  },
+  'policy.vote'(facts, { events: { decided } }) {
+    if (decided?.state === 'passed') facts.policy = facts.proposals.get(decided.proposal).policy
+  },
+}
+
+const EFFECTS = [
+  IDENTITY_EFFECTS,
+  PERSON_EFFECTS,
+  CONSENT_EFFECTS,
+  CHART_EFFECTS,
+  FAMILY_EFFECTS,
+  GOVERNANCE_EFFECTS,
+]
+
+export class Facts {
+  accounts = new Map()
+  /** Grants and directives that are not revoked. */
+  consents = new Map()
+  charts = new Map()
+  families = new Map()
+  petitions = new Map()
+  emergencies = new Map()
+  /** By member. */
+  recoveries = new Map()
+  successors = new Map()
+  departed = new Set()
+  proposals = new Map()
+  /** Decided by the members, and waiting for their height. */
+  changes = []
+  /** Undefined until the members vote one. */
+  policy
+  readerKeys = new Set()
+
+  constructor({ v, parameters, members }, accountOf) {
+    this.protocol = v
+    this.parameters = parameters
+    this.accountOf = accountOf
+    for (const member of members) this.#admit(plain(member))
+  }
+
+  #admit({ member, operatorKey }) {
+    this.accounts.set(this.accountOf(member), newAccount('institution', member, `01${operatorKey}`))
+  }
+
+  advance({ height, timeMs }) {
+    this.height = height
+    this.now = timeMs
+    for (const { kind, value } of this.changes.filter((each) => each.height <= height)) {
+      const account = value.member && this.accounts.get(this.accountOf(value.member))
+      if (kind === 'activate') this.#upgrade(value.version)
+      if (kind === 'parameters') this.parameters = value
+      if (kind === 'add') this.#admit(value)
+      if (kind === 'rotateMember') account.keys = new Set([`01${value.operatorKey}`])
+      if (kind === 'remove') this.#depart(value.member)
+    }
+    this.changes = this.changes.filter((each) => each.height > height)
+  }
+
+  #upgrade(protocol) {
+    this.protocol = protocol
+    carryOverReadBack(this)
+  }
+
+  #depart(member) {
+    this.departed.add(member)
+    this.accounts.get(this.accountOf(member)).suspended = true
+  }
+
+  custodianOf(member) {
+    return this.successors.has(member) ? this.custodianOf(this.successors.get(member)) : member
+  }
+
+  /** `sent`: `{ call, id, by, signKey, args, events }` of a call that took effect. */
+  apply(sent) {
+    const caller = this.accounts.get(sent.by)
+    demand(
+      caller?.keys.has(sent.signKey),
+      'authority',
+      () => `${sent.call} took a key that had ended`,
+    )
+    for (const effects of EFFECTS) effects[sent.call]?.(this, { ...sent, member: caller.member })
+  }
+}

@@ -1,0 +1,169 @@
+// The model's representatives, guardians and emergencies.
+import { demand } from '../finding.ts'
+import { isEverNamed } from './directives.ts'
+import { ofPerson } from './persons.ts'
+
+const HOUR = 3_600_000n
+const DAY = 24n * HOUR
+
+export function familyOf(facts, subject) {
+  if (!facts.families.has(subject))
+    facts.families.set(subject, { circle: null, representatives: new Map(), isAttested: false })
+  return facts.families.get(subject)
+}
+
+export function represents(facts, subject, account) {
+  const found = familyOf(facts, subject).representatives.get(account)
+  return found !== undefined && facts.now < found.until
+}
+
+/** From protocol 3, an approval ends with a suspension, and with a key that its giver loses. */
+function standing(facts, { approvals }) {
+  const counts = ([id, height]) => {
+    const { suspended, keyLostAt = -1n } = facts.accounts.get(id)
+    return facts.protocol < 3 || (!suspended && keyLostAt < height)
+  }
+  return new Map([...approvals].filter(counts))
+}
+
+/** The highest level that the account reads as a guardian. Undefined if it reads nothing. */
+export function guardianLevel(facts, subject, account) {
+  const { access, circle } = familyOf(facts, subject)
+  if (access?.readyMs === undefined || access.isVoid) return undefined
+  const approvals = standing(facts, access)
+  if (!approvals.has(account) || approvals.size < access.needed) return undefined
+  const isOpen = access.readyMs <= facts.now && facts.now < access.readyMs + 3n * DAY
+  return isOpen ? circle.confidentialityMax : undefined
+}
+
+const emergenciesOf = (facts, subject, clinician) =>
+  [...facts.emergencies.values()].filter(
+    (each) => each.subject === subject && each.clinician === clinician,
+  )
+
+const emergenciesOfPerson = (facts, subject, clinician) =>
+  ofPerson(facts, clinician).flatMap((id) => emergenciesOf(facts, subject, id))
+
+/** A new declaration replaces the one before. */
+export function openEmergency(facts, subject, clinician) {
+  const newest = emergenciesOf(facts, subject, clinician).at(-1)
+  return newest !== undefined && facts.now < newest.until ? newest : undefined
+}
+
+function voidPetitions(facts, subject) {
+  for (const petition of facts.petitions.values())
+    if (petition.subject === subject) petition.isVoid = true
+}
+
+/** What ends with a key, from protocol 3 (contracts/guardians/README.md, "Changes of keys"). */
+function loseKey(facts, id, cause) {
+  if (facts.protocol < 3) return
+  const account = facts.accounts.get(id)
+  account.keyLostAt = facts.height
+  if (account.kind !== 'patient') return
+  const family = familyOf(facts, id)
+  voidPetitions(facts, id)
+  if (cause !== 'removal') family.representatives.clear()
+  if (cause === 'theft') Object.assign(family, { circle: null, pausedUpTo: facts.height })
+}
+
+function endTakeover({ representatives }) {
+  for (const [account, { isSuccessor }] of representatives)
+    if (isSuccessor) representatives.delete(account)
+}
+
+function approve(facts, petition, by) {
+  const family = familyOf(facts, petition.subject)
+  const isEntitled = petition.guardians?.includes(by) ?? true
+  demand(isEntitled && !petition.isVoid, 'authority', () => 'a petition took a wrong approval')
+  // The model leaves out whom refusals bar from new keys, so there `readyMs` is only the earliest.
+  if (petition.aim.value.signKey === undefined) petition.approvals = standing(facts, petition)
+  const isRunning = petition.readyMs !== undefined && petition.approvals.size >= petition.needed
+  petition.approvals.set(by, facts.height)
+  if (isRunning) return
+  const isEnough = petition.approvals.size >= petition.needed
+  petition.readyMs = isEnough ? facts.now + petition.delayMs : undefined
+  if (isEnough && petition.aim.kind === 'access') family.access = petition
+}
+
+function termsOf(facts, { subject, aim: { kind } }, { approved }) {
+  const { circle } = familyOf(facts, subject)
+  if (kind === 'handover') return { needed: 1, delayMs: 7n * DAY }
+  // Officers also stand in for guardians whom the patient's refusals name.
+  const mayStandIn =
+    kind === 'recovery' && circle?.guardians.some((id) => isEverNamed(facts, subject, id))
+  if (circle === null || (mayStandIn && approved.by === 'officers'))
+    return { needed: 2, delayMs: 7n * DAY }
+  const delayMs = kind === 'access' ? circle.accessDelayMs : circle.recoveryDelayMs
+  return { needed: circle.threshold, delayMs, guardians: circle.guardians }
+}
+
+export const FAMILY_EFFECTS = {
+  'identity.removeKey'(facts, { by, args }) {
+    if (args.key.kind === 'sign') loseKey(facts, by, 'removal')
+  },
+  'identity.resume'(facts, { args }) {
+    if (args.without.length > 0) loseKey(facts, args.account, 'theft')
+  },
+  'guardians.name'(facts, { by, args }) {
+    voidPetitions(facts, by)
+    familyOf(facts, by).circle = args.circle
+  },
+  'guardians.appoint': (facts, { by, args: { representative, until } }) =>
+    familyOf(facts, by).representatives.set(representative, { until }),
+  'guardians.dismiss': (facts, { args }) =>
+    familyOf(facts, args.subject).representatives.delete(args.representative),
+  'guardians.attest'(facts, { args: { subject, attested } }) {
+    if (!attested) endTakeover(familyOf(facts, subject))
+  },
+  'guardians.veto'(facts, { by }) {
+    voidPetitions(facts, by)
+    endTakeover(familyOf(facts, by))
+  },
+  'guardians.petition'(facts, { id, by, args, events }) {
+    facts.petitions.set(id, { ...args, ...termsOf(facts, args, events), approvals: new Map() })
+    approve(facts, facts.petitions.get(id), by)
+  },
+  'guardians.approve': (facts, { by, args }) =>
+    approve(facts, facts.petitions.get(args.petition), by),
+  'guardians.complete'(facts, { args }) {
+    const petition = facts.petitions.get(args.petition)
+    const { subject, aim, needed, readyMs, isVoid } = petition
+    const approvals = standing(facts, petition)
+    const isDue = !isVoid && facts.now >= readyMs && approvals.size >= needed
+    demand(isDue, 'authority', () => 'a petition completed out of turn')
+    const family = familyOf(facts, subject)
+    voidPetitions(facts, subject)
+    if (aim.kind === 'takeover') {
+      endTakeover(family)
+      for (const account of approvals.keys()) {
+        if (!facts.accounts.get(account).suspended)
+          family.representatives.set(account, { until: 2n ** 63n, isSuccessor: true })
+      }
+      return
+    }
+    const keys = new Set([aim.value.signKey])
+    Object.assign(facts.accounts.get(subject), { keys, handedOverMs: facts.now })
+    if (aim.kind === 'handover') family.representatives.clear()
+    loseKey(facts, subject, facts.accounts.get(subject).suspended ? 'theft' : aim.kind)
+  },
+  'guardians.confirm'(facts, { by }) {
+    familyOf(facts, by).pausedUpTo = undefined
+  },
+  'emergency.declare'(facts, { id, by: clinician, args: { subject } }) {
+    const earlier = emergenciesOfPerson(facts, subject, clinician)
+    const isBarred = earlier.some(({ barredUntil }) => facts.now < barredUntil)
+    demand(!isBarred, 'authority', () => 'a barred clinician declared an emergency')
+    facts.emergencies.set(id, { subject, clinician, until: facts.now + 4n * HOUR, barredUntil: 0n })
+  },
+  'emergency.extend'(facts, { args }) {
+    facts.emergencies.get(args.emergency).isFull = true
+  },
+  'emergency.review'(facts, { args }) {
+    if (args.outcome !== 'unjustified') return
+    const reviewed = facts.emergencies.get(args.emergency)
+    const all = emergenciesOfPerson(facts, reviewed.subject, reviewed.clinician)
+    for (const each of facts.protocol >= 3 ? all : [reviewed]) each.until = 0n
+    if (facts.protocol >= 3 || reviewed === all.at(-1)) reviewed.barredUntil = facts.now + DAY
+  },
+}

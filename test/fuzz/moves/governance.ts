@@ -1,0 +1,183 @@
+// The members' votes: on members and keys, on parameters, on the policy, and on the protocol.
+import { readGovernance, readNode } from '../../../contracts/index.ts'
+import { features } from '../../../contracts/features/tables.ts'
+import { versionInForce } from '../../../contracts/policy/in-force.ts'
+import { changeId, yesBallot } from '../../../primitives/calls/features.ts'
+import { ballotBytes } from '../../../primitives/calls/index.ts'
+import {
+  DEFAULT_PARAMETERS,
+  nodeCertificationBytes,
+  PRODUCTION_PARAMETERS,
+} from '../../../primitives/genesis.ts'
+import { IMPLICIT_POLICIES } from '../../../primitives/policy.ts'
+import { NEWEST_PROTOCOL, PROTOCOL_CONTRACT } from '../../../primitives/protocol.ts'
+import { SETTINGS } from '../../helpers/coin-world.ts'
+import { DEALT } from '../../helpers/credential-world.ts'
+import { sampleSettings } from '../../helpers/drug-world.ts'
+import { POLICIES } from '../model/reading.ts'
+import { DAY, keyOf } from '../scene.ts'
+import { anyOf, institution, often, patient, recent, U32_MAX, until } from './choices.ts'
+
+export const FEATURE_SETTINGS = {
+  credentials: DEALT.settings,
+  coin: { ...SETTINGS, purchasesPerMonth: U32_MAX },
+  claims: { payers: [3, 4] },
+  drugs: sampleSettings('drugs'),
+}
+
+const voters = (s) => s.roster.members.map((member) => s.institution(member))
+
+function certified(governance, member, node, keys) {
+  const certification = governance.sign(nodeCertificationBytes({ member, node, ...keys }))
+  return { node, ...keys, addresses: [], certification }
+}
+
+function changeOf(s, d) {
+  const { nextMember, nextNode } = readGovernance(s.reader)
+  const key = (role) => keyOf(`${role} of step ${s.step}`)
+  const nodeKeys = {
+    transportKey: key('transport').publicKey,
+    attestationKey: key('node').publicKey,
+  }
+  const governance = key('governance')
+  const ownKeys = {
+    governanceKey: governance.publicKey,
+    operatorKey: key('operator').publicKey,
+    operatorSealKey: d.bytes(),
+  }
+  const { member } = d.chance(0.6) ? s.custodian(patient(s, d)) : institution(s, d)
+  const old =
+    s.roster.nodes.find((node) => readNode(s.reader, node).member === member) ?? s.roster.nodes[0]
+  const { transportKey, attestationKey } = readNode(s.reader, old)
+  const changes = {
+    remove: () => ({ member }),
+    add: () => ({
+      member: nextMember,
+      name: `new-${s.step}`,
+      ...ownKeys,
+      node: certified(governance, nextMember, nextNode, nodeKeys),
+    }),
+    replace: () => ({
+      member,
+      old,
+      node: certified(s.governanceKey(member), member, nextNode, nodeKeys),
+    }),
+    rotateNode: () => certified(s.governanceKey(member), member, old, nodeKeys),
+    rotateMember: () => ({
+      member,
+      ...ownKeys,
+      certification: certified(governance, member, old, { transportKey, attestationKey })
+        .certification,
+    }),
+    parameters: () => ({
+      ...d.of(DEFAULT_PARAMETERS, PRODUCTION_PARAMETERS),
+      blockCostMax: d.of(2_500_000, 4_000_000),
+    }),
+  }
+  const kind =
+    s.roster.members.length > 2 && d.chance(0.4) ? 'remove' : d.of(...Object.keys(changes).slice(1))
+  return { kind, value: changes[kind]() }
+}
+
+const proposal = (s, by, change) => ({
+  call: 'membership.propose',
+  by,
+  args: { change, until: s.now + DAY },
+  done: ({ id }) => s.add('proposal', { id, by, change }),
+})
+
+function ballot(s, by, id, vote = 'yes') {
+  const content = { proposal: id, vote, reason: 'agreed', text: null }
+  return {
+    ballot: content,
+    signature: s.governanceKey(by.member).sign(ballotBytes(s.chain, content)),
+  }
+}
+
+function memberVote(s, by, { id, change }, vote) {
+  function done({ events }) {
+    if (events.decided?.state === 'passed' && change.kind === 'add')
+      s.addInstitution(change.value.member)
+  }
+  return { call: 'membership.vote', by, args: ballot(s, by, id, vote), done }
+}
+
+/** Returns whether the change passed. */
+function decide(s, by, change) {
+  const { id, code } = s.send(proposal(s, by, change))
+  const passes = (voter) =>
+    s.send(memberVote(s, voter, { id, change })).events.decided?.state === 'passed'
+  return code === 'OK' && voters(s).some(passes)
+}
+
+/** Votes for the newest protocol, and runs the empty blocks of the notice. */
+export function upgrade(s, d) {
+  if (s.facts.protocol === NEWEST_PROTOCOL) return
+  const height = s.replicas.height + 110n
+  const value = { contract: PROTOCOL_CONTRACT, version: NEWEST_PROTOCOL, height }
+  if (!decide(s, d.pick(voters(s)), { kind: 'activate', value })) return
+  while (s.replicas.height < height) s.block([])
+}
+
+export const membership = {
+  'membership.propose': often(0.3, (s, d) => ({
+    ...proposal(s, institution(s, d), changeOf(s, d)),
+    isExact: true,
+  })),
+  'membership.vote': (s, d) =>
+    memberVote(s, institution(s, d), recent(s, d, 'proposal'), d.of('yes', 'yes', 'no')),
+  'membership.withdraw'(s, d) {
+    const { id, by } = d.pick(s.all('proposal').slice(-1))
+    return { by, args: { proposal: id } }
+  },
+  'the members decide a change': (s, d) => decide(s, institution(s, d), changeOf(s, d)),
+}
+
+function policyProposal(s, d) {
+  const by = institution(s, d)
+  const attributes = [{ name: 'employment', values: ['staff', 'locum'] }]
+  const policy = {
+    text: d.of(...Object.keys(POLICIES)),
+    implicit: d.of(...IMPLICIT_POLICIES),
+    attributes,
+  }
+  const args = { policy, replaces: versionInForce(s.reader), until: s.now + DAY }
+  return { call: 'policy.propose', by, args, done: ({ id }) => s.add('policy', { id, by }) }
+}
+
+const policyVote = (s, by, { id, by: proposer }, vote) => ({
+  call: 'policy.vote',
+  by,
+  args: { proposer: proposer.member, ...ballot(s, by, id, vote) },
+})
+
+function declared(s, d, args = {}) {
+  const account = anyOf(s, d, 'clinician')
+  const version = versionInForce(s.reader)
+  return { by: s.custodian(account), args: { account: account.id, version, attribute: 0, ...args } }
+}
+
+export function featureVote(s, by, kind, on = true) {
+  const revision = (s.reader.get(features, kind)?.revision ?? 0) + 1
+  const change = { revision, on, settings: { kind, value: FEATURE_SETTINGS[kind] } }
+  const signature = s.governanceKey(by.member).sign(yesBallot(s.chain, changeId(change)))
+  return { call: 'features.vote', by, args: { change, signature } }
+}
+
+export const policy = {
+  'policy.propose': policyProposal,
+  'policy.vote': (s, d) =>
+    policyVote(s, institution(s, d), recent(s, d, 'policy'), d.of('yes', 'no')),
+  'policy.withdraw'(s, d) {
+    const { id, by } = recent(s, d, 'policy')
+    return { by, args: { proposal: id } }
+  },
+  'the members decide a policy'(s, d) {
+    const made = s.send(policyProposal(s, d))
+    if (made.code === 'OK') voters(s).some((by) => s.send(policyVote(s, by, made)).events.decided)
+  },
+  'policy.certify': (s, d) => declared(s, d, { value: d.below(2), until: until(s, d) }),
+  'policy.decertify': (s, d) => declared(s, d),
+  'features.vote': (s, d) =>
+    featureVote(s, institution(s, d), d.of(...Object.keys(FEATURE_SETTINGS)), d.chance(0.5)),
+}
