@@ -176,7 +176,7 @@ await t.test('the operator key opens a claimed chart to no other account', SLOW,
   for (const client of [physician.client, impersonated.ward]) {
     const account = client.signer().id
     const forged = sdk.approveReadBack(operator, { account, governanceKey: createSigner(sign) })
-    t.equal(await failureOf(forged), 'READ_BACK_SIGNATURE_INVALID')
+    await t.rejects(forged, { code: 'TX_PROOF_INVALID' })
   }
   for (const client of [physician.client, impersonated.ward, operator]) {
     const membership = { account: client.signer().id, group: READ_BACK_GROUP, untilMs }
