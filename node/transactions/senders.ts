@@ -15,7 +15,7 @@ import type { AccountKind } from '../../primitives/ids.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 
 /** Pending transactions of one account. Staff and systems read many charts at once. */
-export const PENDING_MAX = { person: 64, staff: 1024 } as const
+export const PENDING_MAX = { person: 64, staff: 4096 } as const
 
 const STAFF: readonly AccountKind[] = ['clinician', 'researcher', 'service', 'auditor']
 

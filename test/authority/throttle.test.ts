@@ -35,7 +35,7 @@ t.test(
       isUrgent: true,
     })
     t.match(asking(doctor, 'BTG'), { isUrgent: true, member: 2 })
-    t.match(asking(doctor, 'TREAT'), { isUrgent: false, pendingMax: 1024 })
+    t.match(asking(doctor, 'TREAT'), { isUrgent: false, pendingMax: 4096 })
     t.match(asking(unlicensed, 'BTG'), { isUrgent: false })
     t.match(asking(patient, 'BTG'), { isUrgent: false, pendingMax: 64 })
     t.match(asking(hospital, 'BTG'), { isUrgent: false, pendingMax: Infinity })
