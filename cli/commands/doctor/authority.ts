@@ -15,6 +15,7 @@ const UNTIL_THE_VOTE: readonly string[] = [
   'a privacy officer whose role is withdrawn stays an auditor',
   'a record of a full chart cannot be given a higher level',
   'an erasure that repeats an id slows its chart, and many rules can make a large chart unreadable',
+  'a large chart under many consent rules can cost too much to be read',
   "a fee confirmer's coins do not count against its monthly cap",
 ]
 
