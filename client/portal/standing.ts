@@ -2,9 +2,11 @@
 import { roleKey, roleRow } from '../../primitives/audit-rows.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
-import type { Account } from '../../primitives/calls/identity.ts'
+import { accountRow, type Account } from '../../primitives/calls/identity.ts'
 import { decode } from '../../primitives/codec.ts'
+import { genesisAccountId } from '../../primitives/genesis.ts'
 import { isStaffOf } from '../../primitives/staff-directory.ts'
+import { stateKeyOf } from '../../primitives/state-key.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { provenAccounts, provenValues } from '../proven-rows.ts'
 
@@ -22,7 +24,11 @@ export async function provenStanding(
   if (account === undefined) return undefined
   if (!isStaffOf(account.member, account)) return { ...account, role: undefined }
   const key = roleKey(id, account.member)
-  const row = (await provenValues(client, [key], options))(key)
+  const issuer = genesisAccountId(client.chain.id, account.member)
+  const issuerKey = stateKeyOf({ kind: 'account', id: issuer })
+  const valueOf = await provenValues(client, [key, issuerKey], options)
+  // A member's own account is suspended when it is removed, and its certificates end with it.
+  const row = decode(accountRow, valueOf(issuerKey)!).suspended ? undefined : valueOf(key)
   const certified = row && decode(roleRow, row)
   const value = certified && client.nowMs() < certified.until ? certified.value : undefined
   return { ...account, role: (Object.keys(ROLES) as Role[]).find((role) => ROLES[role] === value) }
