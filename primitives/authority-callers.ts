@@ -20,6 +20,7 @@ export const CALLERS = {
   anyRepresentative: "The patient's representative, even if a refusal of hers names them.",
   guardian: "The patient's guardian.",
   grantee: 'A reader whom both a consent and the policy permit now.',
+  addressee: 'The account that the consent names, whatever the policy allows it.',
   author: 'The account or client that made the request, search or job concerned.',
 
   institution: 'The operator key of the institution concerned.',

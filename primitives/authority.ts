@@ -4,7 +4,7 @@
  * The guards are in the contracts and handlers. `test/authority/table*.test.ts` hold them to this
  * table, and fail for a call without a row. `npm run docs` writes docs/reference/authority.md.
  * The rows state the newest protocol. A call whose arguments change its callers has a row for each
- * use, such as `chain_block with bodies`.
+ * use, such as `chain_block with bodies`. Routes without a guard are in open-routes.ts.
  */
 import type { Row } from './authority-callers.ts'
 
@@ -163,7 +163,7 @@ const rpc: Rows = {
   tx_status: ['anyone'],
   tx_wait: ['anyone'],
   tx_receipt: ['anyone', "(who knows the transaction's id)"],
-  tx_cancel: ['author'],
+  tx_cancel: [...ANY_SIGNER, "(it stops only the caller's own transaction)"],
   chain_info: ['anyone'],
   chain_head: ['anyone'],
   chain_members: ['anyone'],
@@ -172,18 +172,18 @@ const rpc: Rows = {
   chain_proof: [
     'patient',
     'anyRepresentative',
-    'grantee',
+    'addressee',
     'auditor',
     'service',
     'member',
     'whileSuspended',
     '(for a consent; each table has its own proof rights)',
   ],
-  chain_proofs: ['patient', 'member', '(for a key that starts with her account)'],
+  chain_proofs: ['member', "(any account for public rows, and a reader for a permit's sections)"],
   chain_bundle: ['anyone', "(who knows the transaction's id)"],
-  'chain_bundle with a key': ['patient', 'member', '(as `chain_proofs`)'],
+  'chain_bundle with a key': ['patient', 'member', '(for a key that starts with her account)'],
   identity_account: ANY_SIGNER,
-  identity_readBack: ['institution', '(about its own accounts)'],
+  identity_readBack: ['member', '(about its own accounts)'],
   identity_members: ['anyone'],
   directory_get: ANY_SIGNER,
   directory_parts: ANY_SIGNER,
@@ -230,8 +230,8 @@ const rpc: Rows = {
   access_audit: ['patient', 'anyRepresentative', 'auditor'],
   access_explain: ['patient', 'anyRepresentative', 'auditor'],
   access_patients: ['auditor'],
-  access_releaseCheck: ['member'],
-  access_permits: ['member', '(only its own)'],
+  access_releaseCheck: ['member', 'service', '(a custodian of any member)'],
+  access_permits: ['member', 'service', "(only its own member's)"],
   alert_list: ['auditor'],
 
   chart_changes: CHART_KEEPERS,
@@ -284,6 +284,7 @@ const ADMINISTRATORS: Row = ['institution', 'administrator']
 const PAYERS: Row = [...ADMINISTRATORS, 'payer']
 const STEWARDS: Row = [...ADMINISTRATORS, 'privacy-officer', 'auditor']
 const RESEARCHERS: Row = ['researcher', 'public-health-officer']
+const OWN_STUDY: Row = [...RESEARCHERS, '(for their own study, also anonymously)']
 const CLINICIANS: Row = [
   'physician',
   'nurse',
@@ -345,11 +346,11 @@ const portal: Rows = {
 
   study_check: ['anyone'],
   study_prepare: [...RESEARCHERS, '(also anonymously)'],
-  study_list: RESEARCHERS,
-  study_start: [...RESEARCHERS, '(for their own study)'],
-  study_status: [...RESEARCHERS, '(for their own study)'],
-  study_fetch: [...RESEARCHERS, '(for their own study)'],
-  study_cancel: [...RESEARCHERS, '(for their own study)'],
+  study_list: [...RESEARCHERS, 'anonymous', '(only their own)'],
+  study_start: OWN_STUDY,
+  study_status: OWN_STUDY,
+  study_fetch: OWN_STUDY,
+  study_cancel: OWN_STUDY,
   study_offers: STEWARDS,
   study_offer: STEWARDS,
   study_risk: STEWARDS,
@@ -406,9 +407,9 @@ const portal: Rows = {
   trial_entry: ['researcher', ...CLINICIANS],
   trial_own: ['localPatient'],
   trial_consent: ['patient'],
-  trial_leave: ['patient'],
+  trial_leave: ['localPatient'],
   trial_document: ['institution', 'peer'],
-  trial_openings: ['peer', '(the sponsor, after the lock)'],
+  trial_openings: ['institution', 'peer', '(after the lock; no values for another site)'],
 }
 
 const READ: Row = ['client', '(it gets only what consent and policy permit)']
@@ -463,39 +464,3 @@ const fhir: Rows = {
 }
 
 export const AUTHORITY = { contracts, rpc, portal, fhir } as const
-
-/** Routes that anyone may ask for, by listener. They hold nothing about a patient. */
-export const OPEN_ROUTES = {
-  node: [
-    'GET /',
-    'GET /openrpc.json',
-    'GET /ws',
-    'POST /rpc',
-    'GET /rpc',
-    'PUT /rpc',
-    'PATCH /rpc',
-    'DELETE /rpc',
-  ],
-  admin: ['GET /healthz', 'GET /livez', 'GET /readyz', 'GET /metrics'],
-  portal: [
-    'GET /',
-    'GET /icon.svg',
-    'GET /manifest.webmanifest',
-    'GET /service-worker.js',
-    'GET /settings.json',
-    'GET /samples',
-    'GET /samples/:name',
-    'OPTIONS /api/*',
-  ],
-  fhir: [
-    'GET /fhir/metadata',
-    'GET /fhir/.well-known/smart-configuration',
-    'GET /beacon',
-    'GET /beacon/info',
-    'GET /beacon/service-info',
-    'GET /beacon/configuration',
-    'GET /beacon/entry_types',
-    'GET /beacon/filtering_terms',
-    'GET /beacon/map',
-  ],
-} as const

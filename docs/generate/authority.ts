@@ -1,7 +1,8 @@
 /** Renders the table of authority as docs/reference/authority.md. */
 import { CALLERS, callersOf } from '../../primitives/authority-callers.ts'
 import type { Row } from '../../primitives/authority-callers.ts'
-import { AUTHORITY, OPEN_ROUTES } from '../../primitives/authority.ts'
+import { AUTHORITY } from '../../primitives/authority.ts'
+import { OPEN_ROUTES } from '../../primitives/open-routes.ts'
 
 const code = (words: readonly string[]): string => words.map((each) => `\`${each}\``).join(', ')
 

@@ -1,7 +1,8 @@
 // The table of authority has a row for every call, method and route, and for nothing else.
 import t from 'tap'
 import { builtInRegistry } from '../../contracts/index.ts'
-import { AUTHORITY, OPEN_ROUTES } from '../../primitives/authority.ts'
+import { AUTHORITY } from '../../primitives/authority.ts'
+import { OPEN_ROUTES } from '../../primitives/open-routes.ts'
 import { methodList } from '../../rpc/methods/index.ts'
 import { httpEntries } from '../compat/surface-http.ts'
 import { ROOT } from '../helpers/runner/jobs.ts'

@@ -1,0 +1,35 @@
+/** Routes that anyone may ask for, by listener. They hold nothing about a patient. */
+export const OPEN_ROUTES = {
+  node: [
+    'GET /',
+    'GET /openrpc.json',
+    'GET /ws',
+    'POST /rpc',
+    'GET /rpc',
+    'PUT /rpc',
+    'PATCH /rpc',
+    'DELETE /rpc',
+  ],
+  admin: ['GET /healthz', 'GET /livez', 'GET /readyz', 'GET /metrics'],
+  portal: [
+    'GET /',
+    'GET /icon.svg',
+    'GET /manifest.webmanifest',
+    'GET /service-worker.js',
+    'GET /settings.json',
+    'GET /samples',
+    'GET /samples/:name',
+    'OPTIONS /api/*',
+  ],
+  fhir: [
+    'GET /fhir/metadata',
+    'GET /fhir/.well-known/smart-configuration',
+    'GET /beacon',
+    'GET /beacon/info',
+    'GET /beacon/service-info',
+    'GET /beacon/configuration',
+    'GET /beacon/entry_types',
+    'GET /beacon/filtering_terms',
+    'GET /beacon/map',
+  ],
+} as const
