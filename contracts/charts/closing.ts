@@ -74,6 +74,9 @@ export const withdraw = call({
     if (!isCustodianOf(context, subject, context.caller)) return refuse('NOT_CUSTODIAN')
     const found = findNamed(context, subject, ids)
     if (typeof found === 'string') return refuse(found)
+    // Such a record only looks withdrawn. An undo would open it, although this call had succeeded.
+    const waits = ({ record }: Named): boolean => found.chart.waiting.has(bytesToText(record))
+    if (found.chart.isClosed || found.named.some(waits)) return refuse('ERASURE_WAITING')
     const open = found.named.filter((each) => hasVersion(each, 'live'))
     const value = { records: idsOf(open), reason }
     const appendix = prepare(context, subject, { kind: 'withdrawal', value })

@@ -39,7 +39,7 @@ export const CHARTS_CODES = {
 export const CHARTS_V2_CODES = {
   DUPLICATE_ID: 'a list names the same record, account or kind of label twice; name each once',
   ERASURE_WAITING:
-    'a record of the pack waits for its erasure; leave it out, or undo the erasure first',
+    'a record that the call names waits for its erasure; leave it out, or undo the erasure first',
   ERASURE_NOT_WAITING: 'no erasure with this id waits: it is unknown, undone or already final',
   ERASURE_NOT_DUE: 'the delay of the erasure has not passed; only the governance key can skip it',
 } as const

@@ -158,6 +158,22 @@ t.test('an undo leaves closed what was withdrawn before, and covers 256 records'
   t.same([live().length, facts().open], [255, [false, true, false]])
 })
 
+t.test('no withdrawal succeeds that an undo would reverse', async (t) => {
+  const { world, send, decide } = scene()
+  const [a, b] = [world.recordId('a'), world.recordId('b')]
+  const withdraw = (...records) =>
+    send(world.hospital, 'withdraw', { records, reason: 'wrong-patient' }).code
+  for (const [call, args] of [
+    ['erase', { records: [a, OLD] }],
+    ['eraseAll', {}],
+  ]) {
+    const { tx: erasure } = send(world.hospital, call, args)
+    t.same([withdraw(a), withdraw(b, a), withdraw(b, OLD)], Array(3).fill('ERASURE_WAITING'), call)
+    t.equal(decide(erasure, 'undo'), 'OK')
+  }
+  t.equal(withdraw(a, OLD), 'OK')
+})
+
 t.test('keys from a claim erase at once only after one delay', async (t) => {
   const { world } = scene()
   const claimed = (name) => {
