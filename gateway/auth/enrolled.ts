@@ -3,7 +3,7 @@ import { keysFromSeeds } from '../../client/account.ts'
 import { getDirectories, type StaffEntry } from '../../client/actions/get-directories.ts'
 import type { Card } from '../../institution/card-file.ts'
 import { cardId, enrol } from '../../institution/enrolment.ts'
-import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -95,7 +95,6 @@ export async function entryOf(
   { institution: { client, member } }: GatewayContext,
   account: Uint8Array,
 ): Promise<StaffEntry | undefined> {
-  const filter = (entry: StaffEntry): boolean => equalBytes(entry.account, account)
-  const [directory] = await getDirectories(client, { members: [member], filter })
+  const [directory] = await getDirectories(client, { members: [member], accounts: [account] })
   return directory?.staff[0]
 }

@@ -1,6 +1,6 @@
 /** The methods with which staff invite people, and people join. */
 import { Type } from 'typebox'
-import { getDirectories, type StaffEntry } from '../../client/actions/get-directories.ts'
+import { getDirectories } from '../../client/actions/get-directories.ts'
 import { isDate } from '../../client/charts/filter.ts'
 import { redemptionBytes } from '../../client/portal/invitations.ts'
 import type { Invitation, Invitee, NewInvitation } from '../../client/portal/invitations.ts'
@@ -123,8 +123,8 @@ async function withAuthorNames(
   const own = toHex(client.signer().id)
   const names = new Map([[own, 'the operator']])
   if ([...authors].some((account) => account !== own)) {
-    const filter = ({ account }: StaffEntry): boolean => authors.has(toHex(account))
-    const [directory] = await getDirectories(client, { members: [member], filter })
+    const accounts = [...authors].map(fromHex)
+    const [directory] = await getDirectories(client, { members: [member], accounts })
     for (const { account, name } of directory?.staff ?? []) names.set(toHex(account), name)
   }
   return items.map(({ author, ...item }) => {
