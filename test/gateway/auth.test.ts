@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import t from 'tap'
+import { parse } from 'yaml'
 import { CallerAccounts } from '../../gateway/auth/accounts.ts'
 import { lifetimeMsOf } from '../../gateway/auth/key-set.ts'
 import { Scopes } from '../../gateway/auth/scopes.ts'
@@ -285,6 +286,30 @@ t.test('a token without an understood scope gives no access', async (t) => {
       await t.rejects(scopeOf(scp), { status: 403, message: /no scope of the token/ }, scp)
   }
 })
+
+// keycloak-tokens.json has the claims that Keycloak 26.0.7 issued, without and with the recipe's scope.
+t.test(
+  "the recipe for Keycloak takes its access token, and names other tokens' faults",
+  async (t) => {
+    const read = (path) => readFileSync(new URL(path, import.meta.url), 'utf8')
+    const issued = JSON.parse(read('keycloak-tokens.json'))
+    const recipe = parse(/```yaml\n(.*?)```/s.exec(read('../../docs/integrators/signing-in.md'))[1])
+    async function verify(kind, changes) {
+      const openId = { ...recipe.openId, keys: 'provider.json', ...changes }
+      const gateway = await gatewayIn(t, testDirectory(t), { openId })
+      const claims = { ...issued[kind], iss: openId.issuer, exp: nowS() + 240 }
+      return gateway.verify(await sign(claims, { ...provider, header: { typ: 'JWT' } }))
+    }
+    t.match(await verify('recipe'), {
+      profile: { name: 'Kim Holm', role: 'physician' },
+      scope: 'user/*.rs',
+    })
+    await t.rejects(verify('recipe', { roleClaim: undefined }), /Keycloak is realm_access.roles/)
+    await t.rejects(verify('defaults'), /audience \(aud\) is "account"/)
+    await t.rejects(verify('defaults', { audience: 'account' }), /no SMART scope/)
+    await t.rejects(verify('id', { audience: 'ehr', smartScopes: false }), /ID token/)
+  },
+)
 
 t.test('unsafe settings stop the start, and other host names are refused', async (t) => {
   const folder = testDirectory(t)
