@@ -164,7 +164,7 @@ export function keepsAddOnsApart(from: string, target: string, typeOnly: boolean
 
 /** Each row may import only the rows below it. */
 const GATEWAY_ROWS = [
-  ['gateway.ts', 'read-back-clients.ts'],
+  ['gateway.ts'],
   ['portal-routes.ts', 'fhir-routes.ts', 'health.ts', 'metrics.ts'],
   Object.keys(ADD_ONS),
   ['credentials', 'mllp'],
