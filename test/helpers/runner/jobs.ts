@@ -23,7 +23,9 @@ const ALONE = /^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
  * erases a sample person comes last.
  */
 const GROUPS = [
-  ['feeds', 'fhir-read', 'people', 'fhir-write'].map((name) => `test/gateway/${name}.long.test.ts`),
+  ['feeds', 'fhir-read', 'people', 'callers', 'fhir-write'].map(
+    (name) => `test/gateway/${name}.long.test.ts`,
+  ),
   ['journey', 'join', 'devices', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
   ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
   ['validator', 'hl7v2', 'ccda', 'gateway'].map((name) => `test/outside/${name}.interop.ts`),
