@@ -88,25 +88,34 @@ async function search(
   const listed =
     kind === 'patient account'
       ? (await ownPatients(lookup)).filter(fits)
-      : await inDirectories(fits, lookup)
+      : await inDirectories(fits, lookup, kind === 'staff person')
   const patients = kind.startsWith('staff') ? [] : await atCustodian(text, lookup)
   return [...saved.filter(fits), ...listed, ...patients]
 }
 
+/** With `orLeft`, also finds people who have left a member, if none of its present staff fits. */
 async function inDirectories(
   fits: (entry: Pick<Known, 'account' | 'name'>) => boolean,
   lookup: Lookup,
+  orLeft: boolean,
 ): Promise<Known[]> {
   const signer = await lookup.signer()
   if (signer === undefined) return []
-  const directories = await getDirectories(signer, { filter: (each) => !each.left && fits(each) })
+  const directories = await getDirectories(signer, {
+    filter: (each) => (orLeft || !each.left) && fits(each),
+  })
   for (const { memberName, state } of directories) {
     if (state !== 'verified' && state !== 'none')
       say(`warning: the staff directory of ${memberName} does not verify and was not searched`)
   }
-  return directories.flatMap(({ member, staff }) =>
-    staff.map(({ account, name }) => ({ account, member, name })),
-  )
+  return directories.flatMap(({ member, staff }) => {
+    const present = staff.filter(({ left }) => !left)
+    return (present.length > 0 ? present : staff).map(({ account, name }) => ({
+      account,
+      member,
+      name,
+    }))
+  })
 }
 
 async function ownPatients(lookup: Lookup): Promise<Known[]> {

@@ -226,10 +226,9 @@ t.test('an invitation links the new account, and ends if the person leaves', LON
   )
 
   const { token } = await invite(admin, invitee)
-  t.same(await command('staff', 'left', '--account', 'Nils Vik'), {
-    accounts: accounts.map(({ account }) => toHex(account)),
-    namesakes: [],
-  })
+  const departure = { accounts: accounts.map(({ account }) => toHex(account)), namesakes: [] }
+  for (const when of ['first', 'repeated'])
+    t.same(await command('staff', 'left', '--account', 'Nils Vik'), departure, when)
   t.equal((await colleague.get('Subscription')).status, 403)
   await t.rejects(portal.redeemInvitation(at, { token }, newKeys()), { code: 'INVITATION_UNKNOWN' })
 })
