@@ -2,6 +2,7 @@
 import { LICENCES } from '../../primitives/calls/attributes.ts'
 import { EMERGENCY_LIMITS } from '../../primitives/calls/emergency.ts'
 import { certifiedFacts } from '../access/policy.ts'
+import { accountsOfPerson } from '../identity/persons.ts'
 import { policyJudge } from '../policy/judge.ts'
 import { sourcesOf } from '../runtime/contract.ts'
 import type { CheckContext } from '../runtime/contract.ts'
@@ -19,7 +20,9 @@ export function breakGlassFault(
   if (kind !== 'clinician' || licence !== LICENCES.active) return 'LICENCE_REQUIRED'
   const use = { requester, action: 'read', purpose: 'BTG', emergency: true, custodian } as const
   if (!policyJudge(sourcesOf(context), use).onAny().allowed) return 'BREAK_GLASS_FORBIDDEN'
-  const waiting = context.get(unreviewed, requester) ?? []
+  const waiting = accountsOfPerson(sourcesOf(context), requester).flatMap(
+    (account) => context.get(unreviewed, account) ?? [],
+  )
   if (waiting.some(({ dueMs }) => dueMs <= timeMs)) return 'REVIEW_OVERDUE'
   return waiting.length >= EMERGENCY_LIMITS.unreviewedMax ? 'REVIEWS_TOO_MANY' : undefined
 }

@@ -1,6 +1,7 @@
 // A review that finds misuse ends all of the clinician's emergencies for the patient, and bars more.
 import t from 'tap'
 import { EMERGENCY_LIMITS } from '../../primitives/calls/emergency.ts'
+import { DAY_MS } from '../helpers/chart-world.ts'
 import { ConsentWorld } from '../helpers/consent-world.ts'
 
 const GLASS = { capacity: 'emergency', purpose: 'BTG' }
@@ -44,4 +45,16 @@ t.test("it holds for all of a person's accounts, and none of them reviews", asyn
   t.equal(review(first, asOfficer, 'justified'), 'EMERGENCY_UNKNOWN')
   review(first)
   t.same([world.reads(second, GLASS), declare(second).code], ['deny', 'BREAK_GLASS_BARRED'])
+})
+
+t.test("an overdue review blocks all of a person's accounts", async (t) => {
+  const { world, declare, review } = scene()
+  const second = world.staff('second')
+  const link = { account: world.doctor.account, other: second.account, approval: null }
+  world.call(world.institution(2), 'identity', 'link', link)
+  const first = declare()
+  world.wait(4n * DAY_MS)
+  t.equal(declare(second).code, 'REVIEW_OVERDUE')
+  review(first, undefined, 'justified')
+  t.equal(declare(second).code, 'OK')
 })
