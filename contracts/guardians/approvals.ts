@@ -32,7 +32,7 @@ export function electorateOf(sources: FamilySources, asked: Asked): Electorate {
   if (by === 'representative') {
     const asks = actingRepresentatives(family, timeMs)
       .map(({ account }) => account)
-      .filter((account) => !refusals!.patientNames(account))
+      .filter((account) => !refusals!.excuses(account))
     return {
       needed: Math.max(1, asks.length),
       mayApprove: (account) =>

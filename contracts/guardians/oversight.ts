@@ -5,7 +5,7 @@ import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { liveDirectives } from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
-import { accountsOfPerson } from '../identity/persons.ts'
+import { accountsOfPerson, personRowOf } from '../identity/persons.ts'
 import type { Reader } from '../runtime/table.ts'
 import { familyOf, isSuspended, mayRepresent } from './read.ts'
 import type { FamilySources } from './read.ts'
@@ -29,19 +29,38 @@ export interface Refusals {
   names(account: Uint8Array): boolean
   /** The same, for the refusals that the patient signed. */
   patientNames(account: Uint8Array): boolean
+  /**
+   * Whether the others may decide without the account. The operator key alone can link, so a link
+   * counts here only if the account or the governance key has confirmed it.
+   */
+  excuses(account: Uint8Array): boolean
 }
 
 export function refusalsOf(sources: FamilySources, subject: Uint8Array): Refusals {
   const directives = liveDirectives(sources.reader, subject)
-  const testOf = (listed: readonly ListedDirective[]): Refusals['names'] => {
-    const named = listed.flatMap((each) => refusedAccounts(each, sources.timeMs))
-    return (account) =>
-      named.length > 0 &&
-      accountsOfPerson(sources, account).some((own) => named.some((id) => equalBytes(id, own)))
-  }
+  const namedIn = (listed: readonly ListedDirective[]): Uint8Array[] =>
+    listed.flatMap((each) => refusedAccounts(each, sources.timeMs))
+  const testOf =
+    (
+      named: readonly Uint8Array[],
+      ownOf: (account: Uint8Array) => Uint8Array[],
+    ): Refusals['names'] =>
+    (account) =>
+      named.length > 0 && ownOf(account).some((own) => named.some((id) => equalBytes(id, own)))
+  const linked = (account: Uint8Array): Uint8Array[] => accountsOfPerson(sources, account)
+  const confirmed = (account: Uint8Array): Uint8Array[] =>
+    linked(account).filter(
+      (other) =>
+        equalBytes(other, account) ||
+        personRowOf(sources, other).links.some(
+          (link) => link.state === 'confirmed' && equalBytes(link.account, account),
+        ),
+    )
+  const byPatient = namedIn(directives.filter(({ author }) => equalBytes(author, subject)))
   return {
-    names: testOf(directives),
-    patientNames: testOf(directives.filter(({ author }) => equalBytes(author, subject))),
+    names: testOf(namedIn(directives), linked),
+    patientNames: testOf(byPatient, linked),
+    excuses: testOf(byPatient, confirmed),
   }
 }
 

@@ -33,7 +33,7 @@ function termsOf(
   const { circle } = family
   if (aim.kind !== 'recovery' || circle === null) return termsFor(context, family, aim)
   const refusals = refusalsOf(sourcesOf(context), subject)
-  const left = circle.guardians.filter((each) => !refusals.patientNames(each))
+  const left = circle.guardians.filter((each) => !refusals.excuses(each))
   return termsFor(
     context,
     left.length < circle.threshold ? { ...family, circle: null } : family,

@@ -140,3 +140,19 @@ t.test('to a refused representative, the consents of others do not exist', async
   }
   t.equal(revoke(own), 'OK')
 })
+
+t.test('a link by the operator key takes nobody out of a decision on new keys', async (t) => {
+  const { world, kin, officers, name, appoint, petition, complete, refuse } = familyScene()
+  const [daughter, refused] = ['daughter', 'refused'].map((each) => world.staff(each, 'nurse', 1))
+  name([daughter], 1)
+  for (const each of [daughter, kin[0]]) appoint(each)
+  refuse(refused)
+  const link = { account: daughter.account, other: refused.account, approval: null }
+  t.equal(world.call(world.hospital, 'identity', 'link', link).code, 'OK')
+  t.equal(petition(officers, RECOVERY).code, 'PETITIONER_INVALID')
+  const started = petition([kin[0]], HANDOVER)
+  world.wait(WEEK_MS)
+  t.equal(complete(started), 'PETITION_CLOSED')
+  world.call(daughter, 'identity', 'confirmLink', { other: refused.account, confirmed: true })
+  t.equal(petition(officers, RECOVERY).code, 'OK', 'she says herself that the account is hers')
+})
