@@ -1,4 +1,4 @@
-/** Keeps a representative whom a refusal names from opening the refused data through a consent. */
+/** Limits the consents of a representative whom a refusal names, or whose key may be stolen. */
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
 import type { Labelled, RuleUse } from '../../primitives/calls/directive-matcher.ts'
@@ -7,6 +7,8 @@ import { memoize } from '../../primitives/memoize.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { ListedDirective } from '../consent/directives.ts'
 import { refusedAccounts } from '../guardians/oversight.ts'
+import { isSuspended } from '../guardians/read.ts'
+import { keyChanges } from '../guardians/tables.ts'
 import { accountsOfPerson } from '../identity/persons.ts'
 import type { UseSources } from './verdict.ts'
 
@@ -17,6 +19,18 @@ const REFUSED_AUTHORS_MAX = 2
 export type AuthorLimit = (directive: ListedDirective, items: readonly Labelled[]) => boolean
 
 type Test = (items: readonly Labelled[]) => boolean
+
+/** Whether a thief may have written it with a representative's key. Its refusals still hold. */
+export function isAuthorInDoubt(
+  { reader, protocol }: UseSources,
+  { author, patient, sinceHeight }: ListedDirective,
+): boolean {
+  if (protocol < AUTHORITY_PROTOCOL || equalBytes(author, patient)) return false
+  return (
+    isSuspended(reader, author) ||
+    sinceHeight <= (reader.get(keyChanges, author)?.pausedUpTo ?? -1n)
+  )
+}
 
 /** A refusal of the author for one purpose or action binds the author's consents for all. */
 const forEveryUse = (terms: DirectiveTerms): DirectiveTerms => ({

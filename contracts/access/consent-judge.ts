@@ -21,7 +21,7 @@ import { consents } from '../consent/tables.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'
 import { lendersIn, personRowOf } from '../identity/persons.ts'
-import { authorLimit } from './authors.ts'
+import { authorLimit, isAuthorInDoubt } from './authors.ts'
 import { byPreference, entryMatcher } from './entry-matcher.ts'
 import { NO_CONSENT } from './verdict.ts'
 import type { UseSources, Verdict } from './verdict.ts'
@@ -146,8 +146,10 @@ function directivesJudge(
     { ...use, timeMs, requester, declared },
     sources,
   )
-  const grounds = directives.map(({ id, terms }) =>
-    mayRestOn(id) ? { id, until: terms.rules[0]!.until } : undefined,
+  const grounds = directives.map((each) =>
+    mayRestOn(each.id) && !isAuthorInDoubt(sources, each)
+      ? { id: each.id, until: each.terms.rules[0]!.until }
+      : undefined,
   )
   const verdicts = directives.map(({ id, version, terms }, position) =>
     memoize((rule: number): Verdict => {

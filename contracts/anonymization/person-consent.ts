@@ -4,8 +4,13 @@ import type { ConsentTerms } from '../../primitives/calls/consent.ts'
 import { NO_END } from '../../primitives/calls/directives.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { coversUse } from '../consent/coverage.ts'
+import type { ListedDirective } from '../consent/directives.ts'
+import { personFacts } from '../consent/person-facts.ts'
 import { consents, earlierTerms } from '../consent/tables.ts'
+import { refusedAccounts } from '../guardians/oversight.ts'
+import { keyChanges } from '../guardians/tables.ts'
 import { readAccount, suspensions } from '../identity/accounts.ts'
 import { personRowOf } from '../identity/persons.ts'
 import { protocolAt } from '../membership/protocol.ts'
@@ -62,21 +67,51 @@ export function mayBeReleased(reader: Reader, person: SelectedPerson, use: Relea
   const { contributor, requester, requesterMember, purpose, level, readAtHeight, timeMs } = use
   const account = readAccount(reader, person.account)
   if (account?.kind !== 'patient' || account.member !== contributor) return false
-  const suspension = account.suspended ? reader.get(suspensions, person.account) : undefined
-  if (suspension !== undefined && !heldFor(suspension, readAtHeight, timeMs)) return false
+  if (wasSuspended(reader, person.account, use)) return false
   const directives = directivesAsOf(reader, person.account, (version) => heldFor(version, readAtHeight, timeMs))
   const times = use.isPlanned === true ? [timeMs, timeMs + MAKING_MS] : [timeMs]
   const isRefused = (party: Party): boolean => directives.some(({ terms }) => times.some((at) => refusesExport(terms, { party, purpose, level, timeMs: at })))
   const asking = { account: requester, member: requesterMember }
   const couldBeAnyone = use.isForAnyone === true || (directives.length > 0 && readAccount(reader, requester)?.kind === 'anonymous')
   if (isRefused(couldBeAnyone ? {} : asking)) return false
-  // A link that was made after the author read the consents must not put an honest author in the wrong.
-  const links = directives.length === 0 ? [] : personRowOf({ reader, protocol: protocolAt(reader, NO_END) }, requester).links
-  if (links.some((link) => !heldFor(link, readAtHeight, timeMs) && isRefused({ ...asking, account: link.account }))) return false
+  if (directives.length > 0 && othersOf(reader, directives, use).some((other) => isRefused({ ...asking, account: other }))) return false
   const cited = directives.find(({ id, version, sinceHeight }) => equalBytes(id, person.consent) && version === person.consentVersion && sinceHeight <= readAtHeight)
   const terms = cited === undefined ? termsAt(reader, person, readAtHeight, timeMs) : undefined
   const serves = (party: Party): boolean => (cited === undefined ? terms !== undefined && grantCarries(terms, party, use) : permitsExport(cited.terms, { party, purpose, level, timeMs }))
-  return serves(asking) || (serves({ member: contributor }) && !isRefused({ member: contributor }))
+  if (!serves(asking) && !(serves({ member: contributor }) && !isRefused({ member: contributor }))) return false
+  const sinceHeight = (): bigint => (cited ?? reader.get(earlierTerms, person.consent, person.consentVersion) ?? reader.get(consents, person.consent)!).sinceHeight
+  return !wasPaused(reader, person.account, sinceHeight, use) && (cited === undefined || mayAuthorExport(reader, cited, directives, use))
+}
+
+function wasSuspended(reader: Reader, account: Uint8Array, { readAtHeight, timeMs }: ReleaseUse): boolean {
+  const suspension = readAccount(reader, account)?.suspended === true ? reader.get(suspensions, account) : undefined
+  return suspension !== undefined && !heldFor(suspension, readAtHeight, timeMs)
+}
+
+/** Whether what the account signed at that height waited for its review of a theft. */
+function wasPaused(reader: Reader, account: Uint8Array, signedAt: () => bigint, { readAtHeight, timeMs }: ReleaseUse): boolean {
+  const change = reader.get(keyChanges, account)
+  if (change === undefined || change.pausedUpTo === null) return false
+  return !heldFor({ sinceHeight: change.pausedUpTo, sinceMs: change.timeMs }, readAtHeight, timeMs) && signedAt() <= change.pausedUpTo
+}
+
+/** A link that was made after the author read the consents must not put an honest author in the wrong. */
+const linkedThen = (reader: Reader, account: Uint8Array, { readAtHeight, timeMs }: ReleaseUse): Uint8Array[] =>
+  personRowOf({ reader, protocol: protocolAt(reader, NO_END) }, account).links.filter((link) => !heldFor(link, readAtHeight, timeMs)).map((link) => link.account)
+
+/** The requester's other accounts. The ledger keeps no history of unmatched sign-ins, so only those who make a release count the colleagues that one could be. */
+function othersOf(reader: Reader, directives: readonly ListedDirective[], use: ReleaseUse): Uint8Array[] {
+  const sources = { reader, timeMs: use.timeMs, protocol: protocolAt(reader, NO_END) }
+  if (use.isPlanned !== true || personRowOf(sources, use.requester).signIn !== 'unmatched') return linkedThen(reader, use.requester, use)
+  return personFacts(sources, use.requester, directives).others!.map(({ account }) => account)
+}
+
+/** A representative's directive carries no row while a thief may have written it, or while a refusal names the representative: the row may hold what is refused. */
+function mayAuthorExport(reader: Reader, { author, patient, sinceHeight }: ListedDirective, directives: readonly ListedDirective[], use: ReleaseUse): boolean {
+  if (equalBytes(author, patient) || protocolAt(reader, use.readAtHeight) < AUTHORITY_PROTOCOL) return true
+  if (wasSuspended(reader, author, use) || wasPaused(reader, author, () => sinceHeight, use)) return false
+  const own = [author, ...linkedThen(reader, author, use)]
+  return !directives.flatMap((each) => refusedAccounts(each, use.timeMs)).some((named) => own.some((id) => equalBytes(id, named)))
 }
 
 function grantCarries(terms: ConsentTerms, { account, member }: Party, { purpose, level, timeMs }: ReleaseUse): boolean {

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../client/create-client.ts'
 import { clientError } from '../../client/errors.ts'
 import { directivesAsOf, refusesExport } from '../../contracts/anonymization/person-directives.ts'
+import { keyChanges } from '../../contracts/guardians/tables.ts'
 import { accounts, readAccount } from '../../contracts/identity/accounts.ts'
 import { prefetchDirectives } from '../../datasets/federated/prefetch-directives.ts'
 import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
@@ -45,6 +46,8 @@ export class Refusals {
       people.filter(
         ({ account }) =>
           readAccount(reader, account)?.suspended !== false ||
+          // A thief may have lifted a refusal, so this waits for the patient's review.
+          (reader.get(keyChanges, account)?.pausedUpTo ?? null) !== null ||
           directivesAsOf(reader, account, () => false).some(({ terms }) =>
             PURPOSES_OF[use].some((purpose) => refusesExport(terms, { ...asked, purpose })),
           ),

@@ -1,12 +1,15 @@
-/** Fetches the directives of many people in a few requests, before they are judged one by one. */
+/** Fetches many people's directives and changes of keys in a few requests, before each is judged. */
 import { directiveCounts, directiveLists, directives } from '../../contracts/consent/directives.ts'
+import { keyChanges } from '../../contracts/guardians/tables.ts'
 import type { RemoteState } from '../remote-state.ts'
 
 export async function prefetchDirectives(
   state: RemoteState,
   people: readonly { readonly account: Uint8Array }[],
 ): Promise<void> {
-  await state.prefetch(people.map(({ account }) => directiveCounts.keyOf(account)))
+  await state.prefetch(
+    people.flatMap(({ account }) => [directiveCounts.keyOf(account), keyChanges.keyOf(account)]),
+  )
   const places = await state.read((reader) =>
     people.flatMap(({ account }) =>
       Array.from(
