@@ -12,7 +12,6 @@ import type { Basis } from '../consent/basis.ts'
 
 /** A grant requires up to four groups of tags. Each group has a lane of one bit per grant. */
 const GROUPS = 4
-const LANE_BITS = 64n
 
 /** The order of `bestBasis`: the grant that ends last, then the lowest id. */
 export function byPreference(
@@ -23,16 +22,17 @@ export function byPreference(
   return a.until > b.until ? -1 : 1
 }
 
-/** Returns a function that gives the first of `consents` (64 at most) that covers all its items. */
+/** Returns a function that gives the first of `consents` that covers all its items. */
 export function entryMatcher(
   consents: readonly Basis[],
 ): (items: readonly Labelled[]) => Basis | undefined {
+  const laneBits = BigInt(consents.length)
   const bitsByTag = new Map<string, bigint>()
   let withoutGroup = 0n
   const hasTags = consents.some(({ terms }) => terms.requires.length > 0)
   consents.forEach(({ terms }, number) => {
     for (let group = 0; hasTags && group < GROUPS; group++) {
-      const bit = 1n << (BigInt(group) * LANE_BITS + BigInt(number))
+      const bit = 1n << (BigInt(group) * laneBits + BigInt(number))
       const tags = terms.requires[group]
       if (tags === undefined) withoutGroup |= bit
       for (const tag of (tags ?? []).map(bytesToText)) {
@@ -66,13 +66,13 @@ export function entryMatcher(
       const found = tagBits[index]
       if (found !== undefined) met |= found
     }
-    for (let group = 0; group < GROUPS; group++, met >>= LANE_BITS) bits &= met
+    for (let group = 0; group < GROUPS; group++, met >>= laneBits) bits &= met
     return bits
   }
 
   return (items) => {
     const all = items.reduce((bits, item) => bits & covering(item), -1n)
-    // The lowest bit alone, so that there are at most 65 keys to remember.
+    // The lowest bit alone, so that there is one key to remember for each grant.
     return firstOf(all & -all)
   }
 }

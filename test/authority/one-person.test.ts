@@ -1,10 +1,11 @@
 // Linked accounts: refusals hold by every way in, and the operator key alone gains and sheds nothing.
 import t from 'tap'
+import { LIVE_CONSENTS_MAX } from '../../contracts/consent/tables.ts'
 import { personRowOf } from '../../contracts/identity/persons.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 import { linkApproval } from '../../primitives/calls/persons.ts'
 import { ConsentWorld, levels, person, ruleOf } from '../helpers/consent-world.ts'
-import { signerOf } from '../helpers/contract-world.ts'
+import { signerOf, tagOf } from '../helpers/contract-world.ts'
 
 const ALL = ['a']
 
@@ -49,6 +50,22 @@ t.test('a refusal written before the link holds for both accounts, and no collea
     t.same(s.world.reads(s.world.staff('colleague')), ALL)
   }
 })
+
+t.test(
+  'the most grants to linked accounts and their hospital open only what they name',
+  async (t) => {
+    const { world, wallet, gateway, link, approve } = scene()
+    link(wallet, gateway, approve('link', [wallet, gateway]))
+    const accounts = [wallet, gateway].map(({ account }) => ({ kind: 'account', value: account }))
+    for (const grantee of [{ kind: 'member', value: 2 }, ...accounts]) {
+      for (let i = 0; i < LIVE_CONSENTS_MAX; i++)
+        world.grant({ grantee, requires: [[tagOf('rare')]] })
+    }
+    t.same(world.reads(wallet), [])
+    world.store([{ name: 'rare', tags: ['rare'] }])
+    t.same(world.reads(wallet), ['rare'])
+  },
+)
 
 t.test('a refusal of some data, or of the role of one account, holds for both', async (t) => {
   const { world, wallet, gateway, link, allowHospital, refuse } = scene()
