@@ -32,7 +32,7 @@ export * from './membership/validity.ts'
 export * from './records/read.ts'
 
 export { abortCauseOf } from './runtime/aborts.ts'
-export type { TimeLimit } from './runtime/cost-shares.ts'
+export type { Pacing, TimeLimit } from './runtime/cost-shares.ts'
 export { annotationsOf } from './runtime/annotations.ts'
 export { authorise } from './runtime/authorise.ts'
 export type { Authorisation, AuthorisationBlock, AuthorisationSources } from './runtime/authorise.ts'

@@ -25,20 +25,30 @@ export function nextShare(shares: readonly Share[]): Share | undefined {
 }
 
 /** A proposer's own limit. It decides only which transactions go into a block, and never their results. */
-export interface TimeLimit { readonly budgetMs: number; readonly monotonicMs: () => number }
+export interface TimeLimit { readonly budgetMs: number; readonly monotonicMs: () => number; readonly pacing?: Pacing }
+
+/** Hears of each costly call that alone took more than the budget, and may keep candidates for a later block. */
+export interface Pacing {
+  tookLong(reader: Reader, transaction: Transaction, durationMs: number): void
+  mustWait(reader: Reader, transaction: Transaction): boolean
+}
 
 /**
- * Some calls take several times as long as their cost says. The returned function books the time since its last call to a share.
+ * Some calls take several times as long as their cost says. The returned function books the time since its last call to a share, and returns it.
  * Once the budget is spent, it closes every share that has had its equal part, so a slow member does not end the block for the others.
+ * Twice the budget closes all, so that slow calls of several members do not add up to one long pause. The others go first in the next block.
  */
-export function timekeeper(shares: readonly Share[], { budgetMs, monotonicMs }: TimeLimit): (share: Share) => void {
+export function timekeeper(shares: readonly Share[], { budgetMs, monotonicMs }: TimeLimit): (share: Share) => number {
   const startMs = monotonicMs()
   let lastMs = startMs
   return (share) => {
     const nowMs = monotonicMs()
-    share.spentMs += nowMs - lastMs
+    const spentMs = nowMs - lastMs
+    share.spentMs += spentMs
     lastMs = nowMs
-    if (nowMs - startMs < budgetMs) return
-    for (const each of shares) if (each.spentMs * shares.length >= budgetMs) each.next = each.positions.length
+    if (nowMs - startMs < budgetMs) return spentMs
+    const isLate = nowMs - startMs >= 2 * budgetMs
+    for (const each of shares) if (isLate || each.spentMs * shares.length >= budgetMs) each.next = each.positions.length
+    return spentMs
   }
 }

@@ -54,6 +54,9 @@ export interface Proposal {
   readonly work: number
 }
 
+/** A call that cost less than this and still took long met a pause of the process, which is not its sender's doing. */
+const COSTLY = 200_000
+
 type Step = { readonly receipt: Receipt } | { readonly notIncludable: AuthorisationCode, readonly cause?: unknown } | { readonly full: true }
 
 /** A proposer may do this many blocks' worth of work, so that after one stopped transaction it can still fill the block. */
@@ -235,16 +238,22 @@ export function proposeBlock(ports: ExecutionPorts, block: ExecutionBlock, candi
   const dropped: Proposal['dropped'][number][] = []
   const deferred: number[] = []
   const waiting = new Set<string>()
-  const shares = sharesOf(readerOf(ports.state), candidates)
+  const reader = readerOf(ports.state)
+  const shares = sharesOf(reader, candidates)
   const bookTime = limit && timekeeper(shares, limit)
   for (let share = nextShare(shares); share !== undefined && execution.room > 0; share = nextShare(shares)) {
     const position = share.positions[share.next++]!
     const transaction = candidates[position]!
     if (waiting.size > 0 && waiting.has(bytesToText(transaction.body.account))) continue
+    if (limit?.pacing?.mustWait(reader, transaction) === true) {
+      waiting.add(bytesToText(transaction.body.account))
+      continue
+    }
     const { work, isNearlyFull } = execution
     const step = execution.step(transaction)
     share.cost += execution.work - work
-    bookTime?.(share)
+    const spentMs = bookTime?.(share) ?? 0
+    if (limit !== undefined && spentMs > limit.budgetMs && execution.work - work >= COSTLY) limit.pacing?.tookLong(reader, transaction, spentMs)
     if ('receipt' in step) {
       included.push(position)
       continue

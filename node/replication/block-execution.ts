@@ -15,6 +15,7 @@ import type { Applier } from '../chain/applier.ts'
 import type { Cancellations } from '../transactions/cancellations.ts'
 import type { ExecutedBlock } from '../chain/executed-block.ts'
 import type { Executor } from '../chain/executor.ts'
+import { SlowCalls } from '../transactions/slow-calls.ts'
 import { isWaste } from '../transactions/throttle.ts'
 import type { TransactionBook } from '../transactions/tracker.ts'
 import type { WastedWork } from '../transactions/wasted-work.ts'
@@ -64,6 +65,7 @@ export class BlockExecution implements Execution {
   /** Entries of the log that are being prepared. */
   readonly #preparing = new Set<Entry>()
   readonly #cutting: DutyCycle
+  readonly #slowCalls: SlowCalls
   #expiredMs = 0n
   #expiryCutMs = 0
 
@@ -71,6 +73,7 @@ export class BlockExecution implements Execution {
     this.#options = options
     this.#ports = ports
     this.#cutting = new DutyCycle(ports.clock)
+    this.#slowCalls = new SlowCalls(ports.clock, (key) => ports.mempool.isUrgent(key))
   }
 
   get wantsBlock(): boolean {
@@ -141,7 +144,7 @@ export class BlockExecution implements Execution {
     // The next heartbeat asks again.
     if (this.#cutting.restMs > 0) return undefined
     const candidates = [...mempool.peek(rules.limits.blockTransactionsMax, rules.limits.blockBytesMax)]
-    const limit = { budgetMs: PROPOSAL_MS, monotonicMs: () => clock.monotonicMs() }
+    const limit = { budgetMs: PROPOSAL_MS, monotonicMs: () => clock.monotonicMs(), pacing: this.#slowCalls }
     const outcome = this.#cutting.run(() => executor.propose(index, term, BigInt(clock.nowMs()), candidates, clock.nowMs() - this.#expiryCutMs >= EXPIRY_BLOCK_MS, limit))
     for (const { key } of outcome.deferred) mempool.prefer(key)
     for (const { transaction, code, cause } of outcome.dropped) {

@@ -9,6 +9,7 @@ import {
 } from '../../contracts/index.ts'
 import { sequences } from '../../contracts/identity/accounts.ts'
 import { call, defineContract, pass } from '../../contracts/runtime/contract.ts'
+import { SlowCalls } from '../../node/transactions/slow-calls.ts'
 import { bytes, encode, struct, u32 } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
@@ -95,6 +96,35 @@ t.test('slow calls that cost little end their own member’s part of a block', a
   t.same(propose(slowAndQuick, undefined, limit).included, [0, 10, 11, 12, 13])
   const uneven = [...times(9, 1, 10), send(2, 1), send(3, 1)]
   t.equal(propose(uneven, undefined, limit).included.length, 11, 'within the budget, all go in')
+  const verySlow = [send(1, 1), send(2, 300), send(3, 300), send(4, 300)]
+  t.same(propose(verySlow, undefined, limit).included, [0, 1], 'a block takes one very slow call')
+})
+
+t.test('after a very slow call its like waits, but not other members or break-glass', async (t) => {
+  let nowMs = 0
+  const { send, propose } = worldWith(3, (context, n) => {
+    nowMs += n
+    if (n === 300) context.compared(1_000_000)
+  })
+  const clock = { monotonicMs: () => nowMs }
+  const urgent = send(1, 1)
+  const limit = {
+    budgetMs: 100,
+    ...clock,
+    pacing: new SlowCalls(clock, (key) => key === urgent.key),
+  }
+  const included = (...list) => propose(list, undefined, limit).included
+  t.same(included(send(1, 500)), [0])
+  t.same(included(send(1, 1)), [0], 'a pause during a cheap call counts against nobody')
+  t.same(included(send(1, 300)), [0])
+  t.same(included(urgent, send(1, 1), send(2, 1)), [0, 2])
+  nowMs += 900
+  t.same(included(send(2, 300), send(1, 1)), [0])
+  t.same(included(send(2, 1), send(1, 1)), [1], 'the first member has waited long enough')
+  nowMs += 900
+  t.same(included(send(2, 1)), [], 'two slow members wait twice as long')
+  nowMs += 900
+  t.same(included(send(2, 1)), [0])
 })
 
 t.test('a transaction that finds the block full does not end it for the others', async (t) => {
