@@ -20,7 +20,7 @@ const AT_ONCE = 4
 export interface DueErasuresParts {
   readonly client: Client
   readonly logger: Logger
-  /** Some erasure was undone, so records that were closed may be open again. */
+  /** Some erasure or withdrawal was undone, so records that were closed may be open again. */
   readonly onUndone: () => void
 }
 

@@ -49,6 +49,7 @@ const contracts: Rows = {
   'charts.registerPack': ['institution'],
   'charts.relabel': ['institution'],
   'charts.withdraw': ['institution'],
+  'charts.reopen': ['governance', "(of the chart's institution)"],
   'charts.deal': ['institution'],
   'charts.erase': ['patient', 'institution', "(the institution's erasure waits)"],
   'charts.eraseAll': ['patient', 'institution', "(the institution's erasure waits)"],

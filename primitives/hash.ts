@@ -12,7 +12,7 @@ export const DOMAINS = [
   'selection', 'original-row', 'row-opening', 'joint-session', 'joint-message', 'aggregate', 'release-document', 'dataset-definition', 'anonymized-release', 'overlap-part', 'contribution', 'aggregate-query', 'aggregate-mask', 'linkage',
   'study',
   'account-card', 'staff-directory', 'account-link', 'account-unlink', 'staff-directory-part',
-  'dealing', 'share-receipt', 'erasure-receipt', 'erasure-decision', 'key-recovery', 'succession', 'slot-filler', 'entry', 'entry-key', 'share', 'share-root', 'share-key', 'share-release', 'holder-key', 'recovery-key', 'directory-key',
+  'dealing', 'share-receipt', 'erasure-receipt', 'erasure-decision', 'reopening', 'key-recovery', 'succession', 'slot-filler', 'entry', 'entry-key', 'share', 'share-root', 'share-key', 'share-release', 'holder-key', 'recovery-key', 'directory-key',
   'read-back-approval', 'read-back-list',
   'patient-note', 'key-fingerprint', 'tag-key',
   'trial-id', 'trial-document', 'trial-outcomes', 'trial-consent', 'trial-entry', 'trial-values',

@@ -66,8 +66,7 @@ export async function listErasures(
   for (const row of rows) {
     const { transaction: id, change } = row
     const earlier = found.get(toHex(id))
-    const undone = undoneBy(row)
-    if (undone !== undefined) found.delete(toHex(undone))
+    for (const undone of undoneBy(row) ?? []) found.delete(toHex(undone))
     const records = change.kind === 'erasure' ? change.value.records : announcedBy(row)
     if (records === undefined) continue
     const waiting = change.kind !== 'erasure' && !head.erased

@@ -41,6 +41,8 @@ export const CHARTS_V2_CODES = {
   ERASURE_WAITING:
     'a record that the call names waits for its erasure; leave it out, or undo the erasure first',
   ERASURE_NOT_WAITING: 'no erasure with this id waits: it is unknown, undone or already final',
+  WITHDRAWAL_UNKNOWN:
+    'an id is not a withdrawal in this chart, or it is undone already; list them again',
   ERASURE_NOT_DUE: 'the delay of the erasure has not passed; only the governance key can skip it',
 } as const
 

@@ -65,7 +65,7 @@ function undo(context: ApplyContext, erasure: Uint8Array, row: AnnouncedRow): vo
     const mark = context.get(marks, record)!
     if (mark.state === 'withdrawn') context.put(marks, [record], { ...mark, state: 'live' })
   }
-  appendChange(context, row.subject, undoingChange(context.transactionId, erasure))
+  appendChange(context, row.subject, undoingChange(context.transactionId, [erasure]))
   settle(context, erasure, row, 'undone')
 }
 

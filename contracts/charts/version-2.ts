@@ -17,6 +17,7 @@ import { hasDuplicateKinds, hasDuplicates, readChartMetered, relabel, withdraw }
 import { CHARTS_CODES, CHARTS_V2_CODES, refuse } from './codes.ts'
 import { charts } from './contract.ts'
 import { deal } from './redealing.ts'
+import { reopen } from './reopen.ts'
 import { completeErasure, decideErasure } from './settle-erasure.ts'
 import { announced, closedCharts, subjectAlarmCounts } from './tables.ts'
 
@@ -79,6 +80,7 @@ export const chartsV2 = defineContract({
     registerPack,
     relabel,
     withdraw,
+    reopen,
     erase,
     eraseAll,
     completeErasure,

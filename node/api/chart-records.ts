@@ -5,6 +5,7 @@ import { listRecords, readAccount, readMember, recordCount } from '../../contrac
 import type { Reader } from '../../contracts/index.ts'
 import { versions } from '../../contracts/records/tables.ts'
 import { bytesToText, toHex } from '../../primitives/bytes.ts'
+import { undoneIn } from '../../primitives/calls/announcements.ts'
 import {
   flagsOf,
   foldChart,
@@ -58,8 +59,9 @@ export class ChartRecords {
     this.#heights = visibleHeights(this.#rows)
     this.#chart = foldChart(subject, this.#rows)
     this.#isErased = head.erased
-    for (const { change } of this.#rows.toReversed()) {
-      if (change.kind !== 'withdrawal') continue
+    const undone = undoneIn(this.#rows)
+    for (const { change, transaction } of this.#rows.toReversed()) {
+      if (change.kind !== 'withdrawal' || undone.has(bytesToText(transaction))) continue
       for (const record of change.value.records)
         this.#reasons.set(bytesToText(record), change.value.reason)
     }

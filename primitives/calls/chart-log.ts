@@ -6,7 +6,7 @@ import { bytesToText, equalBytes, utf8Bytes } from '../bytes.ts'
 import { array, boolean, fixedBytes, optional, struct, u32, u64, variant } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { hash32, transactionId } from '../ids.ts'
-import { announcedBy, undoneBy } from './announcements.ts'
+import { announcedBy, undoneBy, undoneIn } from './announcements.ts'
 import { CHART_LIMITS, withdrawalReason } from './charts.ts'
 import type { WithdrawalReason } from './charts.ts'
 import { firstHalf, idInChart, isInternal, PACK_LIMITS, packLabels } from './pack-labels.ts'
@@ -163,9 +163,13 @@ export function foldChart(subject: Uint8Array, rows: readonly ChartRow[]): Chart
     })
   }
 
-  const undone = idsIn(rows, undoneBy)
-  const final = idsIn(rows, (row) => (row.change.kind === 'erasure' ? row.transaction : undefined))
-  /** Erasure → the versions that it closed until it was undone. */
+  const undone = undoneIn(rows)
+  const final = new Set(
+    rows
+      .filter(({ change }) => change.kind === 'erasure')
+      .map((row) => bytesToText(row.transaction)),
+  )
+  /** Erasure or withdrawal → the versions that it closed until it was undone. */
   const reopened = new Map<string, (readonly ChartEntry[])[]>()
   const named = (ids: readonly Uint8Array[]): (readonly ChartEntry[])[] =>
     ids.length === 0 ? [...histories.values()] : ids.map((id) => historyOf(chart, id))
@@ -177,22 +181,20 @@ export function foldChart(subject: Uint8Array, rows: readonly ChartRow[]): Chart
   ): void => {
     const undoes = undoneBy(row)
     if (undoes !== undefined) {
-      for (const history of reopened.get(bytesToText(undoes)) ?? []) {
+      for (const history of undoes.flatMap((each) => reopened.get(bytesToText(each)) ?? [])) {
         if (history.length > 0) history.at(-1)!.changedAt = row.height
       }
       return
     }
     const announced = announcedBy(row)
-    if (announced !== undefined) {
-      const erasure = bytesToText(row.transaction)
-      if (undone.has(erasure)) {
-        reopened.set(erasure, [...(reopened.get(erasure) ?? []), ...named(announced)])
-        return
-      }
-      if (!final.has(erasure)) {
-        chart.isClosed ||= announced.length === 0
-        for (const record of announced) waiting.set(bytesToText(record), record)
-      }
+    const id = bytesToText(row.transaction)
+    if (undone.has(id)) {
+      reopened.set(id, [...(reopened.get(id) ?? []), ...named(announced ?? ids)])
+      return
+    }
+    if (announced !== undefined && !final.has(id)) {
+      chart.isClosed ||= announced.length === 0
+      for (const record of announced) waiting.set(bytesToText(record), record)
     }
     for (const history of named(announced ?? ids)) withdraw(history, why)
   }
@@ -214,13 +216,6 @@ export function foldChart(subject: Uint8Array, rows: readonly ChartRow[]): Chart
     }
   })
   return chart
-}
-
-function idsIn(
-  rows: readonly ChartRow[],
-  of: (row: ChartRow) => Uint8Array | undefined,
-): Set<string> {
-  return new Set(rows.flatMap((row) => of(row) ?? []).map(bytesToText))
 }
 
 // Closed versions are the oldest of their history. So both loops stop at the first that they meet,

@@ -21,6 +21,8 @@ export const CHART_LIMITS = {
   closingReserveBytes: 800_000,
   /** Records in one withdrawal or erasure. */
   recordsPerCallMax: 256,
+  /** Withdrawals that one `reopen` call undoes. Its row also holds its own id. */
+  undoneMax: 255,
   /** Packs in one `deal` call. */
   dealingsPerCallMax: 32,
   auditorsMax: 8,
@@ -117,6 +119,12 @@ export const chartsCalls = {
     decision: erasureDecision,
     signature: signature64,
   }),
+  /** `signature`: by the governance key of the chart's custodian, over `reopeningBytes`. */
+  reopen: struct({
+    subject: accountId,
+    withdrawals: array(transactionId, { min: 1, max: CHART_LIMITS.undoneMax }),
+    signature: signature64,
+  }),
 } as const
 export type RegisterPackArgs = Infer<typeof chartsCalls.registerPack>
 
@@ -169,6 +177,14 @@ export function erasureDecisionBytes(
   decision: ErasureDecision,
 ): Uint8Array {
   return domainBytes('erasure-decision', chain, erasure, u32Bytes(decision === 'undo' ? 0 : 1))
+}
+
+export function reopeningBytes(
+  chain: Uint8Array,
+  subject: Uint8Array,
+  withdrawals: readonly Uint8Array[],
+): Uint8Array {
+  return domainBytes('reopening', chain, subject, ...withdrawals)
 }
 
 export function keyRecoveryBytes(

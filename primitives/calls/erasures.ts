@@ -39,7 +39,10 @@ export const announcedRow = struct({
 })
 export type AnnouncedRow = Infer<typeof announcedRow>
 
-/** Of `count` announced erasures, none before `first` still waits, and `undone` were undone. */
+/**
+ * Of `count` announced erasures, none before `first` still waits. `undone` counts the calls that
+ * undid an erasure or withdrawals.
+ */
 export const queueRow = struct({ first: u32, count: u32, undone: u32 })
 export type QueueRow = Infer<typeof queueRow>
 

@@ -12,6 +12,7 @@ import { idOf } from '../../gateway/drugs/codes.ts'
 import {
   erasureDecisionBytes,
   keyRecoveryBytes,
+  reopeningBytes,
   successionBytes,
 } from '../../primitives/calls/charts.ts'
 import { openedEvent } from '../../primitives/calls/chart-requests.ts'
@@ -168,6 +169,13 @@ function* charts(world) {
   const labels = world.labels([{ name: 'note', confidentiality: 'R' }])
   yield ['charts.relabel', { subject, revision: world.reader.get(heads, subject).revision, labels }]
   yield ['charts.withdraw', { subject, records: [world.recordId('wrong')], reason: 'duplicate' }]
+  const mistake = { subject, records: [world.recordId('note')], reason: 'duplicate' }
+  const withdrawals = [world.must(world.hospital, 'charts.withdraw', mistake)]
+  const reopening = reopeningBytes(world.chain, subject, withdrawals)
+  yield [
+    'charts.reopen',
+    (caller) => ({ subject, withdrawals, signature: keyOf(caller).sign(reopening) }),
+  ]
   yield ['charts.deal', { dealings: [{ pack, dealing: world.dealing(pack, 2) }] }]
   const erasure = yield ['charts.erase', { subject, records: [world.recordId('old')] }]
   const records = [world.recordId('note')]

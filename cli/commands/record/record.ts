@@ -38,6 +38,7 @@ import { registerErase } from './erase.ts'
 import { consentListOptions, listUnderConsent } from './list-chart.ts'
 import type { ConsentListOptions } from './list-chart.ts'
 import { putFhir } from './put-fhir.ts'
+import { registerReopen } from './reopen.ts'
 import { registerRepack } from './repack.ts'
 import { registerWithdraw } from './withdraw.ts'
 import { accountId, patientId } from '../../support/references.ts'
@@ -108,6 +109,7 @@ Examples:
     .action(list)
   registerCheck(record)
   registerWithdraw(record)
+  registerReopen(record)
   registerErase(record)
   registerRepack(record)
 }

@@ -45,7 +45,8 @@ Example:
   stele record withdraw --config city-hospital/custodian.yaml --subject HEX --record HEX --reason wrong-patient
 
 The custodian need not be running. Importing the same export again does not bring a record back; a
-corrected resource becomes its next version. The keys are kept: \`stele record erase\` destroys them.`,
+corrected resource becomes its next version. The keys are kept: \`stele record erase\` destroys them.
+\`stele record reopen\` undoes a withdrawal, with the governance key.`,
     )
     .action(withdraw)
 }

@@ -13,6 +13,7 @@ export function chartOf(facts, subject) {
       slots: new Map(),
       pending: [],
       waiting: new Map(),
+      withdrawals: new Map(),
     })
   return facts.charts.get(subject)
 }
@@ -58,6 +59,28 @@ function changed(facts, { call, by, member, args: { subject } }, isOpenToPatient
 function close(chart, ids, state) {
   for (const version of ids.flatMap((id) => recordOf(chart, id)?.versions ?? []))
     if (version.state !== 'erased') version.state = state
+}
+
+/** Under protocol 3, a withdrawal passes over a record that is closed already. */
+function withdraw(facts, sent) {
+  const chart = changed(facts, sent)
+  const versionsOf = (id) => recordOf(chart, id)?.versions ?? []
+  const isOpen = (id) => versionsOf(id).some(({ state }) => state === 'live')
+  const ids = sent.args.records.filter((id) => facts.protocol < 3 || isOpen(id))
+  chart.withdrawals.set(sent.id, ids.flatMap(versionsOf))
+  close(chart, ids, 'withdrawn')
+}
+
+/** A version opens when the last withdrawal that closed it is undone. */
+function reopen(facts, sent) {
+  const { withdrawals } = changed(facts, sent)
+  for (const id of sent.args.withdrawals) {
+    const versions = withdrawals.get(id)
+    demand(withdrawals.delete(id), 'authority', () => 'an undo named no withdrawal in force')
+    const closed = new Set([...withdrawals.values()].flat())
+    for (const version of versions)
+      if (version.state === 'withdrawn' && !closed.has(version)) version.state = 'live'
+  }
 }
 
 /** `records` is undefined for the whole chart. */
@@ -132,7 +155,8 @@ export const CHART_EFFECTS = {
         newest.sections.fill(labelsAt(sent.args.labels, at))
     })
   },
-  'charts.withdraw': (facts, sent) => close(changed(facts, sent), sent.args.records, 'withdrawn'),
+  'charts.withdraw': withdraw,
+  'charts.reopen': reopen,
   'charts.erase': erase,
   'charts.eraseAll': erase,
   'charts.completeErasure'(facts, { args, events }) {

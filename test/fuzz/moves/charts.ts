@@ -170,7 +170,20 @@ export const erasing = {
   'charts.withdraw'(s, d) {
     const { subject, ids } = someRecords(s, d)
     const args = { subject: subject.id, records: ids, reason: 'duplicate' }
-    return { by: s.custodian(subject), args }
+    return {
+      by: s.custodian(subject),
+      args,
+      done: ({ id }) => s.add('withdrawal', { id, subject }),
+    }
+  },
+  'charts.reopen'(s, d) {
+    const { id, subject } = recent(s, d, 'withdrawal')
+    const others = s.all('withdrawal').filter((each) => each.subject === subject && each.id !== id)
+    const withdrawals = [id, ...d.some(others, 0.2).map((each) => each.id)]
+    const by = s.custodian(subject)
+    const message = charts.reopeningBytes(s.chain, subject.id, withdrawals)
+    const signature = s.governanceKey(by.member).sign(message)
+    return { by, args: { subject: subject.id, withdrawals, signature } }
   },
   'charts.erase': often(2, (s, d) => {
     const { subject, ids } = someRecords(s, d)
