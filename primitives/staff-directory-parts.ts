@@ -1,20 +1,24 @@
 /**
- * The entries for which a staff directory's main document has no room. They are spread over parts by
- * account, and each part is signed and replaced by itself (docs/reference/spec/staff-directory.md).
+ * The entries for which a staff directory's main document has no room, and former names. They are spread
+ * over parts by account, and each part is signed and replaced by itself (docs/reference/spec/staff-directory.md).
  */
-import { array, decode, encode, fixedBytes, struct, u32, where } from './codec.ts'
+import { array, decode, encode, fixedBytes, struct, u32, u64, where } from './codec.ts'
 import type { Infer } from './codec.ts'
 import { toHex } from './bytes.ts'
 import { errorCode, SteleError } from './error.ts'
 import { domainBytes } from './hash.ts'
 import { verify } from './signature.ts'
 import type { Signer } from './signature.ts'
-import { checkSize, DIRECTORY_LIMITS, invalid, staffEntry } from './staff-directory.ts'
+import { checkSize, DIRECTORY_LIMITS, displayText, invalid, staffEntry } from './staff-directory.ts'
 
 export const PART_COUNT = 128
 
 /** Account ids are hashes, so the parts fill evenly. */
 export const partOf = (account: Uint8Array): number => account[0]! % PART_COUNT
+
+/** A name that the account had until a rename. */
+const formerName = struct({ account: fixedBytes(32), name: displayText, untilMs: u64 })
+export type FormerName = Infer<typeof formerName>
 
 const directoryPart = where(
   struct({
@@ -22,10 +26,11 @@ const directoryPart = where(
     part: u32,
     sequence: u32,
     staff: array(staffEntry, { max: DIRECTORY_LIMITS.staffMax }),
+    former: array(formerName, { max: DIRECTORY_LIMITS.staffMax }),
   }),
-  ({ part, staff }) =>
+  ({ part, staff, former }) =>
     part < PART_COUNT &&
-    staff.every(({ account }) => partOf(account) === part) &&
+    [...staff, ...former].every(({ account }) => partOf(account) === part) &&
     new Set(staff.map(({ account }) => toHex(account))).size === staff.length,
   'must list each account once, and only those of this part',
 )

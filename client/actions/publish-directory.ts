@@ -2,6 +2,7 @@
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { retry } from '../../primitives/retry.ts'
 import { partOf, signPart } from '../../primitives/staff-directory-parts.ts'
 import type { DirectoryPart } from '../../primitives/staff-directory-parts.ts'
@@ -12,6 +13,7 @@ import { atOwnNode } from '../packs/own-node.ts'
 import { changeDirectory } from '../staff/change-directory.ts'
 import type { DirectoryChange } from '../staff/change-directory.ts'
 import { joinParts } from '../staff/fetch-parts.ts'
+import { formerNamesAfter } from '../staff/former-names.ts'
 import { placeEntries, readOwnDirectory } from '../staff/own-directory.ts'
 
 export type { DirectoryChange, StaffDirectory }
@@ -100,14 +102,26 @@ async function publish(
 
   const heldParts = held.parts.map(({ directory }) => directory)
   const base = { ...(held.main?.directory ?? empty), member }
-  const changed = changeDirectory(joinParts(base, heldParts), change)
+  const joined = joinParts(base, heldParts)
+  const changed = changeDirectory(joined, change)
+  const heldNames = heldParts.flatMap((part) => part.former)
+  // A node of release 0.2.0 has no parts, so it keeps no former names.
+  const names = held.hasParts
+    ? formerNamesAfter(heldNames, joined.staff, changed.staff, BigInt(node.nowMs()))
+    : []
+  const former = groupBy(names, ({ account }) => partOf(account))
   const placed = placeEntries(changed.staff, touched, heldParts)
   const main = nextOf(held.main, { ...changed, staff: placed.main }, signDirectory)
-  const numbers = new Set([...heldParts.map(({ part }) => part), ...placed.parts.keys()])
+  const numbers = new Set([
+    ...heldParts.map(({ part }) => part),
+    ...placed.parts.keys(),
+    ...former.keys(),
+  ])
   const parts = [...numbers].map((part) => {
     const before = held.parts.find(({ directory }) => directory.part === part)
     const staff = placed.parts.get(part) ?? []
-    return nextOf<DirectoryPart>(before, { member, part, sequence: 0, staff }, signPart)
+    const content = { member, part, sequence: 0, staff, former: former.get(part) ?? [] }
+    return nextOf<DirectoryPart>(before, content, signPart)
   })
 
   // Parts go first, so that an entry that moves out of the main document is never missing. An

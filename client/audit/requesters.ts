@@ -10,6 +10,7 @@ import type { Client, SignedOptions } from '../create-client.ts'
 import { provenAccounts, provenMembers, provenValues } from '../proven-rows.ts'
 import { fetchDirectory } from '../staff/fetch-directory.ts'
 import type { DirectoryState } from '../staff/fetch-directory.ts'
+import { nameAt } from '../staff/former-names.ts'
 import { entryOfPerson, provenPeople, withLinked } from '../staff/people.ts'
 import type { Attempt } from './attempt.ts'
 
@@ -24,7 +25,7 @@ export interface Requester {
   readonly institution: string
   /** `unavailable`: no node served directories. */
   readonly directory: DirectoryState | 'unavailable'
-  /** The person's name, which is the same for all linked accounts. */
+  /** The person's name at the time of the request, which is the same for all linked accounts. */
   readonly name: string | null
   /** The person's accounts in hex, if there are several. */
   readonly accounts?: readonly string[]
@@ -71,7 +72,7 @@ export async function loadRequesters(
     Promise.all(fetching).then((each) => new Map(each)),
   ])
 
-  return (id, timeMs = 0) => {
+  return (id, timeMs) => {
     const account = accounts.get(toHex(id))
     if (account === undefined) return null
     const { kind, member } = account
@@ -81,14 +82,14 @@ export async function loadRequesters(
     const entry = isStaffOf(member, account) ? entryOfPerson(linked, found?.staff) : undefined
     const row = roles?.(roleKey(id, member))
     const certified = row === undefined ? undefined : decode(roleRow, row)
-    const holds = certified !== undefined && timeMs < certified.until
+    const holds = certified !== undefined && (timeMs ?? 0) < certified.until
     return {
       kind,
       member,
       memberName,
       institution: found?.directory?.name ?? memberName,
       directory: found?.state ?? 'unavailable',
-      name: entry?.name ?? null,
+      name: entry === undefined ? null : nameAt(entry, found?.former ?? [], timeMs ?? Infinity),
       ...(linked.length > 1 && { accounts: linked.map(toHex) }),
       title: entry?.title ?? null,
       left: entry?.left ?? false,

@@ -6,7 +6,7 @@ import type { StaffDirectory, StaffEntry } from '../../primitives/staff-director
 export interface DirectoryChange {
   /** The institution's display name. A new directory starts with its name on the ledger. */
   readonly name?: string | undefined
-  /** Adds people, or replaces their entries. */
+  /** Adds people, or replaces their entries. Old audit entries keep a replaced name. */
   readonly add?: readonly {
     readonly account: Uint8Array
     readonly name: string

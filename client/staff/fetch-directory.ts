@@ -2,7 +2,11 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { openPart } from '../../primitives/staff-directory-parts.ts'
-import type { DirectoryPart, SignedPart } from '../../primitives/staff-directory-parts.ts'
+import type {
+  DirectoryPart,
+  FormerName,
+  SignedPart,
+} from '../../primitives/staff-directory-parts.ts'
 import { openDirectory, supersedes } from '../../primitives/staff-directory.ts'
 import type { SignedDirectory, StaffDirectory } from '../../primitives/staff-directory.ts'
 import { withTransport } from '../create-client.ts'
@@ -20,6 +24,8 @@ export type DirectoryState = 'verified' | 'none' | 'other-key' | 'invalid'
 export interface ChosenDirectory {
   readonly state: DirectoryState
   readonly directory?: StaffDirectory
+  /** Left out if there are none. */
+  readonly former?: readonly FormerName[]
 }
 
 /** Longest wait for one node of several. */
@@ -125,5 +131,6 @@ export async function fetchDirectory(
   const { state, directory } = chooseDirectory(copies, trusted)
   if (directory === undefined) return { state }
   const parts = await newestParts(answers, trusted, accounts, options)
-  return { state, directory: joinParts(directory, parts) }
+  const former = parts.flatMap((part) => part.former)
+  return { state, directory: joinParts(directory, parts), ...(former.length > 0 && { former }) }
 }

@@ -13,6 +13,8 @@ import { fetchParts, headsFor } from './fetch-parts.ts'
 export interface OwnDirectory {
   readonly main: SignedDirectory | undefined
   readonly parts: readonly SignedPart[]
+  /** False at a node of release 0.2.0. */
+  readonly hasParts: boolean
   /** The sum of the sequence numbers of the parts that were left out. */
   readonly otherSequences: number
 }
@@ -32,6 +34,7 @@ export async function readOwnDirectory(
   return {
     main: directory === null ? undefined : openDirectory(chain, bytesOf('directory', directory)),
     parts: copies.map((copy) => openPart(chain, bytesOf('directory', copy))),
+    hasParts: parts !== undefined,
     otherSequences: others.reduce((sum, { sequence }) => sum + sequence, 0),
   }
 }

@@ -29,7 +29,7 @@ export class NodeDirectory implements DirectoryPort {
       return sequence === undefined ? [] : [{ part, sequence }]
     })
     const directory = held === undefined ? null : toHex(held.bytes)
-    return parts.length === 0 ? { directory } : { directory, parts }
+    return { directory, parts }
   }
 
   async parts(member: number, parts: readonly number[]): ReturnType<DirectoryPort['parts']> {

@@ -1,5 +1,6 @@
 /** The two kinds of document of a staff directory. A node stores and spreads each kind apart. */
 import { openPart, PART_COUNT } from '../../primitives/staff-directory-parts.ts'
+import type { FormerName } from '../../primitives/staff-directory-parts.ts'
 import { openDirectory } from '../../primitives/staff-directory.ts'
 import type { StaffEntry } from '../../primitives/staff-directory.ts'
 
@@ -10,6 +11,7 @@ export interface SignedDocument {
     readonly part?: number
     readonly sequence: number
     readonly staff: readonly StaffEntry[]
+    readonly former?: readonly FormerName[]
   }
 }
 

@@ -46,7 +46,7 @@ export class DirectoryKeeper {
   /** Stores a directory, or throws DIRECTORY_*. Taking the same bytes again is no error. */
   async take(bytes: Uint8Array): Promise<void> {
     const signed = this.#store.format.open(this.#ledger.chain, bytes)
-    const { member, sequence, staff } = signed.directory
+    const { member, sequence, staff, former = [] } = signed.directory
     const operatorKey = this.#ledger.operatorKey(member)
     if (operatorKey === undefined || !equalBytes(operatorKey, signed.key)) {
       throw new SteleError({
@@ -55,7 +55,9 @@ export class DirectoryKeeper {
         details: { member },
       })
     }
-    const foreign = staff.find(({ account }) => !isStaffOf(member, this.#ledger.account(account)))
+    const foreign = [...staff, ...former].find(
+      ({ account }) => !isStaffOf(member, this.#ledger.account(account)),
+    )
     if (foreign !== undefined) {
       throw new SteleError({
         code: 'DIRECTORY_NOT_STAFF',

@@ -2,6 +2,7 @@
 // Replication and the commands are in test/e2e/audit.long.test.ts.
 import { join } from 'node:path'
 import t from 'tap'
+import { nameAt } from '../../client/staff/former-names.ts'
 import { publishDirectory } from '../../client/actions/publish-directory.ts'
 import { createClient } from '../../client/create-client.ts'
 import { fetchDirectory } from '../../client/staff/fetch-directory.ts'
@@ -142,13 +143,37 @@ await t.test('entries of parts change like any other, also at the same time', as
   })
 })
 
+await t.test('a rename keeps the former name, until the entry is forgotten', async (t) => {
+  const own = await openNode(testDirectory(t))
+  const { account } = person(1)
+  const startMs = Date.now()
+  const change = (what, afterMs) =>
+    publishDirectory({ ...clientOf(own), nowMs: () => startMs + afterMs }, what)
+  const rename = (name, afterMs) => change({ add: [{ account, name }] }, afterMs)
+  async function namesAt(...times) {
+    const { directory, former = [] } = await read(clientOf(own), [account])
+    return times.map((afterMs) => nameAt(directory.staff[0], former, startMs + afterMs))
+  }
+  await rename('Vik', 0)
+  await rename('Aas', 10)
+  await rename('Aas', 15)
+  await rename('Vik', 20)
+  await change({ remove: [account] }, 25)
+  t.same(await namesAt(5, 12, 17, 30), ['Vik', 'Aas', 'Aas', 'Vik'])
+  await change({ forget: [account] }, 40)
+  await rename('Lund', 50)
+  t.same(await namesAt(5, 12, 60), ['Lund', 'Lund', 'Lund'])
+  await publishDirectory(clientOf(asReleased(own)), { add: [{ account, name: 'Moe' }] })
+  t.same(await namesAt(5), ['Moe'], 'a node of release 0.2.0 renames as it did')
+})
+
 await t.test('one node cannot forge, roll back or block a part', async (t) => {
   const { account, name } = person(30_000)
   const part = partOf(account)
   const { directory } = await node.request('directory_get', {})
   const serving = (sequence, signer) => {
     const staff = [{ account, name: 'Mallory', title: null, left: false }]
-    const copy = toHex(signPart(chain, { member, part, sequence, staff }, signer))
+    const copy = toHex(signPart(chain, { member, part, sequence, staff, former: [] }, signer))
     return node.with({
       directory_get: () => ({ directory, parts: [{ part, sequence: 99 }] }),
       directory_parts: () => ({ items: [copy] }),

@@ -232,7 +232,7 @@ await t.test('changes at the same time all stay, also on nodes that lost them', 
 await t.test('a part of a directory reaches every node, and the commands change it', async (t) => {
   const { id: account } = await enrol(1, 'researcher')
   const staff = [{ account, name: 'Pat Lindqvist', title: null, left: false }]
-  const content = { member: 1, part: partOf(account), sequence: 1, staff }
+  const content = { member: 1, part: partOf(account), sequence: 1, staff, former: [] }
   const part = toHex(signPart(chain.id, content, hospital.account.signer))
   for (const client of [atNode(hospital, 1), atNode(clinic, 1), atNode(patient.client, 0)])
     await t.rejects(client.callSigned('directory_publishPart', { part }), { code: 'RPC_FORBIDDEN' })

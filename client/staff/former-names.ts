@@ -1,0 +1,28 @@
+/** Keeps the names that staff had before a rename, so that an audit entry shows the name of its time. */
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import type { FormerName } from '../../primitives/staff-directory-parts.ts'
+import type { StaffEntry } from '../../primitives/staff-directory.ts'
+
+/** The former names after `before` has become `after`. A forgotten entry loses them too. */
+export function formerNamesAfter(
+  former: readonly FormerName[],
+  before: readonly StaffEntry[],
+  after: readonly StaffEntry[],
+  untilMs: bigint,
+): FormerName[] {
+  const names = new Map(after.map(({ account, name }) => [toHex(account), name]))
+  const kept = former.filter(({ account }) => names.has(toHex(account)))
+  for (const { account, name } of before) {
+    if ((names.get(toHex(account)) ?? name) === name) continue
+    // An interrupted rename has recorded this name already, but the name held until now.
+    const last = kept.findLastIndex((each) => equalBytes(each.account, account))
+    if (kept[last]?.name === name) kept.splice(last, 1)
+    kept.push({ account, name, untilMs })
+  }
+  return kept
+}
+
+/** `former` is oldest first. */
+export const nameAt = (entry: StaffEntry, former: readonly FormerName[], timeMs: number): string =>
+  former.find(({ account, untilMs }) => timeMs < untilMs && equalBytes(account, entry.account))
+    ?.name ?? entry.name
