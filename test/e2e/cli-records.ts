@@ -65,6 +65,12 @@ export async function useRecords(t: Test, network: ProcessCluster, directory: st
 
   await json('record', 'withdraw', '--config', config, '--subject', patient, '--record', record, '--reason', 'duplicate')
   t.match(await stele('record', 'list', ...person('ana')), { code: 0, stdout: /STATE\n.*withdrawn: duplicate/ }, 'the patient sees why')
+  const reopening = ['record', 'reopen', '--config', config, '--since', '1']
+  const confirmed = [...reopening, '--governance', join(home!.folder, 'governance.json'), '--yes']
+  t.match(await stele(...reopening), { code: 0, stdout: /REASON\n.* duplicate/, stderr: /Nothing was changed/ })
+  t.match(await json(...confirmed), { reopened: [{ subject: patient, records: 1 }] })
+  t.match(await stele(...confirmed), { code: 0, stdout: /^Undid 0 withdrawals/ }, 'a repeat changes nothing')
+  t.notMatch((await stele('record', 'list', ...person('ana'))).stdout, /withdrawn/)
 
   const desk = ['--config', config, '--account', clinician]
   const { signKeys: [stolen] }: { signKeys: [{ key: string }] } = await json('identity', 'keys', ...desk)
