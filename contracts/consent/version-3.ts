@@ -1,14 +1,15 @@
 /** Version 3 of `consent`: limits on what a representative writes. */
 import { equalBytes } from '../../primitives/bytes.ts'
+import type { Directive } from '../../primitives/calls/directives.ts'
 import { refusalsOf } from '../guardians/oversight.ts'
 import { isSuspended, representationOf } from '../guardians/read.ts'
 import { defineContract, refuserOf, sourcesOf } from '../runtime/contract.ts'
 import type { Call, CheckContext } from '../runtime/contract.ts'
-import { CONSENT_CODES, CONSENT_V3_CODES } from './codes.ts'
+import { CONSENT_CODES, CONSENT_V2_CODES, CONSENT_V3_CODES } from './codes.ts'
 import { directives } from './directives.ts'
 import { consentV2 } from './version-2.ts'
 
-const refuse = refuserOf({ ...CONSENT_CODES, ...CONSENT_V3_CODES })
+const refuse = refuserOf({ ...CONSENT_CODES, ...CONSENT_V2_CODES, ...CONSENT_V3_CODES })
 
 interface Write {
   readonly patient: Uint8Array
@@ -27,11 +28,19 @@ function representativeFault(context: CheckContext, write: Write): { code: strin
   if (representationOf(context, patient, account, context.block.timeMs) === undefined)
     return undefined
   if (isSuspended(context, patient)) return refuse('PATIENT_SUSPENDED')
-  if (consent === undefined || !refusalsOf(sourcesOf(context), patient).names(account))
-    return undefined
-  const author = context.get(directives, consent)?.author
-  return author !== undefined && equalBytes(author, account) ? undefined : refuse('CONSENT_UNKNOWN')
+  if (consent === undefined) return undefined
+  const found = context.get(directives, consent)
+  if (refusalsOf(sourcesOf(context), patient).names(account))
+    return found && equalBytes(found.author, account) ? undefined : refuse('CONSENT_UNKNOWN')
+  return found && isOwnExclusive(found, patient) ? refuse('REFUSAL_OF_PATIENT') : undefined
 }
+
+/** It refuses what the implicit policy would permit, even without a deny rule. */
+const isOwnExclusive = (found: Directive, patient: Uint8Array): boolean =>
+  found.state === 'live' &&
+  found.terms.exclusive &&
+  equalBytes(found.patient, patient) &&
+  equalBytes(found.author, patient)
 
 const limited = (earlier: Call<unknown, unknown>): Call<unknown, unknown> => ({
   ...earlier,

@@ -141,6 +141,22 @@ t.test('to a refused representative, the consents of others do not exist', async
   t.equal(revoke(own), 'OK')
 })
 
+t.test("a representative cannot end the patient's exclusive directive", async (t) => {
+  const { world, subject, kin, appoint } = familyScene()
+  const [parent, other] = kin
+  for (const each of [parent, other]) appoint(each)
+  const permit = [ruleOf('permit')]
+  const write = (by, exclusive) => world.direct(permit, { by, exclusive }).id
+  const revoke = (by, consent) =>
+    world.send(by, 'consent', 'revokeFor', { seq: ++by.seq, patient: subject, consent }).code
+  const consent = write(world.patient, true)
+  const amended = world.direct(permit, { by: parent, replaces: { consent, version: 1 } })
+  t.same([amended.code, revoke(parent, consent)], ['REFUSAL_OF_PATIENT', 'REFUSAL_OF_PATIENT'])
+  t.equal(revoke(parent, write(world.patient, false)), 'OK', 'a plain permit refuses nothing')
+  t.equal(revoke(parent, write(other, true)), 'OK', 'the patient did not sign this one')
+  t.equal(revoke(world.patient, consent), 'OK')
+})
+
 t.test('a link by the operator key takes nobody out of a decision on new keys', async (t) => {
   const { world, kin, officers, name, appoint, petition, complete, refuse } = familyScene()
   const [daughter, refused] = ['daughter', 'refused'].map((each) => world.staff(each, 'nurse', 1))
