@@ -8,6 +8,7 @@
 import { fromHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
+import { callersOf } from '../auth/enrolled.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { Store } from '../core/store.ts'
 import { isFhirId, isLedgerId, prefixOf } from './ids.ts'
@@ -29,6 +30,8 @@ const STAFF_SPACE = 'staff'
 
 export class Aliases {
   readonly #context: GatewayContext
+  /** A client's id → its account in hex, once it has one. */
+  readonly #accounts = new Map<string, string>()
   #older: Promise<readonly string[]> | undefined
 
   constructor(context: GatewayContext) {
@@ -89,9 +92,18 @@ export class Aliases {
     }
   }
 
-  /** `Type/id` → its aliases in all spaces. `account` is in hex. */
-  async ofChart(account: string): Promise<ReadonlyMap<string, readonly string[]>> {
-    const list = Object.entries(await this.#listOf(prefixOf('Patient', account)))
+  /**
+   * `Type/id` → the aliases by which `writer` may have cited it. Those of all spaces count unless
+   * the writer is a configured client. Both are accounts in hex.
+   */
+  async ofChart(account: string, writer?: string): Promise<ReadonlyMap<string, readonly string[]>> {
+    const all = Object.entries(await this.#listOf(prefixOf('Patient', account)))
+    const space = all.length === 0 ? undefined : await this.#spaceOfClient(writer)
+    const isOlder = space !== undefined && (await this.olderSpaces()).includes(space)
+    const list = all.filter(
+      ([name]) =>
+        space === undefined || (name.includes(' ') ? name.startsWith(`${space} `) : isOlder),
+    )
     const byName = groupBy(list, ([name]) => name.slice(name.indexOf(' ') + 1))
     return new Map([...byName].map(([name, each]) => [name, each.map(([, alias]) => alias)]))
   }
@@ -128,6 +140,17 @@ export class Aliases {
         await store.delete(prefix)
       })
     }
+  }
+
+  async #spaceOfClient(account: string | undefined): Promise<string | undefined> {
+    if (account === undefined) return undefined
+    const callers = await callersOf(this.#context)
+    for (const { id, idSpace } of this.#context.config.clients) {
+      const own = this.#accounts.get(id) ?? (await callers.get(`client ${id}`))?.account
+      if (own) this.#accounts.set(id, own)
+      if (own === account) return idSpace ?? id
+    }
+    return undefined
   }
 
   async #own(caller: Asker, name: string): Promise<string | undefined> {

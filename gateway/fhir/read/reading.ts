@@ -22,10 +22,11 @@ export const CHARTS_AT_ONCE = 16
 
 const LEDGER_REFERENCE = /^([A-Z][A-Za-z]+)\/([0-9a-f]{64})(\/_history\/\d+)?$/
 
-/** A reference, and the `fullUrl` of the resource that holds it. */
+/** A reference, and the `fullUrl` and the writer's account of the resource that holds it. */
 interface Open {
   readonly holder: Reference
   readonly from: string | undefined
+  readonly writer: string | undefined
 }
 
 export class Reading {
@@ -158,14 +159,14 @@ export class Reading {
     }
 
     const open: Open[] = []
-    const holders = list.map(({ json, target }) => {
+    const holders = list.map(({ json, target, writerAccount: writer }) => {
       const subject = isDirectory ? undefined : subjectIn(json)
       const stored = subject?.['reference']
       if (subject !== undefined) subject['reference'] = patient
       const found = referencesIn(json)
       for (const holder of found) {
         if (holder.reference === stored) holder.reference = patient
-        else if (!isOnLedger(holder.reference)) open.push({ holder, from: target.fullUrl })
+        else if (!isOnLedger(holder.reference)) open.push({ holder, from: target.fullUrl, writer })
       }
       return found
     })
@@ -211,17 +212,21 @@ async function resolveIn(
   )
   if (isDirectory && types.length > 0) await chart.all()
   const bodies = isDirectory || types.length === 0 ? [] : await chart.ofTypes(types)
+  const targets = await chart.targets()
   // A reference that was written before its target holds the writer's alias.
-  const [targets, aliases] = [
-    await chart.targets(),
-    await context.service(Aliases).ofChart(chart.hex),
-  ]
-  const aliased = targets.flatMap((target) =>
-    (aliases.get(`${target.type}/${target.id}`) ?? []).map((sourceId) => ({ ...target, sourceId })),
-  )
-  const names = new Names([...targets, ...aliased, ...bodies.map(({ target }) => target)])
-  return open.filter(({ holder, from }) => {
-    const target = names.find(holder.reference, from)
+  const names = new Map<string | undefined, Names>()
+  for (const writer of new Set(open.map((each) => each.writer))) {
+    const aliases = await context.service(Aliases).ofChart(chart.hex, writer)
+    const aliased = targets.flatMap((target) =>
+      (aliases.get(`${target.type}/${target.id}`) ?? []).map((sourceId) => ({
+        ...target,
+        sourceId,
+      })),
+    )
+    names.set(writer, new Names([...targets, ...aliased, ...bodies.map(({ target }) => target)]))
+  }
+  return open.filter(({ holder, from, writer }) => {
+    const target = names.get(writer)!.find(holder.reference, from)
     if (target !== undefined) holder.reference = `${target.type}/${target.id}`
     return target === undefined
   })

@@ -20,6 +20,7 @@ export interface Served {
   /** The clinical date, as its descriptor has it. */
   readonly date: string | undefined
   readonly writer?: string | undefined
+  readonly writerAccount?: string | undefined
 }
 
 export type Stored = Pick<ChartResource, 'subject' | 'record' | 'version' | 'descriptor' | 'bytes'>
@@ -54,9 +55,9 @@ export function servedOf(stored: Stored, timeMs: number | undefined): Served {
     meta: { ...asObject(meta), versionId: String(version), ...lastUpdated },
     ...rest,
   }
-  const { fullUrl, date, writer } = descriptor
+  const { fullUrl, date, writer, writerAccount } = descriptor
   const target = { type, id, sourceId: asText(sourceId), fullUrl, identifier: rest['identifier'] }
-  return { type, id, subject, record, version, json, target, date, writer }
+  return { type, id, subject, record, version, json, target, date, writer, writerAccount }
 }
 
 export const lastUpdatedOf = ({ json }: Pick<Served, 'json'>): string | undefined =>

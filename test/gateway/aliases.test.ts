@@ -1,0 +1,29 @@
+// Which aliases a stored reference can mean. The rest is in fhir-write.long.test.ts.
+import t from 'tap'
+import { callersOf } from '../../gateway/auth/enrolled.ts'
+import { GatewayContext } from '../../gateway/core/context.ts'
+import { Aliases } from '../../gateway/fhir/aliases.ts'
+
+const CHART = 'c'.repeat(64)
+const recordOf = (digit) => digit.repeat(32) + CHART.slice(0, 32)
+
+t.test("a client's reference means its own alias, not another's", async (t) => {
+  const clients = [{ id: 'a' }, { id: 'b' }, { id: 'b2', idSpace: 'b' }, { id: 'old' }]
+  const config = { clients, dataDir: t.testdir(), file: (path) => path }
+  const context = new GatewayContext(config, { masterKey: new Uint8Array(32) })
+  const [aliases, callers] = [context.service(Aliases), await callersOf(context)]
+  for (const { id } of clients) await callers.put(`client ${id}`, { account: `account of ${id}` })
+  await (await context.store('id-spaces')).put('older', ['old'])
+  const older = { [`Medication/${recordOf('0')}`]: 'shared' }
+  await (await context.store('aliases')).put(CHART.slice(0, 32), older)
+  for (const id of ['a', 'b']) {
+    const alias = { type: 'Medication', alias: `of-${id}`, id: recordOf(id) }
+    await aliases.setAll({ grant: { profile: { id: `client ${id}` } } }, [alias])
+  }
+  const citedBy = async (writer) => [...(await aliases.ofChart(CHART, writer)).values()].flat()
+
+  t.same(await citedBy('account of a'), ['of-a'])
+  t.same(await citedBy('account of b2'), ['of-b'])
+  t.same(await citedBy('account of old'), ['shared'])
+  t.same(await citedBy(undefined), ['shared', 'of-a', 'of-b'], 'release 0.2.0 named no writer')
+})
