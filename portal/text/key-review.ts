@@ -16,7 +16,7 @@ export const text = {
   restore: 'Refuse this again',
   otherKeys: 'Your account has keys that are not on this device.',
   removeKeys: 'Remove the other keys',
-  hint: 'Stop any sharing that you do not know, then finish.',
+  hint: 'Stop any sharing that you do not know. Also check your research choices, the limits on your genome, and your trials and devices. Then finish.',
   confirm: 'Everything left is mine',
   saved: 'Saved.',
 }

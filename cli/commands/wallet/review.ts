@@ -42,6 +42,10 @@ Examples:
 Run it after a recovery, a hand-over or a theft. After a theft, your earlier consents are paused
 until you confirm. See docs/staff/family.md.`
 
+/** The ledger does not show these choices, so the review cannot list them. */
+const BEFORE_CONFIRMING = `also check in the portal: the limits on your genome, your study opt-outs, trials and devices
+then: stele wallet review [--remove ID...] [--restore ID@VERSION...] --confirm`
+
 export function registerReview(wallet: Command): void {
   personOptions(wallet.command('review'))
     .description('check what a lost or stolen key may have set up, at all your hospitals')
@@ -148,7 +152,7 @@ function review(options: ReviewOptions, command: Command): Promise<void> {
     }
     await report(client, outcomes, { ...options, field: 'review' }, reviewText)
     if (outcomes.some((each) => !each.error && each.value.change?.confirmed === false))
-      say('then: stele wallet review [--remove ID...] [--restore ID@VERSION...] --confirm')
+      say(BEFORE_CONFIRMING)
   })
 }
 
