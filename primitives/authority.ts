@@ -172,7 +172,7 @@ const rpc: Rows = {
   'chain_block with bodies': ['member'],
   chain_proof: [
     'patient',
-    'anyRepresentative',
+    'representative',
     'addressee',
     'auditor',
     'service',
@@ -198,6 +198,7 @@ const rpc: Rows = {
     'auditor',
     'service',
     'whileSuspended',
+    '(empty for a representative whom a refusal names)',
   ],
   consent_directives: [
     'patient',
@@ -206,6 +207,7 @@ const rpc: Rows = {
     'auditor',
     'service',
     'whileSuspended',
+    '(a representative whom a refusal names gets only their own)',
   ],
   note_put: ['patient'],
   note_list: ANY_SIGNER,
@@ -228,8 +230,8 @@ const rpc: Rows = {
 
   record_list: CHART_KEEPERS,
   record_history: [...CHART_KEEPERS, '(and the holder of a permit for the record)'],
-  access_audit: ['patient', 'anyRepresentative', 'auditor'],
-  access_explain: ['patient', 'anyRepresentative', 'auditor'],
+  access_audit: ['patient', 'representative', 'auditor'],
+  access_explain: ['patient', 'representative', 'auditor'],
   access_patients: ['auditor'],
   access_releaseCheck: ['member', 'service', '(a custodian of any member)'],
   access_permits: ['member', 'service', "(only its own member's)"],
@@ -275,7 +277,7 @@ const rpc: Rows = {
   cluster_evidence: ['anyone'],
   node_info: ['anyone'],
   node_subscribe: ['anyone'],
-  'node_subscribe to audit': ['patient', 'anyRepresentative', 'auditor'],
+  'node_subscribe to audit': ['patient', 'representative', 'auditor'],
   'node_subscribe to chart': ['patient', 'grantee'],
   node_unsubscribe: ['anyone', '(on the same connection)'],
 }

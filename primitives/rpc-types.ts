@@ -1344,7 +1344,7 @@ export interface SignedMethods {
     readonly result: {
       /** signed staff directory */
       readonly directory: string | null
-      /** the parts that hold further entries, if any */
+      /** the parts that hold further entries and former names; absent at release 0.2.0 */
       readonly parts?: readonly {
         readonly part: number
         readonly sequence: number
