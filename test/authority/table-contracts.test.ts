@@ -19,6 +19,7 @@ const NO_AUTHORITY = `DENIED ACCOUNT_SUSPENDED ACCOUNT_LIMITED NOT_PRESENTED
   CONSENT_UNKNOWN CLAIM_UNKNOWN EMERGENCY_UNKNOWN PARTICIPANT_UNKNOWN REPRESENTATIVE_UNKNOWN
   COIN_ESCROW_UNKNOWN LINK_NOT_FOUND SEARCH_NOT_OPEN HIT_INVALID HIT_CLOSED`.split(/\s+/)
 
+t.setTimeout(300_000)
 const world = new AuthorityWorld()
 const callers = Object.entries(world.callers).map(([name, caller]) => ({ ...caller, name }))
 

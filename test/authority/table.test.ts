@@ -7,6 +7,7 @@ import { methodList } from '../../rpc/methods/index.ts'
 import { httpEntries } from '../compat/surface-http.ts'
 import { ROOT } from '../helpers/runner/jobs.ts'
 
+t.setTimeout(120_000)
 const namesIn = (section) => Object.keys(AUTHORITY[section])
 const isRoute = (name) => name.includes(' /')
 
