@@ -71,7 +71,7 @@ async function* ledger({ net, callers: { patient, doctor, 'operator 1': operator
   yield rpc('directory_get', { member: 1 })
   const { directory } = await operator.client.callSigned('directory_get', { member: 1 })
   yield rpc('directory_publish', { directory })
-  const empty = { member: 1, part: 0, sequence: 1, staff: [] }
+  const empty = { member: 1, part: 0, sequence: 1, staff: [], former: [] }
   const part = signPart(net.chain.id, empty, operator.client.signer().signer)
   yield rpc('directory_publishPart', { part: toHex(part) })
   yield rpc('directory_parts', { member: 1, parts: [0] })
