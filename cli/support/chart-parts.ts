@@ -68,7 +68,8 @@ export async function ownParts(person: Person, isChosen: boolean): Promise<Chart
   const own = await ownAccounts(client, wallet, { withoutErased: true, attempts: 1 }).catch(
     (error: unknown) => {
       if (errorCode(error) !== 'CLIENT_WALLET_INVALID') throw error
-      const message = 'name a patient (see `stele patients`); this wallet has no chart of its own'
+      const message =
+        'name a patient (see `stele patients`); this wallet has no chart of its own, or that chart is closed or erased (see `stele patient erasures`)'
       throw new SteleError({ code: 'USAGE_PATIENT', message, cause: error })
     },
   )

@@ -126,7 +126,12 @@ async function withdraw(options: AccountOptions): Promise<void> {
   const institution = await openDesk(options)
   try {
     const account = await chosenAccount(institution, options)
+    const [before] = (await listReadBack(institution.client, { account })).items
     const { id, height } = await withdrawReadBack(institution.client, { account })
+    if (before === undefined || before.standing === 'unapproved' || before.standing === 'withdrawn')
+      say(
+        'warning: this account had no approval to withdraw; `stele identity read-back list` shows those that have one',
+      )
     if (options.json === true) printJson({ account, transaction: id, height })
     else print(`${toHex(account)} reads back no more (block ${height})`)
   } finally {

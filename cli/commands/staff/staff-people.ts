@@ -237,8 +237,17 @@ async function showPerson(
     toHex(account),
   ])
   print(table([['NAME', 'WAY IN', 'STATUS', 'USES CONSENTS OF', 'ACCOUNT'], ...rows]))
-  if (shown.some(({ usesConsentsOf }) => usesConsentsOf.length < ids.length - 1))
-    say(
-      'note: refusals hold for all these accounts, but some consents do not; `stele staff link --governance` or `stele staff confirm` shares them',
-    )
+  const unshared = shown.filter((lender) =>
+    person.some(
+      (each) => !equalBytes(each.account, lender.account) && !sharesConsents(lender.account, each),
+    ),
+  )
+  if (unshared.length === 0) return
+  // A sign-in cannot confirm.
+  const orConfirm = unshared.some(({ signIn }) => signIn === 'none')
+    ? ' or `stele staff confirm`'
+    : ''
+  say(
+    `note: refusals hold for all these accounts, but some consents do not; \`stele staff link --governance\`${orConfirm} shares them`,
+  )
 }
