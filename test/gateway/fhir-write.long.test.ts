@@ -531,6 +531,11 @@ await t.test('several systems write to one gateway', LONG, async (t) => {
       )
       const [panel, part] = [true, false].map((is) => found.find((e) => 'hasMember' in e === is))
       t.same(panel.hasMember, [{ reference: `Observation/${part.id}` }])
+
+      const hasMember = [{ reference: 'Observation/part' }]
+      const { json } = await as.b('POST', 'Observation', observation(me, { hasMember }))
+      const served = (await send('GET', `Observation/${json.id}`)).json
+      t.same(served.hasMember, hasMember, "but not to another client's resource")
     },
   )
 
