@@ -100,7 +100,7 @@ t.test('slow calls that cost little end their own member’s part of a block', a
   t.same(propose(verySlow, undefined, limit).included, [0, 1], 'a block takes one very slow call')
 })
 
-t.test('after a very slow call its like waits, but not other members or break-glass', async (t) => {
+t.test('after a very slow call its member waits longest, and break-glass not at all', async (t) => {
   let nowMs = 0
   const { send, propose } = worldWith(3, (context, n) => {
     nowMs += n
@@ -117,13 +117,16 @@ t.test('after a very slow call its like waits, but not other members or break-gl
   t.same(included(send(1, 500)), [0])
   t.same(included(send(1, 1)), [0], 'a pause during a cheap call counts against nobody')
   t.same(included(send(1, 300)), [0])
-  t.same(included(urgent, send(1, 1), send(2, 1)), [0, 2])
-  nowMs += 900
-  t.same(included(send(2, 300), send(1, 1)), [0])
+  t.same(included(urgent, send(1, 1), send(2, 1)), [0])
+  nowMs += 600
+  t.same(included(send(1, 1), send(2, 1)), [1], 'the other member goes first')
+  nowMs += 600
+  t.same(included(send(2, 300)), [0])
+  nowMs += 600
   t.same(included(send(2, 1), send(1, 1)), [1], 'the first member has waited long enough')
-  nowMs += 900
+  nowMs += 1200
   t.same(included(send(2, 1)), [], 'two slow members wait twice as long')
-  nowMs += 900
+  nowMs += 600
   t.same(included(send(2, 1)), [0])
 })
 
