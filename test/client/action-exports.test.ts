@@ -1,6 +1,8 @@
 // client/actions/all.ts uses `export *`, so a helper that an action file exports would become public.
 import t from 'tap'
 import * as actions from '../../client/actions/all.ts'
+import * as onDemand from '../../client/actions/on-demand.ts'
+import * as rarelyUsed from '../../client/actions/rarely-used.ts'
 import { steleActions, type Client } from '../../client/index.ts'
 
 t.test('every exported value is a function of the client', async (t) => {
@@ -20,4 +22,11 @@ t.test('steleActions binds all actions but the two generic ones', async (t) => {
   )
   await bound.getNodeInfo()
   t.strictSame(calls, ['node_info'])
+})
+
+t.test('every action that loads on demand is exported, and gets its arguments', async (t) => {
+  t.strictSame(Object.keys(onDemand), Object.keys(rarelyUsed))
+  const client = { callSigned: async (method, { account }) => [method, account] }
+  const account = Uint8Array.of(7)
+  t.strictSame(await onDemand.listReadBack(client, { account }), ['identity_readBack', '07'])
 })

@@ -1,0 +1,48 @@
+/**
+ * Actions that few programs use. Their code loads with the first call, so that a page that reads
+ * charts does not download it.
+ */
+import type * as actions from './rarely-used.ts'
+
+export type * from './rarely-used.ts'
+
+type Actions = typeof actions
+type Action = (client: unknown, ...rest: unknown[]) => Promise<unknown>
+
+function onDemand<Name extends keyof Actions>(name: Name): Actions[Name] {
+  const action: Action = async (client, ...rest) =>
+    ((await import('./rarely-used.ts'))[name] as Action)(client, ...rest)
+  return action as Actions[Name]
+}
+
+export const listAlerts: Actions['listAlerts'] = onDemand('listAlerts')
+export const watchAlerts: Actions['watchAlerts'] = onDemand('watchAlerts')
+export const describeAlerts: Actions['describeAlerts'] = onDemand('describeAlerts')
+export const listSearches: Actions['listSearches'] = onDemand('listSearches')
+export const getPolicy: Actions['getPolicy'] = onDemand('getPolicy')
+export const listPolicyProposals: Actions['listPolicyProposals'] = onDemand('listPolicyProposals')
+export const proposePolicy: Actions['proposePolicy'] = onDemand('proposePolicy')
+export const votePolicy: Actions['votePolicy'] = onDemand('votePolicy')
+export const withdrawPolicyProposal: Actions['withdrawPolicyProposal'] =
+  onDemand('withdrawPolicyProposal')
+export const getDeclaredAttributes: Actions['getDeclaredAttributes'] =
+  onDemand('getDeclaredAttributes')
+export const listErasures: Actions['listErasures'] = onDemand('listErasures')
+export const eraseRecords: Actions['eraseRecords'] = onDemand('eraseRecords')
+export const erasePatient: Actions['erasePatient'] = onDemand('erasePatient')
+export const getErasureStatus: Actions['getErasureStatus'] = onDemand('getErasureStatus')
+export const publishDirectory: Actions['publishDirectory'] = onDemand('publishDirectory')
+export const listReadBack: Actions['listReadBack'] = onDemand('listReadBack')
+export const approveReadBack: Actions['approveReadBack'] = onDemand('approveReadBack')
+export const withdrawReadBack: Actions['withdrawReadBack'] = onDemand('withdrawReadBack')
+export const listWithdrawals: Actions['listWithdrawals'] = onDemand('listWithdrawals')
+export const reopenRecords: Actions['reopenRecords'] = onDemand('reopenRecords')
+export const recordDeparture: Actions['recordDeparture'] = onDemand('recordDeparture')
+export const getLinkedAccounts: Actions['getLinkedAccounts'] = onDemand('getLinkedAccounts')
+export const linkAccounts: Actions['linkAccounts'] = onDemand('linkAccounts')
+export const unlinkAccount: Actions['unlinkAccount'] = onDemand('unlinkAccount')
+export const confirmLink: Actions['confirmLink'] = onDemand('confirmLink')
+export const markOnlyAccount: Actions['markOnlyAccount'] = onDemand('markOnlyAccount')
+export const listWaitingErasures: Actions['listWaitingErasures'] = onDemand('listWaitingErasures')
+export const undoErasure: Actions['undoErasure'] = onDemand('undoErasure')
+export const skipErasureDelay: Actions['skipErasureDelay'] = onDemand('skipErasureDelay')

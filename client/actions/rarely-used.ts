@@ -1,0 +1,11 @@
+/** The actions that `on-demand.ts` loads. One module, so that a bundler makes one chunk of them. */
+export * from './alerts.ts'
+export * from './list-searches.ts'
+export * from './policy.ts'
+export * from './erase.ts'
+export * from './publish-directory.ts'
+export * from './read-back.ts'
+export * from './reopen-records.ts'
+export * from './staff-departure.ts'
+export * from './staff-links.ts'
+export * from './waiting-erasures.ts'
