@@ -37,7 +37,8 @@ const get = defineMethod({
     directory: nullable(signed),
     parts: Type.Optional(
       Type.Array(record({ part: partNumber, sequence: Type.Integer({ minimum: 0 }) }), {
-        description: 'the parts that hold further entries and former names; absent at release 0.2.0',
+        description:
+          'the parts that hold further entries and former names; absent at release 0.2.0',
       }),
     ),
   }),
