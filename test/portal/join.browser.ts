@@ -395,5 +395,7 @@ t.test("a thief's wallet copy ends with his key, and the patient reviews", LONG,
   t.match(await getKeyChange(ana.client), { cause: 'theft', confirmed: true })
   const [restored] = await listDirectives(ana.client, { consistency: 'linearizable' })
   t.same([restored.status, restored.terms], ['active', refusal])
+  // Later files share this network, and Dr Rao reads her chart in them.
+  await revokeConsent(ana.client, restored.id)
   t.strictSame(page.faults, [])
 })
