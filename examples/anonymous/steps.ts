@@ -113,14 +113,19 @@ export const STEPS: readonly Step<Scene>[] = [
     "the policy refuses a clerk's credential",
     async ({ person, at }, say) => {
       const [administrator, clerk] = [await person('adler'), await person('weber')]
-      const certified = { value: 'clerk', untilMs: Date.now() + 30 * DAY_MS }
       const account = toHex(clerk.signer().id)
-      await certifyStaff(administrator, at(1), { account, attribute: 'role', certified })
+      const certify = (value: string) => {
+        const certified = { value, untilMs: Date.now() + 30 * DAY_MS }
+        return certifyStaff(administrator, at(1), { account, attribute: 'role', certified })
+      }
+      await certify('clerk')
       const asked = { kind: 'search', purpose: 'HRESCH' } as const
       const anonymous = await anonymousClient(clerk, asked, { own: at(1), relay: at(2) })
       const searching = search(anonymous, { ...asked, where: [{ code: ['x'] }], details: DETAILS })
       await assert.rejects(searching, { code: 'CLIENT_SEARCH_FORBIDDEN' })
       say('the proof holds, but a clerk may not search for research')
+      // A clerk reads no search log, and a later step needs Jo Weber to.
+      await certify('privacy-officer')
     },
   ],
   [

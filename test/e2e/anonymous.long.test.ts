@@ -108,18 +108,18 @@ await t.test('the issuer gives one secret a day, to its own staff with a role', 
 })
 
 await t.test('new keys end old credentials, and only a kept role is renewed', LONG, async (t) => {
-  const [clerk, administrator] = await Promise.all(['weber', 'adler'].map(scene.person))
-  const kept = await credentials.renewCredentials(clerk, at(1))
+  const [holder, administrator] = await Promise.all(['weber', 'adler'].map(scene.person))
+  const kept = await credentials.renewCredentials(holder, at(1))
   let renewals = 0
   const onRenewed = () => void renewals++
   const ask = () =>
-    credentials.anonymousClient(clerk, SEARCH, { own: at(1), credentials: kept, onRenewed })
+    credentials.anonymousClient(holder, SEARCH, { own: at(1), credentials: kept, onRenewed })
   await ask()
   t.equal(renewals, 0)
   await stele.run('credential', 'replace-keys', '--as', 'adler')
   await ask()
   t.equal(renewals, 1)
-  const change = { account: toHex(clerk.signer().id), attribute: 'role', certified: null }
+  const change = { account: toHex(holder.signer().id), attribute: 'role', certified: null }
   await api.certifyStaff(administrator, at(1), change)
   await t.rejects(ask(), { code: 'CREDENTIAL_REFUSED' })
 })
