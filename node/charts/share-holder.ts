@@ -10,6 +10,7 @@ import { dealingHash, shareReceiptBytes } from '../../primitives/calls/charts.ts
 import type { Dealing } from '../../primitives/calls/charts.ts'
 import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { poll } from '../../primitives/retry.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import type { Signer } from '../../primitives/signature.ts'
 import { recipientsOf } from '../../privacy/audit-details.ts'
@@ -31,6 +32,9 @@ import { finalPermit, releaseRefused, requireInForce } from './permits.ts'
 import type { EntryPermit, PermitParts } from './permits.ts'
 
 export type HolderParts = PermitParts & Pick<NodeParts, 'config' | 'rules'>
+
+/** An enrolment is final before every node has it, and the first records follow at once. */
+const ENROLMENT_WAIT = { attempts: 100, pauseMs: 50 } as const
 
 /** One holder's sealed shares of one dealing. */
 export interface Delivery {
@@ -85,7 +89,10 @@ export class ShareHolder {
     const { clock, rules } = this.#parts
     const refuse = (message: string): SteleError =>
       new SteleError({ code: 'SHARES_REFUSED', message, details: { pack: toHex(pack) } })
-    const enroller = readAccount(this.#reader, subject)?.member
+    const enroller = await poll(async () => readAccount(this.#reader, subject)?.member, {
+      ...ENROLMENT_WAIT,
+      until: (found) => found !== undefined,
+    })
     if (
       enroller === undefined ||
       custodianMember(this.#reader, enroller) !== member ||
