@@ -345,7 +345,10 @@ t.test(
         .join('\n')
     t.equal(own(join(folder, 'own.json')), own(file))
     const { stdout } = await as('synthea', 'chart', '--code', 'LOINC|8302-2', '--latest')
-    t.match(stdout, /^DATE.*\n\d{4}-\d\d-\d\d +Observation +8302-2 +Body Height +[\d.]+ cm +\S+\n$/)
+    t.match(
+      stdout,
+      /^DATE.*\n\d{4}-\d\d-\d\d +Observation +8302-2 +Body Height +[\d.]+ cm +\S+ +stele record put\n$/,
+    )
   },
 )
 
