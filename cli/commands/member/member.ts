@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { Option } from 'commander'
 import type { Command } from 'commander'
 import { getPolicy, sendAndWait } from '../../../client/actions/index.ts'
+import { catchUp } from '../../../client/proven-rows.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { ballotBytes, membershipChange, VOTE_REASONS } from '../../../primitives/calls/membership.ts'
 import type { BallotContent, MembershipChange, VoteReason } from '../../../primitives/calls/membership.ts'
@@ -276,7 +277,11 @@ async function move({ address, ...options }: DeskOptions & { readonly address: r
   const { changeOfMove, mustBeDialable } = await import('./move-node.ts')
   mustBeDialable(address)
   const signer = await governanceSigner(options)
-  await proposeAndPrint(async ({ client, member }) => changeOfMove(member, address, signer, await client.call('cluster_membership', {})), { ...options, days: 7, signer })
+  await proposeAndPrint(async ({ client, member }) => {
+    // A node that its peers could not dial may not have heard yet of a move that has passed.
+    await catchUp(client, {})
+    return changeOfMove(member, address, signer, await client.call('cluster_membership', {}))
+  }, { ...options, days: 7, signer })
 }
 
 async function proposeAndPrint(make: (desk: Institution) => Promise<MembershipChange>, options: ProposalOptions): Promise<void> {
