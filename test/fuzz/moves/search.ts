@@ -28,7 +28,10 @@ const indexOf = (s, { member }) => s.reader.get(indexes, member)
 function hitOf(s, d, fits) {
   const { id: search, by, subject } = d.pick(s.all('search').filter(fits).slice(-2))
   const { member } = s.custodian(subject)
-  const keys = d.some(recordsOf(s, subject), 0.7).map(({ id }) => firstHalf(id))
+  const keys = d
+    .some(recordsOf(s, subject), 0.7)
+    .slice(0, 256)
+    .map(({ id }) => firstHalf(id))
   const handle = sealHandle(s.reader.get(handleKeys, member) ?? d.bytes(), search, {
     subject: subject.id,
     keys,
