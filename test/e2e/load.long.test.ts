@@ -17,6 +17,7 @@ import {
   storeEntries,
 } from '../../client/actions/index.ts'
 import { buildTransaction } from '../../client/transaction.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -31,9 +32,11 @@ import { bitTags, costlyRules } from '../helpers/costly-chart.ts'
 import { callRpc, eventually, startProcesses } from '../helpers/dev.ts'
 import { bySize } from '../helpers/size.ts'
 
+// The full size runs alone, with the default election timeout. The usual one shares two cores with
+// another network, so it has the timeout of the other shared networks.
 const SIZE = bySize({
-  usual: { records: 4_500, accounts: 4, cheap: 200 },
-  full: { records: 40_000, accounts: 24, cheap: 6_250 },
+  usual: { records: 4_500, accounts: 4, cheap: 200, electionTicks: 30 },
+  full: { records: 40_000, accounts: 24, cheap: 6_250, electionTicks: 10 },
 })
 const SLOW = { timeout: 280_000 }
 t.setTimeout(bySize({ usual: 290_000, full: 900_000 }))
@@ -50,6 +53,10 @@ async function startAtProtocol2(directory, count) {
   })
   const plan = { network: 'load', kind: 'development', timeMs: Date.now(), protocol: 2 }
   await createNetwork({ ...plan, directory, members, cost: KEYSTORE_TEST_COST })
+  for (const { name } of members) {
+    const file = join(directory, name, 'config.yaml')
+    await setYamlValue(file, ['consensus', 'electionTicks'], SIZE.electionTicks)
+  }
   return startProcesses(directory, count)
 }
 
