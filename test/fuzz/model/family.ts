@@ -143,7 +143,8 @@ export const FAMILY_EFFECTS = {
       return
     }
     const keys = new Set([aim.value.signKey])
-    Object.assign(facts.accounts.get(subject), { keys, handedOverMs: facts.now })
+    const handedOver = facts.protocol >= 3 && { handedOverMs: facts.now }
+    Object.assign(facts.accounts.get(subject), { keys, ...handedOver })
     if (aim.kind === 'handover') family.representatives.clear()
     loseKey(facts, subject, facts.accounts.get(subject).suspended ? 'theft' : aim.kind)
   },

@@ -58,7 +58,9 @@ export const IDENTITY_EFFECTS = {
     const { keys } = ruled(facts, sent)
     demand(keys.size === 0, 'authority', () => 'an account was claimed twice')
     keys.add(sent.args.signKey)
-    ruled(facts, sent).handedOverMs = facts.now
+    const account = ruled(facts, sent)
+    // Protocol 2 records no time of a claim (docs/staff/erasure.md, "The delay").
+    if (facts.protocol >= 3) account.handedOverMs = facts.now
   },
   'identity.addKey'(facts, { by, args: { key } }) {
     if (key.kind === 'sign') facts.accounts.get(by).keys.add(key.value)
