@@ -15,6 +15,7 @@ const THRESHOLD = 3
 /** Each lane is a patient. Four cases of five rounds make 1,000 races. */
 const LANES = 50
 const ROUNDS = 5
+const ATTEMPTS_MAX = 1_000
 
 t.setTimeout(290_000)
 const { cluster, chain, institutions, enrol } = await startChartNetwork(t, 4, startServingNodes)
@@ -73,11 +74,12 @@ async function permitsOf(patient, readers) {
 
 /** On a busy machine a holder may get the permit or its details late, and asks for a retry. */
 async function patiently(release, request) {
-  for (;;) {
+  for (let attempt = 1; ; attempt++) {
     try {
       return await release(request)
     } catch (error) {
       if (error.code !== 'RELEASE_REFUSED' || !error.retryable) throw error
+      if (attempt === ATTEMPTS_MAX) throw new Error(`still refused: ${error.details.reason}`)
     }
     await sleep(50)
   }
@@ -158,9 +160,10 @@ t.test('with one node cut off, and then with a dishonest one as well', async (t)
   const lanes = await lanesOf(doctors)
   const [cutOff] = nodes.filter(({ parts }) => parts.driver.status.role !== 'leader')
   const others = nodes.filter((node) => node !== cutOff)
-  // It has every permit and its details, so that only the revocations are missing there.
+  // Every node has every permit and its details, so that the cut takes away only the revocations.
+  // A reader's node brings details to a slow member later, and it may be the node that is cut off.
   await many(LANES, async (lane) => {
-    for (const { request } of lanes[lane]) await patiently(honest[cutOff.id - 1], request)
+    for (const { request } of lanes[lane]) await many(4, (i) => patiently(honest[i], request))
   })
   await cutOff.parts.network.stop()
   for (const [half, holders] of [honest, withDishonest(others[0].id)].entries()) {
