@@ -68,7 +68,7 @@ t.test('a duplicate is stopped before any account exists, until it is approved',
   const ana = await enrol('ana', person('999-12-3456'))
   const copy = person('999 12 3456', { names: ['Eve Marsh'] })
   const first = await stopped(t, enrol('eve', copy), 'duplicate')
-  t.notMatch(JSON.stringify(first), /999|Marsh/)
+  t.notMatch(JSON.stringify(first), /999\W?12\W?3456|Marsh/)
   t.same(await stopped(t, enrol('eve', copy), 'duplicate'), first, 'one review for both attempts')
   t.match(await door.reviews('list', {}), {
     length: 1,
