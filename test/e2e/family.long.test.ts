@@ -433,7 +433,9 @@ async function reviews(t, { patient, thief, values, isShutOut }) {
     t.match(stdout, shown)
   const mistyped = follow(settle, { ...values, CONSENT: 'abcdef012345' })
   await t.rejects(mistyped, /must name one consent or key/)
-  t.match((await follow(settle, values)).stdout, /you have confirmed it/)
+  const settled = (await follow(settle, values)).stdout
+  t.match(settled, /you have confirmed it/)
+  t.match(settled, /refusal [0-9a-f]{12}$/m, 'the restored refusal is not called a consent')
   t.same(await raoReads(patient), ['5-9'], 'her consent and her refusal hold again')
   await isShutOut(t)
 }

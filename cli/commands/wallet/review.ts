@@ -13,6 +13,7 @@ import { ensureDirective } from '../../../client/actions/patient-consents.ts'
 import { attempt, ownAccounts } from '../../../client/charts/own-accounts.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { describeConsent } from '../../../client/directives/sentences.ts'
+import { hasEffect } from '../../../client/directives/stored.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -54,7 +55,7 @@ export function registerReview(wallet: Command): void {
       'list refusals lifted since YYYY-MM-DD (default: 90 days before the keys changed)',
       day,
     )
-    .option('--remove <id...>', 'revoke these listed consents, and remove these listed keys')
+    .option('--remove <id...>', 'revoke these listed consents or refusals, and remove these keys')
     .option('--restore <id@version...>', 'write these lifted refusals again')
     .option('--confirm', 'end the review; every consent that is left counts again')
     .addHelpText('after', HELP)
@@ -214,7 +215,10 @@ function reviewText(found: Described): string {
     ),
     ...people('guardians', found.guardians, 'to change: stele guardian name'),
     ...people('representatives', found.representatives, 'to end: stele representative dismiss'),
-    ...consents.flatMap(({ id, meaning }) => [`consent ${shortId(id)}`, ...indented(meaning)]),
+    ...consents.flatMap(({ id, terms, meaning }) => [
+      `${hasEffect(terms, 'permit') ? 'consent' : 'refusal'} ${shortId(id)}`,
+      ...indented(meaning),
+    ]),
     ...lifted.flatMap((each) => [
       `refusal ${labelOf(each)}, lifted or changed ${timeText(each.liftedMs)}`,
       ...indented(each.meaning),
