@@ -121,12 +121,12 @@ async function* records(scene) {
   )
   yield {
     ...lines,
-    // An import answers 200, and reports each line that it refused.
+    // A refused line is reported under a 200. A caller who may not write must get a 403 instead.
     async send(caller) {
       const { text: report } = await lines.send(caller)
       const outcome = JSON.parse(report).parameter.find(({ name }) => name === 'outcome')
       const error = outcome?.resource.issue.find(({ severity }) => severity === 'error')
-      if (error) throw failure(error.code === 'forbidden' ? 403 : error.code, report)
+      if (error) throw failure(error.code, report)
     },
   }
   const result = () =>

@@ -9,7 +9,7 @@ import { loadValidator } from '../../../interop/validation/validate.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { badRequest, tooLarge, type Refusal } from '../../core/refusal.ts'
+import { badRequest, forbidden, tooLarge, type Refusal } from '../../core/refusal.ts'
 import { authenticate, outcomeOf, outcomeOfRefusal, sendFhir, type OutcomeIssue } from '../http.ts'
 import { parseBody } from './body.ts'
 import { ENTRIES_MAX } from './bundle.ts'
@@ -19,7 +19,7 @@ import { asRefusal } from './refusals.ts'
 import { warningOf } from './responses.ts'
 import { BODY_BYTES_MAX, IMPORT_BYTES_MAX } from './routes.ts'
 import { transact } from './transact.ts'
-import { writeOf, type Write } from './write.ts'
+import { mayWriteSomething, writeOf, type Write } from './write.ts'
 
 const LIMITS = { bytesMax: IMPORT_BYTES_MAX, lineBytesMax: BODY_BYTES_MAX, linesMax: 1_000_000 }
 const PATIENTS_AT_ONCE = 4
@@ -31,6 +31,8 @@ export async function bulkImport(
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const caller = await authenticate(context, request)
+  // Otherwise a client that only reads could fill the disk with lines that are all refused.
+  if (!mayWriteSomething(caller)) throw forbidden('the token has no scope to write a record')
   const scratch = new ScratchStore()
   const run = new BulkImport(context, caller, scratch)
   try {

@@ -46,6 +46,12 @@ const NOT_CREATED: Readonly<Record<string, string>> = {
   Subscription: 'a Subscription is not a record; post it on its own to /Subscription',
 }
 
+export const mayWriteSomething = ({ scopes }: Caller): boolean =>
+  RESOURCE_TYPES.some(
+    (type) =>
+      !Object.hasOwn(NOT_CREATED, type) && (scopes.allows(type, 'c') || scopes.allows(type, 'u')),
+  )
+
 /** The UUID of an entry's `urn:uuid:`, which lasts when the bundle is sent again. */
 export const uuidOf = ({ fullUrl = '' }: Write): string | undefined =>
   UUID_URN.test(fullUrl) ? fullUrl.slice('urn:uuid:'.length).toLowerCase() : undefined
