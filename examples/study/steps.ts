@@ -13,8 +13,13 @@ import {
 } from '../../cli/demo/volunteers.ts'
 import { listConsents, revokeConsent } from '../../client/actions/consent.ts'
 import type { Client } from '../../client/create-client.ts'
-import { listPatientStudies, type StudyStatus } from '../../client/portal/index.ts'
+import {
+  listOfferedStudies,
+  listPatientStudies,
+  type StudyStatus,
+} from '../../client/portal/index.ts'
 import { fromHex } from '../../primitives/bytes.ts'
+import { poll } from '../../primitives/retry.ts'
 import { commandsOn, type NetworkScene } from '../shared/sample-scene.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
 
@@ -23,6 +28,8 @@ const STUDY = join(import.meta.dirname, 'blood-sugar.yaml')
 const STEWARDS = ['weber', 'moreau', 'novak']
 const RESEARCHER = ['--as', 'lindqvist']
 const K = 5
+/** The researcher's gateway sends a study to the sites in the background. */
+const SOON = { attempts: 60, pauseMs: 500 }
 
 export type Scene = NetworkScene
 
@@ -46,6 +53,16 @@ async function asVolunteer<T>(
   return volunteerClient(institution, who)
     .then(act)
     .finally(() => institution.close())
+}
+
+async function awaitOffer({ network }: Scene, member: number): Promise<void> {
+  const institution = await openSampleInstitution(network.directory, member)
+  const at = { member, portal: network.gateways[member - 1]!.portal }
+  const offers = await poll(() => listOfferedStudies(institution.client, at), {
+    ...SOON,
+    until: ({ length }) => length > 0,
+  }).finally(() => institution.close())
+  assert.ok(offers.length > 0, `the study has not reached member ${member}`)
 }
 
 type Row = Record<'age' | 'sex' | 'hba1c', string>
@@ -83,6 +100,7 @@ export const STEPS: readonly Step<Scene>[] = [
     async (scene, say) => {
       const { state, tables, waitingFor } = await study(scene, 'request', STUDY)
       assert.deepEqual([state, tables], ['running', []])
+      for (const member of [1, 2, 3]) await awaitOffer(scene, member)
       const waiting = waitingFor[0]
         ? waitingFor
         : (await study(scene, 'status', 'blood-sugar')).waitingFor
