@@ -41,9 +41,10 @@ const MEMBER = 3
 const ISSUER = 'https://login.hospital.example'
 
 const net = await startSampleNetwork(t)
-const { chain, transport } = net
 const institution = net.institution(MEMBER)
 const { client: operator } = institution
+// People ask the node that enrolled them. Another node may not know their accounts yet.
+const { chain, transport } = operator
 const folder = net.folderOf(MEMBER)
 const at = { member: MEMBER, portal: net.gateway(MEMBER).portal }
 const config = loadGatewayConfig(net.gateway(MEMBER).config)
