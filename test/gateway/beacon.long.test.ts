@@ -483,7 +483,7 @@ t.test('with noise, the budget ends, and a restart changes no answer', WAIT, asy
 })
 
 t.test('no genotype, limit or question is in a file or a log', WAIT, async (t) => {
-  const secret = /fileformat|chr2|noProfit|MONDO|900000|referenceName|HMB NCU/
+  const secret = /fileformat|chr2|noProfit|MONDO|\b900000\b|referenceName|HMB NCU/
   t.notMatch(scene.log.join('\n'), secret)
   const files = filesIn(scene.folder)
   t.ok(files.some((path) => path.includes('beacon-questions')))

@@ -275,7 +275,8 @@ t.test('the corpus arrives over MLLP, and a resend stores nothing', WITH_CORPUS,
     )
     for (const { text } of acks.filter(({ code }) => code === 'AE')) {
       t.match(text, /PATIENT_MISMATCH/)
-      t.notMatch(text, /EVERYMAN|1961|123456789/i)
+      // The acknowledgement's own control id is random hex.
+      t.notMatch(text.replace(/\|[0-9a-f]{20}\|/, '||'), /EVERYMAN|1961|123456789/i)
     }
   }
   await send()

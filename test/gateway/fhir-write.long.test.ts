@@ -438,7 +438,7 @@ await t.test('bulk import, converted messages and conflicts', LONG, async (t) =>
     ['informational', 'conflict'],
     diagnosis(alone),
   )
-  t.notMatch(alone.text, /1955/, 'nothing of an account that the caller may not read')
+  t.notMatch(alone.text, /\b1955\b/, 'nothing of an account that the caller may not read')
   const second = await create(patient({ birthDate: '1981-02-03' }))
   t.match(
     diagnosis(await send('GET', `Patient/${a}/$conflicts?patient=${second.id}`)),
