@@ -217,7 +217,11 @@ await t.test('claiming many unclaimed accounts raises an alarm', SLOW, async (t)
   taken = await take()
   await counted(101)
   t.equal(await gauge(metrics, 'claims_alarm'), 1)
-  const { nodes } = await net.institutions[1].call('cluster_status', {})
+  // A node that is slow to answer is shown as unreachable, without its own problems.
+  const { nodes } = await eventually(
+    () => net.institutions[1].call('cluster_status', {}),
+    (status) => status.nodes[0].reachable,
+  )
   t.match(nodes[0].problems.join(), /101 patient accounts were claimed/, 'other members see it')
   t.equal(await gauge(cluster.nodes[1].metrics, 'claims'), 0)
 })

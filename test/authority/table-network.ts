@@ -165,9 +165,11 @@ export async function startScene(t) {
     for (const voter of [1, 2, 3])
       await send(office(voter), 'membership.vote', await ballotOf(voter, id))
     const account = stele.toHex(office(member).signer().id)
+    // The removed node may have led. A linearizable read also waits for its successor.
+    const fresh = { account, consistency: 'linearizable' }
     for (const stays of [1, 2, 3])
       await eventually(
-        () => office(stays).callSigned('identity_account', { account }),
+        () => office(stays).callSigned('identity_account', fresh),
         ({ suspended }) => suspended,
       )
   }
