@@ -50,6 +50,8 @@ export class Stele {
 
   /** Starts the four nodes and the custodian on free ports, and waits until all are ready. */
   async startNetwork(): Promise<{ rpc: string; metrics: string }[]> {
+    // A restarted node keeps its RPC port. With port 0, any other socket could get it meanwhile.
+    const rpcPorts = await freePorts(MEMBERS.length)
     // Genesis fixes the peer addresses, so each node gets a route to every peer's real port.
     const addresses = (await freePorts(MEMBERS.length)).map((port) => `/ip4/127.0.0.1/tcp/${port}`)
     const routes = addresses.map((address, i) => `${i + 1}=${address}`)
@@ -59,7 +61,7 @@ export class Stele {
         this.configure(config, {
           'p2p.listen': [addresses[i]],
           'p2p.routes': routes,
-          'rpc.port': 0,
+          'rpc.port': rpcPorts[i],
           'admin.port': 0,
         })
         return this.start<{ rpc: string; metrics: string }>('start', config)

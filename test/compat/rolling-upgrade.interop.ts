@@ -125,7 +125,6 @@ t.test(`a network of ${RELEASE} is upgraded under load`, options, async (t) => {
       `${MEMBERS[at]} is stopped and sound`,
     )
     await load.advance()
-    after.configure(config, { 'rpc.port': Number(new URL(nodes[at].rpc).port) })
     const { metrics } = await after.start('start', config)
     await waitUntil('the upgraded node to be ready', () => isReady(metrics))
     await Promise.all([load.advance(), at % 2 === 0 && storeRecord(before)])
