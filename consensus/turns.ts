@@ -47,14 +47,18 @@ class Lane<T extends Item> {
   }
 }
 
-/** What waits of one member, and the turn in which something of it was last taken. */
-interface Queue<T extends Item> { readonly urgent: Lane<T>; readonly usual: Lane<T>; takenAt: number }
+/** What waits of one member, the turn in which something of it was last taken, and whether that was urgent. */
+interface Queue<T extends Item> { readonly urgent: Lane<T>; readonly usual: Lane<T>; takenAt: number; wasUrgent: boolean }
 
 const laneOf = <T extends Item>({ urgent, usual }: Queue<T>, { isUrgent }: T): Lane<T> => (isUrgent ? urgent : usual)
 
-function* itemsOf<T extends Item>({ urgent, usual }: Queue<T>): Generator<T> {
+/** If urgent items ended the member's last turn, one other goes before them. Otherwise one account could keep out its member's other transactions, and so its own suspension. */
+function* itemsOf<T extends Item>({ urgent, usual, wasUrgent }: Queue<T>): Generator<T> {
+  const others = usual[Symbol.iterator]()
+  const first = wasUrgent ? others.next() : undefined
+  if (first?.done === false) yield first.value
   yield* urgent
-  yield* usual
+  yield* others
 }
 
 /**
@@ -73,7 +77,7 @@ export class Turns<T extends Item> {
   /** Puts an item that is not here behind the others of its account. */
   add(item: T): void {
     let queue = this.#queues.get(item.member)
-    if (queue === undefined) this.#queues.set(item.member, (queue = { urgent: new Lane(), usual: new Lane(), takenAt: 0 }))
+    if (queue === undefined) this.#queues.set(item.member, (queue = { urgent: new Lane(), usual: new Lane(), takenAt: 0, wasUrgent: false }))
     laneOf(queue, item).add(item)
     this.#size++
   }
@@ -82,6 +86,11 @@ export class Turns<T extends Item> {
   delete(item: T): void {
     const queue = this.#queues.get(item.member)
     if (queue !== undefined && laneOf(queue, item).delete(item)) this.#size--
+    // An item that went before the urgent ones has used that place, also if the block dropped it.
+    if (queue?.wasUrgent === true && !item.isUrgent) {
+      queue.wasUrgent = false
+      queue.usual.served(item.account)
+    }
     if (this.#preferred.get(item.member) === item) this.#preferred.delete(item.member)
   }
 
@@ -91,6 +100,7 @@ export class Turns<T extends Item> {
     const queue = this.#queues.get(item.member)
     if (queue === undefined) return
     queue.takenAt = ++this.#taken
+    queue.wasUrgent = item.isUrgent
     laneOf(queue, item).served(item.account)
   }
 

@@ -195,6 +195,22 @@ t.test('break-glass gets in and goes first, though many accounts of every member
   t.end()
 })
 
+t.test('after a turn that break-glass ended, one other transaction of the member goes first, once', (t) => {
+  const pool = new Mempool()
+  for (const n of [1, 2, 3]) pool.add(numbered(n), from(1, { account: 'physician', isUrgent: true }))
+  for (const n of [10, 11]) pool.add(numbered(n), from(1, { account: 'physician' }))
+  pool.add(numbered(20), from(1))
+  pool.markCut('1')
+  t.same(keysOf(pool, 9), [10, 2, 3, 20, 11])
+  pool.remove('10')
+  t.same(keysOf(pool, 9), [2, 3, 20, 11], 'also if that one was dropped')
+  pool.markCut('2')
+  t.same(keysOf(pool, 9), [20, 3, 11])
+  pool.markCut('20')
+  t.same(keysOf(pool, 9), [3, 11])
+  t.end()
+})
+
 t.test('what found a block too full goes first, one for each member, and a break-glass takes that place', (t) => {
   const pool = new Mempool(undefined, () => 4)
   for (const n of [10, 11, 20, 21]) pool.add(numbered(n), from(Math.floor(n / 10), { account: String(n) }))
