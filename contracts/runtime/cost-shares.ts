@@ -30,7 +30,8 @@ export interface TimeLimit { readonly budgetMs: number; readonly monotonicMs: ()
 /** Hears of each costly call that alone took more than the budget, and may keep candidates for a later block. */
 export interface Pacing {
   tookLong(reader: Reader, transaction: Transaction, durationMs: number): void
-  mustWait(reader: Reader, transaction: Transaction): boolean
+  /** `nowMs`: when the proposal began. No wait ends within one, so an account's calls of one kind stay in order. */
+  mustWait(reader: Reader, transaction: Transaction, nowMs: number): boolean
 }
 
 /**

@@ -240,15 +240,14 @@ export function proposeBlock(ports: ExecutionPorts, block: ExecutionBlock, candi
   const waiting = new Set<string>()
   const reader = readerOf(ports.state)
   const shares = sharesOf(reader, candidates)
+  const startMs = limit?.monotonicMs() ?? 0
   const bookTime = limit && timekeeper(shares, limit)
   for (let share = nextShare(shares); share !== undefined && execution.room > 0; share = nextShare(shares)) {
     const position = share.positions[share.next++]!
     const transaction = candidates[position]!
     if (waiting.size > 0 && waiting.has(bytesToText(transaction.body.account))) continue
-    if (limit?.pacing?.mustWait(reader, transaction) === true) {
-      waiting.add(bytesToText(transaction.body.account))
-      continue
-    }
+    // The account's other calls pass it, so that a revocation or a break-glass does not wait behind a read.
+    if (limit?.pacing?.mustWait(reader, transaction, startMs) === true) continue
     const { work, isNearlyFull } = execution
     const step = execution.step(transaction)
     share.cost += execution.work - work

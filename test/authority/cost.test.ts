@@ -1,9 +1,12 @@
 // What one transaction can make a node do is bounded, and no transaction stops the chain.
 import t from 'tap'
+import { DutyCycle } from '../../consensus/duty-cycle.ts'
+import { Mempool } from '../../consensus/mempool.ts'
 import {
   abortCauseOf,
   executeBlock,
   proposeBlock,
+  readAccount,
   readerOf,
   Registry,
 } from '../../contracts/index.ts'
@@ -32,14 +35,16 @@ function worldWith(protocol, apply) {
   const world = new ContractWorld(4, DEFAULT_PARAMETERS, protocol)
   const args = struct({ n: u32 })
   const run = call({ args, check: () => pass(0), apply: (context, { n }) => apply(context, n) })
-  const contract = defineContract({ name: 'identity', version: 1, codes: {}, calls: { run } })
+  const calls = { run, other: run }
+  const contract = defineContract({ name: 'identity', version: 1, codes: {}, calls })
   const only = new Registry([{ contract, fromHeight: 0n }])
   const registry = { under: () => only }
   let salt = 0
-  const send = (member, n) => {
-    const { account, signer } = world.institution(member)
-    const body = { chain: world.chain, account, contract: 'identity', call: 'run' }
-    const rest = { validUntil: world.timeMs, salt: new Uint8Array(16).fill(++salt) }
+  /** `by`: an account, or a member's number. */
+  const send = (by, n, name = 'run') => {
+    const { account, signer } = typeof by === 'number' ? world.institution(by) : by
+    const body = { chain: world.chain, account, contract: 'identity', call: name }
+    const rest = { validUntil: world.timeMs, salt: bytes32(`salt ${++salt}`).subarray(0, 16) }
     return createTransaction({ ...body, ...rest, args: encode(args, { n }) }, signer)
   }
   const ports = (state = world.state) => ({
@@ -100,7 +105,7 @@ t.test('slow calls that cost little end their own member’s part of a block', a
   t.same(propose(verySlow, undefined, limit).included, [0, 1], 'a block takes one very slow call')
 })
 
-t.test('after a very slow call its member waits longest, and break-glass not at all', async (t) => {
+t.test('after a very slow call its member waits longest, and break-glass goes on', async (t) => {
   let nowMs = 0
   const { send, propose } = worldWith(3, (context, n) => {
     nowMs += n
@@ -122,12 +127,105 @@ t.test('after a very slow call its member waits longest, and break-glass not at 
   t.same(included(send(1, 1), send(2, 1)), [1], 'the other member goes first')
   nowMs += 600
   t.same(included(send(2, 300)), [0])
-  nowMs += 600
+  nowMs += 900
   t.same(included(send(2, 1), send(1, 1)), [1], 'the first member has waited long enough')
-  nowMs += 1200
+  nowMs += 900
   t.same(included(send(2, 1)), [], 'two slow members wait twice as long')
   nowMs += 600
   t.same(included(send(2, 1)), [0])
+})
+
+/** A leader with a simulated clock. A call takes `n` ms, and is costly from 50 ms on. */
+function pacedLeader() {
+  let nowMs = 0
+  const clock = { monotonicMs: () => nowMs }
+  const { world, send, propose } = worldWith(3, (context, n) => {
+    nowMs += n
+    if (n >= 50) context.compared(300_000)
+  })
+  const pool = new Mempool()
+  const cutting = new DutyCycle(clock)
+  const pacing = new SlowCalls(clock, (key) => pool.isUrgent(key))
+  const limit = { budgetMs: 100, ...clock, pacing }
+
+  /** Returns the transaction's key. */
+  function add(by, n, { name, isUrgent = false } = {}) {
+    const transaction = send(by, n, name)
+    const { account } = transaction.body
+    const { member } = readAccount(readerOf(world.state), account)
+    pool.add(transaction, { member, account: String(account), pendingMax: Infinity, isUrgent })
+    return transaction.key
+  }
+
+  /** Cuts a block if the leader has rested, and moves on to the next heartbeat. */
+  function tick() {
+    const list = cutting.restMs > 0 ? [] : [...pool.peek(1000, 1e6)]
+    const { included, dropped } = cutting.run(() => propose(list, undefined, limit))
+    if (dropped.length > 0) throw new Error(dropped[0].code)
+    for (const at of included) {
+      pool.markCut(list[at].key)
+      pool.remove(list[at].key)
+    }
+    nowMs += 100
+  }
+
+  /** How long the transaction waits, up to a minute. `load` runs before each heartbeat. */
+  function waitOf(key, load = () => {}) {
+    const startMs = nowMs
+    while (pool.has(key) && nowMs - startMs < 60_000) {
+      load()
+      tick()
+    }
+    return nowMs - startMs
+  }
+  return { world, pool, add, tick, waitOf }
+}
+
+t.test('a call that waits holds up no other call of its account, nor a break-glass', async (t) => {
+  const { world, pool, add, tick, waitOf } = pacedLeader()
+  const [patient, neighbour] = ['a', 'b'].map((name) => world.enroll(1, 'patient', name))
+  const physician = world.enroll(2, 'clinician', 'physician')
+  waitOf(add(neighbour, 700))
+  const reads = [add(patient, 1), add(physician, 1)]
+  pool.prefer(reads[1])
+  const passing = [add(patient, 1, { name: 'other' }), add(physician, 1, { isUrgent: true })]
+  for (let i = 0; i < 6; i++) tick()
+  t.same(
+    [...reads, ...passing].map((key) => pool.has(key)),
+    [true, true, false, false],
+  )
+  t.ok(waitOf(reads[0]) < 4 * 700, 'the read follows without any new transaction')
+})
+
+t.test('one member’s kinds of account cannot keep a call waiting in turns', async (t) => {
+  const { world, add, waitOf } = pacedLeader()
+  const reader = world.enroll(2, 'clinician', 'reader')
+  const kinds = ['patient', 'clinician', 'researcher', 'service', 'auditor']
+  for (const by of [1, ...kinds.map((kind) => world.enroll(1, kind, kind))])
+    for (let i = 0; i < 20; i++) add(by, 700)
+  // A member that has just had a turn goes last.
+  const write = () => add(2, 1, { name: 'other' })
+  for (let i = 0; i < 8; i++) t.ok(waitOf(add(reader, 1), write) < 4_000)
+})
+
+for (const ms of [90, 700]) {
+  t.test(`break-glass calls of ${ms} ms do not keep their hospital out`, async (t) => {
+    const { world, add, tick, waitOf } = pacedLeader()
+    const physician = world.enroll(1, 'clinician', 'physician')
+    for (let i = 0; i < 32; i++) add(physician, ms, { isUrgent: true })
+    tick()
+    t.ok(waitOf(add(1, 1, { name: 'other' })) < 2_000, 'it can suspend the account')
+  })
+}
+
+t.test('one clinician’s slow break-glass leaves time for the others', async (t) => {
+  const { world, add, tick, waitOf } = pacedLeader()
+  const [physician, colleague] = ['a', 'b'].map((name) => world.enroll(1, 'clinician', name))
+  for (let i = 0; i < 32; i++) add(physician, 700, { isUrgent: true })
+  tick()
+  const writes = Array.from({ length: 50 }, () => add(2, 1, { name: 'other' }))
+  t.ok(waitOf(writes.at(-1)) < 2_000)
+  t.ok(waitOf(add(colleague, 1, { isUrgent: true })) < 2_000)
 })
 
 t.test('a transaction that finds the block full does not end it for the others', async (t) => {
