@@ -25,7 +25,10 @@ export interface Requester {
   readonly institution: string
   /** `unavailable`: no node served directories. */
   readonly directory: DirectoryState | 'unavailable'
-  /** The person's name at the time of the request, which is the same for all linked accounts. */
+  /**
+   * The person's name at the time of the request, which is the same for all linked accounts. If that
+   * time is unknown, every name that the person has had, joined by " / ".
+   */
   readonly name: string | null
   /** The person's accounts in hex, if there are several. */
   readonly accounts?: readonly string[]
@@ -89,7 +92,7 @@ export async function loadRequesters(
       memberName,
       institution: found?.directory?.name ?? memberName,
       directory: found?.state ?? 'unavailable',
-      name: entry === undefined ? null : nameAt(entry, found?.former ?? [], timeMs ?? Infinity),
+      name: entry === undefined ? null : nameAt(entry, found?.former ?? [], timeMs),
       ...(linked.length > 1 && { accounts: linked.map(toHex) }),
       title: entry?.title ?? null,
       left: entry?.left ?? false,

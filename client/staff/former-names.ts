@@ -22,7 +22,16 @@ export function formerNamesAfter(
   return kept
 }
 
-/** `former` is oldest first. */
-export const nameAt = (entry: StaffEntry, former: readonly FormerName[], timeMs: number): string =>
-  former.find(({ account, untilMs }) => timeMs < untilMs && equalBytes(account, entry.account))
-    ?.name ?? entry.name
+/**
+ * `former` is oldest first. An entry of a pruned block has no time, and any of the person's names
+ * may have held then, so it gets them all.
+ */
+export function nameAt(
+  entry: StaffEntry,
+  former: readonly FormerName[],
+  timeMs: number | undefined,
+): string {
+  const own = former.filter(({ account }) => equalBytes(account, entry.account))
+  if (timeMs === undefined) return [...new Set([...own, entry].map(({ name }) => name))].join(' / ')
+  return own.find(({ untilMs }) => timeMs < untilMs)?.name ?? entry.name
+}

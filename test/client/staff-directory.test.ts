@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { changeDirectory } from '../../client/staff/change-directory.ts'
 import { chooseDirectory } from '../../client/staff/fetch-directory.ts'
+import { nameAt } from '../../client/staff/former-names.ts'
 import { MAIN } from '../../node/directory/directory-formats.ts'
 import { DirectoryKeeper } from '../../node/directory/directory-keeper.ts'
 import { DirectoryStore } from '../../node/directory/directory-store.ts'
@@ -153,4 +154,16 @@ t.test('copies survive a restart, and unreadable ones do not stop it', async (t)
   writeFileSync(join(folder, 'files', file), 'damaged')
   const damaged = await openNode(folder, id(8))
   t.same([damaged.warnings, damaged.store.all()], [['KEY_STORE_DAMAGED'], []])
+})
+
+t.test('an audit entry without a time shows every name that the person has had', async (t) => {
+  const former = [
+    { account: RAO, name: 'Dr Vik', untilMs: 10n },
+    { account: ELSEWHERE, name: 'Dr Moe', untilMs: 15n },
+    { account: RAO, name: 'Dr Aas', untilMs: 20n },
+    { account: RAO, name: 'Dr Vik', untilMs: 30n },
+  ]
+  t.equal(nameAt(entry(RAO), former, undefined), 'Dr Vik / Dr Aas / Dr Rao')
+  t.equal(nameAt(entry(RAO), former, 12), 'Dr Aas')
+  t.equal(nameAt(entry(NOBODY), former, undefined), 'Dr Rao')
 })
