@@ -2,6 +2,7 @@
 import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { withTransport } from '../../client/create-client.ts'
 import * as stele from '../../client/index.ts'
 import { provenHospitals } from '../../client/search/indexes.ts'
 import { lookUp } from '../../client/search/look-up.ts'
@@ -17,6 +18,7 @@ import { loadGroup } from '../../privacy/search/group.ts'
 import { evaluateQuestion, permitHash, queryBytes } from '../../privacy/search/messages.ts'
 import { cursorsOf } from '../../client/search/cursor.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+import { eventually } from '../helpers/dev.ts'
 import { evaluateWrongly, hideHits, loseShares } from '../helpers/dishonest-search.ts'
 import { haystacksOf, LeakSearch } from '../helpers/leak-search.ts'
 import { startSearchScene } from '../helpers/search-scene.ts'
@@ -323,6 +325,13 @@ t.test(
 )
 
 t.test('from here on the custodians are stopped', SLOW, async (t) => {
+  // An import whose flush fails only warns, and leaves the rest to its custodian.
+  for (const { door } of scene.hospitals) {
+    await eventually(
+      () => door.index('flush'),
+      ({ failure, waiting }) => failure === null && waiting === 0,
+    )
+  }
   await scene.stopCustodians()
   t.same(await find(sugar), SUGARS)
 })
@@ -363,14 +372,17 @@ t.test('a revoked or erased patient is gone from the next result', SLOW, async (
 })
 
 t.test('a node that lies is named, and the hits are right', SLOW, async (t) => {
-  // Node 1 is asked first, and always answers among the first.
+  // The node that is asked always answers among the first. The scene's transport would not do,
+  // because it stays with another node once node 1 has failed a request.
+  const client = withTransport(researcher.client, stele.http(scene.network.nodes[0].rpc))
+  t.teardown(() => client.transport.close())
   for (const [lie, code] of [
     [() => evaluateWrongly(1), 'SEARCH_EVALUATION_WRONG'],
     [() => hideHits(1), 'SEARCH_HIT_OMITTED'],
     [() => hideHits(1, 10n ** 9n), 'SEARCH_HIT_OMITTED'],
   ]) {
     const end = lie()
-    const { hits, faults, complete } = await search(sugar).finally(end)
+    const { hits, faults, complete } = await stele.search(client, asked(sugar)).finally(end)
     t.same([named(hits), faults, complete], [SUGARS, [{ node: 1, code }], true])
   }
 })
