@@ -22,6 +22,7 @@ import { readKeys } from '../../keystore/keys.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import { retry } from '../../primitives/retry.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { encodeDescriptor } from '../../client/packs/descriptor.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
@@ -215,7 +216,11 @@ t.test('after the vote the chart is readable, and its readers hold nobody up', S
       member: i + 1,
       governanceKey: async () => createSigner(governance),
     }
-    await upgradeProtocol(voter, { wait: false, onProgress: () => {} })
+    // A node that still executes the last of the flood may not report its status in time.
+    await retry(() => upgradeProtocol(voter, { wait: false, onProgress: () => {} }), {
+      when: (error) => error.code === 'UPGRADE_NODES_NOT_READY',
+      attempts: 10,
+    })
   }
   const asked = { subject: patient.id, details: DETAILS, purpose: 'TREAT' }
   t.equal((await requestChart(physician.client, asked)).decision.decision, 'permit')
