@@ -53,7 +53,10 @@ async function mustBeWhole(t: Test): Promise<void> {
   await until(() => sick.parts.world.height === height(others[0]!))
   const healthy = cluster.nodes[others[0]!]!.parts
   t.same(sick.parts.world.root, healthy.world.root, 'the same state')
-  for (let index = 1; index <= healthy.driver.status.committedIndex; index++) {
+  // A new leader's first entry adds no block, so equal heights do not mean equal logs.
+  const { committedIndex } = healthy.driver.status
+  await until(() => sick.parts.driver.status.committedIndex >= committedIndex)
+  for (let index = 1; index <= committedIndex; index++) {
     const [own, theirs] = [sick.parts.ledger.entry(index), healthy.ledger.entry(index)]
     if (own === undefined || theirs === undefined || own.term !== theirs.term || !equalBytes(own.data, theirs.data)) return void t.fail(`entry ${index} differs`)
   }

@@ -59,6 +59,9 @@ t.test('the victim of two histories stops, with the proof, and stays so; the oth
   const process = await begin()
   const victim = process.node
   await until(() => victim.parts.driver.status.leader === LIAR + 1)
+  // It must get its block together with the others, and be able to show them the evidence before it stops.
+  await until(() => victim.parts.driver.status.committedIndex >= liar.parts.driver.status.lastIndex)
+  await until(() => cluster.nodes.every((node) => (node ?? victim).parts.network.raft.reachable().length >= 3))
   await liar.parts.admission.admit(shown.bytes)
   liar.parts.driver.kick()
   const honest = [0, 2].map((i) => cluster.nodes[i]!)
