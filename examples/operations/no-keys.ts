@@ -8,12 +8,21 @@ import { openBackup, readBackup } from '../../node/backup/backup.ts'
 import { itemSchema, type Item } from '../../node/backup/format.ts'
 import { folderPlace } from '../../node/backup/place.ts'
 import { encode } from '../../primitives/codec.ts'
+import { errorCode } from '../../primitives/error.ts'
 
 /** The encrypted files of a key store or share store. */
 const storedIn = (folder: string): Buffer[] =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => /files\/\w\w\/\w{64}$/.test(path))
-    .map((path) => readFileSync(join(folder, path)))
+    .flatMap((path) => {
+      try {
+        return [readFileSync(join(folder, path))]
+      } catch (error) {
+        // The custodian is running, and a merge of its search index deletes files.
+        if (errorCode(error) !== 'ENOENT') throw error
+        return []
+      }
+    })
 
 /** `disk` is the folder of an idle institution. Returns how many secrets of each kind it tried. */
 export async function mustHoldNoKeys(
