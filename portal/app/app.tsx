@@ -9,7 +9,7 @@ import { Page } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
 import { Frame } from './frame.tsx'
 import { connect, type Network } from './network.ts'
-import { navigate, usePath, type Route } from './router.ts'
+import { currentPath, navigate, usePath, type Route } from './router.ts'
 import { menuOf, ROUTES } from './screens.ts'
 import { openSession, PortalContext, usePortal, type Portal, type Session } from './session.ts'
 
@@ -58,7 +58,7 @@ function Current({ path }: { readonly path: string }): JSX.Element {
   const route = ROUTES.find((each) => each.path === path && isOpen(each))
   if (route !== undefined) return <Screen route={route} />
   if (session === undefined) return <SignIn />
-  return <Redirect to={menuOf(session)[0]?.path ?? '/more'} />
+  return <Redirect from={path} to={menuOf(session)[0]?.path ?? '/more'} />
 }
 
 function Screen({ route }: { readonly route: Route }): JSX.Element {
@@ -74,7 +74,10 @@ function Screen({ route }: { readonly route: Route }): JSX.Element {
   )
 }
 
-function Redirect({ to }: { readonly to: string }): JSX.Element {
-  useEffect(() => navigate(to, { replace: true }), [to])
+function Redirect({ from, to }: { readonly from: string; readonly to: string }): JSX.Element {
+  useEffect(() => {
+    // An effect runs after the next paint. A link that was followed by then takes precedence.
+    if (currentPath() === from) navigate(to, { replace: true })
+  }, [from, to])
   return <></>
 }

@@ -17,7 +17,7 @@ export interface Route {
 export const isPatient = ({ patientAccounts }: Session): boolean => patientAccounts.length > 0
 export const isAnyone = (): boolean => true
 
-const currentPath = (): string => location.hash.slice(1).split('?', 1)[0] || '/'
+export const currentPath = (): string => location.hash.slice(1).split('?', 1)[0] || '/'
 
 export const href = (path: string): string => `#${path}`
 
