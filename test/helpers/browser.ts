@@ -125,7 +125,16 @@ export async function signInAs(page, fullName) {
 
 export const see = (page, words) => page.getByText(words).first().waitFor()
 
-export const goTo = (page, path) => page.evaluate((hash) => location.assign(`#${hash}`), path)
+/** Resolves once the portal has left the old screen, so that the next step cannot find that one. */
+export const goTo = (page, path) => page.evaluate(changeFragment, path)
+
+/** Runs in the page. The portal's listener was added earlier, so it has run before this one. */
+async function changeFragment(path) {
+  const before = location.href
+  location.assign(`#${path}`)
+  if (location.href === before) return
+  await new Promise((resolve) => addEventListener('hashchange', resolve, { once: true }))
+}
 
 /** Asserts that the screen passes axe, fits its width, shows no hex id, and has had no fault. */
 export async function checkScreen(t, page, name) {
