@@ -41,7 +41,8 @@ async function newAccountRow(client: Client, options: SignedOptions): Promise<Ac
     const row = await getAccountRow(client, options).catch((error: unknown) => {
       if (errorCode(error) !== 'RPC_UNAUTHENTICATED' || attempt >= ATTEMPTS) throw error
     })
-    if (row !== undefined) return row
+    // A node accepts a claim's key once it has executed the block, but proves the unclaimed account, which has no signing key, until the block is committed.
+    if (row !== undefined && (row.signKeys.length > 0 || attempt >= ATTEMPTS)) return row
     if (attempt >= ATTEMPTS) throw clientError('CLIENT_RESPONSE_INVALID', { retryable: true, details: { field: 'proof', rule: 'must not be older than the enrolment' } })
     await sleep(RETRY_MS, options.signal)
   }

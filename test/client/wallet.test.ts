@@ -122,3 +122,22 @@ t.test('an account of which the institution keeps or kept a key, or that another
   wallet.setAccount(0, account)
   t.equal(wallet.relations[0]?.accountChecked, true)
 })
+
+t.test('an account whose claim the node has not committed yet is asked about again', async (t) => {
+  const node = new FakeNode()
+  const own = chainFromGenesis(testGenesis())
+  const hospital = createClient({ transport: node, chain: own, account: institutionAccount(own.id, 1, seed(1)) })
+  const wallet = createWallet({ chain: own.id })
+  wallet.addRecovery(1)
+  const { account } = await enrolAccount(hospital, { kind: 'patient', keys: wallet.keys(0) })
+  wallet.setAccount(0, account)
+  const key = toHex(stateKeyOf({ kind: 'account', id: account }))
+  const claimed = node.rows.get(key)!
+  node.rows.set(key, encode(accountRow, { ...decode(accountRow, claimed), signKeys: [] }))
+  const check = () => checkAccount(createClient({ transport: node, chain: own }), wallet, 0)
+  await t.rejects(check(), { code: 'CLIENT_ACCOUNT_NOT_OWN' }, 'an account that stays unclaimed is refused')
+
+  const request = node.request.bind(node)
+  node.request = (...args) => request(...args).finally(() => node.rows.set(key, claimed))
+  await t.resolves(check())
+})
