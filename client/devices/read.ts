@@ -1,6 +1,7 @@
 /** Reads series, proofs and alerts from a chart. Each read is decided and audited like any other. */
 import { toHex } from '../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { MEASURES, type Measure } from '../../primitives/measures.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { openChartPage, requestChart, type ChartRequestInput } from '../actions/request-chart.ts'
@@ -207,7 +208,11 @@ export class DeviceAlerts {
         } else await new Promise<void>((resolve) => (wake = resolve))
       }
     } catch (error) {
-      if (!signal.aborted) throw error
+      if (signal.aborted) return
+      if (errorCode(error) !== 'CLIENT_ACCESS_DENIED') throw error
+      // The consent ended during a read, before the subscription reported it.
+      const message = 'no current consent lets the caller read this chart'
+      throw new SteleError({ code: 'CHART_NOT_PERMITTED', message, cause: error })
     } finally {
       await watch.close()
     }
