@@ -43,7 +43,10 @@ async function grow(cluster: TestCluster, height: number, lifetimeMs?: number): 
   while (node.parts.store.height < height) {
     const before = node.parts.store.height
     await send(node, cluster.enrolment(0, lifetimeMs))
-    await until(() => node.parts.store.height > before)
+    // On a busy machine a short-lived transaction may expire before any node has put it into a block. The loop then sends another.
+    const expiredMs = Date.now() + (lifetimeMs ?? Infinity)
+    const isLost = (): boolean => Date.now() > expiredMs && cluster.nodes.every((each) => each?.mode !== 'normal' || each.parts.executor.tip.height <= before)
+    await until(() => node.parts.store.height > before || isLost())
     // A machine under load may be slower at writing a snapshot than at cutting eight blocks.
     const boundary = Math.floor(node.parts.store.height / PARAMETERS.snapshotBlocks) * PARAMETERS.snapshotBlocks
     await until(() => [0, 1].every((i) => cluster.nodes[i]!.parts.maker.newestHeight >= boundary))
@@ -243,6 +246,8 @@ t.test('below what was pruned a node answers by name, and who needs more is sent
   await grow(cluster, 24, 3_000)
   await until(() => [0, 1].every((i) => cluster.nodes[i]!.parts.ledger.firstHeight() > 4))
   const { store, world, ledger } = cluster.nodes[0]!.parts
+  // A slow machine has pruned up to snapshot 8 already, and is still pruning after snapshot 24.
+  await until(() => store.floor > 8)
   t.equal(store.floor, 16)
   t.throws(() => store.block(15), { code: 'BLOCK_PRUNED', details: { height: 15, firstHeight: 16 } })
   t.throws(() => store.finality(15), { code: 'BLOCK_PRUNED' })
