@@ -12,6 +12,7 @@ import {
 import type { Infer } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
+import { releaseQuorum } from '../../primitives/signed-head.ts'
 import { sealedSetBytes, shareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { ShareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
@@ -77,13 +78,19 @@ export class ShareNetwork {
     )
   }
 
-  /** The sealing keys of the voters that answer. */
-  keys(): Promise<Gathered<ValueOf<'key'>>> {
+  /**
+   * The sealing keys of the voters that answer. The timeout is short, so that a hung node delays an
+   * import only a little. If too few answer for a dealing, they get a second chance.
+   */
+  async keys(): Promise<Gathered<ValueOf<'key'>>> {
     const voters = this.#parts.rules.members.voters
-    return this.#gather(
-      'key',
-      voters.map(({ node }) => [node, { kind: 'key', value: [] }]),
-    )
+    const questions = voters.map(({ node }): [number, Question] => [
+      node,
+      { kind: 'key', value: [] },
+    ])
+    const first = await this.#gather('key', questions)
+    if (first.answers.length >= releaseQuorum(voters.length)) return first
+    return this.#gather('key', questions)
   }
 
   /** Hands each holder its shares, and returns their receipts. */
