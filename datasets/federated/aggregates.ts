@@ -48,7 +48,7 @@ export type ContributionFile = Infer<typeof contributionFile>
 const differs = (rule: string): SteleError => new SteleError({ code: 'DATASET_DIFFERS', message: 'a file does not match the ledger', details: { rule } })
 
 async function termsAt(state: RemoteState, dataset: Uint8Array, version: number, form: DefinitionForm): Promise<{ readonly terms: DatasetTerms; readonly definition: LabelledDefinition }> {
-  const terms = await state.read((reader) => reader.get(datasetVersions, dataset, version))
+  const terms = await state.soon((reader) => reader.get(datasetVersions, dataset, version))
   const definition = definitionOfForm(form)
   if (terms === undefined || !equalBytes(terms.definition, definitionHash(definition))) throw differs('the definition of the data set')
   return { terms, definition }
