@@ -203,6 +203,8 @@ await t.test("patients and other members' staff cannot be listed", async (t) => 
 
 await t.test('changes at the same time all stay, also on nodes that lost them', async (t) => {
   const people = await Promise.all([1, 2, 3, 4].map(() => enrol(2, 'researcher')))
+  // If the fourth node leads, a node that lacks the enrolments would not get them until an election.
+  await cluster.catchUp()
   await cluster.kill(3)
   await Promise.all(
     people.map(({ id }, i) =>
@@ -258,6 +260,8 @@ await t.test('the trail names the reader and counts what was read', async (t) =>
   })
   await requestChart(patient.client, { ...asked, purpose: 'PATRQT' })
   await requestChart((await enrol(3, 'clinician')).client, asked)
+  // The trail comes from all nodes, but only the first proves the new clinician and the role.
+  await cluster.catchUp()
 
   const text = await stele('audit', ...asAna)
   t.same(

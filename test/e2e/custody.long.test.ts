@@ -29,6 +29,12 @@ class QuickTown extends Town {
     const { proposal } = await stele('member', 'propose', ...change, ...governing(first))
     for (const member of others)
       await stele('member', 'vote', proposal, ...governing(member), '--rpc', this.urls[0])
+    // The last vote went through another node, and the next steps ask the first one.
+    await eventually(
+      () => this.membership(),
+      ({ proposals }) =>
+        proposals.some((each) => each.proposal === proposal && each.state === 'passed'),
+    )
   }
 
   membership() {

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { sendRawTransaction, waitForReceipt } from '../../client/actions/index.ts'
 import { getHead } from '../../client/actions/get-head.ts'
+import { catchUp } from '../../client/proven-rows.ts'
 import { definitionOfForm } from '../../contracts/anonymization/definition-forms.ts'
 import { figuresOf, makeDocument } from '../../contracts/anonymization/document.ts'
 import { releaseHash } from '../../contracts/anonymization/kernel/index.ts'
@@ -149,6 +150,8 @@ t.test('asked, consented, released by three, withdrawn, forged', async (t) => {
   const claim = async (release: Release, figures: Partial<ReturnType<typeof figuresOf>>): Promise<Record<string, never>[]> => {
     const { bytes, hash } = makeDocument({ request, definition, release, selections })
     writeFileSync(at('claimed.document'), bytes)
+    // The height must not be below that of the last selection, which another node may have taken.
+    await catchUp(desk.client, {})
     const claimed = callOf(chain, operators[1]!, 'anonymization', 'release', { request, release: fromHex(releaseHash(release)), document: hash, readAtHeight: BigInt((await getHead(desk.client)).committed.height), figures: { ...figuresOf(release), ...figures } })
     await sent(claimed)
     const made = { name: 'tampered', id: toHex(claimed.id), document: at('claimed.document') }

@@ -4,7 +4,7 @@ import { chainIdOf } from '../../primitives/genesis.ts'
 import type { ChainParameters } from '../../primitives/genesis.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { createSigner } from '../../primitives/signature.ts'
-import type { Block } from '../../rpc/shapes/chain.ts'
+import type { Block, ChainHead } from '../../rpc/shapes/chain.ts'
 import type { ClusterStatus, NodeInfo } from '../../rpc/shapes/cluster.ts'
 import type { Consent } from '../../rpc/shapes/consent.ts'
 import type { Account } from '../../rpc/shapes/identity.ts'
@@ -18,7 +18,7 @@ import type { Party } from './calls.ts'
 import './home.ts'
 
 /** Results of the methods that end-to-end tests call. */
-interface Results { tx_send: TxStatus; tx_status: TxStatus; tx_wait: TxStatus; tx_receipt: TxReceipt; chain_block: Block; cluster_status: ClusterStatus; node_info: NodeInfo; identity_account: Account; consent_list: { readonly items: readonly Consent[] } }
+interface Results { tx_send: TxStatus; tx_status: TxStatus; tx_wait: TxStatus; tx_receipt: TxReceipt; chain_block: Block; chain_head: ChainHead; cluster_status: ClusterStatus; node_info: NodeInfo; identity_account: Account; consent_list: { readonly items: readonly Consent[] } }
 
 /** Lines of its log that a report shows of a node. */
 const LAST_LINES = 12
@@ -45,6 +45,8 @@ export interface ProcessCluster {
   /** Starts a killed node again; resolves once it serves. */
   restart(i: number): Promise<void>
   alive(i: number): boolean
+  /** Resolves when every block that a running node has committed is final on all of them. A write returns while one may still lack it. */
+  catchUp(): Promise<void>
   /** SIGTERM to all that live; resolves when all are gone. */
   stop(): Promise<void>
 }
@@ -81,6 +83,11 @@ export async function startProcesses(directory: string, count: number, parameter
       watch(i, node)
     },
     alive: (i) => !dead.has(i),
+    async catchUp() {
+      const heads = (): Promise<ChainHead[]> => Promise.all(nodes.flatMap(({ rpc }, i) => (dead.has(i) ? [] : [callRpc(rpc, 'chain_head')])))
+      const newest = Math.max(...(await eventually(heads, () => true)).map(({ committed }) => committed.height))
+      await eventually(heads, (all) => all.every(({ final }) => final.height >= newest))
+    },
     async stop() {
       reports.delete(report)
       await Promise.all(nodes.flatMap(({ child }, i) => (dead.has(i) ? [] : [child.stop()])))
