@@ -417,6 +417,8 @@ t.test('the operator key destroys no key before the delay has passed', async (t)
 })
 
 t.test('the SDK still withdraws a record that a program names twice', async (t) => {
+  // The custodian's background backup is due about now, and would change the chart under `store`.
+  await own.door.backUp(subject)
   const entry = entryOf(subject, random(40))
   await store(subject, [entry])
   const records = [entry.record, entry.record]
