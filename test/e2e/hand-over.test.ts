@@ -51,7 +51,7 @@ t.test('on an idle chain an expired transaction is told so by every node, by one
   const leader = await cluster.leader()
   const account = createSigner(systemRandom.bytes(32))
   const args = encode(identityCalls.enroll, { kind: 'service', signKey: ed25519KeyId(account.publicKey), sealKey: systemRandom.bytes(32) })
-  const soon = createTransaction({ chain: cluster.files.chain, account: genesisAccountId(cluster.files.chain, 1), contract: 'identity', call: 'enroll', args, validUntil: BigInt(Date.now() + 2_500), salt: systemRandom.bytes(16) }, cluster.operators[0]!)
+  const soon = createTransaction({ chain: cluster.files.chain, account: genesisAccountId(cluster.files.chain, 1), contract: 'identity', call: 'enroll', args, validUntil: BigInt(Date.now() + 6_000), salt: systemRandom.bytes(16) }, cluster.operators[0]!)
   for (const node of cluster.nodes) {
     const { mempool, driver } = node!.parts
     await node!.parts.admission.admit(soon.bytes)
