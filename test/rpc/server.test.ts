@@ -7,7 +7,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { RpcPorts } from '../../rpc/methods/index.ts'
 import { DEFAULT_HEALTH_OPTIONS, DEFAULT_RPC_OPTIONS, healthOptions, rpcOptions } from '../../rpc/options.ts'
 import { SAMPLE } from '../../rpc/samples.ts'
-import { createServer, errorOf, fakePorts, inject, sampleOf } from './support.ts'
+import { createFrozenServer, createServer, errorOf, fakePorts, inject, sampleOf } from './support.ts'
 import type { TxStatus } from '../../rpc/shapes/transaction.ts'
 
 const HEAD = '{"jsonrpc":"2.0","id":1,"method":"chain_head"}'
@@ -70,7 +70,7 @@ t.test('an allowed origin is answered, with its preflight', async (t) => {
 })
 
 t.test('too many requests from one address answer 429 with Retry-After', async (t) => {
-  const server = createServer({ requestsPerSecond: 3 })
+  const server = createFrozenServer({ requestsPerSecond: 3 })
   t.teardown(() => server.stop())
   for (let i = 0; i < 3; i++) t.equal((await inject(server, HEAD)).status, 200)
   const { status, body, headers } = await inject(server, HEAD)
@@ -80,7 +80,7 @@ t.test('too many requests from one address answer 429 with Retry-After', async (
 })
 
 t.test('calls of a rate class are counted one by one, also inside a batch', async (t) => {
-  const server = createServer({ rates: { read: 5, write: 5, heavy: 2, bulk: 5 } })
+  const server = createFrozenServer({ rates: { read: 5, write: 5, heavy: 2, bulk: 5 } })
   t.teardown(() => server.stop())
   const one = { jsonrpc: '2.0', id: 1, method: 'cluster_status' }
   const { body } = await inject(server, JSON.stringify([one, one, one]))
@@ -89,7 +89,7 @@ t.test('calls of a rate class are counted one by one, also inside a batch', asyn
 })
 
 t.test('the limit of a signed caller follows the account, not what it claims', async (t) => {
-  const server = createServer({ rates: { read: 2, write: 5, heavy: 2, bulk: 5 } })
+  const server = createFrozenServer({ rates: { read: 2, write: 5, heavy: 2, bulk: 5 } })
   t.teardown(() => server.stop())
   const signed = call('consent_list', { patient: SAMPLE.patient, auth: SAMPLE.auth })
   const codes: string[] = []

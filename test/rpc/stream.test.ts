@@ -13,6 +13,7 @@ import type { RpcPorts } from '../../rpc/methods/index.ts'
 import { SAMPLE } from '../../rpc/samples.ts'
 import type { BlockSummary } from '../../rpc/shapes/chain.ts'
 import { SocketHub } from '../../rpc/stream.ts'
+import { manualTimers } from '../helpers/manual-timers.ts'
 import { createServer, errorOf, fakePorts, memoryLogger, sampleOf } from './support.ts'
 import type { Block, ChainHead } from '../../rpc/shapes/chain.ts'
 import type { AuditEntry } from '../../rpc/shapes/access.ts'
@@ -266,6 +267,8 @@ t.test('a reader that does not read is told that it lags, with its last cursor, 
 t.test('a reader that takes a large answer more slowly than socketLagMs is served to the end', async (t) => {
   const ports = fakePorts()
   const answer = 'ab'.repeat(4 * 1024 * 1024)
+  // Time passes only as the reader reads: 10,000 bytes a millisecond.
+  const advance = manualTimers(t, (ms) => ms === 400)
   const { url } = await serve(t, { socketQueueBytesMax: 1024, socketLagMs: 400 }, { chain: { ...ports.chain, block: async () => ({ ...sampleOf<Block>('chain_block'), header: answer }) } })
   const { socket, send } = await rawReader(url)
   const ask = (id: number): void => send(`{"jsonrpc":"2.0","id":${id},"method":"chain_block"}`)
@@ -273,8 +276,9 @@ t.test('a reader that takes a large answer more slowly than socketLagMs is serve
   let taken = 0
   socket.on('data', (chunk: Buffer) => {
     taken += chunk.length
+    advance(chunk.length / 10_000)
     socket.pause()
-    setTimeout(() => socket.resume(), chunk.length / 10_000)
+    setImmediate(() => socket.resume())
   })
   await Promise.race([once(socket, 'close'), new Promise<void>((resolve) => { const timer = setInterval(() => { if (taken > 3 * answer.length) { clearInterval(timer); resolve() } }, 20) })])
   t.ok(taken > 3 * answer.length, `${taken} bytes taken`)
@@ -357,9 +361,25 @@ t.test('a foreign web origin does not get a socket', async (t) => {
 
 t.test('a socket of which nothing is read, for as many calls wait as may be, is not asked for pongs', async (t) => {
   const { transactions } = fakePorts()
-  const { reader } = await serve(t, { pingMs: 30 }, { transactions: { ...transactions, wait: async (id) => { await new Promise((resolve) => setTimeout(resolve, 200)); return transactions.status(id) } } })
+  const pingMs = 3_600_000
+  const intervals = t.capture(globalThis, 'setInterval', setInterval)
+  const allWait = Promise.withResolvers<void>()
+  const release = Promise.withResolvers<void>()
+  let waiting = 0
+  const wait = async (id: string) => {
+    if (++waiting === 32) allWait.resolve()
+    await release.promise
+    return transactions.status(id)
+  }
+  const { reader } = await serve(t, { pingMs }, { transactions: { ...transactions, wait } })
   const socket = await reader()
   for (let id = 0; id < 32; id++) socket.send(id, 'tx_wait', [SAMPLE.transaction])
+  await allWait.promise
+  // Two rounds of pings with no pong between them would cut a socket that is being read.
+  const [ping] = intervals.args().find(([, ms]) => ms === pingMs)!
+  ping()
+  ping()
+  release.resolve()
   t.equal(await socket.until(() => socket.closed ?? (socket.frames.length === 32 ? 'answered' : undefined)), 'answered')
 })
 

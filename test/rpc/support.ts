@@ -73,8 +73,13 @@ export function memoryLogger(): Logger & { readonly lines: LogLine[] } {
   return { lines, debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
 }
 
-export function createServer(options: Partial<RpcOptions> = {}, ports: RpcPorts = fakePorts(), logger: Logger = silentLogger): RpcServer {
-  return new RpcServer({ port: 0, ...options }, { ports, logger, metrics: noMetrics, clock, version: '0.0.0-test' })
+export function createServer(options: Partial<RpcOptions> = {}, ports: RpcPorts = fakePorts(), logger: Logger = silentLogger, time: Clock = clock): RpcServer {
+  return new RpcServer({ port: 0, ...options }, { ports, logger, metrics: noMetrics, clock: time, version: '0.0.0-test' })
+}
+
+/** A server whose clock stands still, so that no rate limit refills between two requests. */
+export function createFrozenServer(options: Partial<RpcOptions>): RpcServer {
+  return createServer(options, fakePorts(), silentLogger, { ...clock, monotonicMs: () => 0 })
 }
 
 export interface Reply { readonly status: number; readonly body: unknown; readonly headers: Readonly<Record<string, unknown>> }
