@@ -10,6 +10,7 @@ import { bucketUrl, readCredentials } from '../../host/s3/config.ts'
 import { parseXml } from '../../host/s3/xml.ts'
 import { sleep } from '../../primitives/retry.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { manualTimers } from '../helpers/manual-timers.ts'
 
 const KEYS = 'aws_access_key_id = id\naws_secret_access_key = secret\n'
 
@@ -79,11 +80,13 @@ const upload = (client) => client.upload('key', [Buffer.alloc(15)], { partBytes:
 t.test(
   'an upload may take longer than the limit to end, while the store sends blanks',
   async (t) => {
+    const advance = manualTimers(t, (ms) => ms >= 1000 && ms < 1500)
     const respond = async (response, { method, url }) => {
       if (url.includes('uploads=') || method !== 'POST') return response.end(BEGUN)
       for (let blank = 0; blank < 30; blank++) {
         response.write(' ')
-        await sleep(50)
+        await sleep(5)
+        advance(50)
       }
       response.end('<?xml version="1.0"?><CompleteMultipartUploadResult/>')
     }
