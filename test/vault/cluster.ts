@@ -74,7 +74,7 @@ export async function createCluster(directory: string, count: number, clock = cr
         cluster.requests.push(request.kind)
         cluster.onRequest(to, request)
         if (cluster.down.has(to) || cluster.down.has(node)) throw new SteleError({ code: 'P2P_UNREACHABLE', message: 'the node does not answer' })
-        if (cluster.silent.has(to)) return new Promise((_, reject) => { signal.addEventListener('abort', () => reject(signal.reason as Error)) })
+        if (cluster.silent.has(to)) return new Promise((_, reject) => { signal.throwIfAborted(); signal.addEventListener('abort', () => reject(signal.reason as Error)) })
         const answer = await handlers[to - 1]!.handle({ node, member: node }, message)
         return cluster.tamper(to, request, answer) ?? answer
       },

@@ -134,6 +134,9 @@ t.test('however many records are copied at once, a member has only so many chunk
 })
 
 t.test('a member that takes long over each request holds a record up once: then it is asked last', async (t) => {
+  // Only the slow member takes time, so that a busy machine makes no other member look slow.
+  let nowMs = performance.now()
+  t.capture(performance, 'now', () => nowMs)
   for (const chunks of [0, 1]) {
     const cluster = await clusterWith(t, 4, [], { patienceMs: 500 })
     const { replicator, store } = cluster.vaults[0]!
@@ -143,10 +146,17 @@ t.test('a member that takes long over each request holds a record up once: then 
     for (let i = 0; i < 15; i++) {
       // The caller gives up only on the slow member. The others may take as long as they need.
       const caller = new AbortController()
+      const slowAsked = Promise.withResolvers<void>()
+      const otherSigned = Promise.withResolvers<void>()
       cluster.onRequest = (node, { kind }) => {
         cluster.silent[kind === 'offer' ? 'delete' : 'add'](2)
-        if (node === 2 && kind !== 'offer') setTimeout(() => caller.abort(), 3_000)
+        if (node === 2 && kind !== 'offer') slowAsked.resolve()
       }
+      cluster.tamper = (_node, { kind }) => { if (kind === 'pack' || kind === 'receipt') otherSigned.resolve(); return undefined }
+      void Promise.all([slowAsked.promise, otherSigned.promise]).then(() => setImmediate(() => {
+        nowMs += 3_000
+        caller.abort()
+      }))
       const blob = makeBlob(chunks, 100)
       await putAll(store, blob)
       const attempt = replicator.replicate(random.bytes(32), 1, [blob.ref], { signal: caller.signal })
