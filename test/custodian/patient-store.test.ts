@@ -130,7 +130,9 @@ t.test(
       confidentiality,
       sensitivities,
     })
-    await client.claimIdentity(A, zoe, 'add')
+    // Megabytes of ciphertext contain a given four bytes now and then, so this number is long.
+    const identity = toIdentity({ ...zoe, identifiers: [mrn('K-17-204816')] })
+    await client.claimIdentity(A, identity, 'add')
     const resources = Array.from({ length: 20_000 }, (_, number) => resource(number))
     await client.rememberLabels(A, { verdicts: [verdict('V', 'HIV')], resources })
     const labels = await client.rememberLabels(A, {
@@ -146,7 +148,7 @@ t.test(
     const file = await restarted.patients.read(A)
     t.same(
       [file.identity, file.labels.verdicts, file.labels.resources.at(-1)],
-      [zoe, labels.verdicts, resources.at(-1)],
+      [identity, labels.verdicts, resources.at(-1)],
     )
     const entries = readdirSync(join(folder, 'data'), { recursive: true, withFileTypes: true })
     const stored = Buffer.concat(
@@ -157,7 +159,7 @@ t.test(
           readFileSync(join(parentPath, name)),
         ]),
     )
-    for (const secret of ['K-17', 'Strasser', '1979-04-30', 'Condition/']) {
+    for (const secret of ['K-17-204816', 'Strasser', '1979-04-30', 'Condition/']) {
       t.notOk(stored.includes(secret), secret)
     }
   },
