@@ -16,12 +16,13 @@ t.test('a stop in the middle of pruning is none of a broken node, and the next s
   const block = async (): Promise<void> => {
     const { parts } = await cluster.leader()
     const { height } = parts.store
-    // On a busy machine one may expire before it is cut; and the stop may come before the block.
+    // On a busy machine one may expire before it is admitted or cut; and the stop may come before the block.
     while (parts.store.height === height) {
       try {
         await parts.admission.admit(cluster.enrolment(0, LIFETIME_MS - 100).bytes)
       } catch (error) {
         if (errorCode(error) === 'NODE_STOPPING') return
+        if (errorCode(error) === 'TX_EXPIRED') continue
         throw error
       }
       parts.driver.kick()
