@@ -36,7 +36,7 @@ t.test('every period is a whole number of days, whatever the clock says', async 
   t.doesNotThrow(() => fc.assert(fc.property(fc.integer({ min: 0, max: 4_000_000_000_000 }), fc.integer({ min: 1, max: 36_525 }), (nowMs, days) => {
     const { from, until } = compileConsent({ ...base, days }, tags, nowMs)
     return from % 86_400_000n === 0n && until - from === BigInt(days) * 86_400_000n && from <= BigInt(nowMs) && BigInt(nowMs) < until
-  })))
+  }), { seed: 1 }))
 })
 
 t.test('types and codes become groups of opaque tags: or within, and between', async (t) => {

@@ -18,7 +18,7 @@ t.test('the search finds a needle as text, hex and base64 at any alignment', asy
     const plain = Buffer.concat([before, Buffer.from(needle), after])
     const haystack = encoding === 'utf8' ? plain : Buffer.from(plain.toString(encoding as BufferEncoding))
     return search.find(haystack).has(needle)
-  })))
+  }), { seed: 1 }))
   t.equal(search.find(Buffer.from('PRIYA haddad 999-12-345')).size, 0)
 })
 

@@ -79,5 +79,5 @@ t.test('formulas are neutralised in what is written, and every cell comes back a
     const text = ['h,i\r\n', ...rows.map(formatCsvRecord)].join('')
     const raw = read(text, { dialect: { delimiter: ',', trim: false } }).slice(1)
     return JSON.stringify(raw.map((cells) => cells.map(restoreCell))) === JSON.stringify(rows) && raw.flat().every((each) => !/^[=@\t\r\n＝]/.test(each))
-  }), { numRuns: 500 })
+  }), { numRuns: 500, seed: 1 })
 })

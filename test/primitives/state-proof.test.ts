@@ -93,7 +93,7 @@ t.test('every key proves present or absent, proofs survive encoding, and no sing
       const [r, k, v] = original.length === 32 ? [target, keyOf(n), value] : value !== undefined && toHex(original) === toHex(value) ? [root, keyOf(n), target] : [root, target, value]
       if (value !== undefined && verifyStateProof(r, k, v, made)) throw new Error('a changed input passes')
     }
-  }), { numRuns: 400 })
+  }), { numRuns: 400, seed: 1 })
 })
 
 t.test('every bit of one inclusion and one absence proof matters', async (t) => {

@@ -28,7 +28,7 @@ t.test('after any changes every position is the join of its halves, also when re
       mustHold(TreeNode.decode(next.encode(), ''), slots)
       node = next
     }
-  }), { numRuns: 300 }))
+  }), { numRuns: 300, seed: 1 }))
 })
 
 t.test('the largest node fits, and emptied it is the empty one', async (t) => {

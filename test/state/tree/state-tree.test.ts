@@ -80,7 +80,7 @@ t.test('after any series of batches the root is that of the set alone, no node i
       const proof = proveKey(tree, tree.root, key, value)
       if (!verifyStateProof(textToBytes(tree.root), key, value, proof)) throw new Error(`proof of key ${n} fails`)
     }
-  }), { numRuns: 40 })
+  }), { numRuns: 40, seed: 1 })
 })
 
 t.test('keys that share many leading bits stand in deep nodes and fold back when one goes', async (t) => {

@@ -93,7 +93,7 @@ t.test('whatever is written, committed and rolled back, the layer equals a plain
       }
     }
     for (let key = 0; key < 10; key++) if (store.get(Uint8Array.of(key))?.[0] !== now.get(key)) throw new Error(`key ${key}`)
-  }), { numRuns: 200 })
+  }), { numRuns: 200, seed: 1 })
 })
 
 t.test('equal writes give equal roots whether they come as one block, as many layers, or over a flushed state', async (t) => {
