@@ -30,8 +30,10 @@ export function electorateOf(sources: FamilySources, asked: Asked): Electorate {
   const refusals = 'signKey' in aim.value ? refusalsOf(sources, subject) : undefined
 
   if (by === 'representative') {
+    // Somebody who was appointed and has also taken over is listed twice.
     const asks = actingRepresentatives(family, timeMs)
       .map(({ account }) => account)
+      .filter((account, at, all) => all.findIndex((each) => equalBytes(each, account)) === at)
       .filter((account) => !refusals!.excuses(account))
     return {
       needed: Math.max(1, asks.length),

@@ -79,6 +79,21 @@ t.test('a hand-over needs every representative but the one whom a refusal names'
   t.equal(complete(started), 'OK')
 })
 
+t.test('an appointed representative who also took over counts once in a hand-over', async (t) => {
+  const { world, subject, kin, send, name, appoint, petition, approve, complete } = familyScene()
+  name()
+  appoint(kin[0])
+  send(world.hospital, 'attest', { subject, attested: true })
+  const takeover = petition(kin.slice(0, 2), TAKEOVER)
+  world.wait(DAY_MS)
+  t.equal(complete(takeover), 'OK')
+  const started = petition([kin[0]], HANDOVER)
+  t.equal(complete(started), 'PETITION_NOT_READY')
+  approve(kin[1], started)
+  world.wait(WEEK_MS)
+  t.equal(complete(started), 'OK')
+})
+
 t.test('neither a refusal of its own nor a suspension lets one shut out another', async (t) => {
   for (const shutOut of [(s) => s.refuse(s.kin[2], s.kin[1]), (s) => s.suspend(s.kin[2], 2)]) {
     const scene = takenOver()
