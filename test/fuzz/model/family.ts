@@ -8,13 +8,14 @@ const DAY = 24n * HOUR
 
 export function familyOf(facts, subject) {
   if (!facts.families.has(subject))
-    facts.families.set(subject, { circle: null, representatives: new Map(), isAttested: false })
+    facts.families.set(subject, { circle: null, appointed: new Map(), successors: new Set() })
   return facts.families.get(subject)
 }
 
+/** An appointment and a takeover are two grounds, and either can outlast the other. */
 export function represents(facts, subject, account) {
-  const found = familyOf(facts, subject).representatives.get(account)
-  return found !== undefined && facts.now < found.until
+  const { appointed, successors } = familyOf(facts, subject)
+  return successors.has(account) || facts.now < (appointed.get(account) ?? 0n)
 }
 
 /** From protocol 3, an approval ends with a suspension, and with a key that its giver loses. */
@@ -63,13 +64,15 @@ function loseKey(facts, id, cause) {
   if (account.kind !== 'patient') return
   const family = familyOf(facts, id)
   voidPetitions(facts, id)
-  if (cause !== 'removal') family.representatives.clear()
+  if (cause !== 'removal') endRepresentation(family)
   if (cause === 'theft') Object.assign(family, { circle: null, pausedUpTo: facts.height })
 }
 
-function endTakeover({ representatives }) {
-  for (const [account, { isSuccessor }] of representatives)
-    if (isSuccessor) representatives.delete(account)
+const endTakeover = ({ successors }) => successors.clear()
+
+function endRepresentation({ appointed, successors }) {
+  appointed.clear()
+  successors.clear()
 }
 
 function approve(facts, petition, by) {
@@ -109,10 +112,16 @@ export const FAMILY_EFFECTS = {
     voidPetitions(facts, by)
     familyOf(facts, by).circle = args.circle
   },
-  'guardians.appoint': (facts, { by, args: { representative, until } }) =>
-    familyOf(facts, by).representatives.set(representative, { until }),
-  'guardians.dismiss': (facts, { args }) =>
-    familyOf(facts, args.subject).representatives.delete(args.representative),
+  'guardians.appoint'(facts, { by, args: { representative, until } }) {
+    const { appointed, successors } = familyOf(facts, by)
+    appointed.set(representative, until)
+    successors.delete(representative)
+  },
+  'guardians.dismiss'(facts, { args: { subject, representative } }) {
+    const { appointed, successors } = familyOf(facts, subject)
+    appointed.delete(representative)
+    successors.delete(representative)
+  },
   'guardians.attest'(facts, { args: { subject, attested } }) {
     if (!attested) endTakeover(familyOf(facts, subject))
   },
@@ -137,15 +146,14 @@ export const FAMILY_EFFECTS = {
     if (aim.kind === 'takeover') {
       endTakeover(family)
       for (const account of approvals.keys()) {
-        if (!facts.accounts.get(account).suspended)
-          family.representatives.set(account, { until: 2n ** 63n, isSuccessor: true })
+        if (!facts.accounts.get(account).suspended) family.successors.add(account)
       }
       return
     }
     const keys = new Set([aim.value.signKey])
     const handedOver = facts.protocol >= 3 && { handedOverMs: facts.now }
     Object.assign(facts.accounts.get(subject), { keys, ...handedOver })
-    if (aim.kind === 'handover') family.representatives.clear()
+    if (aim.kind === 'handover') endRepresentation(family)
     loseKey(facts, subject, facts.accounts.get(subject).suspended ? 'theft' : aim.kind)
   },
   'guardians.confirm'(facts, { by }) {
