@@ -37,12 +37,13 @@ export async function getAccountRow(client: Client, options: SignedOptions = {})
 
 /** The node that is asked may be some blocks behind the one that enrolled the account: it knows no such signer yet, or has no proof. */
 async function newAccountRow(client: Client, options: SignedOptions): Promise<AccountRow> {
+  const own = ed25519KeyId(client.signer(options.account).signer.publicKey)
   for (let attempt = 1; ; attempt++) {
     const row = await getAccountRow(client, options).catch((error: unknown) => {
       if (errorCode(error) !== 'RPC_UNAUTHENTICATED' || attempt >= ATTEMPTS) throw error
     })
-    // A node accepts a claim's key once it has executed the block, but proves the unclaimed account, which has no signing key, until the block is committed.
-    if (row !== undefined && (row.signKeys.length > 0 || attempt >= ATTEMPTS)) return row
+    // A node accepts the key of a claim or a recovery once it has executed the block, but proves the earlier keys until the block is committed.
+    if (row !== undefined && (row.signKeys.some(({ key }) => equalBytes(key, own)) || attempt >= ATTEMPTS)) return row
     if (attempt >= ATTEMPTS) throw clientError('CLIENT_RESPONSE_INVALID', { retryable: true, details: { field: 'proof', rule: 'must not be older than the enrolment' } })
     await sleep(RETRY_MS, options.signal)
   }

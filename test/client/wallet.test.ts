@@ -123,7 +123,7 @@ t.test('an account of which the institution keeps or kept a key, or that another
   t.equal(wallet.relations[0]?.accountChecked, true)
 })
 
-t.test('an account whose claim the node has not committed yet is asked about again', async (t) => {
+t.test('an account whose claim or recovery the node has not committed yet is asked about again', async (t) => {
   const node = new FakeNode()
   const own = chainFromGenesis(testGenesis())
   const hospital = createClient({ transport: node, chain: own, account: institutionAccount(own.id, 1, seed(1)) })
@@ -134,10 +134,16 @@ t.test('an account whose claim the node has not committed yet is asked about aga
   const key = toHex(stateKeyOf({ kind: 'account', id: account }))
   const claimed = node.rows.get(key)!
   node.rows.set(key, encode(accountRow, { ...decode(accountRow, claimed), signKeys: [] }))
-  const check = () => checkAccount(createClient({ transport: node, chain: own }), wallet, 0)
+  // A wallet remembers a check that passed, so each takes a copy.
+  const check = () => checkAccount(createClient({ transport: node, chain: own }), importWallet(exportWallet(wallet)), 0)
   await t.rejects(check(), { code: 'CLIENT_ACCOUNT_NOT_OWN' }, 'an account that stays unclaimed is refused')
 
   const request = node.request.bind(node)
   node.request = (...args) => request(...args).finally(() => node.rows.set(key, claimed))
-  await t.resolves(check())
+  const row = decode(accountRow, claimed)
+  const lost = { ...row.signKeys[0], key: row.signKeys[0].key.map((byte, at) => (at === 5 ? byte ^ 1 : byte)) }
+  for (const signKeys of [[], [lost]]) {
+    node.rows.set(key, encode(accountRow, { ...row, signKeys }))
+    await t.resolves(check(), `after ${signKeys.length} earlier keys`)
+  }
 })
