@@ -3,7 +3,7 @@
  * docs/reference/spec/packs.md has the format. A released version never changes; add the next one.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
-import type { ChartLog } from '../client/actions/store-entries.ts'
+import type { ChartLog } from '../client/actions/get-chart-log.ts'
 import { concatBytes } from '../primitives/bytes.ts'
 import { COPY_KEY_PREFIX, isBackupCopy, isCopyRecord } from '../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../primitives/calls/chart-log.ts'

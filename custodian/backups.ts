@@ -2,8 +2,9 @@
  * Keeps a copy of each tag key and patient file in the subject's chart, where the same key shares
  * protect it as the records. Importers ask for it; a background task catches every other change.
  */
-import { getChartLog, storeEntries } from '../client/actions/store-entries.ts'
-import type { ChartLog } from '../client/actions/store-entries.ts'
+import { getChartLog } from '../client/actions/get-chart-log.ts'
+import { storeEntries } from '../client/actions/store-entries.ts'
+import type { ChartLog } from '../client/actions/get-chart-log.ts'
 import { sendAndWait } from '../client/actions/wait-for-receipt.ts'
 import type { Client } from '../client/create-client.ts'
 import { causeOf, resultOf } from '../client/failed-call.ts'

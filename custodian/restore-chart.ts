@@ -1,7 +1,7 @@
 /** Restores one chart's keys, tag key and patient file under an open recovery. */
 import { openChartPage, requestChart } from '../client/actions/request-chart.ts'
 import type { ChartRequestInput } from '../client/actions/request-chart.ts'
-import { getChartLog } from '../client/actions/store-entries.ts'
+import { getChartLog } from '../client/actions/get-chart-log.ts'
 import type { Client } from '../client/create-client.ts'
 import type { PackKeys } from '../client/packs/deal-keys.ts'
 import { entryContent } from '../client/packs/open-entries.ts'

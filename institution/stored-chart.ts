@@ -1,5 +1,5 @@
 /** What one account holds in both formats, as the importer needs to know it. */
-import { getChartLog, type ChartLog } from '../client/actions/store-entries.ts'
+import { getChartLog, type ChartLog } from '../client/actions/get-chart-log.ts'
 import type { Client } from '../client/create-client.ts'
 import type { CustodianDoorClient } from '../custodian/socket-client.ts'
 import type { Naming } from '../interop/fhir/names.ts'

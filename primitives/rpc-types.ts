@@ -1612,6 +1612,8 @@ export interface SignedMethods {
       readonly from?: number
       /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
       readonly consistency?: 'local' | 'linearizable'
+      /** stop after about 1 MiB; the page that reaches `revision` is the last, and has all rows of an incomplete import */
+      readonly paged?: boolean
     }
     readonly result: RpcChartChanges
   }

@@ -16,7 +16,7 @@ import { auditSentence } from '../audit/sentence.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import type { AuditEntry } from './list-audit.ts'
 import { listRecordHistory } from './list-records.ts'
-import { getChartLog } from './store-entries.ts'
+import { getChartLog } from './get-chart-log.ts'
 
 export type { AuditGap, AuditRecord, Requester }
 

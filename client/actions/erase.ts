@@ -17,7 +17,7 @@ import { hasEffect } from '../directives/stored.ts'
 import { listConsents, revokeConsent } from './consent.ts'
 import { listDirectives } from './directives.ts'
 import { getStateProof } from './get-state-proof.ts'
-import { getChartLog } from './store-entries.ts'
+import { getChartLog } from './get-chart-log.ts'
 import { sendAndWait } from './wait-for-receipt.ts'
 
 const POLL_MS = 500

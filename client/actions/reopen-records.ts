@@ -10,7 +10,7 @@ import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { resultOf } from '../failed-call.ts'
-import { getChartLog } from './store-entries.ts'
+import { getChartLog } from './get-chart-log.ts'
 import { sendAndWait } from './wait-for-receipt.ts'
 import type { GovernanceOptions } from './waiting-erasures.ts'
 

@@ -1,15 +1,10 @@
-/** Stores records as packs, and reads a chart's log. For the institution that keeps the chart. */
-import { toHex } from '../../primitives/bytes.ts'
-import { chartHead, chartRow, foldChart } from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartHead, ChartRow } from '../../primitives/calls/chart-log.ts'
+/** Stores records as packs. For the institution that keeps the chart. */
 import { PACK_RECEIPT_VERSION } from '../../primitives/calls/charts.ts'
 import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
 import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
-import { decode } from '../../primitives/codec.ts'
 import { memorySpool } from '../cipher-spool.ts'
 import type { CipherSpool } from '../cipher-spool.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { bytesOf } from '../hex.ts'
 import { dealKeys, findHolders } from '../packs/deal-keys.ts'
 import type { PackKeys } from '../packs/deal-keys.ts'
 import { planPacks } from '../packs/plan-packs.ts'
@@ -22,35 +17,6 @@ import { uploadRecord } from './register-record.ts'
 /** Where the custodian keeps entry keys. It is called before any ciphertext or share leaves. */
 export interface PackKeyStore {
   keepPack(keys: PackKeys): Promise<void>
-}
-
-export interface ChartLog {
-  readonly head: ChartHead
-  /** The rows in force, then those of an incomplete import. */
-  readonly rows: readonly ChartRow[]
-  readonly chart: Chart
-  /** How many format 1 records the subject has. */
-  readonly originals: number
-}
-
-/** The newest log of a chart, for its subject or its institution. The node's word, not a proof. */
-export async function getChartLog(
-  client: Client,
-  subject: Uint8Array,
-  signed: SignedOptions = {},
-): Promise<ChartLog> {
-  const answer = await client.callSigned(
-    'chart_changes',
-    { subject: toHex(subject), consistency: 'linearizable' },
-    signed,
-  )
-  const head =
-    answer.head === null
-      ? { revision: 0, bytes: 0, pending: null, erased: false }
-      : decode(chartHead, bytesOf('head', answer.head))
-  const rows = answer.rows.map((row) => decode(chartRow, bytesOf('rows', row)))
-  const chart = foldChart(subject, rows.slice(0, head.revision))
-  return { head, rows, chart, originals: answer.originals }
 }
 
 export interface ImportInput {

@@ -4,7 +4,7 @@ import { CHART_LIMITS, type WithdrawalReason } from '../../primitives/calls/char
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { resultOf } from '../failed-call.ts'
-import { getChartLog } from './store-entries.ts'
+import { getChartLog } from './get-chart-log.ts'
 import { sendAndWait, type ConfirmedReceipt, type WaitOptions } from './wait-for-receipt.ts'
 
 export interface WithdrawalInput {

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { READ_DEFAULTS } from '../../client/actions/read-record.ts'
-import { getChartLog } from '../../client/actions/store-entries.ts'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Client } from '../../client/create-client.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import type { PackKeys } from '../../client/packs/deal-keys.ts'

@@ -1,5 +1,5 @@
 /** Reads one fact from the records that the institution itself stored for a patient. */
-import { getChartLog } from '../../client/actions/store-entries.ts'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import type { JsonObject } from '../../interop/fhir/json.ts'
 import { flagsOf } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'

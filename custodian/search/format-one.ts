@@ -1,5 +1,5 @@
 /** Counts the format 1 records that cannot be indexed until they are repacked. */
-import { getChartLog } from '../../client/actions/store-entries.ts'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Client } from '../../client/create-client.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/chart-log.ts'

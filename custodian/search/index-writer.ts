@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { getChartLog } from '../../client/actions/store-entries.ts'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Client } from '../../client/create-client.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { compareBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'

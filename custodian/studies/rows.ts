@@ -1,6 +1,6 @@
 /** Builds the rows of a study from the stored records. It opens no chart without a proven consent. */
 import { getHead } from '../../client/actions/get-head.ts'
-import { getChartLog } from '../../client/actions/store-entries.ts'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Study } from '../../client/studies/study-types.ts'
 import type { ReleaseUse } from '../../contracts/anonymization/person-consent.ts'
 import { releaseRequests } from '../../contracts/anonymization/tables.ts'

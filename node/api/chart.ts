@@ -1,13 +1,13 @@
 /** The `chart` methods: a chart's log for its keepers, and shares and ciphertext under a permit. */
 import { partOf } from '../../contracts/access/chart-decision.ts'
-import { custodianMember, readRows } from '../../contracts/charts/read.ts'
+import { custodianMember } from '../../contracts/charts/read.ts'
 import { erasures, heads, packs } from '../../contracts/charts/tables.ts'
 import { oversees } from '../../contracts/guardians/oversight.ts'
 import { readAccount, readerOf, recordCount, takesPart } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { chartHead, chartRow } from '../../primitives/calls/chart-log.ts'
+import { chartHead } from '../../primitives/calls/chart-log.ts'
 import { dealing } from '../../primitives/calls/charts.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { encode } from '../../primitives/codec.ts'
@@ -34,6 +34,7 @@ import { finalPermit, releaseRefused, requireInForce } from '../charts/permits.t
 import type { EntryPermit, PermitParts } from '../charts/permits.ts'
 import { dealingOf } from '../charts/share-holder.ts'
 import { ChartReader } from './chart-reader.ts'
+import { listRows } from './chart-rows.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 import { listOriginals } from './originals.ts'
@@ -100,15 +101,19 @@ export class NodeChart implements ChartPort {
     return readerOf(this.#node.parts.world.view())
   }
 
-  async changes(subject: string, from: number, caller: Caller): Promise<ChartChanges> {
+  async changes(
+    subject: string,
+    from: number,
+    caller: Caller,
+    isPaged: boolean,
+  ): Promise<ChartChanges> {
     requireCharts(this.#node.parts)
     const [reader, id] = [this.#reader, fromHex(subject)]
     if (!this.#mayList(id, caller)) throw notFound()
     const head = reader.get(heads, id)
-    const count = (head?.revision ?? 0) + (head?.pending?.packs.length ?? 0)
     return {
       head: head === undefined ? null : toHex(encode(chartHead, head)),
-      rows: readRows(reader, id, from, count).map((row) => toHex(encode(chartRow, row))),
+      rows: listRows(reader, id, from, isPaged),
       originals: recordCount(reader, id),
       asOf: this.#head.asOf,
     }

@@ -128,21 +128,41 @@ export function isCopyRecord(chart: Chart, record: Uint8Array): boolean {
 
 /** Applies the rows of a chart's log in order. */
 export function foldChart(subject: Uint8Array, rows: readonly ChartRow[]): Chart {
+  const fold = startFold(subject)
+  fold.add(rows)
+  return fold.chart
+}
+
+export interface ChartFold {
+  readonly chart: Chart
+  /**
+   * Applies further rows to `chart` in place. Returns false and changes nothing if they alter the
+   * meaning of rows from an earlier call, as an undo does. The log then needs a new fold.
+   */
+  add(rows: readonly ChartRow[]): boolean
+}
+
+/** `keep` may give each new entry another form in memory. `name` is `bytesToText` of its key. */
+export function startFold(
+  subject: Uint8Array,
+  keep: (entry: ChartEntry, name: string) => ChartEntry = (entry) => entry,
+): ChartFold {
   const entries: ChartEntry[] = []
   const histories = new Map<string, ChartEntry[]>()
   const waiting = new Map<string, Uint8Array>()
   const chart = { subject, entries, histories, waiting, isClosed: false, lastErasure: -1 }
-  const heights = visibleHeights(rows)
 
-  const addPack = (pack: PackChange, position: number): void => {
+  const addPack = (pack: PackChange, position: number, changedAt: bigint): void => {
     const originals = new Map(
       pack.originals.map((each) => [bytesToText(firstHalf(each.record)), each]),
     )
     const { labels, slots } = pack
     labels.keys.forEach((key, at) => {
       const name = bytesToText(key)
-      const history = histories.get(name) ?? []
-      const previous = history.at(-1)
+      const earlier = histories.get(name)
+      const previous = earlier?.at(-1)
+      // Most records have one version, and `push` would reserve room for 17.
+      const history = earlier ?? Array<ChartEntry>(1)
       const origin = previous === undefined ? originals.get(name) : undefined
       const entry: ChartEntry = {
         key,
@@ -153,22 +173,20 @@ export function foldChart(subject: Uint8Array, rows: readonly ChartRow[]): Chart
         slot: slots[at]!,
         labels,
         at,
-        changedAt: heights[position]!,
+        changedAt,
         state: 'live',
         history,
       }
-      history.push(entry)
+      const kept = keep(entry, name)
+      history[earlier?.length ?? 0] = kept
       histories.set(name, history)
-      entries.push(entry)
+      entries.push(kept)
     })
   }
 
-  const undone = undoneIn(rows)
-  const final = new Set(
-    rows
-      .filter(({ change }) => change.kind === 'erasure')
-      .map((row) => bytesToText(row.transaction)),
-  )
+  const undone = new Set<string>()
+  const final = new Set<string>()
+  let announcements: { readonly id: string; readonly ids: readonly Uint8Array[] }[] = []
   /** Erasure or withdrawal → the versions that it closed until it was undone. */
   const reopened = new Map<string, (readonly ChartEntry[])[]>()
   const named = (ids: readonly Uint8Array[]): (readonly ChartEntry[])[] =>
@@ -192,30 +210,52 @@ export function foldChart(subject: Uint8Array, rows: readonly ChartRow[]): Chart
       reopened.set(id, [...(reopened.get(id) ?? []), ...named(announced ?? ids)])
       return
     }
-    if (announced !== undefined && !final.has(id)) {
-      chart.isClosed ||= announced.length === 0
-      for (const record of announced) waiting.set(bytesToText(record), record)
-    }
+    if (announced !== undefined) announcements.push({ id, ids: announced })
     for (const history of named(announced ?? ids)) withdraw(history, why)
   }
 
-  rows.forEach((row, position) => {
+  const addRow = (row: ChartRow, position: number, visibleAt: bigint): void => {
     const { change, height } = row
     switch (change.kind) {
       case 'pack':
-        return addPack(change.value, position)
+        return addPack(change.value, position, visibleAt)
       case 'relabel':
         return relabel(chart, change.value, height)
       case 'withdrawal':
         return addWithdrawal(row, change.value.records, change.value.reason)
       case 'erasure': {
         const { records: ids } = change.value
+        final.add(bytesToText(row.transaction))
         for (const history of named(ids)) erase(history)
         if (ids.some((id) => !isCopyRecord(chart, id))) chart.lastErasure = position
       }
     }
-  })
-  return chart
+  }
+
+  const listWaiting = (): void => {
+    announcements = announcements.filter(({ id }) => !final.has(id))
+    chart.isClosed = announcements.some(({ ids }) => ids.length === 0)
+    waiting.clear()
+    for (const record of announcements.flatMap(({ ids }) => ids)) {
+      waiting.set(bytesToText(record), record)
+    }
+  }
+
+  let count = 0
+  let last: ChartRow | undefined
+  const add = (rows: readonly ChartRow[]): boolean => {
+    if (rows.length === 0) return true
+    const undoes = undoneIn(rows)
+    if (last !== undefined && (undoes.size > 0 || isSameImport(last, rows[0]!))) return false
+    for (const id of undoes) undone.add(id)
+    const heights = visibleHeights(rows)
+    rows.forEach((row, i) => addRow(row, count + i, heights[i]!))
+    if (rows.some(({ change }) => change.kind !== 'pack')) listWaiting()
+    count += rows.length
+    last = rows.at(-1)
+    return true
+  }
+  return { chart, add }
 }
 
 // Closed versions are the oldest of their history. So both loops stop at the first that they meet,
@@ -233,14 +273,14 @@ function erase(history: readonly ChartEntry[]): void {
   }
 }
 
+const isSameImport = ({ change: own }: ChartRow, { change: next }: ChartRow): boolean =>
+  own.kind === 'pack' && next.kind === 'pack' && equalBytes(own.value.import, next.value.import)
+
 /** A pack becomes visible with the last pack of its import, which may be blocks later. */
 export function visibleHeights(rows: readonly ChartRow[]): bigint[] {
   const heights = rows.map(({ height }) => height)
   for (let i = rows.length - 2; i >= 0; i--) {
-    const [own, next] = [rows[i]!.change, rows[i + 1]!.change]
-    const isSameImport =
-      own.kind === 'pack' && next.kind === 'pack' && equalBytes(own.value.import, next.value.import)
-    if (isSameImport) heights[i] = heights[i + 1]!
+    if (isSameImport(rows[i]!, rows[i + 1]!)) heights[i] = heights[i + 1]!
   }
   return heights
 }

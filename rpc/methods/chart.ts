@@ -38,7 +38,7 @@ export interface DealParams {
 }
 
 export interface ChartPort extends ChartReaderPort {
-  changes(subject: string, from: number, caller: Caller): Promise<ChartChanges>
+  changes(subject: string, from: number, caller: Caller, isPaged: boolean): Promise<ChartChanges>
   originals(subject: string, from: number, caller: Caller): Promise<ChartOriginals>
   holders(caller: Caller): Promise<ShareHolders>
   deal(params: DealParams, caller: Caller): Promise<ShareReceipts>
@@ -66,15 +66,27 @@ const changes = defineMethod({
   summary:
     'Returns the log of a chart: its packs with their labels, and its withdrawals and erasures.',
   description:
-    "For the subject, the institution that keeps the chart, and that institution's auditors and services. Readers never get labels. The rows of an incomplete import follow the first `revision` rows.",
+    "For the subject, the institution that keeps the chart, and that institution's auditors and services. Readers never get labels. The rows of an incomplete import follow the first `revision` rows. Without `paged`, the answer has every row from `from` on, and more than 4 MiB of rows are refused.",
   params: {
     subject: accountId,
     auth,
     from: Type.Optional(count('first row; default: 0')),
     consistency,
+    paged: Type.Optional(
+      Type.Boolean({
+        description:
+          'stop after about 1 MiB; the page that reaches `revision` is the last, and has all rows of an incomplete import',
+      }),
+    ),
   },
   result: chartChanges,
-  errors: ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', 'UPGRADE_VOTE_MISSING', ...FRESHNESS_ERRORS],
+  errors: [
+    'RPC_NOT_FOUND',
+    'RPC_RESPONSE_TOO_LARGE',
+    'RPC_UNAUTHENTICATED',
+    'UPGRADE_VOTE_MISSING',
+    ...FRESHNESS_ERRORS,
+  ],
   examples: [
     {
       name: 'one pack',
@@ -86,7 +98,12 @@ const changes = defineMethod({
   rateClass: 'read',
   handle: async (ports, params, context) => {
     await fresh(ports, params.consistency, context)
-    return ports.chart.changes(params.subject, params.from ?? 0, callerOf(context))
+    return ports.chart.changes(
+      params.subject,
+      params.from ?? 0,
+      callerOf(context),
+      params.paged === true,
+    )
   },
 })
 

@@ -1,0 +1,27 @@
+/** Reads a chart's log. */
+import { chartRow, foldChart } from '../../primitives/calls/chart-log.ts'
+import type { Chart, ChartHead, ChartRow } from '../../primitives/calls/chart-log.ts'
+import { decode } from '../../primitives/codec.ts'
+import { fetchRows } from '../charts/log-pages.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { bytesOf } from '../hex.ts'
+
+export interface ChartLog {
+  readonly head: ChartHead
+  /** The rows in force, then those of an incomplete import. */
+  readonly rows: readonly ChartRow[]
+  readonly chart: Chart
+  /** How many format 1 records the subject has. */
+  readonly originals: number
+}
+
+/** The newest log of a chart, for its subject or its institution. The node's word, not a proof. */
+export async function getChartLog(
+  client: Client,
+  subject: Uint8Array,
+  signed: SignedOptions = {},
+): Promise<ChartLog> {
+  const { head, rows: encoded, originals } = await fetchRows(client, subject, 0, signed)
+  const rows = encoded.map((row) => decode(chartRow, bytesOf('rows', row)))
+  return { head, rows, chart: foldChart(subject, rows.slice(0, head.revision)), originals }
+}

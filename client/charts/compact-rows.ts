@@ -1,0 +1,101 @@
+/**
+ * Rows and entries in a form that takes little memory. A `Uint8Array` costs about 200 bytes however
+ * short it is, and a pack has one for each tag and key. So a pack stays encoded until it is read.
+ */
+import { LRUCache } from 'lru-cache'
+import { invariant } from '../../primitives/assert.ts'
+import { bytesToText } from '../../primitives/bytes.ts'
+import { chartRow } from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry, ChartRow, PackChange } from '../../primitives/calls/chart-log.ts'
+import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
+import { decode } from '../../primitives/codec.ts'
+
+/** The packs that were read last, up to 1 MB of their encodings. */
+const decoded = new LRUCache<Uint8Array, PackChange>({
+  maxSize: 1_000_000,
+  sizeCalculation: (_, encoded) => encoded.length,
+  memoMethod(encoded) {
+    const { change } = decode(chartRow, encoded)
+    invariant(change.kind === 'pack', 'only packs stay encoded')
+    return change.value
+  },
+})
+
+function textToBytes(text: string): Uint8Array {
+  const bytes = new Uint8Array(text.length)
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i)
+  return bytes
+}
+
+class CompactLabels implements PackLabels {
+  readonly flags: PackLabels['flags']
+  readonly #row: Uint8Array
+
+  constructor(row: Uint8Array, { flags }: PackLabels) {
+    this.#row = row
+    this.flags = flags.slice()
+  }
+
+  get kinds() {
+    return decoded.memo(this.#row).labels.kinds
+  }
+  get tags() {
+    return decoded.memo(this.#row).labels.tags
+  }
+  get keys() {
+    return decoded.memo(this.#row).labels.keys
+  }
+  get indexes() {
+    return decoded.memo(this.#row).labels.indexes
+  }
+}
+
+class CompactPack implements PackChange {
+  readonly pack: Uint8Array
+  readonly labels: PackLabels
+  readonly #import: string
+  readonly #row: Uint8Array
+
+  constructor(row: Uint8Array, change: PackChange) {
+    this.pack = change.pack
+    this.labels = new CompactLabels(row, change.labels)
+    this.#import = bytesToText(change.import)
+    this.#row = row
+  }
+
+  get import() {
+    return textToBytes(this.#import)
+  }
+  get root() {
+    return decoded.memo(this.#row).root
+  }
+  get slots() {
+    return decoded.memo(this.#row).slots
+  }
+  get originals() {
+    return decoded.memo(this.#row).originals
+  }
+}
+
+export function compactRow(encoded: Uint8Array): ChartRow {
+  const row = decode(chartRow, encoded)
+  if (row.change.kind !== 'pack') return row
+  decoded.set(encoded, row.change.value)
+  return { ...row, change: { kind: 'pack', value: new CompactPack(encoded, row.change.value) } }
+}
+
+class CompactEntry {
+  readonly #name: string
+
+  constructor(name: string) {
+    this.#name = name
+  }
+
+  get key() {
+    return textToBytes(this.#name)
+  }
+}
+
+/** The entry holds its key as the text that the chart has for it anyway. */
+export const compactEntry = ({ key: _, ...rest }: ChartEntry, name: string): ChartEntry =>
+  Object.assign(new CompactEntry(name), rest)

@@ -1,0 +1,97 @@
+/** Keeps the logs of the charts that a client works on, and fetches only their new rows. */
+import { LRUCache } from 'lru-cache'
+import { bytesToText } from '../../primitives/bytes.ts'
+import { startFold } from '../../primitives/calls/chart-log.ts'
+import type { ChartFold, ChartRow } from '../../primitives/calls/chart-log.ts'
+import type { ChartLog } from '../actions/get-chart-log.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { bytesOf } from '../hex.ts'
+import { compactEntry, compactRow } from './compact-rows.ts'
+import { fetchRows } from './log-pages.ts'
+import type { FetchedRows } from './log-pages.ts'
+
+/** Bytes of memory, as estimated from the sizes below. */
+const CACHE_BYTES = 256 * 1024 * 1024
+/** A larger log counts as this much, so that it stays in the cache and leaves room for others. */
+const COUNTED_BYTES_MAX = CACHE_BYTES / 4
+const BYTES_PER = { log: 4096, row: 1000, entry: 300 } as const
+
+class FollowedLog {
+  readonly #subject: Uint8Array
+  #fold: ChartFold
+  #rows: ChartRow[] = []
+  #revision = 0
+  /** The last row in force, as fetched. A ledger that was recovered without it has another. */
+  #last: string | undefined
+  #queue: Promise<unknown> = Promise.resolve()
+
+  constructor(subject: Uint8Array) {
+    this.#subject = subject
+    this.#fold = startFold(subject, compactEntry)
+  }
+
+  /** Callers take turns. Each asks the node itself, which checks that it may see the chart. */
+  update(fetch: (from: number) => Promise<FetchedRows>): Promise<ChartLog> {
+    const run = (): Promise<ChartLog> => this.#update(fetch)
+    const turn = this.#queue.then(run, run)
+    this.#queue = turn
+    return turn
+  }
+
+  async #update(fetch: (from: number) => Promise<FetchedRows>): Promise<ChartLog> {
+    if (this.#revision > 0) {
+      const { head, rows, originals } = await fetch(this.#revision - 1)
+      if (head.revision >= this.#revision && rows[0] === this.#last) {
+        return this.#append({ head, rows: rows.slice(1), originals })
+      }
+      this.#fold = startFold(this.#subject, compactEntry)
+      this.#rows = []
+      this.#revision = 0
+    }
+    return this.#append(await fetch(0))
+  }
+
+  #append({ head, rows: encoded, originals }: FetchedRows): ChartLog {
+    const added = encoded.map((row) => compactRow(bytesOf('rows', row)))
+    const inForce = head.revision - this.#revision
+    const rows = this.#rows
+    rows.length = this.#revision
+    for (const row of added) rows.push(row)
+    if (!this.#fold.add(added.slice(0, inForce))) {
+      this.#fold = startFold(this.#subject, compactEntry)
+      this.#fold.add(rows.slice(0, head.revision))
+    }
+    if (inForce > 0) this.#last = encoded[inForce - 1]
+    this.#revision = head.revision
+    return { head, rows, chart: this.#fold.chart, originals }
+  }
+}
+
+const caches = new WeakMap<Client, LRUCache<string, FollowedLog>>()
+
+const sizeOf = ({ head, rows, chart }: ChartLog): number =>
+  BYTES_PER.log + head.bytes + rows.length * BYTES_PER.row + chart.entries.length * BYTES_PER.entry
+
+/**
+ * As `getChartLog`, at the cost of the new rows only.
+ *
+ * `head` stays as it was fetched, while later calls advance `rows` and `chart` in place. So a plan
+ * that names `head.revision` fails with `CHART_CHANGED` if it saw anything newer. After an undo or
+ * a recovery, `chart` is a new object. Entries, packs and labels have getters: do not spread them.
+ */
+export async function followChartLog(
+  client: Client,
+  subject: Uint8Array,
+  signed: SignedOptions = {},
+): Promise<ChartLog> {
+  const cache = caches.get(client) ?? new LRUCache({ maxSize: CACHE_BYTES })
+  caches.set(client, cache)
+  const name = bytesToText(subject)
+  const followed = cache.get(name) ?? new FollowedLog(subject)
+  if (!cache.has(name)) cache.set(name, followed, { size: BYTES_PER.log })
+  const log = await followed.update((from) => fetchRows(client, subject, from, signed))
+  // The cache takes a new size only with a new value.
+  cache.delete(name)
+  cache.set(name, followed, { size: Math.min(sizeOf(log), COUNTED_BYTES_MAX) })
+  return log
+}

@@ -1,0 +1,150 @@
+import assert from 'node:assert/strict'
+import fc from 'fast-check'
+import t from 'tap'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import { heads } from '../../contracts/charts/tables.ts'
+import { listRows } from '../../node/api/chart-rows.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { announcingChanges, undoingChange } from '../../primitives/calls/announcements.ts'
+import { chartHead, flagsOf, foldChart, tagsOf } from '../../primitives/calls/chart-log.ts'
+import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import { encode } from '../../primitives/codec.ts'
+
+const bytes = (length, n) => new Uint8Array(length).fill(n)
+const subject = bytes(32, 200)
+const idsOf = (keys) => keys.map((key) => idInChart(subject, bytes(16, key)))
+const labelsOf = (keys, n) => ({
+  kinds: ['type'],
+  tags: [bytes(16, n)],
+  keys: keys.map((key) => bytes(16, key)),
+  flags: keys.map(() => n % 4),
+  indexes: keys.map(() => [0]),
+})
+const packOf = (keys, n, id = n) => ({
+  kind: 'pack',
+  value: {
+    pack: bytes(32, n),
+    root: bytes(32, n),
+    import: bytes(16, id),
+    slots: keys.map((_, i) => i),
+    labels: labelsOf(keys, n),
+    originals: [],
+  },
+})
+const rowOf = (change, n, transaction = bytes(32, n)) => ({
+  transaction,
+  height: BigInt(n),
+  timeMs: BigInt(n),
+  change,
+})
+
+/** A client whose node holds `rows` and `pending`, and answers in tiny pages. */
+function ledger() {
+  const node = { rows: [], pending: [], served: 0 }
+  const head = () => ({
+    revision: node.rows.length,
+    bytes: 0,
+    erased: false,
+    pending:
+      node.pending.length === 0
+        ? null
+        : { import: bytes(16, 0), packs: node.pending.map(() => subject), bytes: 0 },
+  })
+  const reader = {
+    get: (table, _, at) => (table === heads ? head() : [...node.rows, ...node.pending][at]),
+  }
+  const client = {
+    async callSigned(_, { from = 0, paged = false }) {
+      const rows = listRows(reader, subject, from, paged, { page: 400, whole: 1200 })
+      node.served += rows.length
+      return { head: toHex(encode(chartHead, head())), rows, originals: 0 }
+    },
+  }
+  return { node, client }
+}
+
+const plain = ({ entries, histories, waiting, isClosed, lastErasure }) => ({
+  entries: entries.map((each) => [
+    each.key,
+    each.version,
+    each.pack.root,
+    each.position,
+    each.slot,
+    each.changedAt,
+    each.state,
+    each.reason,
+    each.history.length,
+    flagsOf(each),
+    tagsOf(each),
+  ]),
+  records: [...histories.keys()],
+  waiting,
+  isClosed,
+  lastErasure,
+})
+
+function play(node, { kind, keys, pick }, n) {
+  const closings = node.rows.filter(({ change }) => change.kind === 'withdrawal')
+  const earlier = closings[pick % closings.length]?.transaction ?? bytes(32, 255)
+  const some = pick === 0 ? [] : idsOf(keys)
+  if (kind === 'pending') return node.pending.push(rowOf(packOf(keys, n, 0), n))
+  const pending = node.pending.splice(0)
+  if (kind === 'recover') return node.rows.splice(-1 - pick)
+  if (kind === 'complete') return node.rows.push(...pending, rowOf(packOf(keys, n, 0), n))
+  const changes = {
+    pack: packOf(keys, n),
+    relabel: { kind: 'relabel', value: labelsOf(keys, n) },
+    withdraw: { kind: 'withdrawal', value: { records: idsOf(keys), reason: 'entered-in-error' } },
+    announce: announcingChanges(bytes(32, n), some)[0],
+    undo: undoingChange(bytes(32, n), [earlier]),
+    erase: { kind: 'erasure', value: { records: some } },
+  }
+  return node.rows.push(rowOf(changes[kind], n, kind === 'erase' ? earlier : undefined))
+}
+
+t.test('a followed log equals the whole log, folded at once', async (t) => {
+  const step = fc.record({
+    kind: fc.constantFrom(
+      ...'pack pack pending complete relabel withdraw announce undo erase recover'.split(' '),
+    ),
+    keys: fc.uniqueArray(fc.nat(5), { minLength: 1, maxLength: 3 }),
+    pick: fc.nat(3),
+    callers: fc.nat(2),
+  })
+  const property = fc.asyncProperty(
+    fc.array(step, { maxLength: 40, size: 'max' }),
+    async (steps) => {
+      const { node, client } = ledger()
+      for (const [i, each] of steps.entries()) {
+        play(node, each, i + 1)
+        const calls = Array.from({ length: each.callers }, () => followChartLog(client, subject))
+        for (const { chart, rows } of await Promise.all(calls)) {
+          assert.deepEqual(plain(chart), plain(foldChart(subject, node.rows)))
+          assert.deepEqual(
+            rows.map((row) => row.height),
+            [...node.rows, ...node.pending].map((row) => row.height),
+          )
+        }
+      }
+      assert.deepEqual((await getChartLog(client, subject)).rows, [...node.rows, ...node.pending])
+    },
+  )
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 150 }))
+})
+
+t.test('a long log is fetched once, and never in part', async (t) => {
+  const { node, client } = ledger()
+  for (let n = 1; n <= 50; n++) node.rows.push(rowOf(packOf([n], n), n))
+  await t.rejects(client.callSigned('chart_changes', {}), { code: 'RPC_RESPONSE_TOO_LARGE' })
+  const before = await followChartLog(client, subject)
+  node.rows.push(rowOf(packOf([1], 51), 51))
+  const after = await followChartLog(client, subject)
+  t.equal(node.served, 52, 'the new row and the one before it')
+  t.equal(after.chart, before.chart, 'nothing is folded again')
+  t.same(
+    [before.head.revision, after.head.revision],
+    [50, 51],
+    'an earlier plan keeps its revision',
+  )
+})
