@@ -1,5 +1,4 @@
 /** Encrypts the entries of one pack under fresh keys. Nothing leaves the process here. */
-import { compareBytes } from '../../primitives/bytes.ts'
 import type { PackFile, RegisterPackArgs } from '../../primitives/calls/charts.ts'
 import { idInChart, PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
 import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
@@ -27,15 +26,16 @@ function placeEntries(
   entries: readonly EntryInput[],
   random: Random,
 ): { entry: EntryInput; slot: number }[] {
-  const ranks = random.bytes(8 * PACK_LIMITS.slots)
-  const rank = (slot: number): Uint8Array => ranks.subarray(8 * slot, 8 * (slot + 1))
-  const shuffled = Array.from({ length: PACK_LIMITS.slots }, (_, slot) => ({
-    slot,
-    rank: rank(slot),
-  }))
-  shuffled.sort((a, b) => compareBytes(a.rank, b.rank))
+  // The first steps of a Fisher-Yates shuffle. With 64 bits for each, the bias is below 2^-55.
+  const draws = new DataView(new Uint8Array(random.bytes(8 * PACK_LIMITS.slots)).buffer)
+  const moved = new Map<number, number>()
   return entries
-    .map((entry, i) => ({ entry, slot: shuffled[i]!.slot }))
+    .map((entry, i) => {
+      const drawn = i + Number(draws.getBigUint64(8 * i) % BigInt(PACK_LIMITS.slots - i))
+      const slot = moved.get(drawn) ?? drawn
+      moved.set(drawn, moved.get(i) ?? i)
+      return { entry, slot }
+    })
     .sort((a, b) => a.slot - b.slot)
 }
 

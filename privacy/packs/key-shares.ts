@@ -3,7 +3,6 @@
  * to each holder's shares, so a reader can check every share by itself. The hashes need no salt,
  * because a share has 256 bits of entropy.
  */
-import { combine, split } from 'shamir-secret-sharing'
 import { concatBytes, equalBytes, u32Bytes } from '../../primitives/bytes.ts'
 import type { EntryPart } from '../../primitives/calls/chart-requests.ts'
 import type { Dealing } from '../../primitives/calls/charts.ts'
@@ -13,6 +12,7 @@ import type { Infer } from '../../primitives/codec.ts'
 import { hash } from '../../primitives/hash.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { descriptorKeyOf, ENTRY_KEY_BYTES } from './pack-format.ts'
+import { combine, split } from './shamir.ts'
 import { PROOF_BYTES_MAX, rootOfProof, slotTree } from './slot-tree.ts'
 import type { SlotTree } from './slot-tree.ts'
 
@@ -96,21 +96,16 @@ export async function splitKeys(
     ...keys.map(({ key }) => descriptorKeyOf(key)),
     ...keys.map(({ key }) => key),
   )
-  // The library appends the coordinate to a share. A network of one member has nothing to split.
-  const shares =
-    name.threshold === 1
-      ? [concatBytes(secret, Uint8Array.of(1))]
-      : await split(secret, holders, name.threshold)
   const half = secret.length / 2
-  return shares.map((share) => ({
+  return split(secret, holders, name.threshold, random).map(({ x, shares }) => ({
     pack: name.pack,
     number: name.number,
     threshold: name.threshold,
-    x: share.at(-1)!,
+    x,
     slots: keys.map(({ slot }) => slot),
     erased: [],
-    descriptor: { seed: random.bytes(32), shares: share.subarray(0, half) },
-    body: { seed: random.bytes(32), shares: share.subarray(half, -1) },
+    descriptor: { seed: random.bytes(32), shares: shares.subarray(0, half) },
+    body: { seed: random.bytes(32), shares: shares.subarray(half) },
   }))
 }
 
@@ -168,7 +163,6 @@ export function areSharesValid(
 
 /** One key for each slot, from as many valid releases as the threshold. */
 export async function combineKeys(released: readonly ReleasedShares[]): Promise<Uint8Array[]> {
-  const points = released.map(({ shares, x }) => concatBytes(shares, Uint8Array.of(x)))
-  const secret = points.length === 1 ? released[0]!.shares : await combine(points)
+  const secret = combine(released)
   return Array.from({ length: secret.length / ENTRY_KEY_BYTES }, (_, i) => item(secret, i))
 }
