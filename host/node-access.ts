@@ -29,16 +29,26 @@ export function connectionOptions(access: NodeAccess): ConnectionOptions {
 
 /** For several nodes that share the certificates, but not the token. */
 export function connector(tls: NodeAccess): (statusTokenFile?: string) => ConnectionOptions {
-  const dispatch = dispatchFor(tls)
+  const current = tlsFor(tls)
+  const dispatch = (): { dispatcher?: Dispatcher } => {
+    const dispatcher = current()?.dispatcher
+    return dispatcher === undefined ? {} : { dispatcher }
+  }
   return (file) => {
     const token: [string, string][] =
       file === undefined ? [] : [['authorization', `Bearer ${readToken(file)}`]]
+    const send: typeof fetch = (input, init) => {
+      const headers =
+        token.length === 0 ? {} : { headers: [...new Headers(init?.headers), ...token] }
+      return fetch(input, { ...init, ...headers, ...dispatch() } as RequestInit)
+    }
+    const settings = (): object => ({
+      headers: Object.fromEntries(token),
+      secureContext: current()?.secureContext,
+    })
     return {
-      fetch: (input, init) => {
-        const headers =
-          token.length === 0 ? {} : { headers: [...new Headers(init?.headers), ...token] }
-        return fetch(input, { ...init, ...headers, ...dispatch() } as RequestInit)
-      },
+      // With the settings, the SDK can use `node:http` instead (client/transports/exchange-native.ts).
+      fetch: Object.assign(send, { [Symbol.for('stele.connection')]: settings }),
       ...('WebSocket' in globalThis && {
         WebSocket: class extends WebSocket {
           constructor(url: string | URL) {
@@ -54,24 +64,34 @@ export function connector(tls: NodeAccess): (statusTokenFile?: string) => Connec
 const trustedByDefault = (): readonly string[] =>
   nodeTls.getCACertificates?.() ?? nodeTls.rootCertificates
 
-function dispatchFor({ ca, certificate, key }: NodeAccess): () => { dispatcher?: Dispatcher } {
+interface LoadedTls {
+  readonly secureContext: nodeTls.SecureContext
+  readonly dispatcher: Dispatcher
+  /** For the log. */
+  readonly fields: object
+}
+
+function tlsFor({ ca, certificate, key }: NodeAccess): () => LoadedTls | undefined {
   if ((certificate === undefined) !== (key === undefined))
     throw invalidTls('a client certificate and its key must both be given', { certificate, key })
-  if (ca === undefined && certificate === undefined) return () => ({})
-  const load = (): { readonly dispatcher: Dispatcher; readonly fields: object } => {
+  if (ca === undefined && certificate === undefined) return () => undefined
+  const load = (): LoadedTls => {
     const pair = certificate === undefined ? undefined : readKeyPair(certificate, key!)
     const trust = ca !== undefined && { ca: [...trustedByDefault(), readCertificates(ca)] }
     const secureContext = nodeTls.createSecureContext({ ...pair, ...trust })
-    return { dispatcher: newAgent({ secureContext }), fields: pair ? describe(pair) : {} }
+    return {
+      secureContext,
+      dispatcher: newAgent({ secureContext }),
+      fields: pair ? describe(pair) : {},
+    }
   }
-  let { dispatcher } = load()
+  let loaded = load()
   // The old agent finishes its requests, and its connections close once they are idle.
   onReload('rpcTls', () => {
-    const loaded = load()
-    dispatcher = loaded.dispatcher
+    loaded = load()
     return loaded.fields
   })
-  return () => ({ dispatcher })
+  return () => loaded
 }
 
 /**

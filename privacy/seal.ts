@@ -1,13 +1,11 @@
-import { x25519 } from '@noble/curves/ed25519.js'
-import { Aes256Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256, HpkeError } from '@hpke/core'
-import { concatBytes } from '../primitives/bytes.ts'
+import { openBase, publicKeyOf, sealBase } from '#hpke'
 import { decode, encode, fixedBytes, oneOf, struct, u32 } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'
 import { SteleError } from '../primitives/error.ts'
 import type { Random } from '../primitives/ports.ts'
 import { sectionKeySchema } from './section-format.ts'
 import type { SectionKey } from './section-format.ts'
-import { GCM_TAG_BYTES, plainBytes, requireLength } from './web-crypto.ts'
+import { GCM_TAG_BYTES, requireLength } from './web-crypto.ts'
 
 /** Sizes of sealed bytes; sealed = 32-byte encapsulated key ‖ ciphertext ‖ 16-byte tag. */
 export const SEAL_LIMITS = { keyBytes: 32, encapsulatedBytes: 32, overheadBytes: 32 + GCM_TAG_BYTES, sealedBytesMax: 64 * 1024 } as const
@@ -23,7 +21,7 @@ export function createSealKeyPair(random: Pick<Random, 'bytes'>): SealKeyPair {
 
 export function sealPublicKey(secretKey: Uint8Array): Uint8Array {
   requireLength('SEAL_INPUT_INVALID', 'secretKey', secretKey, SEAL_LIMITS.keyBytes)
-  return x25519.getPublicKey(secretKey)
+  return publicKeyOf(secretKey)
 }
 
 const sealInfo = struct({
@@ -32,8 +30,6 @@ const sealInfo = struct({
 })
 /** What sealed bytes are bound to: what they are, and for which request (transaction id), section and reader key (DESIGN §5.14). */
 export type SealContext = Infer<typeof sealInfo>
-
-const suite = new CipherSuite({ kem: new DhkemX25519HkdfSha256(), kdf: new HkdfSha256(), aead: new Aes256Gcm() })
 
 /**
  * HPKE base mode (RFC 9180 §5.1.1), DHKEM(X25519, HKDF-SHA256), HKDF-SHA256, AES-256-GCM; the context is its `info`.
@@ -44,15 +40,9 @@ export async function seal(publicKey: Uint8Array, context: SealContext, plaintex
   if (plaintext.length + SEAL_LIMITS.overheadBytes > sealedBytesMax) {
     throw new SteleError({ code: 'SEAL_INPUT_INVALID', message: 'too long to be sealed', details: { field: 'plaintext', length: plaintext.length } })
   }
-  try {
-    const recipientPublicKey = await suite.kem.deserializePublicKey(plainBytes(publicKey))
-    const sender = await suite.createSenderContext({ recipientPublicKey, info: plainBytes(encode(sealInfo, context)) })
-    const ciphertext = await sender.seal(plainBytes(plaintext))
-    return concatBytes(new Uint8Array(sender.enc), new Uint8Array(ciphertext))
-  } catch (cause) {
-    if (!(cause instanceof HpkeError)) throw cause
-    throw new SteleError({ code: 'SEAL_INPUT_INVALID', message: 'the public key cannot be sealed to', details: { field: 'publicKey' }, cause })
-  }
+  const sealed = await sealBase(publicKey, encode(sealInfo, context), plaintext)
+  if (sealed === undefined) throw new SteleError({ code: 'SEAL_INPUT_INVALID', message: 'the public key cannot be sealed to', details: { field: 'publicKey' } })
+  return sealed
 }
 
 /** Inverse of `seal`. `SEAL_OPEN_FAILED` for another key, another context, or any altered byte: HPKE does not tell which. */
@@ -61,15 +51,9 @@ export async function open(secretKey: Uint8Array, context: SealContext, sealed: 
   if (sealed.length < SEAL_LIMITS.overheadBytes || sealed.length > sealedBytesMax) {
     throw new SteleError({ code: 'SEAL_OPEN_FAILED', message: 'no sealed bytes have this length', details: { length: sealed.length } })
   }
-  const recipientKey = await suite.kem.deserializePrivateKey(plainBytes(secretKey))
-  try {
-    const enc = plainBytes(sealed.subarray(0, SEAL_LIMITS.encapsulatedBytes))
-    const recipient = await suite.createRecipientContext({ recipientKey, enc, info: plainBytes(encode(sealInfo, context)) })
-    return new Uint8Array(await recipient.open(plainBytes(sealed.subarray(SEAL_LIMITS.encapsulatedBytes))))
-  } catch (cause) {
-    if (!(cause instanceof HpkeError)) throw cause
-    throw new SteleError({ code: 'SEAL_OPEN_FAILED', message: 'the sealed bytes do not open', cause })
-  }
+  const plaintext = await openBase(secretKey, encode(sealInfo, context), sealed)
+  if (plaintext === undefined) throw new SteleError({ code: 'SEAL_OPEN_FAILED', message: 'the sealed bytes do not open' })
+  return plaintext
 }
 
 /** Which release a section key is sealed for. */

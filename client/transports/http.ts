@@ -1,7 +1,9 @@
+import { exchange } from '#http'
 import type { Random } from '../../primitives/ports.ts'
 import { clientError } from '../errors.ts'
 import { webRandom } from '../platform.ts'
 import { bounded, DEFAULT_RETRY, withRetries, type RetryPolicy } from './attempts.ts'
+import type { HttpAnswer, HttpRequest } from './exchange.ts'
 import { decodeFrame, encodeRequest, readResult, refusal, type Frame } from './json-rpc.ts'
 import type { BytesRequest, ParamsSource, RequestOptions, Transport } from './transport.ts'
 
@@ -28,14 +30,12 @@ export function http(url: string, options: HttpOptions = {}): Transport {
 
 class HttpTransport implements Transport {
   readonly name: string
-  readonly #options: Required<HttpOptions>
+  readonly #options: HttpOptions & Required<Omit<HttpOptions, 'fetch'>>
   #nextId = 1
 
   constructor(url: string, options: HttpOptions) {
     this.name = url
-    // Called without a receiver, as browsers demand of their fetch.
-    const plainFetch: typeof fetch = (input, init) => fetch(input, init)
-    this.#options = { ...HTTP_DEFAULTS, retry: DEFAULT_RETRY, fetch: plainFetch, random: webRandom, ...options }
+    this.#options = { ...HTTP_DEFAULTS, retry: DEFAULT_RETRY, random: webRandom, ...options }
   }
 
   nodes(): readonly Transport[] { return [this] }
@@ -43,27 +43,26 @@ class HttpTransport implements Transport {
   async request(method: string, params: ParamsSource, options: RequestOptions = {}): Promise<unknown> {
     return this.#attempts(`Method: ${method}`, options, async (signal) => {
       const id = this.#nextId++
-      const body = encodeRequest(id, method, typeof params === 'function' ? params() : params)
-      const response = await this.#options.fetch(`${this.name}/rpc`, { method: 'POST', headers: { 'content-type': 'application/json' }, body, signal })
-      const text = new TextDecoder().decode(await readBody(response, this.#options.responseBytesMax))
+      const content: HttpRequest['content'] = () => ({ headers: { 'content-type': 'application/json' }, body: encodeRequest(id, method, typeof params === 'function' ? params() : params) })
+      const response = await exchange({ url: `${this.name}/rpc`, method: 'POST', content, bytesMax: () => this.#options.responseBytesMax, signal }, this.#options.fetch)
+      const text = new TextDecoder().decode(response.body)
       return readResult(this.#frameOf(text, response, method), id, { method, node: this.name })
     })
   }
 
   async bytes({ path, verb, headers, body, bytesMax }: BytesRequest, options: RequestOptions = {}): Promise<Uint8Array> {
     return this.#attempts(`Request: ${verb} ${path}`, options, async (signal) => {
-      const response = await this.#options.fetch(`${this.name}${path}`, {
-        method: verb, signal, headers: { ...headers(), ...(body && { 'content-type': 'application/octet-stream' }) }, ...(body && { body: new Uint8Array(body) }),
-      })
-      if (response.ok) return readBody(response, bytesMax)
-      throw await this.#refused(response, `${verb} ${path}`)
+      const content: HttpRequest['content'] = () => ({ headers: { ...headers(), ...(body && { 'content-type': 'application/octet-stream' }) }, ...(body && { body: new Uint8Array(body) }) })
+      const response = await exchange({ url: `${this.name}${path}`, method: verb, content, bytesMax: (status) => (isOk(status) ? bytesMax : 64 * 1024), signal }, this.#options.fetch)
+      if (isOk(response.status)) return response.body
+      throw this.#refused(response, `${verb} ${path}`)
     })
   }
 
   async close(): Promise<void> { return Promise.resolve() }
 
   /** Where the status tells of trouble that passes, what is no JSON-RPC comes from a proxy before the node, which the request may have reached or not. */
-  #frameOf(text: string, { status }: Response, method: string): Frame {
+  #frameOf(text: string, { status }: HttpAnswer, method: string): Frame {
     try {
       return decodeFrame(text)
     } catch (error) {
@@ -73,8 +72,8 @@ class HttpTransport implements Transport {
   }
 
   /** Refusals on the byte routes carry the same error object as JSON-RPC, bare or inside its frame. */
-  async #refused(response: Response, method: string): Promise<Error> {
-    const text = new TextDecoder().decode(await readBody(response, 64 * 1024))
+  #refused(response: HttpAnswer, method: string): Error {
+    const text = new TextDecoder().decode(response.body)
     let value: unknown
     try {
       value = JSON.parse(text)
@@ -96,25 +95,4 @@ class HttpTransport implements Transport {
 /** Whether an HTTP status tells of a state that may pass by itself. */
 const passes = (status: number): boolean => status === 429 || status >= 500
 
-/** The body, read piece by piece so that a hostile node cannot fill memory. */
-async function readBody(response: Response, bytesMax: number): Promise<Uint8Array> {
-  const pieces: Uint8Array[] = []
-  let length = 0
-  const reader = response.body?.getReader()
-  if (reader === undefined) return new Uint8Array(0)
-  for (let read = await reader.read(); !read.done; read = await reader.read()) {
-    length += read.value.length
-    if (length > bytesMax) {
-      await reader.cancel()
-      throw clientError('CLIENT_RESPONSE_INVALID', { details: { rule: 'must not be larger than was asked for', bytesMax } })
-    }
-    pieces.push(read.value)
-  }
-  const out = new Uint8Array(length)
-  let at = 0
-  for (const piece of pieces) {
-    out.set(piece, at)
-    at += piece.length
-  }
-  return out
-}
+const isOk = (status: number): boolean => status >= 200 && status < 300

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path'
 const root = resolve(import.meta.dirname, '../..')
 
 t.test('every file of privacy/ bundles for a browser without Node built-ins', async (t) => {
-  const files = readdirSync(join(root, 'privacy')).filter((name) => name.endsWith('.ts'))
+  const files = readdirSync(join(root, 'privacy')).filter((name) => name.endsWith('.ts') && name !== 'hpke-native.ts')
   t.ok(files.length > 5)
   const result = await build({
     stdin: { contents: files.map((name, i) => `export * as f${i} from './privacy/${name}'`).join('\n'), resolveDir: root },

@@ -1,0 +1,49 @@
+/** The functions of hpke-native.ts, on Web Crypto. */
+import { Aes256Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256, HpkeError } from '@hpke/core'
+import { x25519 } from '@noble/curves/ed25519.js'
+import { concatBytes } from '../primitives/bytes.ts'
+import { plainBytes } from './web-crypto.ts'
+
+const suite = new CipherSuite({
+  kem: new DhkemX25519HkdfSha256(),
+  kdf: new HkdfSha256(),
+  aead: new Aes256Gcm(),
+})
+
+export const publicKeyOf = (secretKey: Uint8Array): Uint8Array => x25519.getPublicKey(secretKey)
+
+export async function sealBase(
+  publicKey: Uint8Array,
+  info: Uint8Array,
+  plaintext: Uint8Array,
+): Promise<Uint8Array | undefined> {
+  try {
+    const recipientPublicKey = await suite.kem.deserializePublicKey(plainBytes(publicKey))
+    const { enc, ct } = await suite.seal(
+      { recipientPublicKey, info: plainBytes(info) },
+      plainBytes(plaintext),
+    )
+    return concatBytes(new Uint8Array(enc), new Uint8Array(ct))
+  } catch (error) {
+    if (error instanceof HpkeError) return undefined
+    throw error
+  }
+}
+
+export async function openBase(
+  secretKey: Uint8Array,
+  info: Uint8Array,
+  sealed: Uint8Array,
+): Promise<Uint8Array | undefined> {
+  const recipientKey = await suite.kem.deserializePrivateKey(plainBytes(secretKey))
+  const enc = plainBytes(sealed.subarray(0, suite.kem.encSize))
+  const ciphertext = plainBytes(sealed.subarray(enc.length))
+  try {
+    return new Uint8Array(
+      await suite.open({ recipientKey, enc, info: plainBytes(info) }, ciphertext),
+    )
+  } catch (error) {
+    if (error instanceof HpkeError) return undefined
+    throw error
+  }
+}
