@@ -27,7 +27,12 @@ const REVIEWS_TIMEOUT_MS = 600_000
 /** The first question after a start opens the genomes. That goes on after a timeout. */
 const GENOMES_TIMEOUT_MS = 30_000
 const FACT_TIMEOUT_MS = 90_000
-const CONNECTIONS_MAX = 8
+const CATCH_UP_TIMEOUT_MS = 3_000
+/** Backups and searches wait on their connections, and must leave some for writes. */
+const CONNECTIONS_MAX = 64
+
+/** A custodian of an earlier release cannot decode the requests that came later. */
+const isUnknownRequest = (error: unknown): boolean => error instanceof SteleError && error.code === 'CUSTODIAN_REFUSED' && String(error.details['code']).startsWith('CODEC_')
 
 /** The importer's side of the custodian's door. Give it to `registerRecord` as the key store. */
 export class CustodianDoorClient implements SectionKeyStore {
@@ -173,7 +178,11 @@ export class CustodianDoorClient implements SectionKeyStore {
 
   /** Asks the indexer. Importers use `flushIndex`. */
   async index(command: IndexCommand): Promise<IndexStatus> {
-    const answer = await this.#ask({ kind: 'index', value: { command } }, BACKUP_TIMEOUT_MS)
+    const ask = (asked: IndexCommand): Promise<DoorAnswer> => this.#ask({ kind: 'index', value: { command: asked } }, command === 'catchUp' ? CATCH_UP_TIMEOUT_MS : BACKUP_TIMEOUT_MS)
+    const answer = await ask(command).catch((error: unknown) => {
+      if (command !== 'catchUp' || !isUnknownRequest(error)) throw error
+      return ask('flush')
+    })
     invariant(answer.kind === 'index', 'the response fits the request')
     return answer.value
   }

@@ -1,4 +1,4 @@
-/** Makes what an importer has stored searchable before it returns. */
+/** Makes what an importer has stored searchable, before it returns or before a search. */
 import type { CustodianDoorClient } from '../custodian/socket-client.ts'
 import { SteleError } from '../primitives/error.ts'
 
@@ -22,4 +22,18 @@ export async function flushIndex(door: Pick<CustodianDoorClient, 'index'>): Prom
   return failure === null || BEFORE_UPGRADE.has(failure)
     ? []
     : [`stored, but not searchable yet (${failure}); the custodian will index it by itself`]
+}
+
+/**
+ * Call it before a search. It waits up to two seconds for the writes that this institution has
+ * acknowledged, and returns false if the index may lack some of them.
+ */
+export async function awaitIndex(door: Pick<CustodianDoorClient, 'index'>): Promise<boolean> {
+  try {
+    const { failure } = await door.index('catchUp')
+    return failure === null || BEFORE_UPGRADE.has(failure)
+  } catch (error) {
+    if (!(error instanceof SteleError)) throw error
+    return false
+  }
 }

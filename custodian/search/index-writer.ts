@@ -4,10 +4,11 @@
  */
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
-import { compareBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { bytesToText, compareBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import type { SearchIndex } from '../../primitives/calls/search.ts'
@@ -31,11 +32,13 @@ import {
   versionName,
   versionNames,
 } from './patient-block.ts'
-import { currentEntries, readItems } from './read-items.ts'
+import { currentEntries, isCurrent, readItems } from './read-items.ts'
 import { TermStore } from './term-store.ts'
 import type { Erasure, KeptSegment } from './term-store.ts'
 
 const CHARTS_READ_AT_ONCE = 4
+/** A larger backlog of one chart takes several segments. */
+const RECORDS_PER_STEP = 20_000
 
 export interface WriterOptions {
   readonly directory: string
@@ -59,6 +62,13 @@ interface PatientItems {
   readonly items: IndexedItem[]
 }
 
+interface Missing extends PatientItems {
+  /** More records follow these items. */
+  readonly isPartial: boolean
+  /** How many entries of the chart were looked at. */
+  readonly seen?: readonly [Chart, number]
+}
+
 export class IndexWriter {
   readonly ledger: IndexLedger
   /** Account → how many of its records could not be read at the last attempt. */
@@ -67,6 +77,8 @@ export class IndexWriter {
   readonly #files: IndexFiles
   readonly #terms: TermStore
   #progress = new Map<string, number>()
+  /** How many of a chart's entries are dealt with. An undo gives a new chart, which starts over. */
+  readonly #cursors = new WeakMap<Chart, number>()
   #keys: bigint[] | undefined
   #row: SearchIndex | undefined
 
@@ -154,7 +166,7 @@ export class IndexWriter {
     const states = await this.ledger.charts(names)
     return this.#terms.reading(async () => {
       const [added, left]: [PatientItems[], string[]] = [[], []]
-      const done = new Map<string, number>()
+      const done = new Map<string, Missing>()
       let weight = 0
       await forEachBounded(names, CHARTS_READ_AT_ONCE, async (name) => {
         const state = states.get(name)
@@ -163,11 +175,14 @@ export class IndexWriter {
         const missing = await this.#missing(name, state.revision)
         const items = missing.items.filter((item) => (weight += weightOf(item)) <= WEIGHT_MAX)
         if (items.length > 0) added.push({ ...missing, items })
-        if (items.length < missing.items.length) left.push(name)
-        else if (!this.unreadable.has(name)) done.set(name, missing.revision)
+        if (missing.isPartial || items.length < missing.items.length) left.push(name)
+        else if (!this.unreadable.has(name)) done.set(name, missing)
       })
       if (added.length > 0) await this.#replace([], added)
-      for (const [name, revision] of done) this.#progress.set(name, revision)
+      for (const [name, { revision, seen }] of done) {
+        this.#progress.set(name, revision)
+        if (seen !== undefined) this.#cursors.set(...seen)
+      }
       return left
     })
   }
@@ -201,20 +216,31 @@ export class IndexWriter {
     return this.segments.findLast(({ patients }) => patients.get(name)?.identity)
   }
 
-  async #missing(name: string, revision: number): Promise<PatientItems> {
+  async #missing(name: string, revision: number): Promise<Missing> {
     const { client, keys, signal } = this.#parts
     const subject = fromHex(name)
     const identity = await this.changedIdentity(name)
     const own = identity === undefined ? [] : [identity]
-    if (this.isIndexedAt(name, revision)) return { subject, revision, items: own }
-    const { chart, head } = await getChartLog(client, subject, { signal })
+    if (this.isIndexedAt(name, revision)) return { subject, revision, items: own, isPartial: false }
+    const { chart, head } = await followChartLog(client, subject, { signal })
+    const seen = [chart, chart.entries.length] as const
+    const entries = this.#unindexed(name, chart)
+    const parts = { client, packs: keys.packs, signal }
+    const items = await readItems(parts, subject, entries, RECORDS_PER_STEP)
+    const isPartial = items.length === RECORDS_PER_STEP
+    if (isPartial || items.length === entries.length) this.unreadable.delete(name)
+    else this.unreadable.set(name, entries.length - items.length)
+    return { subject, revision: head.revision, items: [...own, ...items], isPartial, seen }
+  }
+
+  #unindexed(name: string, chart: Chart): ChartEntry[] {
+    const cursor = this.#progress.has(name) ? this.#cursors.get(chart) : undefined
+    // A step that fails may still have published, so the next one compares with the segments.
+    this.#cursors.delete(chart)
+    if (cursor !== undefined) return chart.entries.slice(cursor).filter(isCurrent)
     const blocks = this.segments.flatMap(({ patients }) => patients.get(name) ?? [])
     const held = new Set(blocks.flatMap(versionNames))
-    const entries = currentEntries(chart).filter((entry) => !held.has(versionName(entry)))
-    const items = await readItems({ client, packs: keys.packs, signal }, subject, entries)
-    if (items.length === entries.length) this.unreadable.delete(name)
-    else this.unreadable.set(name, entries.length - items.length)
-    return { subject, revision: head.revision, items: [...own, ...items] }
+    return currentEntries(chart).filter((entry) => !held.has(versionName(entry)))
   }
 
   /** The items of these segments that a search may still find. Undefined if a file is lost. */
@@ -231,15 +257,14 @@ export class IndexWriter {
       const isChanged = own.some(
         ({ block }) => block.versions.length > 0 && block.revision !== state.revision,
       )
-      const log = isChanged ? await getChartLog(client, subject, { signal }) : undefined
-      const current = log && new Set(currentEntries(log.chart).map(versionName))
+      const log = isChanged ? await followChartLog(client, subject, { signal }) : undefined
       // The new segment will be the newest, so it must not bring back an older identity.
       const newest = this.#segmentWithIdentity(name)?.id
       const items = own.flatMap(({ block, id }) =>
         itemsIn(block).filter((item) =>
           isPatientItem(item)
             ? newest !== undefined && equalBytes(id, newest)
-            : (current?.has(versionName(item)) ?? true),
+            : log === undefined || isCurrentIn(log.chart, item),
         ),
       )
       if (items.length > 0)
@@ -307,4 +332,9 @@ export class IndexWriter {
   #pause(): Promise<void> {
     return setImmediate(undefined, { signal: this.#parts.signal })
   }
+}
+
+function isCurrentIn({ histories }: Chart, { key, version }: IndexedItem): boolean {
+  const newest = histories.get(bytesToText(key))?.at(-1)
+  return newest?.version === version && isCurrent(newest)
 }

@@ -20,9 +20,16 @@ import type { Erasure } from './term-store.ts'
 const TIMES = {
   pollMs: 500,
   retryMs: 5_000,
-  surveyMs: 5_000,
+  surveyMs: 10_000,
   /** An importer flushes at its end. The background task steps in after this much silence. */
   quietMs: 20_000,
+  /** It steps in after this long even if there is no silence. */
+  overdueMs: 120_000,
+  /** A gateway's writes gather this long for one segment. */
+  gatherMs: 500,
+  gatherMaxMs: 10_000,
+  /** How long a search waits for the writes before it. */
+  searchWaitMs: 2_000,
   /** How long an importer waits for its flush. */
   flushWaitMs: 45_000,
   /** How long after its keys came a pack may still reach the ledger. */
@@ -33,8 +40,13 @@ const TIMES = {
 } as const
 /** A long import is indexed as it goes, after this many records, so that its flush is short. */
 const BULK_RECORDS = 4_000
+/** Under load, writes gather this many times as long as the last round took. */
+const GATHER_FACTOR = 10
+const PENDING = 'CUSTODIAN_INDEX_PENDING'
 /** A holder that always claims to have lost its shares must not fill the ledger with dealings. */
 const DEALINGS_PER_HOUR_MAX = 10
+
+const failureOf = (error: unknown): string => (causeOf(error) ?? 'INTERNAL').slice(0, 64)
 
 export interface IndexerParts extends Pick<WriterParts, 'client' | 'logger'> {
   readonly keys: CustodianKeys
@@ -55,6 +67,11 @@ export class Indexer {
   #scan = { wanted: 1, done: 0, nextMs: 0, counts: false }
   #dealings: number[] = []
   #inStep = 0
+  #flushAtMs = Infinity
+  #gatherUntilMs = 0
+  /** After a start or a reset, only a scan can tell what the index lacks. */
+  #isScanned = false
+  #isFlushing = false
   #restUntilMs = 0
   #formatOne: number | null = null
   #failure: string | null = null
@@ -62,7 +79,10 @@ export class Indexer {
 
   constructor(options: WriterOptions, parts: IndexerParts) {
     this.#parts = parts
-    const onReset = (): void => void this.#scan.wanted++
+    const onReset = (): void => {
+      this.#scan.wanted++
+      this.#isScanned = false
+    }
     this.#writer = new IndexWriter(options, { ...parts, signal: this.#stop.signal, onReset })
   }
 
@@ -90,6 +110,7 @@ export class Indexer {
       )
     this.#running ??= Promise.all([
       run(pollMs, 'the search index could not be updated', () => this.#pass()),
+      run(pollMs, 'new records could not be indexed', () => this.#flushIfDue()),
       run(surveyMs, 'the search keys could not be dealt again', () => this.#checkHolders()),
     ])
   }
@@ -104,11 +125,22 @@ export class Indexer {
   packKept(subject: Uint8Array, records: number): void {
     this.#watched.set(toHex(subject), performance.now() + TIMES.watchMs)
     this.#imports = { atMs: performance.now(), records: this.#imports.records + records }
+    this.#flushWithin(TIMES.overdueMs)
+  }
+
+  /** A write is about to be acknowledged, and its writer will not flush. */
+  written(): void {
+    this.#flushWithin(TIMES.gatherMs)
+  }
+
+  #flushWithin(ms: number): void {
+    this.#flushAtMs = Math.min(this.#flushAtMs, performance.now() + ms)
   }
 
   identityChanged(subject: Uint8Array): void {
     this.#due.imported.add(toHex(subject))
     this.#imports.atMs = performance.now()
+    this.#flushWithin(TIMES.overdueMs)
   }
 
   /** When this returns, the terms are destroyed. The segments are rewritten in the background. */
@@ -118,8 +150,12 @@ export class Indexer {
   }
 
   async carryOut(command: IndexCommand): Promise<IndexStatus> {
+    if (command === 'catchUp') {
+      const failure = await this.#within(TIMES.searchWaitMs, () => this.#catchUp())
+      return { ...this.#status(), failure }
+    }
     if (command === 'flush') {
-      await this.#flushOrGiveUp()
+      this.#failure = await this.#within(TIMES.flushWaitMs, () => this.#noting(() => this.#flush()))
     } else if (command !== 'status') {
       if (command === 'rebuild') await this.#step(() => this.#writer.replaceKeys())
       this.#scan = { ...this.#scan, wanted: this.#scan.wanted + 1, counts: true }
@@ -127,6 +163,10 @@ export class Indexer {
       this.#restUntilMs = 0
       this.#failure = null
     }
+    return this.#status()
+  }
+
+  #status(): IndexStatus {
     const { row, segments, unreadable } = this.#writer
     return {
       segments: segments.length,
@@ -141,50 +181,82 @@ export class Indexer {
     }
   }
 
-  /** The flush goes on after the wait has ended, for example while too few nodes can store it. */
-  async #flushOrGiveUp(): Promise<void> {
-    const flushing = this.#noting(() => this.#flush()).catch((error: unknown) => {
-      if (!(error instanceof SteleError) && !this.#stop.signal.aborted)
-        this.#parts.logger.error({ error }, 'the search index could not be updated')
-    })
-    const late = sleep(TIMES.flushWaitMs, 'late', { ref: false })
-    if ((await Promise.race([flushing, late])) === 'late') this.#failure = 'CUSTODIAN_INDEX_PENDING'
+  /** Returns the failure, if any. Late work goes on, for example while too few nodes can store it. */
+  async #within(waitMs: number, work: () => Promise<void>): Promise<string | null> {
+    const working = work().then(
+      () => null,
+      (error: unknown) => {
+        if (!(error instanceof SteleError) && !this.#stop.signal.aborted)
+          this.#parts.logger.error({ error }, 'the search index could not be updated')
+        return failureOf(error)
+      },
+    )
+    return Promise.race([working, sleep(waitMs, PENDING, { ref: false })])
+  }
+
+  async #catchUp(): Promise<void> {
+    const deadline = performance.now() + TIMES.searchWaitMs
+    await this.#checkWatched()
+    // With nothing new, a search does not wait for a merge.
+    if (this.#due.imported.size > 0 || this.#isFlushing) await this.#indexImported()
+    while (!this.#isScanned) {
+      if (performance.now() >= deadline)
+        throw new SteleError({
+          code: PENDING,
+          message: 'the index is being compared with the charts',
+        })
+      await sleep(TIMES.pollMs / 10, undefined, { signal: this.#stop.signal })
+    }
   }
 
   async #flush(): Promise<void> {
-    const { imported } = this.#due
     await this.#checkWatched()
+    await this.#indexImported()
+  }
+
+  /** Later changes are left to the next round, so that this ends under a steady feed. */
+  async #indexImported(): Promise<void> {
+    const { imported } = this.#due
     // The first round also waits for a step that is running, which may have these accounts.
     let names: string[] | undefined
     do {
-      await this.#step(() => {
-        names = (names ?? [...imported]).filter((name) => imported.has(name))
-        return this.#index(imported, names)
-      })
-    } while (names!.some((name) => imported.has(name)))
+      names = await this.#step(() =>
+        this.#index(imported, names?.filter((name) => imported.has(name)) ?? [...imported]),
+      )
+    } while (names.length > 0)
+  }
+
+  async #flushIfDue(): Promise<void> {
+    const now = performance.now()
+    const isQuiet = now - this.#imports.atMs >= TIMES.quietMs
+    const isDue =
+      now >= Math.max(this.#flushAtMs, this.#gatherUntilMs) ||
+      (isQuiet
+        ? this.#watched.size + this.#due.imported.size > 0
+        : this.#imports.records >= BULK_RECORDS)
+    if (!isDue || now < this.#restUntilMs) return
+    await this.#noting(() => this.#flush())
+    const end = performance.now()
+    this.#gatherUntilMs = end + Math.min(GATHER_FACTOR * (end - now), TIMES.gatherMaxMs)
+    // Without new keys, the next look at the watched charts can wait.
+    if (isQuiet) this.#imports.atMs = end
   }
 
   async #pass(): Promise<void> {
-    const { imported, scanned } = this.#due
+    const { scanned } = this.#due
     const now = performance.now()
     if (now < this.#restUntilMs) return
-    const isQuiet = now - this.#imports.atMs >= TIMES.quietMs
     const isScanDue = this.#scan.wanted > this.#scan.done || now >= this.#scan.nextMs
-    const isFlushDue = isQuiet
-      ? this.#watched.size + imported.size > 0
-      : this.#imports.records >= BULK_RECORDS
     const isMergeDue = (): boolean => planMerge(this.#writer.segments).length > 0
-    if (!isScanDue && !isFlushDue && !isMergeDue() && scanned.size === 0) return
+    if (!isScanDue && !isMergeDue() && scanned.size === 0 && this.#isScanned) return
     await this.#noting(async () => {
       if (isScanDue) await this.#scanAll()
-      if (isFlushDue) await this.#flush()
-      // Without new keys, the next look at the watched charts can wait.
-      if (isFlushDue && isQuiet) this.#imports.atMs = performance.now()
       while (isMergeDue() || scanned.size > 0) {
-        await this.#step(() =>
+        await this.#step<unknown>(() =>
           isMergeDue() ? this.#writer.merge() : this.#index(scanned, [...scanned]),
         )
       }
+      this.#isScanned ||= this.#scan.wanted === this.#scan.done
       if (!isScanDue) return
       await this.#step(() => this.#writer.saveProgress())
       const { size } = this.#writer.unreadable
@@ -194,24 +266,29 @@ export class Indexer {
     })
   }
 
-  async #index(due: Set<string>, names: readonly string[]): Promise<void> {
+  /** Returns the accounts that did not fit in this step. */
+  async #index(due: Set<string>, names: readonly string[]): Promise<string[]> {
     const batch = names.slice(0, CHARTS_AT_ONCE)
-    if (batch.length === 0) return
+    if (batch.length === 0) return []
     // A change from here on marks the account again.
     for (const name of batch) due.delete(name)
     this.#inStep = batch.length
+    this.#isFlushing = due === this.#due.imported
     let left = batch
     try {
       left = await this.#writer.index(batch)
     } finally {
       for (const name of left) due.add(name)
       this.#inStep = 0
+      this.#isFlushing = false
     }
+    return [...left, ...names.slice(CHARTS_AT_ONCE)]
   }
 
   async #checkWatched(): Promise<void> {
     const now = performance.now()
     this.#imports.records = 0
+    this.#flushAtMs = Infinity
     for (const [name, state] of await this.#writer.ledger.charts([...this.#watched.keys()])) {
       if (state && !this.#writer.isIndexedAt(name, state.revision)) this.#due.imported.add(name)
       if ((this.#watched.get(name) ?? now) < now) this.#watched.delete(name)
@@ -282,7 +359,7 @@ export class Indexer {
       await work()
       this.#failure = null
     } catch (error) {
-      this.#failure = (causeOf(error) ?? 'INTERNAL').slice(0, 64)
+      this.#failure = failureOf(error)
       throw error
     }
   }

@@ -7,29 +7,31 @@ import { readEntries, type ReadParts } from '../read-entries.ts'
 import { recordTerms } from './item-terms.ts'
 import { isPatientItem } from './patient-block.ts'
 
-/** The versions that a search may find. */
-export const currentEntries = ({ entries }: Chart): ChartEntry[] =>
-  entries.filter(
-    (entry) =>
-      entry.state === 'live' &&
-      newestOf(entry) === entry &&
-      !isInternal(flagsOf(entry)) &&
-      !isPatientItem(entry),
-  )
+/** Whether a search may find this version. */
+export const isCurrent = (entry: ChartEntry): boolean =>
+  entry.state === 'live' &&
+  newestOf(entry) === entry &&
+  !isInternal(flagsOf(entry)) &&
+  !isPatientItem(entry)
 
-/** Leaves out the entries whose key or blob is missing or damaged. */
+export const currentEntries = ({ entries }: Chart): ChartEntry[] => entries.filter(isCurrent)
+
+/** Stops after `limit` items. Leaves out the entries whose key or blob is missing or damaged. */
 export async function readItems(
   parts: ReadParts,
   subject: Uint8Array,
   entries: readonly ChartEntry[],
+  limit: number,
 ): Promise<IndexedItem[]> {
   const items: IndexedItem[] = []
-  for await (const { entry, descriptor, bytes } of readEntries(parts, entries))
+  for await (const { entry, descriptor, bytes } of readEntries(parts, entries)) {
     items.push({
       subject,
       key: entry.key,
       version: entry.version,
       ...recordTerms(descriptor, bytes),
     })
+    if (items.length === limit) break
+  }
   return items
 }

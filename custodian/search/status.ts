@@ -7,8 +7,9 @@ import type { Infer } from '../../primitives/codec.ts'
  * - `flush`: index what importers have stored, and answer when it can be searched.
  * - `scan`: start to compare every chart with the index.
  * - `rebuild`: make new keys, and start to index everything again.
+ * - `catchUp`: as `flush`, but answer within two seconds, with a failure if something may be missing.
  */
-export const indexCommand = oneOf('status', 'flush', 'scan', 'rebuild')
+export const indexCommand = oneOf('status', 'flush', 'scan', 'rebuild', 'catchUp')
 export type IndexCommand = Infer<typeof indexCommand>
 
 export const indexStatus = struct({
