@@ -40,6 +40,11 @@ export const CHARTS_V2_CODES = {
   DUPLICATE_ID: 'a list names the same record, account or kind of label twice; name each once',
   ERASURE_WAITING:
     'a record that the call names waits for its erasure; leave it out, or undo the erasure first',
+  PACK_NOT_MOVABLE:
+    'the positions must ascend and name small packs in force that hold records, have no files and were not moved',
+  COMPACTION_STATE_WRONG:
+    'the compaction is not at the step that this call needs; one that is final or undone stays so',
+  COMPACTION_NOT_DUE: 'the old packs must stay until the delay of the compaction has passed',
   ERASURE_NOT_WAITING: 'no erasure with this id waits: it is unknown, undone or already final',
   WITHDRAWAL_UNKNOWN:
     'an id is not a withdrawal in this chart, or it is undone already; list them again',

@@ -15,8 +15,8 @@ import type { Reader } from '../runtime/table.ts'
 import { erase, eraseAll } from './announce-erasure.ts'
 import { hasDuplicateKinds, hasDuplicates, readChartMetered, relabel, withdraw } from './closing.ts'
 import { CHARTS_CODES, CHARTS_V2_CODES, refuse } from './codes.ts'
+import { compactionCalls, originsRight } from './compaction.ts'
 import { charts } from './contract.ts'
-import { deal } from './redealing.ts'
 import { reopen } from './reopen.ts'
 import { completeErasure, decideErasure } from './settle-erasure.ts'
 import { announced, closedCharts, subjectAlarmCounts } from './tables.ts'
@@ -85,12 +85,13 @@ export const chartsV2 = defineContract({
     eraseAll,
     completeErasure,
     decideErasure,
-    deal,
+    ...compactionCalls,
     setAuditors,
   },
   indexRows,
   proofRights: [
     ...charts.proofRights!,
+    originsRight,
     {
       table: announced,
       allows(reader, id, caller) {

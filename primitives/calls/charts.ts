@@ -5,6 +5,7 @@ import type { Infer } from '../codec.ts'
 import { domainBytes, hash } from '../hash.ts'
 import { accountId, hash32, memberId, nodeId, signature64, transactionId } from '../ids.ts'
 import { sealKey } from '../seal-key.ts'
+import { compactionEvent, perEntry } from './compactions.ts'
 import { PACK_LIMITS, packLabels } from './pack-labels.ts'
 import { RECORD_LIMITS, storageReceipt } from './records.ts'
 
@@ -106,6 +107,25 @@ export const chartsCalls = {
       max: CHART_LIMITS.dealingsPerCallMax,
     }),
   }),
+  /** `positions` name packs in the log. `slots` has the new slot of each of their entries, in order. */
+  planCompaction: struct({
+    subject: accountId,
+    pack: packId,
+    positions: array(u32, { min: 2, max: PACK_LIMITS.slots }),
+    slots: perEntry,
+  }),
+  /** The custodian recognises its own work by `mac`. The contract only stores it. */
+  activateCompaction: struct({
+    pack: packId,
+    root: hash32,
+    blob: hash32,
+    size: u64,
+    receipts: array(storageReceipt, { min: 1, max: RECORD_LIMITS.receiptsMax }),
+    dealing: signedDealing,
+    mac: hash32,
+  }),
+  undoCompaction: struct({ pack: packId }),
+  completeCompaction: struct({ pack: packId }),
   /** `signature`: by the member's governance key, over `keyRecoveryBytes`. */
   startRecovery: struct({ number: u32, key: sealKey, signature: signature64 }),
   endRecovery: struct({ number: u32 }),
@@ -134,6 +154,7 @@ export const chartsEvents = {
   /** A chart's log has grown to `revision` rows. */
   changed: struct({ subject: accountId, revision: u32, kind: oneOf(...CHANGE_KINDS) }),
   dealt: struct({ pack: packId, number: u32 }),
+  compaction: compactionEvent,
   erasureConfirmed: struct({ erasure: transactionId, member: memberId }),
   erasureAnnounced: struct({
     erasure: transactionId,

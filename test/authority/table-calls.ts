@@ -177,6 +177,10 @@ function* charts(world) {
     (caller) => ({ subject, withdrawals, signature: keyOf(caller).sign(reopening) }),
   ]
   yield ['charts.deal', { dealings: [{ pack, dealing: world.dealing(pack, 2) }] }]
+  const plan = world.planArgs()
+  yield ['charts.planCompaction', plan]
+  yield ['charts.activateCompaction', world.activationArgs(plan.pack)]
+  yield ['charts.undoCompaction', { pack: plan.pack }]
   const erasure = yield ['charts.erase', { subject, records: [world.recordId('old')] }]
   const records = [world.recordId('note')]
   const undo = {
@@ -426,7 +430,9 @@ export function* contractCases(world) {
     subject,
     records: [world.recordId('lab')],
   })
+  const compacted = world.compact()
   world.wait(60n * DAY_MS)
+  yield ['charts.completeCompaction', { pack: compacted }]
   yield ['charts.completeErasure', { erasure }]
   yield ['charts.eraseAll', { subject }]
   yield ['anonymization.end', { release }]

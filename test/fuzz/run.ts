@@ -6,6 +6,7 @@ import { Draw, NOTHING, times } from './draw.ts'
 import { Finding } from './finding.ts'
 import { newEntries, packOf } from './moves/charts.ts'
 import { lead } from './moves/choices.ts'
+import { compacting } from './moves/compaction.ts'
 import { FEATURE_SETTINGS, featureVote, upgrade } from './moves/governance.ts'
 import { enrolment } from './moves/identity.ts'
 import { isCall, MOVES, THEMES } from './moves/index.ts'
@@ -83,6 +84,8 @@ export function planOf(seed) {
   const d = new Draw(`plan ${seed}`)
   const chosen = THEMES.filter(([, share]) => d.chance(share)).map(([moves]) => moves)
   const themes = chosen.length > 0 ? chosen : [d.of(...THEMES)[0]]
+  // It takes no draw, so that the seeds in fixes.ts keep their plans.
+  if (seed % 5 === 1) themes.push(compacting)
   const choices = (moves) =>
     Object.entries(moves).map(([name, { weight = 1 }]) => ({
       name,

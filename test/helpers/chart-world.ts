@@ -7,7 +7,8 @@ import { decode } from '../../primitives/codec.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
 import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { packLabelsOf } from '../../client/packs/plan-packs.ts'
-import { readChart } from '../../contracts/charts/read.ts'
+import { isMovable, originsOf } from '../../contracts/charts/placement.ts'
+import { readChart, readRows } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { readerOf } from '../../contracts/index.ts'
 import { bytes32, ContractWorld, decisionOf, signerOf, tagOf } from './contract-world.ts'
@@ -90,6 +91,33 @@ export class ChartWorld extends ContractWorld {
     return this.call(this.hospital, 'charts', 'registerPack', this.packArgs(entries, changes)).code
   }
 
+  /** A plan for the packs at `positions`, by default all that can move. Slots descend from 511. */
+  planArgs(positions, subject = this.patient.account) {
+    const log = readRows(this.reader, subject, 0, this.reader.get(heads, subject)?.revision ?? 0)
+    positions ??= log.flatMap(({ change }, at) =>
+      change.kind === 'pack' && isMovable(this.reader, change.value) ? [at] : [],
+    )
+    const slots = positions.flatMap((at) => log[at].change.value.slots).map((_, i) => 511 - i)
+    return { subject, pack: idInChart(subject, this.fresh(16)), positions, slots }
+  }
+
+  activationArgs(pack) {
+    const { root, blob, size, receipts, dealing } = this.packArgs(['any'], { pack })
+    return { pack, root, blob, size, receipts, dealing, mac: this.fresh() }
+  }
+
+  /** Plans and activates. Returns the new pack, or undefined if fewer than two packs can move. */
+  compact(positions, subject = this.patient.account) {
+    const plan = this.planArgs(positions, subject)
+    if (plan.positions.length < 2) return undefined
+    const steps = { planCompaction: plan, activateCompaction: this.activationArgs(plan.pack) }
+    for (const [name, args] of Object.entries(steps)) {
+      const { code } = this.call(this.hospital, 'charts', name, args)
+      if (code !== 'OK') throw new Error(code)
+    }
+    return plan.pack
+  }
+
   grant(changes = {}) {
     const transaction = this.transaction(this.patient, 'consent', 'grant', {
       seq: ++this.patient.seq,
@@ -145,10 +173,12 @@ export class ChartWorld extends ContractWorld {
     const decision = decisionOf(receipt)
     const opened = receipt.events[1] && decode(openedEvent, receipt.events[1].data)
     const slots = new Set(
-      opened?.packs.flatMap((each) => each.slots.map((slot) => `${each.pack} ${slot}`)),
+      opened?.packs
+        .flatMap((each) => each.slots.map(originsOf(this.reader, each.pack).of))
+        .map(({ position, slot }) => `${position} ${slot}`),
     )
     const all = readChart(this.reader, decision.subject).entries
-    const entries = all.filter(({ pack, slot }) => slots.has(`${pack.pack} ${slot}`))
+    const entries = all.filter(({ position, slot }) => slots.has(`${position} ${slot}`))
     return { receipt, decision, opened, entries }
   }
 

@@ -11,6 +11,7 @@ export function chartOf(facts, subject) {
       isErased: false,
       records: new Map(),
       slots: new Map(),
+      compactions: new Map(),
       pending: [],
       waiting: new Map(),
       withdrawals: new Map(),
@@ -52,7 +53,7 @@ function changed(facts, { call, by, member, args: { subject } }, isOpenToPatient
   const isAllowed = isCustodian || (isOpenToPatient && by === subject)
   demand(isAllowed, 'authority', () => `${call} changed a chart that the caller does not keep`)
   const chart = chartOf(facts, subject)
-  if (call !== 'charts.registerPack') chart.pending = []
+  if (call !== 'charts.registerPack' && !call.endsWith('Compaction')) chart.pending = []
   return chart
 }
 
@@ -118,7 +119,42 @@ function settle(chart, erasure, isFinal) {
   chart.pending = []
 }
 
+/** Takes a compaction of the caller's from one of the states `from` to `to`. */
+function advance(facts, sent, from, to) {
+  const { pack } = sent.args
+  const [subject, chart] = [...facts.charts].find(([, each]) => each.compactions.has(pack))
+  changed(facts, { ...sent, args: { subject } })
+  const found = chart.compactions.get(pack)
+  demand(from.includes(found.state), 'authority', () => `a ${found.state} compaction became ${to}`)
+  return Object.assign(found, { state: to, chart })
+}
+
 export const CHART_EFFECTS = {
+  'charts.planCompaction'(facts, sent) {
+    const { slots, compactions } = changed(facts, sent)
+    const logged = [...new Set(slots.values())]
+    const versions = logged.filter(({ position }) => sent.args.positions.includes(position))
+    const taken = [...compactions.values()].filter(({ state }) => state !== 'undone')
+    const isFree = (version) => !taken.some((each) => each.versions.includes(version))
+    const isSound = versions.length === new Set(sent.args.slots).size && versions.every(isFree)
+    demand(isSound, 'authority', () => 'a compaction lost an entry, or moved one twice')
+    compactions.set(sent.args.pack, { state: 'planned', versions, slots: sent.args.slots })
+  },
+  'charts.activateCompaction'(facts, sent) {
+    const found = advance(facts, sent, ['planned'], 'active')
+    found.dueMs = facts.now + 7n * DAY
+    found.slots.forEach((slot, at) =>
+      found.chart.slots.set(sent.args.pack + slot, found.versions[at]),
+    )
+  },
+  'charts.undoCompaction'(facts, sent) {
+    const { chart, slots } = advance(facts, sent, ['planned', 'active'], 'undone')
+    for (const slot of slots) chart.slots.delete(sent.args.pack + slot)
+  },
+  'charts.completeCompaction'(facts, sent) {
+    const { dueMs } = advance(facts, sent, ['active'], 'final')
+    demand(facts.now >= dueMs, 'authority', () => 'a compaction gave up packs within its delay')
+  },
   'records.register'(facts, { member, args: { subject, record, sections, provenance } }) {
     const labels = sections.map(({ confidentiality: level, class: coarse, tags }) => ({
       class: coarse,
@@ -135,11 +171,12 @@ export const CHART_EFFECTS = {
     const { part, last } = sent.args.import
     chart.pending = [...(part === 0 ? [] : chart.pending), sent.args]
     if (!last) return
-    for (const { subject, pack, slots, labels, originals } of chart.pending.splice(0)) {
+    for (const { subject, pack, slots, labels, originals, ...rest } of chart.pending.splice(0)) {
+      const position = rest.revision + rest.import.part
       labels.keys.forEach((key, at) => {
         const original = originals.find(({ record }) => record.startsWith(key))?.record
         const own = labelsAt(labels, at)
-        const version = { sections: [own, own], isPacked: true, isPlain: true }
+        const version = { sections: [own, own], isPacked: true, isPlain: true, position }
         chart.slots.set(
           pack + slots[at],
           addVersion(chart, original ?? key + subject.slice(0, 32), version),

@@ -30,7 +30,7 @@ export const labelsOf = (d, entries) =>
 export const recordsOf = (s, subject) => s.all('record').filter((each) => each.subject === subject)
 export const revisionOf = (s, subject) => s.reader.get(tables.heads, subject.id)?.revision ?? 0
 
-function dealingOf(s, d, pack, number) {
+export function dealingOf(s, d, pack, number) {
   const threshold = releaseQuorum(s.roster.nodes.length)
   const root = d.bytes()
   const message = charts.shareReceiptBytes(s.chain, pack, { number, threshold }, root)

@@ -1,6 +1,7 @@
 // Every move, by theme. A move whose name is `contract.call` returns a draft of that call. Any
 // other move sends its own transactions.
 import { custody, erasing, storing } from './charts.ts'
+import { compacting } from './compaction.ts'
 import { consenting } from './consent.ts'
 import { drugs } from './drugs.ts'
 import { emergencies, family } from './family.ts'
@@ -36,6 +37,6 @@ export const THEMES = [
   [limits, 0.1],
 ]
 
-export const MOVES = Object.assign({}, reading, ...THEMES.map(([moves]) => moves))
+export const MOVES = Object.assign({}, reading, compacting, ...THEMES.map(([moves]) => moves))
 
 export const isCall = (name) => /^\w+\.\w+$/.test(name)
