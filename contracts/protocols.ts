@@ -4,6 +4,7 @@
  * still understands the vote, warns its operator, and stops before the first block that needs it.
  */
 import { accessV2 } from './access/version-2.ts'
+import { accessV3 } from './access/version-3.ts'
 import { charts } from './charts/contract.ts'
 import { chartsV2 } from './charts/version-2.ts'
 import { claims } from './claims/contract.ts'
@@ -56,6 +57,7 @@ const SECOND: readonly Contract[] = [
 
 /** The versions that protocol 3 adds. */
 const THIRD: readonly Contract[] = [
+  accessV3,
   consentV3,
   emergencyV2,
   guardiansV2,

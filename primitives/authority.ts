@@ -44,9 +44,11 @@ const contracts: Rows = {
   'records.register': ['institution', '(or a reader whom a consent lets write)'],
   'access.request': ['patient', 'grantee', '(and family, in their capacity)'],
   'access.requestChart': ['patient', 'grantee', '(and family, in their capacity)'],
+  'access.requestVolume': ['patient', 'grantee', '(and family, in their capacity)'],
   'access.requestHit': ['grantee', '(who made the search)'],
 
   'charts.registerPack': ['institution'],
+  'charts.advanceIndex': ['patient', 'institution'],
   'charts.relabel': ['institution'],
   'charts.withdraw': ['institution'],
   'charts.reopen': ['governance', "(of the chart's institution)"],
@@ -243,6 +245,7 @@ const rpc: Rows = {
 
   chart_changes: CHART_KEEPERS,
   chart_originals: CHART_KEEPERS,
+  volume_next: [...ANY_SIGNER, '(only a permitted reader is told of volumes)'],
   chart_access: ['account'],
   chart_shares: ['grantee', '(who holds the permit)'],
   chart_entries: ['grantee', '(who holds the permit)'],

@@ -12,5 +12,8 @@ export const POLICY_PROTOCOL = 2
 /** The first protocol in which no single key or stale role opens or destroys a chart. */
 export const AUTHORITY_PROTOCOL = 3
 
+/** The first protocol in which a chart has an index and volumes, and so no practical size limit. */
+export const VOLUMES_PROTOCOL = 3
+
 /** An `activate` proposal for this contract, with a protocol's number, activates the protocol. */
 export const PROTOCOL_CONTRACT = 'membership'

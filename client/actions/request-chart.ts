@@ -1,11 +1,6 @@
 /** One chart request: one decision on many entries of one account, and their decryption. */
 import { toHex } from '../../primitives/bytes.ts'
-import type {
-  Capacity,
-  EntryPart,
-  OpenedEvent,
-  ChartSelection,
-} from '../../primitives/calls/chart-requests.ts'
+import type { Capacity, EntryPart, OpenedEvent } from '../../primitives/calls/chart-requests.ts'
 import type { Action, CoarseClass, Purpose } from '../../primitives/calls/index.ts'
 import type { AuditDetails } from '../../privacy/audit-details.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'
@@ -18,6 +13,14 @@ import type { OpenedEntry, OpenOptions } from '../packs/open-entries.ts'
 import type { AccessDecision } from './request-access.ts'
 import type { SendOptions } from './send-transaction.ts'
 import type { WaitOptions } from './wait-for-receipt.ts'
+
+/** Where a page begins: after this slot, or at the start if `pack` is empty. */
+export interface ChartCursor {
+  readonly pack: Uint8Array
+  readonly slot: number
+  /** Set in a chart that is read by volumes. */
+  readonly volume?: Uint8Array
+}
 
 export interface ChartRequestInput {
   readonly subject: Uint8Array
@@ -37,7 +40,7 @@ export interface ChartRequestInput {
   /** Only entries stored or relabelled above this height. */
   readonly changedAfter?: number
   /** The `next` of the previous page. */
-  readonly after?: ChartSelection['after']
+  readonly after?: ChartCursor | null
   /** Seal keys of further auditors. Those of the patient's institution are always included. */
   readonly auditors?: readonly Uint8Array[]
   /** Default: `self`. A recovery also passes the key pair that it announced. */
@@ -48,7 +51,7 @@ export interface ChartRequestInput {
 export interface ChartDecision extends AccessDecision {
   readonly opened: OpenedEvent
   /** Pass it as `after` to get the next page. Null on the last page. */
-  readonly next: ChartSelection['after']
+  readonly next: ChartCursor | null
 }
 
 /** Asks for one page of a chart, waits until the decision is final, and deposits the details. */

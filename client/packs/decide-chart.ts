@@ -1,18 +1,51 @@
 /** The decision on one page of a chart, apart from the deposit of its details. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
 import { localPurposeId } from '../../primitives/calls/directives.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { detailsHash } from '../../privacy/audit-details.ts'
 import { createSealKeyPair } from '../../privacy/seal.ts'
 import { checkAuditors, decisionOf, depositDetails, openedOf } from '../actions/request-access.ts'
-import type { ChartDecision, ChartRequestInput } from '../actions/request-chart.ts'
+import type { ChartCursor, ChartDecision, ChartRequestInput } from '../actions/request-chart.ts'
 import type { SendOptions } from '../actions/send-transaction.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { WaitOptions } from '../actions/wait-for-receipt.ts'
-import type { Client } from '../create-client.ts'
+import { signedOf } from '../charts/sources.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { resultOf } from '../failed-call.ts'
+import { nextVolume } from './next-volume.ts'
+
+const START = { pack: new Uint8Array(0), slot: 0 }
+/** A request for it opens nothing, and still shows in the trail. */
+const NO_VOLUME = new Uint8Array(32)
+
+/**
+ * A node that cannot tell, such as one of an earlier release, does no harm: a request without a
+ * volume gets the whole chart or is refused. Only then does `failure` matter.
+ */
+async function firstVolume(
+  client: Client,
+  args: ChartRequest,
+  signed: SignedOptions,
+): Promise<{ readonly volume?: Uint8Array | undefined; readonly failure?: SteleError }> {
+  if (args.selection.keys.length > 0) return {}
+  try {
+    const volume = await nextVolume(client, args, undefined, signed)
+    return { volume: volume === null ? NO_VOLUME : volume }
+  } catch (failure) {
+    if (signed.signal?.aborted === true || !(failure instanceof SteleError)) throw failure
+    return { failure }
+  }
+}
+
+/** Asked after the decision, so that a record which a correction has moved on is not missed. */
+async function afterVolume(...asked: Parameters<typeof nextVolume>): Promise<ChartCursor | null> {
+  const volume = await nextVolume(...asked)
+  // If the reader's right has ended, the ledger must say so. The reading is not complete.
+  return volume === null ? null : { ...START, ...(volume && { volume }) }
+}
 
 /** The caller must run `deposit`, also for a denial. No key share is released before it. */
 export async function decideChart(
@@ -28,6 +61,7 @@ export async function decideChart(
     action = 'read',
     capacity = 'self',
     localPurpose: local,
+    after,
   } = input
   const {
     part = action === 'query' ? 'descriptor' : 'body',
@@ -43,7 +77,7 @@ export async function decideChart(
     classes: [...(input.classes ?? [])],
     keys: (input.records ?? []).map(firstHalf),
     changedAfter: BigInt(input.changedAfter ?? 0),
-    after: input.after ?? null,
+    after: after?.pack.length ? { pack: after.pack, slot: after.slot } : null,
   }
   const readerKey = readerKeys.publicKey
   const args = {
@@ -57,21 +91,38 @@ export async function decideChart(
     readerKey,
     detailsHash: detailsHash(salt, details),
   }
-  const receipt = await sendAndWait(
-    client,
-    { contract: 'access', call: 'requestChart', args },
-    { ...options, until: 'final' },
-  ).catch(explainMissingVote)
+  const signed = signedOf(options)
+  const { volume, failure } = after
+    ? { volume: after.volume }
+    : await firstVolume(client, args, signed)
+  const final = { ...options, until: 'final' } as const
+  const sending = volume
+    ? sendAndWait(
+        client,
+        { contract: 'access', call: 'requestVolume', args: { request: args, volume } },
+        final,
+      )
+    : sendAndWait(client, { contract: 'access', call: 'requestChart', args }, final)
+  const receipt = await sending.catch((error: unknown) =>
+    explainMissingVote(resultOf(error) === 'CHART_IN_VOLUMES' ? (failure ?? error) : error),
+  )
   const [decision, opened] = [decisionOf(receipt), openedOf(receipt)]
   if (opened === undefined || !equalBytes(decision.request, receipt.id)) {
     throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: toHex(receipt.id) } })
   }
   const last = opened.more ? opened.packs.at(-1) : undefined
-  const next = last === undefined ? null : { pack: last.pack, slot: last.slots.at(-1)! }
-  return {
-    decided: { request: receipt.id, decision, receipt, readerKeys, opened, next },
-    deposit: () => depositDetails(client, decision, receipt, salt, input, options),
+  const deposit = (): Promise<void> =>
+    depositDetails(client, decision, receipt, salt, input, options)
+  let next: ChartCursor | null = null
+  if (last !== undefined)
+    next = { pack: last.pack, slot: last.slots.at(-1)!, ...(volume && { volume }) }
+  else if (volume !== undefined && volume !== NO_VOLUME && decision.decision === 'permit') {
+    next = await afterVolume(client, args, volume, signed).catch(async (error: unknown) => {
+      await deposit()
+      throw error
+    })
   }
+  return { decided: { request: receipt.id, decision, receipt, readerKeys, opened, next }, deposit }
 }
 
 /** Under protocol 1 the contract only says that it does not know the call. */

@@ -12,10 +12,15 @@ import type {
 } from '../../primitives/calls/chart-requests.ts'
 import { dealingHash } from '../../primitives/calls/charts.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { VOLUME_LIMITS } from '../../primitives/calls/volumes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { readSlots } from '../charts/excerpt.ts'
+import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
+import { originsOf, placeFinder, type Place } from '../charts/placement.ts'
 import { detailsRecipients } from '../charts/read.ts'
 import { dealings } from '../charts/tables.ts'
+import { ChartIndex } from '../charts/volumes/chart-index.ts'
+import { IndexedEntries } from '../charts/volumes/entries.ts'
+import { sizeOf } from '../charts/volumes/volumes.ts'
 import { unrestrictedRepresentatives } from '../guardians/oversight.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { StateView } from '../runtime/ports.ts'
@@ -36,35 +41,49 @@ export interface Grant extends Pick<OpenedEvent, 'bases' | 'recipients' | 'packs
 export const partOf = ({ sections }: Pick<DecisionEvent, 'sections'>): EntryPart =>
   sections.includes(1) ? 'body' : 'descriptor'
 
-/** The entries that are selected and permitted, in the order of the chart. `counts` gets every verdict. */
-export function permittedEntries(
-  chart: Chart,
+/** The place in the log of the last entry of a page. */
+export type Cursor = Pick<ChartEntry, 'position' | 'slot'>
+
+/** Tests whether an entry follows the cursor, and is selected and permitted. `counts` gets every verdict. */
+export function entryFilter(
   authority: Authority,
   { capacity }: Pick<ChartUse, 'capacity'>,
-  { classes, keys, changedAfter, after }: ChartSelection,
+  { classes, keys, changedAfter }: Omit<ChartSelection, 'after'>,
+  cursor: Cursor | null,
   counts?: Map<Verdict, number>,
-): ChartEntry[] {
+): (entry: ChartEntry) => boolean {
   const named = new Set(keys.map(bytesToText))
-  // Only the pack is looked up, not the slot, so a cursor cannot test whether a slot is in use.
-  const start =
-    after && chart.entries.find(({ pack }) => equalBytes(pack.pack, after.pack))?.position
-  if (start === undefined) return []
-  const isAfterCursor = ({ position, slot }: ChartEntry): boolean =>
-    start === null || position > start || (position === start && slot > after!.slot)
+  const isAfterCursor = (entry: ChartEntry): boolean =>
+    cursor === null ||
+    entry.position > cursor.position ||
+    (entry.position === cursor.position && entry.slot > cursor.slot)
   const isOpen = (entry: ChartEntry): boolean => {
     const verdict = authority.verdictOn(entry)
     if (verdict !== NOT_FOUND) counts?.set(verdict, (counts.get(verdict) ?? 0) + 1)
     return verdict.ground !== undefined
   }
-  return chart.entries.filter(
-    (entry) =>
-      (capacity === 'recovery' || entry === newestOf(entry)) &&
-      entry.changedAt > changedAfter &&
-      isAfterCursor(entry) &&
-      (named.size === 0 || named.has(bytesToText(entry.key))) &&
-      (classes.length === 0 || classes.includes(decodeFlags(flagsOf(entry)).class)) &&
-      isOpen(entry),
-  )
+  return (entry) =>
+    (capacity === 'recovery' || entry === newestOf(entry)) &&
+    (changedAfter === 0n || entry.changedAt > changedAfter) &&
+    isAfterCursor(entry) &&
+    (named.size === 0 || named.has(bytesToText(entry.key))) &&
+    (classes.length === 0 || classes.includes(decodeFlags(flagsOf(entry)).class)) &&
+    isOpen(entry)
+}
+
+/** The entries that are selected and permitted, in their order. The cursor must name a logged pack. */
+export function permittedEntries(
+  { entries }: Pick<Chart, 'entries'>,
+  authority: Authority,
+  use: Pick<ChartUse, 'capacity'>,
+  { after, ...selection }: ChartSelection,
+  counts?: Map<Verdict, number>,
+): ChartEntry[] {
+  // Only the pack is looked up, not the slot, so a cursor cannot test whether a slot is in use.
+  const start = after && entries.find(({ pack }) => equalBytes(pack.pack, after.pack))
+  if (start === undefined) return []
+  const cursor = start && { position: start.position, slot: after!.slot }
+  return entries.filter(entryFilter(authority, use, selection, cursor, counts))
 }
 
 /** The end of a permit on these grounds. */
@@ -84,34 +103,67 @@ function recipientsOf(sources: UseSources, { subject, subjectId }: Authority): U
   return [...detailsRecipients(sources, subject), ...representatives].slice(0, RECIPIENTS_MAX)
 }
 
+interface Page {
+  /** The entries by the pack that stores them. */
+  readonly groups: readonly Place[][]
+  readonly grounds: readonly Ground[]
+  readonly more: boolean
+}
+
+const loggedPlace = ({ pack: { pack, root }, slot }: ChartEntry): Place => ({ pack, root, slot })
+
+function firstPage(
+  { reader, protocol }: UseSources,
+  authority: Authority,
+  entries: Iterable<ChartEntry>,
+): Page {
+  const isIndexed = protocol >= VOLUMES_PROTOCOL
+  const placeOf = isIndexed ? placeFinder(reader) : loggedPlace
+  const places: (Place & { readonly name: string })[] = []
+  const [names, grounds] = [new Set<string>(), new Set<Ground>()]
+  let [position, name, bytes, hasMoved, more] = [-1, '', 0, false, false]
+  for (const entry of entries) {
+    more = true
+    if (places.length === PAGE_LIMITS.entriesMax) break
+    const [ground, place] = [authority.groundFor(entry)!, placeOf(entry)]
+    if (entry.position !== position) {
+      position = entry.position
+      name = bytesToText(place.pack)
+      bytes += isIndexed ? sizeOf({ kind: 'pack', value: entry.pack }) : 0
+      const isMoved: boolean = hasMoved || !equalBytes(place.pack, entry.pack.pack)
+      const items = names.add(name).size + Number(isMoved)
+      if (items > PAGE_LIMITS.packsMax || bytes > VOLUME_LIMITS.pageBytes) break
+      hasMoved = isMoved
+    }
+    if (!grounds.has(ground) && grounds.size === PAGE_LIMITS.basesMax) break
+    grounds.add(ground)
+    places.push({ pack: place.pack, root: place.root, slot: place.slot, name })
+    more = false
+  }
+  // Readers go on after the last slot listed. Compaction shuffles, so the last entry stands alone.
+  const last = more && hasMoved ? [[places.pop()!]] : []
+  const groups = [...groupBy(places, (each) => each.name).values(), ...last]
+  return { groups, grounds: [...grounds], more }
+}
+
 /** The permit for the first page of `entries`, all of which `authority` opens. */
 export function grantOf(
   sources: UseSources,
   authority: Authority,
-  entries: readonly ChartEntry[],
+  entries: Iterable<ChartEntry>,
 ): Grant {
-  const { reader } = sources
-  const opened: ChartEntry[] = []
-  const used = new Set<Ground>()
-  let packCount = 0
-  for (const entry of entries.slice(0, PAGE_LIMITS.entriesMax)) {
-    const ground = authority.groundFor(entry)!
-    if (entry.pack !== opened.at(-1)?.pack && ++packCount > PAGE_LIMITS.packsMax) break
-    if (!used.has(ground) && used.size === PAGE_LIMITS.basesMax) break
-    used.add(ground)
-    opened.push(entry)
-  }
-  const page = [...groupBy(opened, ({ pack }) => pack)]
-  const grounds = used.size === 0 ? [authority.overall.ground!] : [...used]
-  const packs = page.map(([{ pack, root }, list]): OpenedPack => {
-    const dealing = dealingHash(reader.get(dealings, pack)!.current)
-    return { pack, root, dealing, slots: list.map(({ slot }) => slot) }
+  const page = firstPage(sources, authority, entries)
+  const grounds = page.grounds.length === 0 ? [authority.overall.ground!] : page.grounds
+  const packs = page.groups.map((places): OpenedPack => {
+    const { pack, root } = places[0]!
+    const dealing = dealingHash(sources.reader.get(dealings, pack)!.current)
+    return { pack, root, dealing, slots: places.map(({ slot }) => slot).sort((a, b) => a - b) }
   })
   return {
     bases: grounds.map(({ id }) => id),
     recipients: recipientsOf(sources, authority),
     packs,
-    more: opened.length < entries.length,
+    more: page.more,
     untilMs: permitEnd(sources, grounds),
   }
 }
@@ -134,12 +186,12 @@ export function recheckEntries(
   const authority = authorityFor(sourcesAt(reader, timeMs), use, opened.bases)
   if (typeof authority === 'string')
     return { gone: authority === 'CONSENT' ? 'BASIS_GONE' : authority }
-  const { entries } = readSlots(reader, permit.subject, opened.packs)
-  const byPlace = new Map(entries.map((each) => [bytesToText(each.pack.pack) + each.slot, each]))
+  const chart = new IndexedEntries(new ChartIndex(reader, permit.subject))
   const isOpen = ({ pack, slots }: OpenedPack): boolean => {
-    const name = bytesToText(pack)
+    const origins = originsOf(reader, pack)
     return slots.every((slot) => {
-      const entry = byPlace.get(name + slot)
+      const place = origins?.of(slot)
+      const entry = place && chart.inSlot(place.position, place.slot)
       return entry !== undefined && authority.groundFor(entry) !== undefined
     })
   }

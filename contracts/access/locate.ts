@@ -3,12 +3,15 @@ import { flagsOf, historyOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
 import { firstHalf, isIdInChart, isInternal } from '../../primitives/calls/pack-labels.ts'
-import { readRecords } from '../charts/excerpt.ts'
+import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
+import { foldRecords } from '../charts/fold-records.ts'
 import { heads, marks } from '../charts/tables.ts'
-import type { Reader } from '../runtime/table.ts'
+import { ChartIndex } from '../charts/volumes/chart-index.ts'
+import { IndexedEntries } from '../charts/volumes/entries.ts'
 import { resolveSections } from './facts.ts'
 import type { Asked } from './facts.ts'
 import { sectionLabels, UNKNOWN_SECTION } from './section-labels.ts'
+import type { UseSources } from './verdict.ts'
 
 export interface Located {
   readonly version: number
@@ -18,17 +21,27 @@ export interface Located {
   readonly entry?: ChartEntry
 }
 
+/** The newest packed version comes last. The version asked for is among them if it exists. */
+function packedVersions(
+  { reader, protocol }: UseSources,
+  { subject, record, version }: Asked,
+): readonly ChartEntry[] {
+  if (protocol < VOLUMES_PROTOCOL)
+    return historyOf(foldRecords(reader, subject, [firstHalf(record)]), record)
+  const found = new IndexedEntries(new ChartIndex(reader, subject)).byId(record)
+  return found === undefined ? [] : (found.version(version) ?? found.newest).history
+}
+
 /** Undefined if the record, the version or a section does not exist, or is closed to everyone. */
-export function locateRecord(reader: Reader, asked: Asked): Located | undefined {
+export function locateRecord(sources: UseSources, asked: Asked): Located | undefined {
+  const { reader } = sources
   const found = resolveSections(reader, asked, sectionLabels, UNKNOWN_SECTION)
   const older = found && { version: found.version, items: found.sections }
   if (reader.get(heads, asked.subject) === undefined) return older
 
   const mark = reader.get(marks, asked.record)
   const mayBePacked = mark?.continued === true || isIdInChart(asked.subject, asked.record)
-  const history = mayBePacked
-    ? historyOf(readRecords(reader, asked.subject, [firstHalf(asked.record)]), asked.record)
-    : []
+  const history = mayBePacked ? packedVersions(sources, asked) : []
   const newest = history.at(-1)
   const entry =
     asked.version === 0 ? newest : history.find(({ version }) => version === asked.version)

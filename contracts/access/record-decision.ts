@@ -40,7 +40,7 @@ export function decideRecord(
   const common = { capacity: use.capacity, policyVersion: authority.policyVersion }
   // A request that is denied anyway must not cost the reading of a whole chart.
   if (!isAuthority(authority)) return { ...common, verdict: authority.overall }
-  const located = locateRecord(sources.reader, asked)
+  const located = locateRecord(sources, asked)
   if (located === undefined) return { ...common, verdict: NOT_FOUND }
   const verdict = authority.on(located.items)
   if (verdict.ground === undefined) return { ...common, verdict }

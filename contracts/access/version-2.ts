@@ -9,17 +9,24 @@ import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import type { ChartRequest } from '../../primitives/calls/chart-requests.ts'
 import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
+import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { readChart } from '../charts/read.ts'
 import { isNotPresented } from '../credentials/anonymous.ts'
 import { NOT_PRESENTED } from '../credentials/codes.ts'
 import { call, defineContract, pass, refuserOf, sourcesOf } from '../runtime/contract.ts'
-import type { CheckContext, IndexedEvent, IndexRow } from '../runtime/contract.ts'
+import type {
+  ApplyContext,
+  CheckContext,
+  Checked,
+  IndexedEvent,
+  IndexRow,
+} from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { activityRows } from './activity.ts'
 import { capacityShown, decideUse, isAuthority } from './authority.ts'
 import { grantOf, permitEnd, permittedEntries } from './chart-decision.ts'
 import type { Grant } from './chart-decision.ts'
-import { ACCESS_CODES, HIT_CODES } from './codes.ts'
+import { ACCESS_CODES, HIT_CODES, VOLUME_CODES } from './codes.ts'
 import { access, REQUEST_COST } from './contract.ts'
 import { emitDecision, emitOpened } from './events.ts'
 import type { Outcome } from './events.ts'
@@ -28,19 +35,20 @@ import type { Reasons } from './explain.ts'
 import { decisionRows } from './queries.ts'
 import { decideRecord } from './record-decision.ts'
 import { requestHit } from './request-hit.ts'
+import { selectEntries } from './selection.ts'
 import type { Verdict } from './verdict.ts'
 
 const CODES = { ...ACCESS_CODES, ...HIT_CODES, NOT_PRESENTED }
-const refuse = refuserOf(CODES)
+const refuse = refuserOf({ ...CODES, ...VOLUME_CODES })
 
 /** An anonymous account reads only the patient that its proof was made for. */
 const isOtherRead = (context: CheckContext, args: Pick<ChartRequest, 'subject' | 'purpose'>) =>
   isNotPresented(context, { kind: 'read', purpose: args.purpose, target: args.subject })
 
 /** The receipt shows this cost whatever the chart holds. The block is charged the real cost. */
-const CHART_REQUEST_COST = 20_000
+export const CHART_REQUEST_COST = 20_000
 
-interface Decided extends Reasons {
+export interface Decided extends Reasons {
   readonly permit?: Outcome
   readonly grant?: Grant
 }
@@ -79,32 +87,43 @@ const request = call<AccessRequest, Decided>({
   },
 })
 
+export function decideChart(
+  context: CheckContext,
+  args: ChartRequest,
+  volume?: Uint8Array,
+): Checked<Decided> {
+  if (isOtherRead(context, args)) return refuse('NOT_PRESENTED')
+  const sources = sourcesOf(context)
+  const authority = decideUse(sources, { ...args, requester: context.caller.account })
+  const { overall, policyVersion } = authority
+  const capacity = capacityShown(args.capacity, overall)
+  const reasons = { capacity, policyVersion, counts: alone(overall, 0) }
+  if (!isAuthority(authority)) return pass(reasons)
+  const counts = new Map<Verdict, number>()
+  const entries =
+    sources.protocol < VOLUMES_PROTOCOL
+      ? permittedEntries(readChart(context, args.subject), authority, args, args.selection, counts)
+      : selectEntries(context, authority, args, volume, counts)
+  if (entries === undefined) return refuse('CHART_IN_VOLUMES')
+  const grant = grantOf(sources, authority, entries)
+  return pass({ ...reasons, ...(counts.size > 0 && { counts }), grant })
+}
+
+export function announceChart(context: ApplyContext, args: ChartRequest, decided: Decided): void {
+  const { grant } = decided
+  const sections = args.part === 'body' ? [0, 1] : [0]
+  const permit = grant && { version: 0, basis: grant.bases[0]!, until: grant.untilMs }
+  emitDecision(context, { ...args, record: WHOLE_CHART, version: 0, sections }, permit)
+  emitOpened(context, { ...args, capacity: decided.capacity }, grant)
+  explain(context, args.subject, permit !== undefined, decided)
+}
+
 const requestChart = call<ChartRequest, Decided>({
   args: accessCalls.requestChart,
   fixedCost: () => CHART_REQUEST_COST,
   openTo: 'anonymous',
-  check(context, args) {
-    if (isOtherRead(context, args)) return refuse('NOT_PRESENTED')
-    const sources = sourcesOf(context)
-    const authority = decideUse(sources, { ...args, requester: context.caller.account })
-    const { overall, policyVersion } = authority
-    const capacity = capacityShown(args.capacity, overall)
-    const reasons = { capacity, policyVersion, counts: alone(overall, 0) }
-    if (!isAuthority(authority)) return pass(reasons)
-    const counts = new Map<Verdict, number>()
-    const chart = readChart(context, args.subject)
-    const entries = permittedEntries(chart, authority, args, args.selection, counts)
-    const grant = grantOf(sources, authority, entries)
-    return pass({ ...reasons, ...(counts.size > 0 && { counts }), grant })
-  },
-  apply(context, args, decided) {
-    const { grant } = decided
-    const sections = args.part === 'body' ? [0, 1] : [0]
-    const permit = grant && { version: 0, basis: grant.bases[0]!, until: grant.untilMs }
-    emitDecision(context, { ...args, record: WHOLE_CHART, version: 0, sections }, permit)
-    emitOpened(context, { ...args, capacity: decided.capacity }, grant)
-    explain(context, args.subject, permit !== undefined, decided)
-  },
+  check: (context, args) => decideChart(context, args),
+  apply: announceChart,
 })
 
 /** What a decision opened is listed under its request, where it outlasts a pruned block. */

@@ -2,10 +2,8 @@
  * `erase` and `eraseAll` under protocol 3. The patient's own erasure destroys keys at once. Any
  * other closes the records and is announced; `settle-erasure.ts` ends its wait.
  */
-import { bytesToText } from '../../primitives/bytes.ts'
 import { announcingChanges } from '../../primitives/calls/announcements.ts'
-import { isBackupCopy, isCopyRecord } from '../../primitives/calls/chart-log.ts'
-import type { Chart } from '../../primitives/calls/chart-log.ts'
+import { isBackupCopy } from '../../primitives/calls/chart-log.ts'
 import { CHART_LIMITS, chartsCalls, chartsEvents } from '../../primitives/calls/charts.ts'
 import type { AnnouncedRow } from '../../primitives/calls/erasures.ts'
 import { BLOCK_DAY_MS } from '../../primitives/time.ts'
@@ -28,6 +26,7 @@ import {
   recoveryDelay,
   subjectAlarmCounts,
 } from './tables.ts'
+import type { IndexedEntries } from './volumes/entries.ts'
 
 export const ERASURE_TIMES = {
   /** Time for the institution or the patient to notice an erasure that they did not want. */
@@ -50,13 +49,14 @@ function isPatientsOwn(context: CheckContext): boolean {
 }
 
 /** The position of the newest of these records, if all are backup copies and a later one stays. */
-function replacedCopiesEnd(chart: Chart, named: readonly Named[]): number | undefined {
-  if (!named.every((each) => each.formatOne === undefined && isCopyRecord(chart, each.record))) {
+function replacedCopiesEnd(chart: IndexedEntries, named: readonly Named[]): number | undefined {
+  const { index } = chart
+  if (!named.every((each) => each.formatOne === undefined && index.isCopyRecord(each.record))) {
     return undefined
   }
-  const end = Math.max(...named.map(({ history }) => history.at(-1)!.position))
-  const newest = chart.entries.findLast((entry) => entry.state === 'live' && isBackupCopy(entry))
-  return newest !== undefined && newest.position > end ? end : undefined
+  const end = Math.max(...named.map(({ newest }) => newest!.position))
+  const last = chart.byKey(index.backlog.lastCopy!)!.newest
+  return last.position > end && last.state === 'live' && isBackupCopy(last) ? end : undefined
 }
 
 /** Counts an erasure that starts or stops waiting, unless it is one of replaced backup copies. */
@@ -109,10 +109,8 @@ export const erase = call({
     const copiesEnd = left.length > 0 ? replacedCopiesEnd(chart, left) : undefined
     // A copy from before an erasure still holds the names and labels of what was erased.
     const isAtOnce =
-      isPatientsOwn(context) || (copiesEnd !== undefined && copiesEnd < chart.lastErasure)
-    const named = isAtOnce
-      ? left
-      : left.filter(({ record }) => !chart.isClosed && !chart.waiting.has(bytesToText(record)))
+      isPatientsOwn(context) || (copiesEnd !== undefined && copiesEnd < chart.index.lastErasure)
+    const named = isAtOnce ? left : left.filter(({ isWaiting }) => !isWaiting)
     const value = { records: idsOf(named) }
     const appendix = prepare(context, subject, { kind: 'erasure', value })
     if (typeof appendix === 'string') return refuse(appendix)

@@ -11,7 +11,7 @@ export const CHARTS_CODES = {
   CHART_CHANGED:
     'the chart has changed since the importer read it; read it again and repeat the import',
   CHART_FULL:
-    'the chart has reached its size limit on the ledger; enrol a second account for the patient',
+    'too much of the chart is not indexed; send advanceIndex or a smaller import, or under protocol 2 vote for the upgrade',
   CHART_PREFIX_TAKEN:
     'another account with a chart starts with the same 16 bytes; enrol the patient again',
   IMPORT_TOO_LARGE: 'the import has more packs than one import may have; split it',
@@ -38,6 +38,7 @@ export const CHARTS_CODES = {
 
 export const CHARTS_V2_CODES = {
   DUPLICATE_ID: 'a list names the same record, account or kind of label twice; name each once',
+  VOLUME_SIZE_INVALID: 'only a development network can set the size of volumes, and only lower it',
   ERASURE_WAITING:
     'a record that the call names waits for its erasure; leave it out, or undo the erasure first',
   PACK_NOT_MOVABLE:

@@ -23,8 +23,8 @@ export interface Closing {
   readonly formatOne: readonly Uint8Array[]
 }
 
-export const fits = ({ head, bytes }: Appendix, reserve: number): boolean =>
-  head.bytes + bytes <= CHART_LIMITS.bytesMax + reserve
+export const fits = ({ used, bytes }: Appendix, reserve: number): boolean =>
+  used + bytes <= CHART_LIMITS.bytesMax + reserve
 
 export const relabel = call({
   args: chartsCalls.relabel,

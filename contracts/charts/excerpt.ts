@@ -1,79 +1,86 @@
 /**
- * Reads some records of a chart without folding the others. It reads the same rows as `readChart`,
- * so the metered cost is the same, and each record comes with all its versions.
+ * Reads parts of a chart of any size, outside a block. Entries read the state when they are used, so
+ * use them before it changes.
  */
 import { bytesToText } from '../../primitives/bytes.ts'
-import { foldChart } from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartRow } from '../../primitives/calls/chart-log.ts'
-import type { OpenedPack } from '../../primitives/calls/chart-requests.ts'
-import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
+import { undoneBy } from '../../primitives/calls/announcements.ts'
+import type { Chart, ChartEntry, ChartRow } from '../../primitives/calls/chart-log.ts'
+import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import type { Reader } from '../runtime/table.ts'
-import { readRows } from './read.ts'
-import { heads } from './tables.ts'
+import { closedBy, labelsIn } from './volumes/backlog.ts'
+import { ChartIndex } from './volumes/chart-index.ts'
+import { inChartOrder, IndexedEntries } from './volumes/entries.ts'
 
-const rowsInForce = (reader: Reader, subject: Uint8Array): ChartRow[] =>
-  readRows(reader, subject, 0, reader.get(heads, subject)?.revision ?? 0)
+/** For several questions about one chart at one state. */
+export const readEntries = (reader: Reader, subject: Uint8Array): IndexedEntries =>
+  new IndexedEntries(new ChartIndex(reader, subject), { hasWholeHistories: true })
 
-/** The records with these entry keys. */
+/** The packed records with these entry keys, each with all its versions. */
 export function readRecords(
   reader: Reader,
   subject: Uint8Array,
   keys: readonly Uint8Array[],
 ): Chart {
-  return foldChart(subject, narrowed(rowsInForce(reader, subject), keys))
+  const chart = readEntries(reader, subject)
+  const { index } = chart
+  const records = chart.named(keys)
+  const waiting = records.filter(({ closings }) => closings.list.some((each) => each.isErasure))
+  let entries: ChartEntry[] | undefined
+  return {
+    subject,
+    get entries() {
+      return (entries ??= [...inChartOrder(records.flatMap(({ history }) => history))])
+    },
+    histories: new Map(records.map(({ key, history }) => [bytesToText(key), history])),
+    waiting: new Map(waiting.map(({ id }) => [bytesToText(id), id])),
+    isClosed: index.backlog.closedBy !== null,
+    lastErasure: index.lastErasure,
+  }
 }
 
-/** The records that have a version in one of these slots. */
-export function readSlots(
+/** The entries of the rows `from` to before `to`, as they are now. */
+export const readRange = (
   reader: Reader,
   subject: Uint8Array,
-  packs: readonly Pick<OpenedPack, 'pack' | 'slots'>[],
-): Chart {
-  const rows = rowsInForce(reader, subject)
-  const slotsByPack = new Map(packs.map(({ pack, slots }) => [bytesToText(pack), new Set(slots)]))
-  const keys = rows.flatMap(({ change }) => {
-    if (change.kind !== 'pack') return []
-    const { pack, slots, labels } = change.value
-    const wanted = slotsByPack.get(bytesToText(pack))
-    return wanted === undefined ? [] : labels.keys.filter((_, at) => wanted.has(slots[at]!))
+  from: number,
+  to: number,
+): ChartEntry[] => [...readEntries(reader, subject).inRows(from, to)]
+
+/** The keys that an undo opens. An announcement may take two rows. */
+function reopenedBy(index: ChartIndex, row: ChartRow): Uint8Array[] {
+  return (undoneBy(row) ?? []).flatMap((id) => {
+    const first = index.positionOf(id)!
+    return [first, first + 1].flatMap((at) => closedBy(index.row(at)) ?? []).map(firstHalf)
   })
-  return foldChart(subject, narrowed(rows, keys))
 }
 
-/** A number is much cheaper to look up than a text, and rules out nearly every other key. */
-const endOf = (key: Uint8Array): number => (key[13]! << 16) | (key[14]! << 8) | key[15]!
-
-/** Every row keeps its position, and only the entries with these keys. */
-function narrowed(rows: readonly ChartRow[], keys: readonly Uint8Array[]): ChartRow[] {
-  const ends = new Set(keys.map(endOf))
-  const names = new Set(keys.map(bytesToText))
-  const placesIn = (labels: PackLabels): number[] => {
-    const places: number[] = []
-    labels.keys.forEach((key, at) => {
-      if (ends.has(endOf(key)) && names.has(bytesToText(key))) places.push(at)
-    })
-    return places
+/** The keys of all records that may have changed above a height. Undefined if they are over `max`. */
+export function changedKeys(
+  index: ChartIndex,
+  height: bigint,
+  max: number,
+): Uint8Array[] | undefined {
+  if (index.backlog.reopenedAt > height) return undefined
+  const keys: Uint8Array[] = []
+  let later: string | undefined
+  for (let position = index.revision - 1; position >= 0; position--) {
+    const row = index.row(position)
+    const own = row.change.kind === 'pack' ? bytesToText(row.change.value.import) : undefined
+    // The packs of an import become visible with its last.
+    if (row.height <= height && (own === undefined || own !== later)) break
+    later = own
+    for (const key of labelsIn(row)?.keys ?? reopenedBy(index, row)) keys.push(key)
+    if (keys.length > max) return undefined
   }
-  return rows.map((row): ChartRow => {
-    const { change } = row
-    if (change.kind === 'relabel') {
-      const value = labelsAt(change.value, placesIn(change.value))
-      return { ...row, change: { kind: 'relabel', value } }
-    }
-    if (change.kind !== 'pack') return row
-    const { labels, slots } = change.value
-    const places = placesIn(labels)
-    const value = { ...change.value, slots: pick(slots, places), labels: labelsAt(labels, places) }
-    return { ...row, change: { kind: 'pack', value } }
-  })
+  return keys
 }
 
-const pick = <T>(list: readonly T[], places: readonly number[]): T[] =>
-  places.map((at) => list[at]!)
-
-const labelsAt = (labels: PackLabels, places: readonly number[]): PackLabels => ({
-  ...labels,
-  keys: pick(labels.keys, places),
-  flags: pick(labels.flags, places),
-  indexes: pick(labels.indexes, places),
-})
+/** The newest versions that were stored, relabelled or reopened above a height, in the chart's order. */
+export function readChanged(reader: Reader, subject: Uint8Array, height: bigint): ChartEntry[] {
+  const chart = readEntries(reader, subject)
+  const keys =
+    changedKeys(chart.index, height, Infinity) ??
+    [...chart.inRows(0, chart.index.revision)].map(({ key }) => key)
+  const newest = chart.named(keys).map((each) => each.newest)
+  return [...inChartOrder(newest.filter(({ changedAt }) => changedAt > height))]
+}

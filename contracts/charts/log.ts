@@ -1,15 +1,15 @@
 /** Appends to a chart's log. */
 import { invariant } from '../../primitives/assert.ts'
-import { chartRow } from '../../primitives/calls/chart-log.ts'
 import type { ChartHead, ChartRow } from '../../primitives/calls/chart-log.ts'
-import { chartsEvents } from '../../primitives/calls/charts.ts'
+import { CHART_LIMITS, chartsEvents } from '../../primitives/calls/charts.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
-import { encode } from '../../primitives/codec.ts'
+import { VOLUME_LIMITS } from '../../primitives/calls/volumes.ts'
+import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { ApplyContext, CheckContext } from '../runtime/contract.ts'
-import { COST } from '../runtime/cost.ts'
 import type { ChartsCode } from './codes.ts'
 import { dealings, heads, packs, prefixes, rows, subjectCounts, subjects } from './tables.ts'
+import { backlogBytes, bytesOf, bytesToIndex } from './volumes/advance.ts'
 
 const EMPTY: ChartHead = { revision: 0, bytes: 0, pending: null, erased: false }
 
@@ -20,6 +20,25 @@ export interface Appendix {
   readonly row: ChartRow
   /** What the row adds to the cost of every later decision. */
   readonly bytes: number
+  /** What counts against the chart's limit before the row. */
+  readonly used: number
+}
+
+/**
+ * From protocol 3 on only the backlog counts. A call that indexes at least as much as it adds is
+ * never refused, so a chart that protocol 2 filled takes writes at once.
+ */
+function usedBytes(
+  context: CheckContext,
+  { subject, head, row, bytes }: Omit<Appendix, 'used'>,
+): number {
+  if (context.block.protocol < VOLUMES_PROTOCOL) return head.bytes
+  const { kind } = row.change
+  const backlog = backlogBytes(context, subject)
+  if (kind === 'withdrawal' || kind === 'erasure') return backlog
+  if (head.bytes > VOLUME_LIMITS.chartBytes) return head.bytes
+  if (backlog + (head.pending?.bytes ?? 0) + bytes <= CHART_LIMITS.bytesMax) return backlog
+  return Math.min(backlog, CHART_LIMITS.bytesMax) - bytesToIndex(context, subject, kind)
 }
 
 /** Prepares a row for the end of a chart, or says why the chart takes none. */
@@ -35,7 +54,8 @@ export function prepare(
   }
   const { height, timeMs } = context.block
   const row = { transaction: context.transactionId, height, timeMs, change }
-  return { subject, head: head ?? EMPTY, row, bytes: COST.read + encode(chartRow, row).length }
+  const appendix = { subject, head: head ?? EMPTY, row, bytes: bytesOf(row) }
+  return { ...appendix, used: usedBytes(context, appendix) }
 }
 
 /** Writes a head, and lists the chart if it is new. */

@@ -79,14 +79,17 @@ function collectsRefused(
 }
 
 /** Part 0 replaces an incomplete import. A later part must follow the parts before it. */
-function sequenceFault({ head, bytes }: Appendix, args: RegisterPackArgs): ChartsCode | undefined {
+function sequenceFault(
+  { head, bytes, used }: Appendix,
+  args: RegisterPackArgs,
+): ChartsCode | undefined {
   const { id, part } = args.import
   const { pending } = head
   const follows =
     pending !== null && equalBytes(pending.import, id) && pending.packs.length === part
   if (args.revision !== head.revision || (part > 0 && !follows)) return 'CHART_CHANGED'
   if (part >= CHART_LIMITS.importPacksMax) return 'IMPORT_TOO_LARGE'
-  const total = head.bytes + (part > 0 ? pending!.bytes : 0) + bytes
+  const total = used + (part > 0 ? pending!.bytes : 0) + bytes
   return total > CHART_LIMITS.bytesMax ? 'CHART_FULL' : undefined
 }
 

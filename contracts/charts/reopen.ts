@@ -1,12 +1,8 @@
 /** Undoes withdrawals, with the governance key. What is erased, or waits for that, stays closed. */
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
-import {
-  announcedBy,
-  undoingChange,
-  withdrawalsInForce,
-} from '../../primitives/calls/announcements.ts'
-import type { ChartRow } from '../../primitives/calls/chart-log.ts'
+import { announcedBy, undoingChange } from '../../primitives/calls/announcements.ts'
 import { chartsCalls, reopeningBytes } from '../../primitives/calls/charts.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { records } from '../records/tables.ts'
 import { call, pass } from '../runtime/contract.ts'
 import type { ApplyContext, CheckContext } from '../runtime/contract.ts'
@@ -14,42 +10,59 @@ import { hasDuplicates } from './closing.ts'
 import { refuse } from './codes.ts'
 import { byGovernance } from './custody.ts'
 import { appendChange } from './log.ts'
-import { isCustodianOf, readRows } from './read.ts'
+import { isCustodianOf } from './read.ts'
 import { announced, announcedQueue, heads, marks } from './tables.ts'
+import { closedBy } from './volumes/backlog.ts'
+import { ChartIndex } from './volumes/chart-index.ts'
 
-/** Record ids, by `bytesToText`. */
-type Records = Map<string, Uint8Array>
+/** A record whose versions in format 1 are to open, with the erasure that waits for it. */
+interface Marked {
+  readonly record: Uint8Array
+  readonly erasure: Uint8Array | undefined
+}
 
-/** Those of the records whose versions in format 1 are the subject's, and are marked as withdrawn. */
-function markedAmong(context: CheckContext, subject: Uint8Array, named: Records): Records {
-  return new Map(
-    [...named].filter(
-      ([, record]) =>
-        context.get(marks, record)?.state === 'withdrawn' &&
-        equalBytes(context.get(records, record)!.subject, subject),
-    ),
-  )
+/** The records of a withdrawal that is in force. */
+function withdrawnBy(index: ChartIndex, id: Uint8Array): readonly Uint8Array[] | undefined {
+  const position = index.positionOf(id)
+  if (position === undefined || index.undoHeightOf(id) !== undefined) return undefined
+  const row = index.row(position)
+  return announcedBy(row) === undefined ? closedBy(row) : undefined
+}
+
+/** Those of the records whose versions in format 1 are the subject's, and closed only by `undone`. */
+function markedAmong(
+  context: CheckContext,
+  index: ChartIndex,
+  named: readonly Uint8Array[],
+  undone: ReadonlySet<string>,
+): Marked[] {
+  const distinct = new Map(named.map((record) => [bytesToText(record), record]))
+  return [...distinct.values()].flatMap((record) => {
+    if (context.get(marks, record)?.state !== 'withdrawn') return []
+    if (!equalBytes(context.get(records, record)!.subject, index.subject)) return []
+    const { list, withdrawnBelow } = index.closingsOf(record)
+    const left = list.filter(({ id }) => !undone.has(bytesToText(id)))
+    const opens = withdrawnBelow === 0 && left.every(({ isErasure }) => isErasure)
+    return opens ? [{ record, erasure: left[0]?.id }] : []
+  })
 }
 
 /**
  * Opens format 1 records. One whose erasure waits stays closed: it joins the records that an undo
  * of that erasure opens.
  */
-function openFormatOne(context: ApplyContext, log: readonly ChartRow[], marked: Records): void {
-  const left = new Map(marked)
-  for (const row of log) {
-    const named = announcedBy(row)?.filter((record) => left.has(bytesToText(record))) ?? []
-    if (named.length === 0) continue
-    const erasure = context.get(announced, row.transaction)!
-    if (erasure.state !== 'waiting') continue
-    for (const record of named) left.delete(bytesToText(record))
+function openFormatOne(context: ApplyContext, marked: readonly Marked[]): void {
+  for (const group of groupBy(marked, ({ erasure }) => erasure && bytesToText(erasure)).values()) {
+    const [id, named] = [group[0]!.erasure, group.map(({ record }) => record)]
+    if (id === undefined) {
+      for (const record of named)
+        context.put(marks, [record], { ...context.get(marks, record)!, state: 'live' })
+      continue
+    }
+    const erasure = context.get(announced, id)!
     const listed = new Set(erasure.formatOne.map(bytesToText))
     const added = named.filter((record) => !listed.has(bytesToText(record)))
-    const formatOne = [...erasure.formatOne, ...added]
-    context.put(announced, [row.transaction], { ...erasure, formatOne })
-  }
-  for (const record of left.values()) {
-    context.put(marks, [record], { ...context.get(marks, record)!, state: 'live' })
+    context.put(announced, [id], { ...erasure, formatOne: [...erasure.formatOne, ...added] })
   }
 }
 
@@ -70,22 +83,13 @@ export const reopen = call({
     const head = context.get(heads, subject)
     if (head?.erased === true) return refuse('CHART_ERASED')
 
-    const log = readRows(context, subject, 0, head?.revision ?? 0)
-    const chosen = new Set(withdrawals.map(bytesToText))
-    const inForce = withdrawalsInForce(log)
-    const undone = inForce.filter(({ id }) => chosen.has(bytesToText(id)))
-    if (undone.length < chosen.size) return refuse('WITHDRAWAL_UNKNOWN')
-    const named: Records = new Map(
-      undone.flatMap((each) => each.records.map((record) => [bytesToText(record), record])),
-    )
-    for (const other of inForce) {
-      if (chosen.has(bytesToText(other.id))) continue
-      for (const record of other.records) named.delete(bytesToText(record))
-    }
-    return pass({ log, marked: markedAmong(context, subject, named) })
+    const index = new ChartIndex(context, subject)
+    const named = withdrawals.map((id) => withdrawnBy(index, id))
+    if (!named.every((each) => each !== undefined)) return refuse('WITHDRAWAL_UNKNOWN')
+    return pass(markedAmong(context, index, named.flat(), new Set(withdrawals.map(bytesToText))))
   },
-  apply(context, { subject, withdrawals }, { log, marked }) {
-    openFormatOne(context, log, marked)
+  apply(context, { subject, withdrawals }, marked) {
+    openFormatOne(context, marked)
     appendChange(context, subject, undoingChange(context.transactionId, withdrawals))
     // Custodians watch this number, and then index and back up what is open again.
     const queue = context.get(announcedQueue) ?? { first: 0, count: 0, undone: 0 }

@@ -20,9 +20,9 @@ import { defineTable, idPart, u32Part } from '../runtime/table.ts'
 import type { KeyPart, Table } from '../runtime/table.ts'
 
 const id = fixedBytes(32)
-const prefixPart: KeyPart<Uint8Array> = { length: 16, encode: (value) => value }
+export const halfIdPart: KeyPart<Uint8Array> = { length: 16, encode: (value) => value }
 
-function table<K extends readonly unknown[], V>(
+export function table<K extends readonly unknown[], V>(
   name: string,
   number: number,
   key: { readonly [I in keyof K]: KeyPart<K[I]> },
@@ -69,7 +69,7 @@ export const dealings = table('dealings', 4, [idPart], dealingRow)
 /** format 1 record → what has happened to it since the upgrade. */
 export const marks = table('marks', 5, [idPart], markRow)
 /** First 16 bytes of a subject → the subject. It resolves the id of a packed record. */
-export const prefixes = table('prefixes', 6, [prefixPart], id)
+export const prefixes = table('prefixes', 6, [halfIdPart], id)
 /** member that enrolled them → how many of its subjects have a chart. */
 export const subjectCounts = table('subjectCounts', 7, [u32Part], u32)
 /** (member, position from 0) → subject. */

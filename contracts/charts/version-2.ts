@@ -1,9 +1,8 @@
-/** Version 2 of `charts`: erasures that wait, no duplicate ids, and room to close records. */
-import { bytesToText } from '../../primitives/bytes.ts'
+/** Version 2 of `charts`: erasures that wait, no duplicate ids, and an index for large charts. */
 import { chartsEvents } from '../../primitives/calls/charts.ts'
 import type { chartsCalls, RegisterPackArgs } from '../../primitives/calls/charts.ts'
 import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
-import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { institutionOf, noticeRows } from '../guardians/notices.ts'
@@ -13,13 +12,14 @@ import { call, defineContract } from '../runtime/contract.ts'
 import type { Call, CheckContext, IndexedEvent, IndexRow } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { erase, eraseAll } from './announce-erasure.ts'
-import { hasDuplicateKinds, hasDuplicates, readChartMetered, relabel, withdraw } from './closing.ts'
+import { hasDuplicateKinds, hasDuplicates, openChart, relabel, withdraw } from './closing.ts'
 import { CHARTS_CODES, CHARTS_V2_CODES, refuse } from './codes.ts'
 import { compactionCalls, originsRight } from './compaction.ts'
 import { charts } from './contract.ts'
 import { reopen } from './reopen.ts'
 import { completeErasure, decideErasure } from './settle-erasure.ts'
 import { announced, closedCharts, subjectAlarmCounts } from './tables.ts'
+import { advanceIndex, indexing } from './volumes/calls.ts'
 
 const firstRegisterPack = charts.calls['registerPack'] as Call<RegisterPackArgs, unknown>
 
@@ -35,11 +35,16 @@ const registerPack = call({
   },
 })
 
-function addsToWaiting(context: CheckContext, { subject, labels }: RegisterPackArgs): boolean {
+function addsToWaiting(
+  context: CheckContext,
+  { subject, labels, originals }: RegisterPackArgs,
+): boolean {
   if ((context.get(subjectAlarmCounts, subject) ?? 0) === 0) return false
-  const { waiting } = readChartMetered(context, subject)
-  const keys = new Set([...waiting.values()].map((record) => bytesToText(firstHalf(record))))
-  return labels.keys.some((key) => keys.has(bytesToText(key)))
+  const chart = openChart(context, subject)
+  const records = labels.keys.map((key) => chart.byKey(key)?.id ?? idInChart(subject, key))
+  return [...records, ...originals.map(({ record }) => record)].some(
+    (record) => chart.index.waitingErasureOf(record) !== undefined,
+  )
 }
 
 const firstSetAuditors = charts.calls['setAuditors'] as Call<
@@ -77,11 +82,12 @@ export const chartsV2 = defineContract({
   codes: { ...CHARTS_CODES, ...CHARTS_V2_CODES },
   calls: {
     ...charts.calls,
-    registerPack,
-    relabel,
-    withdraw,
+    advanceIndex,
+    registerPack: indexing('pack', registerPack),
+    relabel: indexing('relabel', relabel),
+    withdraw: indexing('withdrawal', withdraw),
     reopen,
-    erase,
+    erase: indexing('erasure', erase),
     eraseAll,
     completeErasure,
     decideErasure,

@@ -4,15 +4,17 @@ import { flagsOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import type { HitRequest } from '../../primitives/calls/search.ts'
+import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { openHandle } from '../../privacy/search/handle.ts'
 import type { Hits } from '../../privacy/search/handle.ts'
 import { decideUse, isAuthority } from '../access/authority.ts'
 import type { Authority } from '../access/authority.ts'
 import { permittedEntries } from '../access/chart-decision.ts'
 import { consentJudge } from '../access/consent-judge.ts'
+import { selectEntries } from '../access/selection.ts'
 import { NOT_FOUND } from '../access/verdict.ts'
 import type { UseSources, Verdict } from '../access/verdict.ts'
-import { readRecords } from '../charts/excerpt.ts'
+import { foldRecords } from '../charts/fold-records.ts'
 import { custodianMember, isChartClosed } from '../charts/read.ts'
 import { heads } from '../charts/tables.ts'
 import { accounts } from '../identity/accounts.ts'
@@ -85,8 +87,11 @@ export function disclosureOf(
   const use = { requester, action: 'search', purpose, emergency: false, custodian: member } as const
   const judges = fields.map((field) => policyJudge(sources, { ...use, field }))
   const selection = { classes: [], keys: [...keys], changedAfter: 0n, after: null }
-  const chart = readRecords(sources.reader, subject, keys)
-  const entries = permittedEntries(chart, authority, asked, selection).filter((entry) => {
+  const permitted =
+    sources.protocol < VOLUMES_PROTOCOL
+      ? permittedEntries(foldRecords(sources.reader, subject, keys), authority, asked, selection)
+      : [...selectEntries(sources.reader, authority, { ...asked, subject, selection })!]
+  const entries = permitted.filter((entry) => {
     const { class: coarse, confidentiality } = decodeFlags(flagsOf(entry))
     return judges.every((judge) => judge.on(coarse, confidentiality).allowed)
   })

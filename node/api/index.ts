@@ -30,6 +30,7 @@ import { NodeRequests } from './requests.ts'
 import { NodeSearch } from './search.ts'
 import { NodeTransactions } from './transactions.ts'
 import { NodeMailbox, NodeVault } from './vault.ts'
+import { NodeVolumes } from './volumes.ts'
 
 /** Everything RPC asks of a node. */
 export function createRpcPorts(node: SteleNode, vault: VaultService, release: ReleaseCheck, charts: ChartService, directories: Directories, monitor: PackMonitor, alerts: AlertLog, accounts: AccountMonitor, searchKeys: SearchKeyHolder, searches: SearchRelay, logger: Logger): { readonly ports: RpcPorts; readonly cluster: NodeCluster } {
@@ -53,6 +54,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     search: new NodeSearch(node, searches, head),
     chart: new NodeChart(node, charts, head),
     directory: new NodeDirectory(node, directories),
+    volume: new NodeVolumes(node),
     index: new NodeIndex(node, searchKeys),
     custody: new NodeCustody(node, monitor, head),
     events: new NodeEvents(node, { chain, transactions, audit }),

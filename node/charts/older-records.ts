@@ -47,7 +47,7 @@ function permittedAt(
   const numbers = Array.from({ length: action === 'query' ? 1 : sectionCount }, (_, n) => n)
   const asked = { subject, record, version, sections: numbers, action, purpose }
   const asUse = recordUse(sources, requester, asked)
-  const itemsOf = memoize((n: number) => locateRecord(reader, { ...asked, sections: [n] })?.items)
+  const itemsOf = memoize((n: number) => locateRecord(sources, { ...asked, sections: [n] })?.items)
   const groundsOn = (only?: readonly Uint8Array[]): (Ground | undefined)[] => {
     const authority = decideUse(sources, asUse, only)
     if (!isAuthority(authority)) return []

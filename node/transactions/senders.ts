@@ -63,6 +63,8 @@ function emergencyIn(reader: Reader, { body }: Transaction): Uint8Array | undefi
         return ifBreakGlass(decode(accessCalls.request, args))
       case 'access.requestChart':
         return ifBreakGlass(decode(accessCalls.requestChart, args))
+      case 'access.requestVolume':
+        return ifBreakGlass(decode(accessCalls.requestVolume, args).request)
       case 'search.request':
         return decode(searchCalls.request, args).kind === 'emergency' ? body.account : undefined
       case 'access.requestHit': {

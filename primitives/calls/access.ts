@@ -6,6 +6,7 @@ import { chartRequest, openedEvent } from './chart-requests.ts'
 import { action, purpose } from './labels.ts'
 import { RECORD_LIMITS } from './records.ts'
 import { foundEvent, hitRequest } from './search.ts'
+import { volumeRequest } from './volumes.ts'
 
 const sections = array(u32, { min: 1, max: RECORD_LIMITS.sectionsMax })
 
@@ -16,6 +17,7 @@ export const accessCalls = {
   }),
   requestChart: chartRequest,
   requestHit: hitRequest,
+  requestVolume: volumeRequest,
 } as const
 export type AccessRequest = Infer<typeof accessCalls.request>
 

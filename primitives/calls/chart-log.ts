@@ -73,7 +73,7 @@ export interface ChartEntry {
   /** The height at which the entry became visible or was last relabelled. */
   changedAt: bigint
   state: 'live' | 'withdrawn' | 'erased'
-  reason?: WithdrawalReason
+  reason?: WithdrawalReason | undefined
   /** All versions of the record, oldest first. */
   readonly history: ChartEntry[]
 }

@@ -1,6 +1,6 @@
 /** Calls, events and signed statements of the `charts` contract (docs/reference/spec/packs.md). */
 import { u32Bytes } from '../bytes.ts'
-import { array, boolean, encode, fixedBytes, oneOf, struct, u32, u64 } from '../codec.ts'
+import { array, boolean, encode, fixedBytes, oneOf, optional, struct, u32, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { domainBytes, hash } from '../hash.ts'
 import { accountId, hash32, memberId, nodeId, signature64, transactionId } from '../ids.ts'
@@ -12,13 +12,11 @@ import { RECORD_LIMITS, storageReceipt } from './records.ts'
 export const CHART_LIMITS = {
   /** Packs of one import. */
   importPacksMax: 128,
-  /** Ledger bytes of one chart. A decision reads them all, and must fit in a block. */
+  /** Ledger bytes of a chart that are not indexed. A decision reads them all, and must fit in a block. */
   bytesMax: 2_000_000,
   /** Further bytes for withdrawals and erasures, so that a full chart can still be corrected. */
   reserveBytes: 200_000,
-  /** From protocol 3 on: the reserve for labels that raise the level of each of their records. */
-  raisingReserveBytes: 400_000,
-  /** From protocol 3 on: the reserve for withdrawals and erasures, which labels cannot use up. */
+  /** The same from protocol 3 on. */
   closingReserveBytes: 800_000,
   /** Records in one withdrawal or erasure. */
   recordsPerCallMax: 256,
@@ -132,6 +130,8 @@ export const chartsCalls = {
   /** `signature`: by the voter's governance key, over `successionBytes`. */
   voteSuccessor: struct({ departed: memberId, successor: memberId, signature: signature64 }),
   setAuditors: struct({ auditors: array(accountId, { max: CHART_LIMITS.auditorsMax }) }),
+  /** `volumeBytes` sets the size of the chart's next volumes, on a development network only. */
+  advanceIndex: struct({ subject: accountId, volumeBytes: optional(u32) }),
   completeErasure: struct({ erasure: transactionId }),
   /** `signature`: by the governance key of the chart's custodian, over `erasureDecisionBytes`. */
   decideErasure: struct({

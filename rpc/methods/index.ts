@@ -20,6 +20,7 @@ import { searchMethods, type SearchPorts } from './search.ts'
 import { subscriptionMethods, type SubscriptionPorts } from './subscription.ts'
 import { txMethods, type TxPorts } from './tx.ts'
 import { vaultMethods, type VaultPorts } from './vault.ts'
+import { volumeMethods, type VolumePorts } from './volume.ts'
 
 /** Everything the RPC server needs from the node. */
 export type RpcPorts = { readonly requests: RequestVerifier }
@@ -36,6 +37,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & AlertPorts
   & ChartPorts
   & SearchPorts
+  & VolumePorts
   & CustodyPorts
   & IndexPorts
   & VaultPorts
@@ -56,6 +58,7 @@ const methods = [
   ...alertMethods,
   ...chartMethods,
   ...searchMethods,
+  ...volumeMethods,
   ...custodyMethods,
   ...indexMethods,
   ...vaultMethods,

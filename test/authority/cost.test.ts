@@ -1,5 +1,8 @@
 // What one transaction can make a node do is bounded, and no transaction stops the chain.
+import assert from 'node:assert/strict'
 import t from 'tap'
+import { heads } from '../../contracts/charts/tables.ts'
+import { VOLUME_LIMITS } from '../../primitives/calls/volumes.ts'
 import { DutyCycle } from '../../consensus/duty-cycle.ts'
 import { Mempool } from '../../consensus/mempool.ts'
 import {
@@ -325,15 +328,15 @@ t.test('protocol 2 keeps its charge for each pattern, and drops what exceeds it'
 })
 
 t.test(
-  'the fullest chart under the most rules is read by everyone who may',
+  'the largest chart that one request reads, under the most rules, is read by everyone who may',
   { timeout: 170_000 },
   async (t) => {
     const world = new ConsentWorld()
     // Most entries have no tags, so that the chart holds the most of them.
-    t.equal(
-      fill(world, 0, 200_000, (n) => (n < 5000 ? bitTags(n) : [])),
-      'CHART_FULL',
-    )
+    const tagsFor = (n) => (n < 5000 ? bitTags(n) : [])
+    const bytes = () => world.reader.get(heads, world.patient.account)?.bytes ?? 0
+    for (let n = 0; bytes() < VOLUME_LIMITS.wholeChartBytes - 15_000; n += 500)
+      assert.equal(fill(world, n, n + 500, tagsFor), 'OK')
     const representative = withCostlyDirectives(t, world)
     const wide = Array.from({ length: 32 }, (_, i) => bytes32(`wide ${i}`).subarray(0, 16))
     for (let i = 0; i < 32; i++) {

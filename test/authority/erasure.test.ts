@@ -1,6 +1,9 @@
 // No single key destroys a chart at once, and records can be closed on a full chart.
 import { isProxy } from 'node:util/types'
 import t from 'tap'
+import { NO_PROGRESS } from '../../contracts/charts/volumes/chart-index.ts'
+import { progress } from '../../contracts/charts/volumes/tables.ts'
+import { VOLUME_LIMITS } from '../../primitives/calls/volumes.ts'
 import { packLabelsOf } from '../../client/packs/plan-packs.ts'
 import { ERASURE_TIMES } from '../../contracts/charts/announce-erasure.ts'
 import { isErasedInFormatOne, keptPacks, readChart } from '../../contracts/charts/read.ts'
@@ -9,7 +12,7 @@ import { writerOf } from '../../contracts/runtime/table.ts'
 import { scopeAt } from '../../node/charts/erasure-state.ts'
 import { concatBytes } from '../../primitives/bytes.ts'
 import { COPY_KEY_PREFIX, foldChart } from '../../primitives/calls/chart-log.ts'
-import { CHART_LIMITS, erasureDecisionBytes } from '../../primitives/calls/charts.ts'
+import { erasureDecisionBytes } from '../../primitives/calls/charts.ts'
 import { erasureKeys } from '../../primitives/calls/erasures.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
@@ -292,46 +295,29 @@ t.test('a log with repeated ids from protocol 2 visits each version a few times'
   t.ok(visits > 30 * 255 && visits < 4 * 30 * 255, `${visits} visits`)
 })
 
-t.test('on a full chart records still close, and nothing else takes room', async (t) => {
-  const { world, subject, send, decide, facts } = scene()
-  const fill = (reserve) => {
-    const head = world.reader.get(tables.heads, subject)
-    const bytes = CHART_LIMITS.bytesMax + reserve
-    writerOf(world.state).put(tables.heads, [subject], { ...head, bytes })
-  }
-  const relabel = (...entries) =>
-    send(world.hospital, 'relabel', { revision: world.revision, labels: world.labels(entries) })
-      .code
-  const at = (name, confidentiality, tags = []) => ({ name, confidentiality, tags })
-  fill(0)
-  t.equal(world.store(['c']), 'CHART_FULL')
-  t.equal(relabel(at('a', 'N', ['topic'])), 'OK')
-  fill(CHART_LIMITS.reserveBytes)
-  t.equal(relabel(at('a', 'N', ['topic', 'another'])), 'CHART_FULL')
-  t.equal(relabel(at('a', 'V')), 'OK')
-  t.same(facts().open, [false, true, true])
-  for (const idle of [
-    [at('a', 'V')],
-    [at('a', 'N')],
-    [at('z', 'V')],
-    [at('b', 'R'), at('a', 'N')],
-  ]) {
-    t.equal(relabel(...idle), 'CHART_FULL')
-  }
+t.test(
+  'at the end of its byte count records still close, and nothing else takes room',
+  async (t) => {
+    const { world, subject, send, decide, facts } = scene()
+    const bytes = VOLUME_LIMITS.chartBytes + 1
+    const [head, writer] = [world.reader.get(tables.heads, subject), writerOf(world.state)]
+    writer.put(tables.heads, [subject], { ...head, bytes })
+    writer.put(progress, [subject], { ...NO_PROGRESS, bytes: bytes - head.bytes })
+    t.equal(world.store(['c']), 'CHART_FULL')
+    t.same(facts().open, [true, true, true])
 
-  fill(CHART_LIMITS.raisingReserveBytes)
-  const [a, b] = [world.recordId('a'), world.recordId('b')]
-  for (const records of [[a], [a, b]]) {
-    t.equal(send(world.hospital, 'withdraw', { records, reason: 'duplicate' }).code, 'OK')
-  }
-  const last = world.reader.get(tables.rows, subject, world.revision - 1)
-  t.same(last.change.value.records, [b], 'a row names only what it closes')
-  t.equal(send(world.patient, 'erase', { records: [a] }).code, 'OK')
-  const { tx: erasure } = send(world.hospital, 'erase', { records: [b] })
-  fill(CHART_LIMITS.closingReserveBytes)
-  t.equal(decide(erasure, 'skip-delay'), 'OK')
-  t.equal(send(world.patient, 'eraseAll').code, 'OK')
-})
+    const [a, b] = [world.recordId('a'), world.recordId('b')]
+    for (const records of [[a], [a, b]]) {
+      t.equal(send(world.hospital, 'withdraw', { records, reason: 'duplicate' }).code, 'OK')
+    }
+    const last = world.reader.get(tables.rows, subject, world.revision - 1)
+    t.same(last.change.value.records, [b], 'a row names only what it closes')
+    t.equal(send(world.patient, 'erase', { records: [a] }).code, 'OK')
+    const { tx: erasure } = send(world.hospital, 'erase', { records: [b] })
+    t.equal(decide(erasure, 'skip-delay'), 'OK')
+    t.equal(send(world.patient, 'eraseAll').code, 'OK')
+  },
+)
 
 t.test('the state keys are those of the tables', async (t) => {
   t.same(erasureKeys.announced(OLD), tables.announced.keyOf(OLD))

@@ -210,8 +210,8 @@ t.test('a large chart is paged, and the largest page fits in an event', async (t
   )
 })
 
-t.test('a full chart can still be read in the cheapest block, and erased', async (t) => {
-  const world = new ChartWorld()
+t.test('a full chart of protocol 2 is read in the cheapest block, and erased', async (t) => {
+  const world = new ChartWorld({ v: 2 })
   world.grant()
   let [packs, code] = [0, 'OK']
   for (; code === 'OK'; packs++) {
