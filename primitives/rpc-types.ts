@@ -1741,6 +1741,20 @@ export interface SignedMethods {
     }
     readonly result: Page<RpcSearchLogEntry>
   }
+  /** Finds the next volume of a chart in which a request by the caller would open an entry. */
+  volume_next: {
+    readonly params: {
+      /** the arguments of `access.requestChart`; the cursor is ignored */
+      readonly request: string
+      /** a volume; default: start with the first */
+      readonly after?: string
+    }
+    readonly result: {
+      readonly status: 'undivided' | 'found' | 'searching' | 'end'
+      /** with `found`, the volume to request; with `searching`, the next `after` */
+      readonly volume: string | null
+    }
+  }
   /** Returns who holds the key shares of all packs, and the recoveries and successors. */
   custody_status: {
     readonly params: {

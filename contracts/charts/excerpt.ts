@@ -74,13 +74,3 @@ export function changedKeys(
   }
   return keys
 }
-
-/** The newest versions that were stored, relabelled or reopened above a height, in the chart's order. */
-export function readChanged(reader: Reader, subject: Uint8Array, height: bigint): ChartEntry[] {
-  const chart = readEntries(reader, subject)
-  const keys =
-    changedKeys(chart.index, height, Infinity) ??
-    [...chart.inRows(0, chart.index.revision)].map(({ key }) => key)
-  const newest = chart.named(keys).map((each) => each.newest)
-  return [...inChartOrder(newest.filter(({ changedAt }) => changedAt > height))]
-}

@@ -147,6 +147,10 @@ function* reading(world) {
   yield ['records.register', world.registration(world.patient.account, record, [sectionOf('a')])]
   yield ['access.request', argsOf(world, () => world.askOne(world.recordId('lab'))), DECISION]
   yield ['access.requestChart', argsOf(world, () => world.ask()), OPENED]
+  world.divide()
+  const [volume] = world.volumesFor()
+  yield ['access.requestVolume', { request: world.requestArgs(), volume }, OPENED]
+  yield ['charts.advanceIndex', { subject: world.patient.account, volumeBytes: null }]
   yield ['search.deal', argsOf(world, () => world.deal()), orElse('KEY_DEALING_INVALID')]
   yield ['search.publish', argsOf(world, () => world.publish()), orElse('INDEX_CHANGED')]
   const asked = argsOf(world, () => world.search())

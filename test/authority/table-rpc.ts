@@ -140,6 +140,7 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   }
   for (const name of ['chart_entries', 'chart_records'])
     yield rpc(name, { request }, { orElse: ['RELEASE_REFUSED'] })
+  yield rpc('volume_next', sent.volume_next)
   yield rpc('access_audit', { subject })
   yield rpc('access_explain', { request })
   yield rpc('access_patients', {}, { ...EACH_MEMBER, secret: [subject, 'auditor'] })

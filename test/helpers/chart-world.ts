@@ -10,7 +10,12 @@ import { packLabelsOf } from '../../client/packs/plan-packs.ts'
 import { isMovable, originsOf } from '../../contracts/charts/placement.ts'
 import { readChart, readRows } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
-import { readerOf } from '../../contracts/index.ts'
+import { NO_PROGRESS } from '../../contracts/charts/volumes/chart-index.ts'
+import { progress } from '../../contracts/charts/volumes/tables.ts'
+import { readerOf, sourcesAt } from '../../contracts/index.ts'
+import { writerOf } from '../../contracts/runtime/table.ts'
+import { findVolume } from '../../node/charts/find-volume.ts'
+import { fromHex } from '../../primitives/bytes.ts'
 import { bytes32, ContractWorld, decisionOf, signerOf, tagOf } from './contract-world.ts'
 
 export const DAY_MS = 86_400_000n
@@ -140,9 +145,8 @@ export class ChartWorld extends ContractWorld {
     return this.call(this.patient, 'consent', 'revoke', { seq: ++this.patient.seq, consent }).code
   }
 
-  /** A chart request. `keys` are the entry keys that it opened, as hex. */
-  ask(actor = this.doctor, { selection = {}, ...changes } = {}) {
-    const receipt = this.call(actor, 'access', 'requestChart', {
+  requestArgs({ selection = {}, ...changes } = {}) {
+    return {
       subject: this.patient.account,
       selection: { classes: [], keys: [], changedAfter: 0n, after: null, ...selection },
       part: 'body',
@@ -153,8 +157,50 @@ export class ChartWorld extends ContractWorld {
       readerKey: this.fresh(),
       detailsHash: this.fresh(),
       ...changes,
-    })
-    return this.#outcome(receipt)
+    }
+  }
+
+  /** A request for the chart, or for its `volume`. */
+  ask(actor = this.doctor, { volume, ...changes } = {}) {
+    const request = this.requestArgs(changes)
+    return this.#outcome(
+      volume === undefined
+        ? this.call(actor, 'access', 'requestChart', request)
+        : this.call(actor, 'access', 'requestVolume', { request, volume }),
+    )
+  }
+
+  /** The volumes that a node would name to the reader. */
+  *volumesFor(actor = this.doctor, changes = {}) {
+    const asked = { ...this.requestArgs(changes), requester: actor.account }
+    for (let after; ;) {
+      const { status, volume } = findVolume(sourcesAt(this.reader, this.timeMs), asked, after)
+      if (volume === null) return
+      if (status === 'found') yield fromHex(volume)
+      after = volume
+    }
+  }
+
+  /** The outcome of each page of a request. */
+  *pages(actor = this.doctor, changes = {}) {
+    for (let after = null; ;) {
+      const page = this.ask(actor, { ...changes, selection: { ...changes.selection, after } })
+      yield page
+      if (!page.opened.more) return
+      const { pack, slots } = page.opened.packs.at(-1)
+      after = { pack, slot: slots.at(-1) }
+    }
+  }
+
+  /** The pages of all volumes. */
+  walk(actor = this.doctor, changes = {}) {
+    const pagesOf = (volume) => this.pages(actor, { ...changes, volume })
+    return [...this.volumesFor(actor, changes).flatMap(pagesOf)]
+  }
+
+  /** Gives the chart small volumes, as `advanceIndex` does on a development network. */
+  divide(volumeBytes = 4096, subject = this.patient.account) {
+    writerOf(this.state).put(progress, [subject], { ...NO_PROGRESS, volumeBytes })
   }
 
   /** A request for one record. */
