@@ -5,18 +5,21 @@ import { storeEntries, type StoreOptions } from '../client/actions/store-entries
 import type { Client } from '../client/create-client.ts'
 import { isRetryable } from '../client/errors.ts'
 import { resultOf } from '../client/failed-call.ts'
-import { divideEntries, packLabelsOf, type EntryInput } from '../client/packs/plan-packs.ts'
+import { divideEntries, type EntryInput } from '../client/packs/plan-packs.ts'
 import { buildTransaction } from '../client/transaction.ts'
 import { equalBytes, toHex } from '../primitives/bytes.ts'
-import { CHART_LIMITS } from '../primitives/calls/charts.ts'
 import type { CallArgs, CallName } from '../primitives/calls/index.ts'
-import { packLabels, type LabelKind } from '../primitives/calls/pack-labels.ts'
-import { encode } from '../primitives/codec.ts'
+import type { LabelKind } from '../primitives/calls/pack-labels.ts'
 import { SteleError } from '../primitives/error.ts'
-import { TRANSACTION_LIMITS } from '../primitives/transaction.ts'
+import { chartFull, divideImports, requireRoom } from './chart-room.ts'
 import type { StoredRecord } from './record-import.ts'
 import { IMPORT_DEFAULTS, retry } from './retry.ts'
-import { readStoredChart, type PackParts, type StoredChart } from './stored-chart.ts'
+import {
+  forgetStoredChart,
+  readStoredChart,
+  type PackParts,
+  type StoredChart,
+} from './stored-chart.ts'
 
 /** Results after which a new attempt from the current state can succeed. */
 const OUTDATED: ReadonlySet<unknown> = new Set([
@@ -38,8 +41,12 @@ export async function changeChart<T>(
   const { client } = parts
   const { patienceMs, pauseMs } = IMPORT_DEFAULTS
   let [deadline, progress] = [0, -1]
+  let chart = await readStoredChart(parts, subject)
+  const reread = (): Promise<StoredChart> => {
+    forgetStoredChart(parts, subject)
+    return readStoredChart(parts, subject)
+  }
   for (;;) {
-    const chart = await readStoredChart(parts, subject)
     if (chart.log.head.erased || chart.log.chart.isClosed) {
       const message = 'everything of this patient was erased'
       throw new SteleError({
@@ -50,16 +57,26 @@ export async function changeChart<T>(
     }
     if (chart.log.rows.length > progress)
       [deadline, progress] = [client.nowMs() + patienceMs, chart.log.rows.length]
+    let result: unknown
     try {
       return await change(chart)
     } catch (error) {
-      const result = resultOf(error)
-      if (result === 'CHART_FULL') throw chartFull(subject, chart.log.head.bytes)
+      result = resultOf(error)
+      if (result === 'CHART_FULL') throw chartFull(chart.log)
       const mayPass = isRetryable(error) || OUTDATED.has(result) || result === 'CHART_ERASED'
       if (!mayPass || client.nowMs() >= deadline) throw error
+    } finally {
+      forgetStoredChart(parts, subject)
+    }
+    if (result === 'CHART_CHANGED') {
+      // Another change, such as a backup, is complete, so there is nothing to wait for.
+      const { revision } = chart.log.head
+      chart = await reread()
+      if (chart.log.head.revision > revision && chart.log.head.pending === null) continue
     }
     // A random pause keeps two importers from displacing each other in step.
     await sleep(pauseMs * (0.5 + client.random.bytes(1)[0]! / 128))
+    chart = await reread()
   }
 }
 
@@ -87,7 +104,7 @@ export interface Appended<Entry extends EntryInput> extends Pick<
   readonly onStored: (entry: Entry, stored: StoredRecord) => void
 }
 
-/** Stores entries as one import, or as several if they need more packs than one may have. */
+/** Stores entries as one import, or as several if they are too many for one. */
 export async function appendEntries<Entry extends EntryInput>(
   { client, door, member: custodian }: PackParts,
   chart: StoredChart,
@@ -99,14 +116,14 @@ export async function appendEntries<Entry extends EntryInput>(
     chart: { subject },
   } = chart.log
   const packs = divideEntries(all) as Entry[][]
-  requireRoom(client, chart, packs, kinds)
+  await requireRoom(client, chart.log, packs, kinds)
   const attempt = <T>(step: () => Promise<T>): Promise<T> => retry(client, step)
   let done = 0
-  for (let first = 0; first < packs.length; first += CHART_LIMITS.importPacksMax) {
-    const plan = packs.slice(first, first + CHART_LIMITS.importPacksMax)
-    const [entries, revision] = [plan.flat(), head.revision + first]
+  let { revision } = head
+  for (const plan of await divideImports(client, packs, kinds)) {
+    const entries = plan.flat()
     const id = importId?.(entries, revision) ?? client.random.bytes(16)
-    const pending = first === 0 ? await pendingPacks(chart, id) : 0
+    const pending = done === 0 ? await pendingPacks(chart, id) : 0
     const sent = await storeEntries(
       client,
       { subject, custodian, revision, kinds, entries, id, pending },
@@ -125,6 +142,7 @@ export async function appendEntries<Entry extends EntryInput>(
         onStored(entry, { record: entry.record, version: entry.version, transaction, height })
     })
     done += entries.length
+    revision += plan.length
   }
 }
 
@@ -134,30 +152,4 @@ async function pendingPacks(chart: StoredChart, id: Uint8Array): Promise<number>
   if (pending === null || !equalBytes(pending.import, id)) return 0
   for (const pack of pending.packs) if ((await chart.notesOf(pack)).size === 0) return 0
   return pending.packs.length
-}
-
-/** Refuses before any upload if the labels, and `spareBytes` besides, would not fit. */
-export function requireRoom(
-  client: Client,
-  { log }: StoredChart,
-  packs: readonly (readonly EntryInput[])[],
-  kinds: readonly LabelKind[],
-  spareBytes = 0,
-): void {
-  const room = CHART_LIMITS.bytesMax - log.head.bytes - spareBytes
-  if (packs.length * TRANSACTION_LIMITS.transactionBytesMax <= room) return
-  const sizes = packs.map(
-    (pack) => encode(packLabels, packLabelsOf(pack, kinds, client.random)).length,
-  )
-  if (sizes.reduce((sum, size) => sum + size, 0) > room)
-    throw chartFull(log.chart.subject, log.head.bytes)
-}
-
-function chartFull(subject: Uint8Array, bytes: number): SteleError {
-  return new SteleError({
-    code: 'IMPORT_CHART_FULL',
-    message:
-      'the chart has no room for this on the ledger; import fewer resources, or enrol a second account',
-    details: { subject: toHex(subject), bytes, bytesMax: CHART_LIMITS.bytesMax },
-  })
 }

@@ -3,10 +3,12 @@ import type { Client } from '../client/create-client.ts'
 import { directivesIfAny } from '../client/directives/stored.ts'
 import { resolverOf, type Resolver } from '../interop/fhir/facets.ts'
 import type { PlannedResource } from '../interop/fhir/plan.ts'
+import { toHex } from '../primitives/bytes.ts'
 import { directiveMatcher } from '../primitives/calls/directive-matcher.ts'
 import { encodeFlags, LABEL_KINDS } from '../primitives/calls/pack-labels.ts'
 import type { EntryFlags, LabelKind } from '../primitives/calls/pack-labels.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
+import { askOnce, type SharedAnswers } from './answers.ts'
 import { EarlierLabels } from './earlier-labels.ts'
 import type { Institution } from './institution.ts'
 import type { RecordScope } from './record-lookup.ts'
@@ -59,12 +61,14 @@ async function refusalOf(
 
 /** The resources that may be stored in this format. It changes nothing at the custodian. */
 export async function collectable(
-  parts: Pick<Institution, 'client' | 'door' | 'member'>,
+  parts: Pick<Institution, 'client' | 'door' | 'member'> & SharedAnswers,
   scope: RecordScope,
   resources: readonly PlannedResource[],
   { format, resolve: outer }: { readonly format: 1 | 2; readonly resolve: Resolver },
 ): Promise<readonly PlannedResource[]> {
-  const isRefused = await refusalOf(parts, scope.subject)
+  const isRefused = await askOnce(parts, `collection ${toHex(scope.subject)}`, () =>
+    refusalOf(parts, scope.subject),
+  )
   if (isRefused === undefined) return resources
   const tagOf = taggerOf(scope.tags)
   const labelling = { source: scope.source, tagOf, resolve: resolverAmong(resources, outer) }

@@ -6,6 +6,7 @@ import { recognise } from '../interop/fhir/record.ts'
 import { DIRECTORY_TYPES } from '../interop/fhir/sensitivity.ts'
 import { errorCode } from '../primitives/error.ts'
 import { createTagDictionary } from '../privacy/tags.ts'
+import { UPGRADE_ADVICE } from './chart-room.ts'
 import type { Institution } from './institution.ts'
 import { importPacked, type PackImportOptions } from './pack-import.ts'
 import type { RecordScope } from './record-lookup.ts'
@@ -42,7 +43,7 @@ export async function importDirectory(
     return undefined
   } catch (error) {
     if (errorCode(error) === 'IMPORT_CHART_FULL')
-      return "the institution's directory has no room for them"
+      return `the institution's directory has no room for them; ${UPGRADE_ADVICE}`
     throw error
   }
 }

@@ -9,6 +9,7 @@ import { fromHex, toHex } from '../primitives/bytes.ts'
 import { tagsOf } from '../primitives/calls/chart-log.ts'
 import { encodeFlags, LABEL_KINDS } from '../primitives/calls/pack-labels.ts'
 import { SteleError } from '../primitives/error.ts'
+import { askOnce, type SharedAnswers } from './answers.ts'
 import { appendEntries, changeChart } from './chart-writes.ts'
 import { encodeNote } from './entry-note.ts'
 import type { StoredRecord } from './record-import.ts'
@@ -29,9 +30,22 @@ export interface PackImportOptions {
   readonly onProgress?: ((sent: number, total: number) => void) | undefined
   /** Resolves references to resources that are not among those given. */
   readonly resolve?: Resolver | undefined
+  /** Gives the descriptor to store in place of the entry's own. */
+  readonly describe?: ((resource: FhirResource, entry: EntryInput) => Uint8Array) | undefined
   /** Who writes. Default: the source. */
   readonly by?: Authorship | undefined
 }
+
+/** What a request adds to a resource, so that those of several requests can be stored together. */
+export interface WrittenResource extends FhirResource {
+  readonly by?: Authorship
+  /** It stays out unless this is the newest version of its record. */
+  readonly onlyAfter?: number
+}
+
+/** One for all steps of a write, so that each tag is derived once. */
+export const sharedTagger = (parts: SharedAnswers, { subject, tags }: RecordScope): Tagger =>
+  askOnce(parts, `tagger ${toHex(subject)}`, () => taggerOf(tags))
 
 export interface NewVersion extends Pick<EntryInput, 'record' | 'version'> {
   readonly known: KnownResource
@@ -68,12 +82,14 @@ export async function planVersions(
   await forEachBounded(groups, IMPORT_DEFAULTS.atOnce, async ({ versions, isNew, found }) => {
     for (const [at, known] of versions.entries()) {
       const { resource } = known
-      const stored = await chart.compare(scope, found, known)
+      const { onlyAfter = latestVersion(found) }: WrittenResource = resource
+      if (onlyAfter !== latestVersion(found)) continue
+      const stored = chart.compare(scope, found, known, resource.isCurrent)
       const planned = versions
         .filter((_, i) => isNew[i])
         .map((earlier) => ({
           level: earlier.resource.confidentiality,
-          isSame: earlier.digest === known.digest,
+          isSame: async () => earlier.digest === known.digest,
           findKeys: async () => timeOf(clamp(earlier.resource)),
         }))
       const current = { confidentiality: resource.confidentiality, ...timeOf(clamp(resource)) }
@@ -113,11 +129,11 @@ export async function importPacked(
   parts: PackParts,
   scope: RecordScope,
   resources: readonly KnownResource[],
-  { onStored, onClosed, onProgress, resolve: outer, by }: PackImportOptions,
+  { onStored, onClosed, onProgress, resolve: outer, by, describe }: PackImportOptions,
 ): Promise<void> {
   const own = resolverOf(resources.map(({ resource }) => resource))
   const resolve: Resolver = (reference) => own(reference) ?? outer?.(reference)
-  const labelling = { source: scope.source, by, tagOf: taggerOf(scope.tags), resolve }
+  const labelling = { source: scope.source, tagOf: sharedTagger(parts, scope), resolve }
   const closed = await changeChart(parts, scope.subject, async (chart) => {
     const plan = await planVersions(chart, scope, resources, parts.client.nowMs())
     const entries = plan.versions.map(({ changedMs, ...place }) => {
@@ -126,9 +142,11 @@ export async function importPacked(
         content: { kind: 'digest', value: fromHex(digest) },
         changedMs: changedMs === undefined ? null : BigInt(Math.trunc(changedMs)),
       })
-      const entry = resourceEntry(resource, labelling)
+      const { by: writer = by }: WrittenResource = resource
+      const entry = resourceEntry(resource, { ...labelling, by: writer })
       const tags = withFirstTags(entry.tags, chart.byId(place.record), place.known, labelling.tagOf)
-      return { ...entry, tags, ...place, note }
+      const built = { ...entry, tags, ...place, note }
+      return { ...built, descriptor: describe?.(resource, built) ?? built.descriptor }
     })
     await appendEntries(parts, chart, {
       kinds: LABEL_KINDS,

@@ -111,7 +111,7 @@ async function storeOnce(parts: ResourceImportParts, given: ResourceImport, nami
     }
     // Format 1 cannot add to a record that was withdrawn or erased.
     if (versions.at(-1)?.state !== undefined) return undefined
-    const own = versions.filter((known) => isOwn(client, subject, known)).map((known) => ({ level: known.sections[0]!.confidentiality, isSame: says(known), findKeys: () => retry(client, () => keyStore.findKeys(known)) }))
+    const own = versions.filter((known) => isOwn(client, subject, known)).map((known) => ({ level: known.sections[0]!.confidentiality, isSame: async () => says(known), findKeys: () => retry(client, () => keyStore.findKeys(known)) }))
     if (await hasPlace({ ...resource, ...changed }, own, isLast)) return undefined
     const version = versions.length + 1
     try {

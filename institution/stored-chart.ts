@@ -1,16 +1,25 @@
 /** What one account holds in both formats, as the importer needs to know it. */
-import { getChartLog, type ChartLog } from '../client/actions/get-chart-log.ts'
+import type { ChartLog } from '../client/actions/get-chart-log.ts'
+import { followChartLog } from '../client/charts/log-cache.ts'
 import type { Client } from '../client/create-client.ts'
 import type { CustodianDoorClient } from '../custodian/socket-client.ts'
 import type { Naming } from '../interop/fhir/names.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../primitives/bytes.ts'
-import { flagsOf, historyOf, tagsOf, type ChartEntry } from '../primitives/calls/chart-log.ts'
+import { flagsOf, historyOf, type ChartEntry } from '../primitives/calls/chart-log.ts'
 import { recordIdOf as recordIdInChart } from '../primitives/calls/chart-log.ts'
 import type { Confidentiality } from '../primitives/calls/labels.ts'
-import { decodeFlags, firstHalf, idInChart, isIdInChart } from '../primitives/calls/pack-labels.ts'
+import {
+  decodeFlags,
+  firstHalf,
+  idInChart,
+  isIdInChart,
+  isInternal,
+} from '../primitives/calls/pack-labels.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { RpcChartOriginals } from '../primitives/rpc-types.ts'
+import { askOnce, type SharedAnswers } from './answers.ts'
 import { decodeNote, type EntryNote } from './entry-note.ts'
+import { closedMsOf, newestTagged } from './log-index.ts'
 import { contentOf, entryKeyOf, recordIdOf, type RecordScope } from './record-lookup.ts'
 import { recordIdIn } from './record-names.ts'
 import { typeAndCodes } from './resource-entry.ts'
@@ -20,7 +29,7 @@ import type { ClosedVersion, StoredVersion } from './version-rules.ts'
 /** Format 1 moves on to the next id of a name when someone else has taken one. */
 const FORMAT_ONE_IDS = 8
 
-export interface PackParts {
+export interface PackParts extends SharedAnswers {
   readonly client: Client
   readonly door: Pick<CustodianDoorClient, 'findKeys' | 'keepPack' | 'packNotes'>
   readonly member: number
@@ -79,9 +88,17 @@ export async function canPack(
 }
 
 /** One request, and one more for each thousand format 1 records. */
-export async function readStoredChart(parts: PackParts, subject: Uint8Array): Promise<StoredChart> {
+export const readStoredChart = (parts: PackParts, subject: Uint8Array): Promise<StoredChart> =>
+  askOnce(parts, `chart ${toHex(subject)}`, () => fetchChart(parts, subject))
+
+/** Makes the next `readStoredChart` ask the node. */
+export function forgetStoredChart({ answers }: PackParts, subject: Uint8Array): void {
+  answers?.delete(`chart ${toHex(subject)}`)
+}
+
+async function fetchChart(parts: PackParts, subject: Uint8Array): Promise<StoredChart> {
   const { client } = parts
-  const log = await retry(client, () => getChartLog(client, subject))
+  const log = await retry(client, () => followChartLog(client, subject))
   const originals: Original[] = []
   while (originals.length < log.originals) {
     const asked = {
@@ -103,8 +120,6 @@ export class StoredChart {
   readonly #self: string
   readonly #ownByKey = new Map<string, string>()
   readonly #notes = new Map<string, Promise<Map<number, Uint8Array>>>()
-  /** When each record was last withdrawn or erased. */
-  readonly #closedMs = new Map<string, number>()
 
   constructor(parts: PackParts, log: ChartLog, originals: readonly Original[]) {
     this.#parts = parts
@@ -114,18 +129,21 @@ export class StoredChart {
     for (const { record, versions } of originals) {
       if (versions[0]!.registrar === this.#self) this.#ownByKey.set(record.slice(0, 32), record)
     }
-    for (const { change, timeMs } of log.rows) {
-      if (change.kind !== 'withdrawal' && change.kind !== 'erasure') continue
-      for (const record of change.value.records) this.#closedMs.set(toHex(record), Number(timeMs))
-    }
   }
 
   byId(record: Uint8Array): ChartRecord {
     return {
       record,
       original: this.originals.get(toHex(record)),
-      packed: historyOf(this.log.chart, record),
+      // A copy, because the followed log grows in place.
+      packed: historyOf(this.log.chart, record).slice(),
     }
+  }
+
+  /** The live record that got a tag last. */
+  byTag(tag: Uint8Array): ChartRecord | undefined {
+    const entry = newestTagged(this.log, tag)
+    return entry && this.byId(recordIdInChart(this.log.chart, entry))
   }
 
   byName(scope: RecordScope, name: string): ChartRecord {
@@ -163,12 +181,16 @@ export class StoredChart {
     return this.byName(scope, name)
   }
 
-  /** This institution's versions of a record, oldest first, each compared with a resource. */
-  async compare(
+  /**
+   * This institution's versions of a record, oldest first, to compare with a resource. With
+   * `isCurrent`, the live ones in packs are left out but for the newest.
+   */
+  compare(
     scope: RecordScope,
     { record, original, packed }: ChartRecord,
     { digest, former }: Naming,
-  ): Promise<{ readonly live: StoredVersion[]; readonly closed: ClosedVersion[] }> {
+    isCurrent = false,
+  ): { readonly live: StoredVersion[]; readonly closed: ClosedVersion[] } {
     const { client, door } = this.#parts
     const digests = former === undefined ? [digest] : [digest, former.digest]
     const [live, closed]: [StoredVersion[], ClosedVersion[]] = [[], []]
@@ -177,8 +199,7 @@ export class StoredChart {
       // No version may be added while the erasure waits, however new it is.
       else if (this.log.chart.waiting.has(bytesToText(record)))
         closed.push({ ...version, state: 'erased', closedMs: Infinity })
-      else
-        closed.push({ ...version, state, closedMs: this.#closedMs.get(toHex(record)) ?? Infinity })
+      else closed.push({ ...version, state, closedMs: closedMsOf(this.log, record) ?? Infinity })
     }
     original?.versions.forEach(({ registrar, confidentiality, commitments }, i) => {
       if (registrar !== this.#self) return
@@ -186,7 +207,7 @@ export class StoredChart {
       const asked = { record: original.record, version: i + 1, sections }
       add(original.state, {
         level: confidentiality,
-        isSame: hasDigest(scope, original, i + 1, digests),
+        isSame: async () => hasDigest(scope, original, i + 1, digests),
         findKeys: () => retry(client, () => door.findKeys(asked)),
       })
     })
@@ -194,15 +215,22 @@ export class StoredChart {
       content.kind === 'digest'
         ? equalBytes(content.value, fromHex(digest))
         : original !== undefined && hasDigest(scope, original, content.value, digests)
-    for (const entry of packed) {
-      const bytes = (await this.notesOf(entry.pack.pack)).get(entry.slot)
-      const note = bytes && decodeNote(bytes)
-      const changedMs = note?.changedMs ?? undefined
-      const kept = bytes && (changedMs === undefined ? {} : { changedMs: Number(changedMs) })
+    // Closed versions are the oldest of their record.
+    const firstLive = isCurrent ? packed.findIndex(({ state }) => state === 'live') : -1
+    for (const entry of firstLive < 0 ? packed : [...packed.slice(0, firstLive), packed.at(-1)!]) {
+      const noteBytes = async () => (await this.notesOf(entry.pack.pack)).get(entry.slot)
       add(entry.state, {
         level: levelOf(entry),
-        isSame: note !== undefined && isSame(note),
-        findKeys: async () => kept,
+        async isSame() {
+          const bytes = await noteBytes()
+          const note = bytes && decodeNote(bytes)
+          return note !== undefined && isSame(note)
+        },
+        async findKeys() {
+          const bytes = await noteBytes()
+          const changedMs = (bytes && decodeNote(bytes)?.changedMs) ?? undefined
+          return bytes && (changedMs === undefined ? {} : { changedMs: Number(changedMs) })
+        },
       })
     }
     return { live, closed }
@@ -231,16 +259,10 @@ export class StoredChart {
   #namedById({ subject, tags }: RecordScope, name: string): ChartRecord | undefined {
     const id = recordIdIn(name)
     if (id === undefined) return undefined
-    const { chart } = this.log
-    if (name.endsWith(`Patient/${toHex(subject)}`)) {
-      const tag = tags.tagOf(typeAndCodes('Patient', [])[0]!)
-      const entry = chart.entries.findLast(
-        (each) => each.state === 'live' && tagsOf(each).some((own) => equalBytes(own, tag)),
-      )
-      return entry && this.byId(recordIdInChart(chart, entry))
-    }
+    if (name.endsWith(`Patient/${toHex(subject)}`))
+      return this.byTag(tags.tagOf(typeAndCodes('Patient', [])[0]!))
     const found = this.byId(fromHex(id))
-    if (found.packed.some((entry) => decodeFlags(flagsOf(entry)).internal)) return undefined
+    if (found.packed.some((entry) => isInternal(flagsOf(entry)))) return undefined
     return latestVersion(found) > 0 || isIdInChart(subject, found.record) ? found : undefined
   }
 

@@ -8,7 +8,7 @@ import { groupBy } from '../primitives/group-by.ts'
 export interface StoredVersion {
   readonly level: Confidentiality
   /** It has the same content. */
-  readonly isSame: boolean
+  isSame(): Promise<boolean>
   /** Undefined if the custodian has no keys for it. */
   findKeys(): Promise<{ readonly changedMs?: number } | undefined>
 }
@@ -44,10 +44,11 @@ export async function hasPlace(
 ): Promise<boolean> {
   let newest: StoredVersion | undefined
   for (const known of own.toReversed()) {
-    const kept = newest === undefined || known.isSame ? await known.findKeys() : undefined
+    const isSame = await known.isSame()
+    const kept = newest === undefined || isSame ? await known.findKeys() : undefined
     if (kept === undefined) continue
     if (newest === undefined && changedMs < (kept.changedMs ?? 0)) return true
-    if (known.isSame && isWithinConfidentiality(confidentiality, known.level)) return true
+    if (isSame && isWithinConfidentiality(confidentiality, known.level)) return true
     newest ??= known
     if (isLast && isWithinConfidentiality(newest.level, confidentiality)) return false
   }
@@ -65,7 +66,7 @@ export async function findBar(
   nowMs: number,
 ): Promise<ClosedVersion | undefined> {
   for (const known of closed.toReversed()) {
-    if (known.isSame) return known
+    if (await known.isSame()) return known
     const kept = known.state === 'erased' ? undefined : await known.findKeys()
     const isLater =
       kept === undefined

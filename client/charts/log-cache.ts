@@ -14,7 +14,7 @@ import type { FetchedRows } from './log-pages.ts'
 const CACHE_BYTES = 256 * 1024 * 1024
 /** A larger log counts as this much, so that it stays in the cache and leaves room for others. */
 const COUNTED_BYTES_MAX = CACHE_BYTES / 4
-const BYTES_PER = { log: 4096, row: 1000, entry: 300 } as const
+const BYTES_PER = { log: 4096, row: 1000, entry: 500 } as const
 
 class FollowedLog {
   readonly #subject: Uint8Array

@@ -48,13 +48,19 @@ class MemoryChart {
   originals = []
   notes = new Map()
   bytes = 0
+  protocol = 2
 
   get stored() {
     const door = {
       packNotes: async (pack) => this.notes.get(toHex(pack)) ?? [],
       findKeys: async () => ({}),
     }
-    const client = { signer: () => ({ id: SELF }), nowMs: () => NOW, random: webRandom }
+    const client = {
+      signer: () => ({ id: SELF }),
+      nowMs: () => NOW,
+      random: webRandom,
+      call: async () => ({ protocol: this.protocol }),
+    }
     this.parts = { client, door, member: 1 }
     const head = { revision: this.rows.length, bytes: this.bytes, pending: null, erased: false }
     const log = {

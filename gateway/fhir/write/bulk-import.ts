@@ -97,7 +97,7 @@ class BulkImport {
     const writes: Write[] = []
     for (const line of lines) writes.push(await this.#writeOf(line))
     const options = { isAtomic: false, isImport: true }
-    const { written } = await transact(this.#context, this.#caller, writes, options)
+    const written = await transact(this.#context, this.#caller, writes, options)
     writes.forEach((write, at) => {
       const { number } = lines[at]!
       if (write.enrolled?.isNew === true) this.#enrolled++

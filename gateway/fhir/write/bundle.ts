@@ -40,11 +40,10 @@ export async function writeBundle(
   const steps = await stepsOf(bundle, plain, caller, `${baseUrlOf(context)}/`)
   const security = valuesAt(plain, 'meta.security')
   const writes = steps.filter(isWrite)
-  const { written, warnings } = await transact(context, caller, writes, { isAtomic, security })
+  const written = await transact(context, caller, writes, { isAtomic, security })
   if (isAtomic && writes.some(({ refusal }) => refusal)) throw refusalOfAll(steps)
 
   const preference = preferenceOf(request.headers['prefer']) ?? 'minimal'
-  const [first] = written.keys()
   const entry: object[] = []
   for (const step of steps) {
     if (!isWrite(step)) entry.push(await readEntry(context, caller, step))
@@ -52,8 +51,7 @@ export async function writeBundle(
       const outcome = outcomeOfRefusal(step.refusal)
       entry.push({ response: { status: statusLine(step.refusal.status), outcome } })
     } else {
-      const general = step === first ? warnings : []
-      entry.push(await writtenEntry(context, caller, written.get(step)!, preference, general))
+      entry.push(await writtenEntry(context, caller, written.get(step)!, preference))
     }
   }
   const response = { resourceType: 'Bundle', type: `${type}-response` }
@@ -122,10 +120,8 @@ async function writtenEntry(
   caller: Caller,
   written: Written,
   preference: Preference,
-  warnings: readonly string[],
 ): Promise<object> {
-  const hasOutcome =
-    preference === 'operationoutcome' || written.warnings.length + warnings.length > 0
+  const hasOutcome = preference === 'operationoutcome' || written.warnings.length > 0
   const resource =
     preference === 'representation' ? await representationOf(context, caller, written) : undefined
   return {
@@ -135,7 +131,7 @@ async function writtenEntry(
       location: locationOf(written),
       etag: etagOf(written),
       lastModified: written.lastUpdated,
-      ...(hasOutcome && { outcome: outcomeOfWritten(written, warnings) }),
+      ...(hasOutcome && { outcome: outcomeOfWritten(written) }),
     },
   }
 }

@@ -1,5 +1,6 @@
 /** A chart that a request writes to, as it was when the request read it. */
 import { randomBytes } from 'node:crypto'
+import { withAnswers } from '../../../institution/answers.ts'
 import { directoryTagKey } from '../../../institution/directory.ts'
 import { decodeNote } from '../../../institution/entry-note.ts'
 import type { Institution } from '../../../institution/institution.ts'
@@ -9,9 +10,8 @@ import { instanceOf, typeAndCodes } from '../../../institution/resource-entry.ts
 import { retry } from '../../../institution/retry.ts'
 import { latestVersion, readStoredChart, StoredChart } from '../../../institution/stored-chart.ts'
 import type { ChartRecord } from '../../../institution/stored-chart.ts'
-import { bytesToText, equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
-import { foldChart, recordIdOf, tagsOf } from '../../../primitives/calls/chart-log.ts'
-import type { ChartEntry } from '../../../primitives/calls/chart-log.ts'
+import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
+import { foldChart, tagsOf } from '../../../primitives/calls/chart-log.ts'
 import { idInChart } from '../../../primitives/calls/pack-labels.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
@@ -27,12 +27,11 @@ export class OpenChart {
   readonly tagKey: Uint8Array
   readonly scope: RecordScope
   readonly stored: StoredChart
-  readonly #institution: Institution
-  #byTag: Map<string, ChartEntry> | undefined
+  readonly institution: Institution
 
   constructor(institution: Institution, stored: StoredChart, tagKey: Uint8Array) {
     const { subject } = stored.log.chart
-    this.#institution = institution
+    this.institution = institution
     this.account = toHex(subject)
     this.isDirectory = equalBytes(subject, institution.client.signer().id)
     this.tagKey = tagKey
@@ -81,15 +80,8 @@ export class OpenChart {
 
   /** The live record that an `instance` tag names, however it was stored. */
   tagged(name: string): ChartRecord | undefined {
-    const { chart } = this.stored.log
-    if (chart.entries.length === 0) return undefined
-    this.#byTag ??= new Map(
-      chart.entries
-        .filter(({ state }) => state === 'live')
-        .flatMap((entry) => tagsOf(entry).map((tag) => [bytesToText(tag), entry] as const)),
-    )
-    const entry = this.#byTag.get(bytesToText(this.scope.tags.tagOf(instanceOf(name))))
-    return entry && this.stored.byId(recordIdOf(chart, entry))
+    if (this.stored.log.chart.entries.length === 0) return undefined
+    return this.stored.byTag(this.scope.tags.tagOf(instanceOf(name)))
   }
 
   /** The record with this id, if it holds a resource of this type. */
@@ -99,7 +91,7 @@ export class OpenChart {
     const newest = found.packed.at(-1)
     const tags = newest
       ? tagsOf(newest).map(toHex)
-      : (await versionsOf(this.#institution.client, found.record))
+      : (await versionsOf(this.institution.client, found.record))
           .slice(-1)
           .flatMap(({ sections }) => sections.flatMap((section) => section.tags))
     const wanted = toHex(this.scope.tags.tagOf(typeAndCodes(type, [])[0]!))
@@ -112,5 +104,25 @@ export class OpenChart {
     const note = entry && (await this.stored.notesOf(entry.pack.pack)).get(entry.slot)
     const changedMs = (note && decodeNote(note)?.changedMs) ?? undefined
     return changedMs === undefined ? undefined : Number(changedMs)
+  }
+}
+
+/** The charts of one request or group, each read once. Open a chart to write under its lock. */
+export class OpenCharts {
+  readonly #institution: Institution
+  readonly #charts = new Map<string, Promise<OpenChart>>()
+
+  constructor(institution: Institution) {
+    this.#institution = withAnswers(institution)
+  }
+
+  open(account: string): Promise<OpenChart> {
+    if (!this.#charts.has(account))
+      this.#charts.set(account, OpenChart.open(this.#institution, account))
+    return this.#charts.get(account)!
+  }
+
+  addEmpty(account: string): void {
+    this.#charts.set(account, Promise.resolve(OpenChart.empty(this.#institution, account)))
   }
 }

@@ -21,37 +21,37 @@ export interface Change {
   readonly resources: readonly PlannedResource[]
   /** Those that become new versions. */
   readonly changed: readonly PlannedResource[]
+  readonly mayBeSplit: boolean
 }
+
+/** The new version of each record, by its id in hex. */
+export type Versions = Map<string, number>
 
 export const authorshipOf = ({ details, client }: Caller): Authorship => ({
   writer: details.who,
   writerAccount: toHex(client.signer().id),
 })
 
-/**
- * Returns the new version of each record, by its id in hex. The caller holds the lock of each
- * chart, and `release` is called as soon as a chart is done.
- */
+/** The caller holds the lock of each chart, and `release` is called as soon as a chart is done. */
 export async function commit(
   context: GatewayContext,
   changes: readonly Change[],
   by: Authorship,
   release: (key: string) => void,
-): Promise<Map<string, number>> {
-  const versions = new Map<string, number>()
-  const onStored = ({ record, version }: StoredRecord): void =>
-    void versions.set(toHex(record), version)
+): Promise<Versions> {
+  const versions: Versions = new Map()
   const storeAll = (): Promise<void> =>
     forEachBounded(changes, CHARTS_AT_ONCE, async ({ chart, resources, changed }) => {
       // A repeated request also finishes what follows a patient's packs, such as relabelling.
       if (changed.length > 0 || (resources.length > 0 && !chart.isDirectory))
-        await store(context, chart, { resources, by }, onStored)
+        await store(context, chart, { resources }, versions)
       release(chartLock(chart.account))
     })
   const changing = changes
     .filter(({ changed }) => changed.length > 0)
     .map(({ chart, changed }) => ({ account: chart.account, resources: changed, by }))
-  await (changing.length > 1 ? context.service(Journal).cover(changing, storeAll) : storeAll())
+  const hasSteps = changing.length > 1 || changes.some(({ mayBeSplit }) => mayBeSplit)
+  await (hasSteps ? context.service(Journal).cover(changing, storeAll) : storeAll())
   return versions
 }
 
@@ -75,12 +75,15 @@ export async function replay(
   await flushIndex(context.institution.door)
 }
 
-async function store(
-  { institution, logger }: GatewayContext,
-  { isDirectory, scope: { subject }, tagKey }: OpenChart,
+/** Adds what it stores to `versions`. */
+export async function store(
+  { logger }: GatewayContext,
+  { institution, isDirectory, scope: { subject }, tagKey }: OpenChart,
   { resources, by }: Omit<ChartChange, 'account'>,
-  onStored: (stored: StoredRecord) => void = () => {},
+  versions: Versions = new Map(),
 ): Promise<void> {
+  const onStored = ({ record, version }: StoredRecord): void =>
+    void versions.set(toHex(record), version)
   if (isDirectory) {
     const message = await importDirectory(institution, SOURCE, resources, {
       by,

@@ -1,7 +1,10 @@
 /** Takes writes as far as they go without a change: to checked resources for each chart. */
+import type { Authorship } from '../../../client/packs/descriptor.ts'
 import { isForDirectory } from '../../../institution/directory.ts'
 import { previewChart } from '../../../institution/import-preview.ts'
+import type { WrittenResource } from '../../../institution/pack-import.ts'
 import { latestVersion } from '../../../institution/stored-chart.ts'
+import type { StoredVersion } from '../../../institution/version-rules.ts'
 import type { FhirResource } from '../../../interop/fhir/bundle.ts'
 import { recognise } from '../../../interop/fhir/record.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -9,7 +12,7 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
-import { OpenChart } from './chart.ts'
+import { OpenCharts, type OpenChart } from './chart.ts'
 import type { Change } from './commit.ts'
 import type { Homed } from './homes.ts'
 import { labellerOf } from '../../core/labeller.ts'
@@ -17,7 +20,7 @@ import { labelDrafts, type Draft } from './labels.ts'
 import type { Lookups } from './lookups.ts'
 import type { PatientTarget } from './patients.ts'
 import { resolveReferences } from './references.ts'
-import { noPatient } from './refusals.ts'
+import { noPatient, notCollected } from './refusals.ts'
 import { rewrite } from './rewrite.ts'
 import type { Siblings } from './siblings.ts'
 import { findTarget, lastingNames, type Target } from './targets.ts'
@@ -32,6 +35,7 @@ export interface PrepareParts {
   readonly patients: ReadonlyMap<Write, PatientTarget>
   readonly security: readonly unknown[]
   readonly takesAnyId: boolean
+  readonly by: Authorship
 }
 
 /** Each step gives some writes their `refusal`, and then returns false. */
@@ -42,15 +46,18 @@ export class Preparation {
   readonly changes: Change[] = []
   readonly #homed: readonly Homed[]
   readonly #parts: PrepareParts
-  readonly #charts = new Map<string, Promise<OpenChart>>()
+  readonly #charts: OpenCharts
 
-  constructor(homed: readonly Homed[], parts: PrepareParts) {
+  constructor(
+    homed: readonly Homed[],
+    parts: PrepareParts,
+    charts = new OpenCharts(parts.context.institution),
+  ) {
+    this.#charts = charts
     this.#homed = homed
     this.#parts = parts
     for (const { account, isProvisional } of parts.patients.values()) {
-      if (!isProvisional) continue
-      const chart = OpenChart.empty(parts.context.institution, account)
-      this.#charts.set(account, Promise.resolve(chart))
+      if (isProvisional) charts.addEmpty(account)
     }
   }
 
@@ -61,7 +68,7 @@ export class Preparation {
     await this.#forEach(async (homed) => {
       const found: Target[] = []
       for (const account of homed.homes) {
-        const chart = await this.#open(account)
+        const chart = await this.#charts.open(account)
         found.push(await findTarget(homed, chart, { lookups, takesAnyId, keepsPatient }))
       }
       const { write } = homed
@@ -74,7 +81,7 @@ export class Preparation {
 
     const { client } = context.institution
     const lastUpdated = new Date(client.nowMs()).toISOString()
-    const directory = (): Promise<OpenChart> => this.#open(toHex(client.signer().id))
+    const directory = (): Promise<OpenChart> => this.#charts.open(toHex(client.signer().id))
     const parts = { siblings, lookups, targets: this.targets, directory, warn: this.warn }
     await this.#forEach(async ({ write }) => {
       for (const target of this.targets.get(write)!.filter(({ keeps }) => !keeps)) {
@@ -99,7 +106,7 @@ export class Preparation {
     const planned = labelDrafts(drafts, this.#parts.security, labellerOf(this.#parts.context))
     if (planned === undefined) return false
     const all = await this.#withoutResent(
-      targets.map((target, at) => ({ target, resource: planned[at]! })),
+      targets.map((target, at) => ({ target, resource: this.#asWritten(planned[at]!, target) })),
     )
     const writeOf = ({ entry }: FhirResource): Write => targets[entry]!.homed.write
     const refuse = (resource: FhirResource, refusal: Refusal): void =>
@@ -111,8 +118,7 @@ export class Preparation {
     await forEachBounded(byChart, AT_ONCE, ([chart, list]) => {
       const resources = list.map(({ resource }) => resource)
       return refusing(resources.map(writeOf), async () => {
-        const { institution } = this.#parts.context
-        const preview = await previewChart(institution, chart.stored, chart.scope, resources)
+        const preview = await previewChart(chart.institution, chart.stored, chart.scope, resources)
         for (const each of chart.isDirectory ? resources : []) {
           if (!isForDirectory(each)) refuse(each, noPatient(CLOSED_IN_DIRECTORY))
         }
@@ -125,7 +131,7 @@ export class Preparation {
           if (isReplacing && !this.#parts.lookups.mayUpdate(each.resourceType))
             refuse(each, forbidden(`the token lacks the scope ${each.resourceType}.u`))
         }
-        this.changes.push({ chart, resources, changed })
+        this.changes.push({ chart, resources, changed, mayBeSplit: preview.mayBeSplit })
       })
     })
     return this.#isClean()
@@ -133,6 +139,12 @@ export class Preparation {
 
   readonly warn = (write: Write, message: string): void => {
     this.warnings.set(write, (this.warnings.get(write) ?? new Set<string>()).add(message))
+  }
+
+  /** Another program may write after the check. A request of one write can still be refused then. */
+  #asWritten<T extends FhirResource>(resource: T, { homed }: Target): T & WrittenResource {
+    const onlyAfter = this.#homed.length === 1 ? homed.write.ifMatch : undefined
+    return { ...resource, by: this.#parts.by, ...(onlyAfter !== undefined && { onlyAfter }) }
   }
 
   /** A create that is sent again must not undo an update that came after it. */
@@ -143,8 +155,8 @@ export class Preparation {
     for (const { target, resource } of creates) {
       const { chart, place, homed } = target
       if (latestVersion(place) < 2) continue
-      const { live } = await chart.stored.compare(chart.scope, place, recognise([resource])[0]!)
-      if (live.at(-1)?.isSame !== false || !live.some(({ isSame }) => isSame)) continue
+      const { live } = chart.stored.compare(chart.scope, place, recognise([resource])[0]!)
+      if (!(await isSuperseded(live))) continue
       const kept = (each: Target): Target => (each === target ? { ...each, keeps: true } : each)
       this.targets.set(homed.write, this.targets.get(homed.write)!.map(kept))
       this.drafts.delete(target)
@@ -183,17 +195,15 @@ export class Preparation {
   #isClean(): boolean {
     return this.#homed.every(({ write }) => write.refusal === undefined)
   }
+}
 
-  #open(account: string): Promise<OpenChart> {
-    if (!this.#charts.has(account))
-      this.#charts.set(account, OpenChart.open(this.#parts.context.institution, account))
-    return this.#charts.get(account)!
-  }
+/** Whether an earlier version has the same content, and the newest has not. */
+async function isSuperseded(versions: readonly StoredVersion[]): Promise<boolean> {
+  if ((await versions.at(-1)?.isSame()) !== false) return false
+  for (const each of versions) if (await each.isSame()) return true
+  return false
 }
 
 const CLOSED_IN_DIRECTORY = 'it refers to sensitive data, so it cannot go into the directory'
 
 const contentOf = ({ resource }: Write): string => JSON.stringify({ ...resource, id: undefined })
-
-const notCollected = (): Refusal =>
-  new Refusal(403, 'COLLECTION_REFUSED', 'the patient has forbidden the collection of this data')

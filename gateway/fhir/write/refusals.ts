@@ -14,6 +14,9 @@ export const preconditionFailed = (message: string): Refusal =>
 
 export const severalMatches = (): Refusal => preconditionFailed('the condition has several matches')
 
+export const notCollected = (): Refusal =>
+  new Refusal(403, 'COLLECTION_REFUSED', 'the patient has forbidden the collection of this data')
+
 export const notDeleted = (): Refusal =>
   new Refusal(
     405,

@@ -23,12 +23,12 @@ export const warningOf = (diagnostics: string): OutcomeIssue => ({
   diagnostics,
 })
 
-export function outcomeOfWritten(written: Written, warnings: readonly string[]): object {
+export function outcomeOfWritten(written: Written): object {
   const verb = written.status === 201 ? 'created' : written.isChanged ? 'updated' : 'unchanged'
   const diagnostics = `${verb}: ${locationOf(written)}`
   return outcomeOf([
     { severity: 'information', code: 'informational', diagnostics },
-    ...[...written.warnings, ...warnings].map(warningOf),
+    ...written.warnings.map(warningOf),
   ])
 }
 

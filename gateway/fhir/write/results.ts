@@ -1,4 +1,5 @@
 /** What the caller is told of each stored write. It holds nothing that was read from a chart. */
+import { recordIdIn } from '../../../institution/record-names.ts'
 import { latestVersion } from '../../../institution/stored-chart.ts'
 import { asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { findConflicts } from '../../../interop/validation/conflicts.ts'
@@ -35,8 +36,8 @@ export async function resultsOf(
   versions: ReadonlyMap<string, number>,
 ): Promise<Map<Write, Written>> {
   const { targets, drafts, changes, warnings } = preparation
-  const expected = changes.reduce((sum, { changed }) => sum + changed.length, 0)
-  if (versions.size < expected) {
+  const expected = changes.flatMap(({ changed }) => changed)
+  if (expected.some(({ name }) => !versions.has(recordIdIn(name)!))) {
     const message = 'another program changed the chart or its consent meanwhile; try again'
     throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
   }

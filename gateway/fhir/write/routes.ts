@@ -1,9 +1,10 @@
 /** The HTTP routes of the writing interactions. Their modules load on first use. */
-import type { FastifyInstance, FastifyRequest, RouteHandlerMethod } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate } from '../http.ts'
 import { Journal } from './journal.ts'
+import { WriteLoad } from './load.ts'
 import { dropOldMismatches } from './mismatches.ts'
 import { notDeleted } from './refusals.ts'
 
@@ -11,6 +12,8 @@ export const BODY_BYTES_MAX = 64 * 2 ** 20
 export const IMPORT_BYTES_MAX = 2 ** 30
 const JOURNAL_PAUSE_MS = 2000
 const MISMATCH_SWEEP_MS = 3_600_000
+
+type Handler = (request: FastifyRequest, reply: FastifyReply) => Promise<FastifyReply>
 
 interface Accepted {
   readonly types: RegExp
@@ -51,16 +54,23 @@ function checkHeaders({ headers }: FastifyRequest, accepted: Accepted): void {
 export async function serveWrites(app: FastifyInstance, context: GatewayContext): Promise<void> {
   context.every('transactions', JOURNAL_PAUSE_MS, () => context.service(Journal).finish())
   context.every('mismatches', MISMATCH_SWEEP_MS, () => dropOldMismatches(context))
+  const load = new WriteLoad()
   const route = (
     server: FastifyInstance,
     [method, url]: readonly [string, string],
     accepted: Accepted,
-    handler: RouteHandlerMethod,
+    answer: Handler,
   ): void => {
     const onRequest = async (request: FastifyRequest): Promise<void> => {
       await authenticate(context, request)
       checkHeaders(request, accepted)
+      // An import's body goes to disk.
+      load.requireRoom(accepted === NDJSON ? 0 : Number(request.headers['content-length'] ?? 0))
     }
+    const handler: Handler = (request, reply) =>
+      load.run(request.body instanceof Uint8Array ? request.body.length : 0, () =>
+        answer(request, reply),
+      )
     server.route({ method, url: `/fhir${url}`, bodyLimit: accepted.bytesMax, onRequest, handler })
   }
 

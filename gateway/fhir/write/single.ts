@@ -24,7 +24,7 @@ export async function writeOne(
     ifNoneExist: headers['if-none-exist']?.toString(),
   }
   const write = writeOf(caller, asked, json, (await loadValidator()).validate(plain))
-  const { written, warnings } = await transact(context, caller, [write], { isAtomic: true })
+  const written = await transact(context, caller, [write], { isAtomic: true })
   if (write.refusal !== undefined) throw write.refusal
 
   const result = written.get(write)!
@@ -36,5 +36,5 @@ export async function writeOne(
   if (preference === 'minimal') return reply.code(status).send()
   const resource =
     preference === 'representation' ? await representationOf(context, caller, result) : undefined
-  return sendFhir(reply, status, resource ?? outcomeOfWritten(result, warnings))
+  return sendFhir(reply, status, resource ?? outcomeOfWritten(result))
 }

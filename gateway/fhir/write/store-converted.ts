@@ -1,7 +1,7 @@
 /** Stores what a converter made of an HL7 v2 message or a C-CDA document, as `record put` would. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
+import { withAnswers } from '../../../institution/answers.ts'
 import { importFhir } from '../../../institution/fhir-import.ts'
-import { flushIndex } from '../../../institution/flush-index.ts'
 import { identityOf } from '../../../institution/import-routing.ts'
 import { IMPORTER } from '../../../institution/record-lookup.ts'
 import { findOrEnrolPatient } from '../../../institution/unclaimed.ts'
@@ -65,17 +65,15 @@ async function store(
   const patient = plan.requireOnePatient()
   if (patient === undefined) throw noPatient('the message names no patient')
   const identity = identityOf(patient, IMPORTER.value)
-  for (const known of await institution.door.findAccounts(identity))
-    await checkIdentity(context, caller, known, identity)
-  const { account } = await locks.run('enrol-patient', () =>
-    findOrEnrolPatient(institution, identity),
-  )
+  const known = await institution.door.findAccounts(identity)
+  for (const each of known) await checkIdentity(context, caller, each, identity)
+  const enrol = () => locks.run('enrol-patient', () => findOrEnrolPatient(institution, identity))
+  const account = known.length === 1 ? known[0]! : (await enrol()).account
   let stored = 0
   const options = { subject: account, source: IMPORTER, flush: false, onStored: () => stored++ }
   const { refused } = await locks.run(chartLock(toHex(account)), () =>
-    importFhir(institution, plan, { ...options, by: authorshipOf(caller) }),
+    importFhir(withAnswers(institution), plan, { ...options, by: authorshipOf(caller) }),
   )
-  warnings.push(...(await flushIndex(institution.door)))
   return { account, stored, refused, warnings }
 }
 

@@ -1,5 +1,4 @@
 /** Carries out the writes of one request: checks them all, enrols new patients, and stores. */
-import { flushIndex } from '../../../institution/flush-index.ts'
 import { claimIdentity } from '../../../institution/identity-check.ts'
 import { retry } from '../../../institution/retry.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -9,12 +8,13 @@ import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf } from '../http.ts'
 import { Aliases, type Alias } from '../aliases.ts'
 import { authorshipOf, commit } from './commit.ts'
-import { findHomes } from './homes.ts'
+import { WriteGroups } from './groups.ts'
+import { findHomes, type Homed } from './homes.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { chartLock, withLocks } from './locks.ts'
 import { Lookups } from './lookups.ts'
 import { enrol, findPatient, identityOf, type PatientTarget } from './patients.ts'
-import { Preparation } from './prepare.ts'
+import { Preparation, type PrepareParts } from './prepare.ts'
 import { resultsOf, type Written } from './results.ts'
 import { Siblings } from './siblings.ts'
 import { refusing, type Write } from './write.ts'
@@ -24,29 +24,24 @@ export interface TransactOptions {
   readonly isAtomic: boolean
   /** `meta.security` of the bundle, which holds for every entry. */
   readonly security?: readonly unknown[]
-  /** For a bulk import, which takes ids in the server's format as the sender's, and flushes itself. */
+  /** For a bulk import, which takes ids in the server's format as the sender's. */
   readonly isImport?: boolean
 }
 
-export interface Transacted {
-  /** A write that is not here has a `refusal`, or was stopped by another's. */
-  readonly written: ReadonlyMap<Write, Written>
-  readonly warnings: readonly string[]
-}
-
-/** Resolves once the writes are committed, and can be searched. */
+/**
+ * Resolves once the writes are committed. A write that is not in the result has a `refusal`, or was
+ * stopped by another's.
+ */
 export async function transact(
   context: GatewayContext,
   caller: Caller,
   writes: readonly Write[],
   options: TransactOptions,
-): Promise<Transacted> {
+): Promise<ReadonlyMap<Write, Written>> {
   const run = new Run(context, caller, writes, options)
   // Two requests must not give one alias to two resources.
   const ids = writes.flatMap(({ type, id }) => (id === undefined ? [] : `alias ${type}/${id}`))
-  const written = await withLocks(context.locks, ids, () => run.untilDone())
-  const flushes = written.size > 0 && options.isImport !== true
-  return { written, warnings: flushes ? await flushIndex(context.institution.door) : [] }
+  return withLocks(context.locks, ids, () => run.untilDone())
 }
 
 class Run {
@@ -108,9 +103,13 @@ class Run {
     })
     if (!isClean()) return undefined
 
-    const parts = { context, lookups, siblings, patients, security, takesAnyId }
-    const preparation = new Preparation(homed, parts)
+    const by = authorshipOf(this.#caller)
+    const parts = { context, lookups, siblings, patients, security, takesAnyId, by }
     const homes = new Set(homed.flatMap((each) => [...each.homes]))
+    // Patients and directory entries are found by their identifiers, so each must see the one before.
+    if (writes.length === 1 && patients.size === 0 && !homes.has(directory))
+      return this.#storeInGroup(homed[0]!, parts)
+    const preparation = new Preparation(homed, parts)
     const newcomers = patientWrites.filter((write) => patients.get(write)!.isProvisional)
     if (newcomers.length > 0) {
       // A rehearsal, so that a request that fails enrols nobody. Ids need the real accounts.
@@ -129,14 +128,23 @@ class Run {
       await this.#rememberPatients(preparation, patientWrites)
       if (!isClean()) return undefined
       await this.#rememberAliases(preparation)
-      const versions = await commit(
-        context,
-        preparation.changes,
-        authorshipOf(this.#caller),
-        release,
-      )
+      const versions = await commit(context, preparation.changes, by, release)
       return resultsOf(context, this.#caller, writes, preparation, versions)
     })
+  }
+
+  async #storeInGroup(homed: Homed, parts: PrepareParts): Promise<Map<Write, Written> | undefined> {
+    const { write, homes } = homed
+    const [account] = homes
+    const done = await this.#context.service(WriteGroups).join(account!, {
+      isConditional: write.condition !== undefined,
+      async prepare(charts) {
+        const preparation = new Preparation([homed], parts, charts)
+        return (await preparation.draft()) && (await preparation.check()) ? preparation : undefined
+      },
+      beforeCommit: (preparation) => this.#rememberAliases(preparation),
+    })
+    return done && resultsOf(this.#context, this.#caller, [write], done.preparation, done.versions)
   }
 
   async #rememberPatients({ targets }: Preparation, writes: readonly Write[]): Promise<void> {

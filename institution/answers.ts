@@ -1,0 +1,16 @@
+/** Lets the steps of one write share what they ask of the node. The ledger refuses what is stale. */
+export interface SharedAnswers {
+  /** By question. Without it, every step asks for itself. */
+  readonly answers?: Map<string, unknown>
+}
+
+export const withAnswers = <Parts extends object>(parts: Parts): Parts & SharedAnswers => ({
+  ...parts,
+  answers: new Map(),
+})
+
+export function askOnce<T>({ answers }: SharedAnswers, question: string, ask: () => T): T {
+  if (answers === undefined) return ask()
+  if (!answers.has(question)) answers.set(question, ask())
+  return answers.get(question) as T
+}
