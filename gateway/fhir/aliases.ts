@@ -2,15 +2,14 @@
  * The ids that callers chose. Each belongs to the caller's id space, so two systems can both have a
  * `Patient/1`. Those of release 0.2.0 have no space, and the callers of that time still share them.
  *
- * `SPACE Type/alias` holds the id. An account's prefix holds all aliases of its chart, so that
- * serving a chart reads one file.
+ * `SPACE Type/alias` holds the id. `AliasLists` has the way back, for each chart.
  */
 import { fromHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
 import { callersOf } from '../auth/enrolled.ts'
 import type { GatewayContext } from '../core/context.ts'
-import type { Store } from '../core/store.ts'
+import { AliasLists, type AliasList, type AliasStore } from './alias-lists.ts'
 import { isFhirId, isLedgerId, prefixOf } from './ids.ts'
 import { chartHeadOf, subjectOfPrefix } from './ledger.ts'
 
@@ -19,9 +18,6 @@ export interface Alias {
   readonly alias: string
   readonly id: string
 }
-
-/** `SPACE Type/id` → alias, for one chart. */
-type ChartAliases = Readonly<Record<string, string>>
 
 type Asker = Pick<Caller, 'grant'>
 
@@ -32,6 +28,7 @@ export class Aliases {
   readonly #context: GatewayContext
   /** A client's id → its account in hex, once it has one. */
   readonly #accounts = new Map<string, string>()
+  readonly #lists = new AliasLists(() => this.#store())
   #older: Promise<readonly string[]> | undefined
 
   constructor(context: GatewayContext) {
@@ -51,7 +48,7 @@ export class Aliases {
       await store.exclusive(prefix, async () => {
         // The chart's list comes first, because erasure finds the aliases through it.
         const added = list.map(({ type, alias, id }) => [`${space} ${type}/${id}`, alias])
-        await store.put(prefix, { ...(await this.#listOf(prefix)), ...Object.fromEntries(added) })
+        await this.#lists.add(prefix, Object.fromEntries(added))
         for (let at = 0; at < list.length; at += 16) {
           const part = list.slice(at, at + 16)
           await Promise.all(
@@ -78,12 +75,12 @@ export class Aliases {
 
   /** Returns a function that gives the caller's alias of an id, and reads each chart's list once. */
   reader(caller: Asker): (type: string, id: string) => Promise<string | undefined> {
-    const [lists, space] = [new Map<string, Promise<ChartAliases>>(), this.spaceOf(caller)]
+    const [lists, space] = [new Map<string, Promise<AliasList>>(), this.spaceOf(caller)]
     return async (type, id) => {
       const prefix = prefixOf(type, id)
-      if (!lists.has(prefix)) lists.set(prefix, this.#listOf(prefix))
+      if (!lists.has(prefix)) lists.set(prefix, this.#lists.read(prefix))
       const list = await lists.get(prefix)!
-      const [own, shared] = [list[`${space} ${type}/${id}`], list[`${type}/${id}`]]
+      const [own, shared] = [list.get(`${space} ${type}/${id}`), list.get(`${type}/${id}`)]
       if (own !== undefined || shared === undefined || !isFhirId(shared)) return own
       // Only a Patient's alias can be hidden by one of the caller's own.
       if (type === 'Patient')
@@ -97,7 +94,7 @@ export class Aliases {
    * the writer is a configured client. Both are accounts in hex.
    */
   async ofChart(account: string, writer?: string): Promise<ReadonlyMap<string, readonly string[]>> {
-    const all = Object.entries(await this.#listOf(prefixOf('Patient', account)))
+    const all = (await this.#lists.read(prefixOf('Patient', account))).all()
     const space = all.length === 0 ? undefined : await this.#spaceOfClient(writer)
     const isOlder = space !== undefined && (await this.olderSpaces()).includes(space)
     const list = all.filter(
@@ -133,11 +130,11 @@ export class Aliases {
       const subject = await subjectOfPrefix(this.#context, fromHex(prefix))
       if (subject === undefined || !(await chartHeadOf(this.#context, subject))?.erased) continue
       await store.exclusive(prefix, async () => {
-        for (const [name, alias] of Object.entries(await this.#listOf(prefix))) {
+        for (const [name, alias] of (await this.#lists.read(prefix)).all()) {
           const [type, id] = name.split('/')
           if ((await store.get(`${type}/${alias}`)) === id) await store.delete(`${type}/${alias}`)
         }
-        await store.delete(prefix)
+        await this.#lists.delete(prefix)
       })
     }
   }
@@ -163,11 +160,7 @@ export class Aliases {
     return (await (await this.#store()).get(name)) as string | undefined
   }
 
-  async #listOf(prefix: string): Promise<ChartAliases> {
-    return ((await (await this.#store()).get(prefix)) ?? {}) as ChartAliases
-  }
-
-  #store(): Promise<Store<string | ChartAliases>> {
+  #store(): Promise<AliasStore> {
     return this.#context.store('aliases', CHART_BYTES_MAX)
   }
 }

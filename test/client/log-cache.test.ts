@@ -4,6 +4,7 @@ import t from 'tap'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { heads } from '../../contracts/charts/tables.ts'
+import { newestTagged } from '../../institution/log-index.ts'
 import { listRows } from '../../node/api/chart-rows.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { announcingChanges, undoingChange } from '../../primitives/calls/announcements.ts'
@@ -119,7 +120,15 @@ t.test('a followed log equals the whole log, folded at once', async (t) => {
       for (const [i, each] of steps.entries()) {
         play(node, each, i + 1)
         const calls = Array.from({ length: each.callers }, () => followChartLog(client, subject))
-        for (const { chart, rows } of await Promise.all(calls)) {
+        for (const log of await Promise.all(calls)) {
+          const { chart, rows } = log
+          for (let n = 1; n <= i + 1; n++) {
+            const tagged = chart.entries.filter(
+              (entry) => entry.state === 'live' && tagsOf(entry)[0][0] === n,
+            )
+            const found = newestTagged(log, bytes(16, n))
+            assert.ok(found === undefined ? tagged.length === 0 : tagged.includes(found))
+          }
           assert.deepEqual(plain(chart), plain(foldChart(subject, node.rows)))
           assert.deepEqual(
             rows.map((row) => row.height),

@@ -2,6 +2,7 @@
 import t from 'tap'
 import { callersOf } from '../../gateway/auth/enrolled.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
+import { AliasLists } from '../../gateway/fhir/alias-lists.ts'
 import { Aliases } from '../../gateway/fhir/aliases.ts'
 
 const CHART = 'c'.repeat(64)
@@ -26,4 +27,29 @@ t.test("a client's reference means its own alias, not another's", async (t) => {
   t.same(await citedBy('account of b2'), ['of-b'])
   t.same(await citedBy('account of old'), ['shared'])
   t.same(await citedBy(undefined), ['shared', 'of-a', 'of-b'], 'release 0.2.0 named no writer')
+})
+
+t.test("a chart's list grows by pages, and is erased whole", async (t) => {
+  const files = new Map([['chart', { 'Patient/0': 'older' }]])
+  let reads = 0
+  const store = {
+    async get(key) {
+      reads++
+      return files.get(key)
+    },
+    put: async (key, value) => files.set(key, value),
+    delete: async (key) => files.delete(key),
+  }
+  const lists = new AliasLists(async () => store)
+  const expected = new Map([['Patient/0', 'older']])
+  for (let n = 0; n < 600; n++) {
+    expected.set(`a Flag/${n % 500}`, `${n}`)
+    await lists.add('chart', { [`a Flag/${n % 500}`]: `${n}` })
+  }
+  t.same((await lists.read('chart')).all(), [...expected])
+  t.equal(Math.max(...files.values().map((page) => Object.keys(page).length)), 128)
+  reads = 0
+  t.same([(await lists.read('chart')).get('a Flag/1'), reads], ['501', 1])
+  await lists.delete('chart')
+  t.same([files.size, (await lists.read('chart')).all()], [0, []])
 })

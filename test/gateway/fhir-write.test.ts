@@ -6,7 +6,9 @@ import { Scopes } from '../../gateway/auth/scopes.ts'
 import { parseFhirJson } from '../../gateway/fhir/json.ts'
 import { findHomes } from '../../gateway/fhir/write/homes.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { groupLines, readLines } from '../../gateway/fhir/write/import-lines.ts'
+import { groupLines, hashOf, readLines } from '../../gateway/fhir/write/import-lines.ts'
+import { divideLines } from '../../gateway/fhir/write/import-parts.ts'
+import { LOAD_LIMITS, WriteLoad } from '../../gateway/fhir/write/load.ts'
 import { withLocks } from '../../gateway/fhir/write/locks.ts'
 import { rewrite } from '../../gateway/fhir/write/rewrite.ts'
 import { Siblings } from '../../gateway/fhir/write/siblings.ts'
@@ -24,6 +26,47 @@ const put = (resourceType, id, more = {}) =>
     [],
   )
 const to = (reference) => ({ reference })
+
+t.test('each part of a large import has the Patient and all that its lines cite', async (t) => {
+  const nameOf = (n) => (n === 0 ? 'Patient/p' : `Observation/${n}`)
+  const isDivided = (cited) => {
+    const graph = [[], ...cited]
+    const lines = graph.map((list, number) => ({
+      number,
+      length: 1,
+      name: nameOf(number),
+      patient: nameOf(0),
+      cites: list.map(nameOf).map(hashOf),
+    }))
+    const reach = ({ number }) => {
+      const found = new Set([0, number])
+      for (const each of found) for (const next of graph[each]) found.add(next)
+      return [...found].map((each) => lines[each])
+    }
+    const { parts, tooLarge } = divideLines(lines, { linesMax: 6, bytesMax: 100 })
+    return (
+      parts.every(
+        (part) => part.length <= 6 && part.flatMap(reach).every((each) => part.includes(each)),
+      ) &&
+      tooLarge.every((line) => reach(line).length > 6) &&
+      new Set(parts.flat()).size + tooLarge.length === lines.length
+    )
+  }
+  const graphs = fc.array(fc.array(fc.nat(20), { maxLength: 2 }), { minLength: 20, maxLength: 20 })
+  t.doesNotThrow(() => fc.assert(fc.property(graphs, isDivided), { seed: 1, numRuns: 200 }))
+})
+
+t.test('writes beyond the limits are refused until others end', async (t) => {
+  const load = new WriteLoad()
+  for (const sizes of [[LOAD_LIMITS.bodyBytes], Array(LOAD_LIMITS.requests).fill(1)]) {
+    const { promise, reject } = Promise.withResolvers()
+    const running = Promise.allSettled(sizes.map((size) => load.run(size, () => promise)))
+    await t.rejects(load.run(1, t.fail), { status: 503, retryable: true })
+    reject(new Error('failed'))
+    await running
+    t.equal(await load.run(1, () => 'done'), 'done')
+  }
+})
 
 t.test('rewriting sets the id, time and references, and keeps decimals', async (t) => {
   const text = `{"resourceType":"Observation","id":"old","meta":{"versionId":"9"},

@@ -4,6 +4,7 @@ import t from 'tap'
 import { encodeDescriptor, parseDescriptor } from '../../client/packs/descriptor.ts'
 import { packLabelsOf } from '../../client/packs/plan-packs.ts'
 import { webRandom } from '../../client/platform.ts'
+import { divideImports, requireRoom } from '../../institution/chart-room.ts'
 import { appendEntries } from '../../institution/chart-writes.ts'
 import { planClosing } from '../../institution/close-entries.ts'
 import { decodeNote, encodeNote } from '../../institution/entry-note.ts'
@@ -261,7 +262,25 @@ t.test('an import that cannot fit is refused before anything is sent', async (t)
     entries: [entry],
     onStored: () => t.fail(),
   })
-  await t.rejects(storing, { code: 'IMPORT_CHART_FULL' })
+  await t.rejects(storing, { code: 'IMPORT_CHART_FULL', message: /member upgrade/ })
+
+  chart.protocol = 3
+  const { client } = chart.parts
+  await t.resolves(
+    requireRoom(client, stored.log, [[entry]], LABEL_KINDS),
+    'but not after the vote',
+  )
+  const pack = [{ ...entry, tags: Array.from({ length: 2000 }, () => webRandom.bytes(16)) }]
+  const sizesOf = async (packs) =>
+    (
+      await divideImports(
+        client,
+        Array.from({ length: packs }, () => pack),
+        LABEL_KINDS,
+      )
+    ).map(({ length }) => length)
+  t.same(await sizesOf(45), [45], 'up to 2 MB stay one import')
+  t.same(await sizesOf(55), [23, 23, 9])
 })
 
 const UUID = 'urn:uuid:00000000-0000-4000-8000-000000000001'

@@ -15,6 +15,7 @@ import { parseBody } from './body.ts'
 import { ENTRIES_MAX } from './bundle.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { groupLines, readLines, type Line } from './import-lines.ts'
+import { divideLines } from './import-parts.ts'
 import { asRefusal } from './refusals.ts'
 import { warningOf } from './responses.ts'
 import { BODY_BYTES_MAX, IMPORT_BYTES_MAX } from './routes.ts'
@@ -22,6 +23,7 @@ import { transact } from './transact.ts'
 import { mayWriteSomething, writeOf, type Write } from './write.ts'
 
 const LIMITS = { bytesMax: IMPORT_BYTES_MAX, lineBytesMax: BODY_BYTES_MAX, linesMax: 1_000_000 }
+const PART_LIMITS = { linesMax: ENTRIES_MAX, bytesMax: BODY_BYTES_MAX }
 const PATIENTS_AT_ONCE = 4
 const ISSUES_MAX = 1000
 
@@ -86,14 +88,17 @@ class BulkImport {
   }
 
   async store(lines: readonly Line[]): Promise<void> {
+    const divided = divideLines(lines, PART_LIMITS)
+    for (const { number } of divided.tooLarge) {
+      const limit = `${ENTRIES_MAX} resources and ${BODY_BYTES_MAX / 2 ** 20} MiB`
+      this.refuse(number, tooLarge(`resources that refer to each other may be at most ${limit}`))
+    }
+    for (const part of divided.parts) await this.#storePart(part)
+  }
+
+  async #storePart(lines: readonly Line[]): Promise<void> {
     this.#context.signal.throwIfAborted()
     await this.#caller.recheck()
-    const bytes = lines.reduce((sum, { length }) => sum + length, 0)
-    if (lines.length > ENTRIES_MAX || bytes > BODY_BYTES_MAX) {
-      const limit = `${ENTRIES_MAX} resources and ${BODY_BYTES_MAX / 2 ** 20} MiB`
-      const refusal = tooLarge(`one import takes at most ${limit} for each chart`)
-      return lines.forEach(({ number }) => this.refuse(number, refusal))
-    }
     const writes: Write[] = []
     for (const line of lines) writes.push(await this.#writeOf(line))
     const options = { isAtomic: false, isImport: true }

@@ -110,7 +110,7 @@ function describe(
 }
 
 /** Exporters write a reference as `Type/id` or as `urn:uuid:id`, so a UUID counts alone. */
-const hashOf = (reference: string): number =>
+export const hashOf = (reference: string): number =>
   hashText(
     /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.exec(reference)?.[0] ?? localName(reference),
   )

@@ -13,7 +13,7 @@ export const IMPORT_BYTES_MAX = 2 ** 30
 const JOURNAL_PAUSE_MS = 2000
 const MISMATCH_SWEEP_MS = 3_600_000
 
-type Handler = (request: FastifyRequest, reply: FastifyReply) => Promise<FastifyReply>
+type Handler = (request: FastifyRequest, reply: FastifyReply) => Promise<unknown>
 
 interface Accepted {
   readonly types: RegExp

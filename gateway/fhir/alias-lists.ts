@@ -1,0 +1,93 @@
+/**
+ * The aliases of each chart, in pages, so that adding one does not rewrite the others. An account's
+ * prefix holds the newest aliases and the number of full pages. `PREFIX/N` holds page N, which never
+ * changes and so is cached.
+ */
+import { LRUCache } from 'lru-cache'
+import type { Store } from '../core/store.ts'
+
+/** `SPACE Type/id` → alias. */
+export type AliasPage = Readonly<Record<string, string>>
+export type AliasStore = Store<string | AliasPage>
+
+export interface AliasList {
+  get(name: string): string | undefined
+  all(): [name: string, alias: string][]
+}
+
+interface FullPages {
+  count: number
+  readonly aliases: Map<string, string>
+}
+
+const PAGE_ALIASES = 128
+/** About 200 bytes each. A chart counts for at most a quarter, so that a larger one stays cached. */
+const CACHED_ALIASES = 400_000
+
+/** Run `add` and `delete` of one prefix in turns. */
+export class AliasLists {
+  readonly #open: () => Promise<AliasStore>
+  readonly #cache = new LRUCache<string, FullPages>({
+    maxSize: CACHED_ALIASES,
+    sizeCalculation: ({ aliases }) => Math.min(1 + aliases.size, CACHED_ALIASES / 4),
+  })
+
+  constructor(open: () => Promise<AliasStore>) {
+    this.#open = open
+  }
+
+  async read(prefix: string): Promise<AliasList> {
+    const { count, newest } = await this.#head(prefix)
+    const older = await this.#fullPages(prefix, count)
+    return {
+      get: (name) => newest[name] ?? older.get(name),
+      all: () => [...new Map([...older, ...Object.entries(newest)])],
+    }
+  }
+
+  async add(prefix: string, added: AliasPage): Promise<void> {
+    const store = await this.#open()
+    const { count, newest } = await this.#head(prefix)
+    const page = { ...newest, ...added }
+    const isFull = Object.keys(page).length >= PAGE_ALIASES
+    if (!isFull) return store.put(prefix, count === 0 ? page : { ...page, pages: `${count}` })
+    // Erasure finds pages through the prefix, also one that a crash has left uncounted.
+    if (count === 0 && Object.keys(newest).length === 0) await store.put(prefix, {})
+    await store.put(`${prefix}/${count}`, page)
+    await store.put(prefix, { pages: `${count + 1}` })
+  }
+
+  async delete(prefix: string): Promise<void> {
+    const store = await this.#open()
+    const { count } = await this.#head(prefix)
+    for (let page = 0; page <= count; page++) await store.delete(`${prefix}/${page}`)
+    await store.delete(prefix)
+    this.#cache.delete(prefix)
+  }
+
+  async #fullPages(prefix: string, count: number): Promise<ReadonlyMap<string, string>> {
+    if (count === 0) return new Map()
+    const full = this.#cache.get(prefix) ?? { count: 0, aliases: new Map<string, string>() }
+    while (full.count < count) {
+      const next = full.count
+      const page = await this.#page(`${prefix}/${next}`)
+      // Another request may have added it meanwhile.
+      if (full.count !== next) continue
+      for (const [name, alias] of Object.entries(page)) full.aliases.set(name, alias)
+      full.count++
+      // The cache takes a new size only with a new value.
+      this.#cache.delete(prefix)
+      this.#cache.set(prefix, full)
+    }
+    return full.aliases
+  }
+
+  async #head(prefix: string): Promise<{ readonly count: number; readonly newest: AliasPage }> {
+    const { pages = '0', ...newest } = await this.#page(prefix)
+    return { count: Number(pages), newest }
+  }
+
+  async #page(key: string): Promise<AliasPage> {
+    return ((await (await this.#open()).get(key)) ?? {}) as AliasPage
+  }
+}
