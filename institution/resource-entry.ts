@@ -74,7 +74,7 @@ export function resourceEntry(
     })
   const tooManyTags = (): SteleError => tooLarge(`at most ${ENTRY_TAGS_MAX} codes and other labels`)
   if (codes.length > ENTRY_TAGS_MAX) throw tooManyTags()
-  const { facets, title, summary } = facetsOf(resource, resolve)
+  const { facets, title, summary, elements } = facetsOf(resource, resolve)
   const meanings = [
     ...typeAndCodes(resourceType, codes),
     ...facets,
@@ -91,6 +91,7 @@ export function resourceEntry(
     resourceType,
     codes,
     ...(date !== undefined && { date }),
+    ...(elements.length > 0 && { elements }),
     ...(id !== undefined && { id }),
     ...(title !== undefined && { title }),
     confidentiality,

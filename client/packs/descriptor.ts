@@ -15,6 +15,11 @@ export interface Descriptor {
   readonly codes: readonly DescriptorCode[]
   /** The clinically relevant date, in its original text and precision. */
   readonly date?: string
+  /**
+   * The resource's elements that the descriptor states in full: `code` if its codings are `codes`,
+   * and those whose value is `date`. A search on them need not open the body.
+   */
+  readonly elements?: readonly string[]
   /** The resource's own id. */
   readonly id?: string
   /** One line for people, such as "Body height". */
@@ -38,6 +43,8 @@ export const encodeDescriptor = (descriptor: Descriptor): Uint8Array =>
 export function parseDescriptor(bytes: Uint8Array): Descriptor {
   const json = fieldsOf(parseJson(bytes))
   const confidentiality = CONFIDENTIALITIES.find((level) => level === json['confidentiality'])
+  const { elements } = json
+  const isList = Array.isArray(elements) && elements.every((each) => typeof each === 'string')
   return {
     ...textFields(json, [
       'resourceType',
@@ -49,6 +56,7 @@ export function parseDescriptor(bytes: Uint8Array): Descriptor {
       'writerAccount',
     ]),
     codes: Array.isArray(json['codes']) ? json['codes'].flatMap(toCode) : [],
+    ...(isList && { elements }),
     ...(confidentiality !== undefined && { confidentiality }),
   }
 }

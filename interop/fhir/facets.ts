@@ -47,6 +47,8 @@ export interface Facets {
   readonly title: string | undefined
   /** Part of the emergency summary. */
   readonly summary: boolean
+  /** For the descriptor's field of this name. */
+  readonly elements: readonly string[]
 }
 
 type Named = Pick<FhirResource, 'resourceType' | 'reference' | 'id'>
@@ -109,7 +111,23 @@ export function facetsOf(resource: FhirResource, resolve: Resolver): Facets {
       ? []
       : [{ kind: 'source', system: URI_SYSTEM, value: origin } as const]),
   ]
-  return { facets, title: titleOf(resourceType, json), summary: isInSummary(resourceType, json) }
+  return {
+    facets,
+    title: titleOf(resourceType, json),
+    summary: isInSummary(resourceType, json),
+    elements: statedElements(resource, json),
+  }
+}
+
+function statedElements({ codes, date }: FhirResource, json: JsonObject): string[] {
+  const codings = valuesAt(json, 'code.coding').map(readCoding)
+  const hasCode =
+    codes.length > 0 &&
+    codings.length === codes.length &&
+    codes.every(
+      ({ system, code }, at) => system === codings[at]?.system && code === codings[at].code,
+    )
+  return Object.keys(json).filter((name) => (name === 'code' ? hasCode : json[name] === date))
 }
 
 /** Each HL7 sensitivity category, and the category that stands for its whole topic. */
