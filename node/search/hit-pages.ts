@@ -1,6 +1,7 @@
 /** Turns the matches of a query into one page of handles, with only what the ledger would disclose. */
 import type { UseSources } from '../../contracts/access/verdict.ts'
 import { grantOf } from '../../contracts/access/chart-decision.ts'
+import { inChartOrder } from '../../contracts/charts/volumes/entries.ts'
 import { disclosureOf, indexedPatient } from '../../contracts/search/hits.ts'
 import type { Disclosure } from '../../contracts/search/hits.ts'
 import { handleKeys } from '../../contracts/search/tables.ts'
@@ -43,6 +44,29 @@ function permitted(
   return entries.length === 0 ? undefined : { ...disclosure, entries }
 }
 
+/** Records that are judged between two pauses. */
+const ITEMS_AT_ONCE = 128
+
+/** As `permitted`, but it goes by key and stops once it has more than `room` records. */
+async function firstPermitted(
+  judge: (part: Match) => ReturnType<typeof permitted>,
+  match: Match,
+  room: number,
+  pause: Pause,
+): Promise<ReturnType<typeof permitted>> {
+  const sorted = match.items.toSorted((a, b) => compareBytes(a.key, b.key))
+  const entries = new Map<string, ChartEntry>()
+  let authority: Disclosure['authority'] | undefined
+  for (let at = 0; at === 0 || (at < sorted.length && entries.size <= room); at += ITEMS_AT_ONCE) {
+    await pause()
+    const part = judge({ ...match, items: sorted.slice(at, at + ITEMS_AT_ONCE) })
+    if (part === 'patient') return part
+    authority = part?.authority ?? authority
+    for (const entry of part?.entries ?? []) entries.set(bytesToText(entry.key), entry)
+  }
+  return authority && { authority, entries: [...inChartOrder([...entries.values()])] }
+}
+
 /** The part of a match that follows `after`, which is a place of the same member. */
 function following(match: Match, after: Place | undefined): Match | undefined {
   const order = after === undefined ? 1 : compareBytes(match.subject, after.subject)
@@ -81,8 +105,9 @@ export async function pageOf(
     for (const whole of matches ?? []) {
       const match = following(whole, after?.member === member ? after : undefined)
       if (match === undefined) continue
-      await pause()
-      const found = permitted(sources, permit, member, match)
+      const judge = (part: Match): ReturnType<typeof permitted> =>
+        permitted(sources, permit, member, part)
+      const found = await firstPermitted(judge, match, room, pause)
       if (found === undefined) continue
       if (room === 0) return full()
       const { subject } = match
