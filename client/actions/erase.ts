@@ -11,6 +11,7 @@ import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { resultOf } from '../failed-call.ts'
 import { proveAnnounced } from '../packs/announced-erasures.ts'
+import { withRoom } from '../packs/chart-index.ts'
 import { collectConfirmations } from '../packs/erasure-receipts.ts'
 import type { Confirmations } from '../packs/erasure-receipts.ts'
 import { hasEffect } from '../directives/stored.ts'
@@ -102,7 +103,9 @@ export async function eraseRecords(
   }
   const call = { contract: 'charts', call: 'erase', args: { subject, records } } as const
   const { isNew, erasures } = await erase(client, subject, options, () =>
-    sendAndWait(client, call, { ...options, everywhere: true }),
+    withRoom(client, subject, options, () =>
+      sendAndWait(client, call, { ...options, everywhere: true }),
+    ),
   )
   const covering = records.map((record) =>
     erasures.findLast((each) => each.all || each.records.some((id) => equalBytes(id, record))),

@@ -4,6 +4,7 @@ import { CHART_LIMITS, type WithdrawalReason } from '../../primitives/calls/char
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { resultOf } from '../failed-call.ts'
+import { withRoom } from '../packs/chart-index.ts'
 import { getChartLog } from './get-chart-log.ts'
 import { sendAndWait, type ConfirmedReceipt, type WaitOptions } from './wait-for-receipt.ts'
 
@@ -34,7 +35,9 @@ export async function withdrawRecords(
   const call = { contract: 'charts', call: 'withdraw', args } as const
   const waiting = { ...(until && { until }), ...(waitMs !== undefined && { waitMs }) }
   try {
-    return await sendAndWait(client, call, { ...signed, ...waiting, everywhere: true })
+    return await withRoom(client, subject, signed, () =>
+      sendAndWait(client, call, { ...signed, ...waiting, everywhere: true }),
+    )
   } catch (error) {
     const result = resultOf(error)
     if (result === 'ALREADY_DONE' || result === 'CHART_ERASED') return undefined
