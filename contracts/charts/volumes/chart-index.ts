@@ -121,7 +121,7 @@ export class ChartIndex {
       const { transaction: id, change } = row
       if (change.kind !== 'withdrawal') {
         erasedBelow = position
-        list = list.filter((each) => each.isErasure && !equalBytes(each.id, id))
+        list = list.filter((each) => !equalBytes(each.id, id))
       } else if (list.at(-1)?.position !== position && isInForce({ id })) {
         const isErasure = announcedBy(row) !== undefined
         list.push({ id, position, reason: change.value.reason, isErasure })
