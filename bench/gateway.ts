@@ -1,51 +1,36 @@
-/** Import and whole charts through the FHIR gateway against the SDK, notifications, and devices. */
+/** The gateway's notifications and device data. */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { join } from 'node:path'
 import * as stele from '../client/index.ts'
 import { flushDevices, registerDevice, sendBatch, signBatch } from '../client/portal/index.ts'
-import { toIdentity } from '../custodian/patient-identity.ts'
-import { withImportPlan } from '../institution/fhir-import-plan.ts'
-import { importFhir } from '../institution/fhir-import.ts'
-import { findOrEnrolPatient } from '../institution/unclaimed.ts'
-import { createLabeller } from '../interop/labels/labeller.ts'
 import { createSigner } from '../primitives/signature.ts'
 import { DAY_MS } from '../primitives/time.ts'
-import { patientBundle } from './chart-bundle.ts'
 import type { Cleanup } from './cleanup.ts'
+import { newPatient } from './fhir-data.ts'
 import { startGatewayNetwork, type GatewayNetwork } from './gateway-network.ts'
 import { timeMs } from './measure.ts'
 import type { Sizes } from './options.ts'
 import type { Row } from './report.ts'
 
-const SOURCE = { system: 'urn:stele:importer', value: 'benchmark' }
-const DETAILS = { who: 'Dr Rao', device: 'benchmark', reason: '' }
-const READS = 3
 const BATCH_POINTS = 10_000
 
 export async function measureGateway(
-  { runs, chartPatients }: Sizes,
+  { runs }: Sizes,
   cleanup: Cleanup,
   say: (text: string) => void,
 ): Promise<Row[]> {
   const net = await startGatewayNetwork(cleanup)
-  say('import and whole charts, in turns')
-  const { rows, subject, patient } = await compare(net, chartPatients)
+  const created = await net.fhir(1, 'Patient', JSON.stringify(newPatient().resource))
+  const subject = stele.fromHex((JSON.parse(created) as { id: string }).id)
+  const patient = await net.consent(subject)
   say('notifications')
-  const chartBytes = async (): Promise<number> =>
-    (await stele.getChartLog(net.hospital.client, subject)).head.bytes
-  const before = await chartBytes()
   const notified = await notificationMs(net, subject, 4 * runs, cleanup)
-  const writeBytes = ((await chartBytes()) - before) / notified.length
   say('device points')
   const points = 200_000 * runs
   const transactions = await deviceTransactions(net, patient, points)
   return [
-    ...rows,
-    { figure: 'room that a single write takes in a chart', unit: 'bytes', values: [writeBytes] },
     {
       figure: 'from sending a write to its notification',
       unit: 'ms',
@@ -59,86 +44,6 @@ export async function measureGateway(
       goal: { atMost: 100 },
     },
   ]
-}
-
-const NAMED = { display: 'Example' }
-const BILLED = { provider: NAMED, insurance: [{ focal: true, coverage: NAMED }] }
-/** The elements that the gateway's validation requires, and an import does not. */
-const REQUIRED: Readonly<Record<string, object>> = {
-  Claim: {
-    provider: NAMED,
-    priority: { text: 'normal' },
-    insurance: [{ sequence: 1, ...BILLED.insurance[0] }],
-  },
-  ExplanationOfBenefit: { ...BILLED, insurer: NAMED },
-}
-
-function transactionBundle(): string {
-  const bundle = JSON.parse(patientBundle().text) as {
-    entry: { resource: { resourceType: string } }[]
-  }
-  const entry = bundle.entry.map(({ resource, ...rest }) => ({
-    ...rest,
-    resource: { ...resource, ...REQUIRED[resource.resourceType] },
-    request: { method: 'POST', url: resource.resourceType },
-  }))
-  return JSON.stringify({ resourceType: 'Bundle', type: 'transaction', entry }, null, 2)
-}
-
-/** Both ways enrol a new patient and import one bundle. The first half only warms the code up. */
-async function compare(net: GatewayNetwork, patients: number) {
-  const labeller = createLabeller({})
-  const file = join(net.network.directory, 'bundle.json')
-  const ms = { sdkImport: [], import: [], sdkChart: [], chart: [] } as Record<string, number[]>
-  let last: { subject: Uint8Array; patient: stele.Client } | undefined
-  const { count } = patientBundle()
-  for (let round = 0; round < patients; round++) {
-    const measure = async (name: string, work: () => Promise<unknown>): Promise<void> => {
-      const spent = await timeMs(work)
-      if (2 * round >= patients) ms[name]!.push(spent)
-    }
-    writeFileSync(file, transactionBundle())
-    await measure('sdkImport', () =>
-      withImportPlan([file], { labeller }, async (plan) => {
-        const { identifiers, names, birthDates } = plan.patients[0]!
-        await findOrEnrolPatient(net.hospital, toIdentity({ identifiers, names, birthDates }))
-        await importFhir(net.hospital, plan, { source: SOURCE })
-      }),
-    )
-    const text = transactionBundle()
-    let id = ''
-    await measure('import', async () => {
-      id = /Patient\/([0-9a-f]{64})/.exec(await net.fhir(1, '', text))![1]!
-    })
-    const subject = stele.fromHex(id)
-    last = { subject, patient: await net.consent(subject) }
-    const expect = (found: number): void => {
-      if (found !== count) throw new Error(`${found} of ${count} were read`)
-    }
-    for (let read = 0; read < READS; read++) {
-      const asked = { subject, purpose: 'TREAT', details: DETAILS } as const
-      await measure('sdkChart', async () =>
-        expect((await stele.readChart(net.physician, asked)).resources.length),
-      )
-      await measure('chart', async () => {
-        const bundle = JSON.parse(await net.fhir(2, `Patient/${id}/$everything`)) as { entry: [] }
-        expect(bundle.entry.length)
-      })
-    }
-  }
-  const rates = (name: string): number[] => ms[name]!.map((each) => (1000 * count) / each)
-  const row = (figure: string, own: string, reference: string): Row => ({
-    figure,
-    unit: '/s',
-    values: rates(own),
-    reference: { name: 'SDK', values: rates(reference) },
-    goal: { ratioAtLeast: 0.7 },
-  })
-  const rows = [
-    row('transaction bundle, resources', 'import', 'sdkImport'),
-    row('$everything, resources', 'chart', 'sdkChart'),
-  ]
-  return { rows, ...last! }
 }
 
 /** Member 1 writes, and a subscriber of member 2 hears. The time includes the write itself. */

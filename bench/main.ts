@@ -12,6 +12,7 @@ import { Cleanup } from './cleanup.ts'
 import { etcdVersion } from './etcd.ts'
 import { EtcdFigures } from './etcd-figures.ts'
 import { ETCD_VALUE_BYTES } from './etcd-client.ts'
+import { measureFhir } from './fhir.ts'
 import { MEASURE } from './figures.ts'
 import type { Bench } from './figures.ts'
 import { measureGateway } from './gateway.ts'
@@ -35,7 +36,7 @@ const WITH_ETCD = ['latency', 'throughput']
 /** Progress goes to standard error, so that standard output holds the result alone. */
 const say = (text: string): void => { process.stderr.write(`${text}\n`) }
 
-async function run({ figures, quick, sizes, etcd: wanted }: Options, cleanup: Cleanup): Promise<Report> {
+async function run({ figures, quick, sizes, fhir, etcd: wanted }: Options, cleanup: Cleanup): Promise<Report> {
   const machine = describeMachine(probeSync())
   const rows: Row[] = []
   const notes: string[] = []
@@ -62,6 +63,10 @@ async function run({ figures, quick, sizes, etcd: wanted }: Options, cleanup: Cl
     rows.push(...await measureGateway(sizes, cleanup, say))
     await cleanup.run()
   }
+  if (figures.includes('fhir')) {
+    rows.push(...await measureFhir({ sizes, fhir }, cleanup, say))
+    await cleanup.run()
+  }
   if (figures.includes('capacity')) {
     rows.push(...await measureCapacity(sizes, cleanup, say))
     await cleanup.run()
@@ -74,7 +79,7 @@ async function run({ figures, quick, sizes, etcd: wanted }: Options, cleanup: Cl
     say('recall')
     rows.push(...measureRecall(sizes))
   }
-  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'capacity' && name !== 'recall' && name !== 'presentation')
+  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'fhir' && name !== 'capacity' && name !== 'recall' && name !== 'presentation')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
   const version = wanted ? etcdVersion() : undefined
   let etcd: EtcdFigures | undefined

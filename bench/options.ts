@@ -1,11 +1,16 @@
 import { parseArgs } from 'node:util'
+import type { Endpoint } from './fhir-server.ts'
 
 /** Names that `--only` takes, in the order in which they run. `chart` and the others in `ONLY_WHEN_NAMED` are not in the default run. */
-export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'coin', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'capacity', 'recall', 'presentation'] as const
-const ONLY_WHEN_NAMED: readonly string[] = ['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'capacity', 'recall', 'presentation']
+export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'coin', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'fhir', 'capacity', 'recall', 'presentation'] as const
+const ONLY_WHEN_NAMED: readonly string[] = ['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'fhir', 'capacity', 'recall', 'presentation']
 export type FigureName = typeof FIGURES[number]
 /** The figures that share three nodes. The ceiling, anonymization, the chart, the search, the gateway and capacity are taken while nothing else runs. */
-export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway' | 'capacity' | 'recall' | 'presentation'>
+export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway' | 'fhir' | 'capacity' | 'recall' | 'presentation'>
+
+/** The jobs of `fhir` that `--jobs` takes. The import always runs first. */
+const FHIR_GROUPS = ['read', 'across', 'write', 'long', 'large'] as const
+export type FhirGroup = typeof FHIR_GROUPS[number]
 
 /** How much is done for each figure. Counts are per run; the value reported is the median of the runs. */
 export interface Sizes {
@@ -28,12 +33,14 @@ export interface Sizes {
   readonly searchPatients: number
   /** The same for `capacity`. */
   readonly capacityPatients: number
+  /** Bundles and small requests in one run, and the resources of a chart of single writes and of one of bundles. */
+  readonly fhir: { readonly patients: number; readonly requests: number; readonly longChart: number; readonly largeChart: number }
 }
 
-const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, capacityPatients: 1000, chartPatients: 20, searchPatients: 20 }
-const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacityPatients: 4, chartPatients: 2, searchPatients: 2 }
+const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, capacityPatients: 1000, chartPatients: 20, searchPatients: 20, fhir: { patients: 19, requests: 50, longChart: 1400, largeChart: 20_000 } }
+const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacityPatients: 4, chartPatients: 2, searchPatients: 2, fhir: { patients: 2, requests: 4, longChart: 12, largeChart: 300 } }
 
-export interface Options { readonly figures: readonly FigureName[]; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes }
+export interface Options { readonly figures: readonly FigureName[]; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes; readonly fhir: { readonly groups: readonly FhirGroup[]; readonly peer: Endpoint | undefined } }
 
 export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --markdown] [--write] [--no-etcd]
                  [--transactions N] [--runs N] [--growth N]
@@ -44,7 +51,13 @@ export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --ma
   --json           one JSON document on standard output instead of the table
   --markdown       the table as in docs/reference/performance.md
   --write          also write the table to docs/reference/performance.md and the raw figures to bench/last-run.json
-  --transactions N, --runs N, --growth N   override the default sizes`
+  --transactions N, --runs N, --growth N   override the default sizes
+
+With --only fhir, which reads Synthea's bundles from $STELE_CORPUS/fhir/synthea:
+  --peer URL       the base of another FHIR R4 server to measure in turns; it keeps the synthetic patients
+  --peer-token T   its bearer token
+  --jobs A,B       after the import, only these of ${FHIR_GROUPS.join(', ')}
+  --long N, --large N   the size of the chart of single writes, and of the chart of bundles`
 
 /** Reads the command line. Throws `TypeError` or `RangeError` naming the flag. */
 export function readOptions(args: readonly string[]): Options {
@@ -53,6 +66,7 @@ export function readOptions(args: readonly string[]): Options {
     options: {
       quick: { type: 'boolean', default: false }, json: { type: 'boolean', default: false }, markdown: { type: 'boolean', default: false }, write: { type: 'boolean', default: false }, 'no-etcd': { type: 'boolean', default: false },
       only: { type: 'string', multiple: true }, transactions: { type: 'string' }, runs: { type: 'string' }, growth: { type: 'string' },
+      peer: { type: 'string' }, 'peer-token': { type: 'string' }, jobs: { type: 'string' }, long: { type: 'string' }, large: { type: 'string' },
     },
   })
   const figures = (values.only ?? FIGURES.filter((name) => !ONLY_WHEN_NAMED.includes(name))).map((name) => {
@@ -62,9 +76,16 @@ export function readOptions(args: readonly string[]): Options {
   })
   const sizes = values.quick ? QUICK : FULL
   const count = (flag: 'transactions' | 'runs' | 'growth'): number => positive(flag, values[flag], sizes[flag])
+  const { peer, 'peer-token': token } = values
+  if (peer !== undefined && !(/^https?:/.test(peer) && URL.canParse(peer))) throw new RangeError(`--peer ${peer}: must be an HTTP URL`)
+  const jobs: readonly string[] = values.jobs?.split(',') ?? FHIR_GROUPS
+  const unknown = jobs.find((name) => !FHIR_GROUPS.some((group) => group === name))
+  if (unknown !== undefined) throw new RangeError(`--jobs ${unknown}: must be one of ${FHIR_GROUPS.join(', ')}`)
+  const fhir = { ...sizes.fhir, longChart: positive('long', values.long, sizes.fhir.longChart), largeChart: positive('large', values.large, sizes.fhir.largeChart) }
   return {
+    fhir: { groups: FHIR_GROUPS.filter((group) => jobs.includes(group)), peer: peer === undefined ? undefined : { base: peer, token } },
     figures: FIGURES.filter((name) => figures.includes(name)), quick: values.quick, write: values.write, etcd: !values['no-etcd'], format: values.json ? 'json' : values.markdown ? 'markdown' : 'table',
-    sizes: { ...sizes, transactions: count('transactions'), runs: count('runs'), growth: count('growth') },
+    sizes: { ...sizes, transactions: count('transactions'), runs: count('runs'), growth: count('growth'), fhir },
   }
 }
 
