@@ -2,9 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { authorityFor } from '../../contracts/access/authority.ts'
 import type { Authority, ChartUse, UseSources } from '../../contracts/access/authority.ts'
-import { permittedEntries } from '../../contracts/access/chart-decision.ts'
-import { readChart } from '../../contracts/charts/read.ts'
-import { heads } from '../../contracts/charts/tables.ts'
 import { liveConsents } from '../../contracts/consent/basis.ts'
 import { coversUse } from '../../contracts/consent/coverage.ts'
 import { liveDirectives } from '../../contracts/consent/directives.ts'
@@ -17,8 +14,10 @@ import { SteleError } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import type { FeedItem } from '../../rpc/methods/subscription.ts'
 import type { ChartTopic } from '../../rpc/ports.ts'
+import { revisionOf } from '../charts/chart-walk.ts'
 import { permittedOlderRecords } from '../charts/older-records.ts'
 import type { PermitParts } from '../charts/permits.ts'
+import { PermittedSet } from '../charts/permitted-set.ts'
 import { presentSources } from './chart-reader.ts'
 import { requireCharts } from './chart.ts'
 import { Turns } from './turns.ts'
@@ -28,14 +27,13 @@ const ROUND_MS = 250
 /** A correction in format 1 changes nothing that those reads see, so some rounds look at it all. */
 const OLDER_EVERY_ROUNDS = 20
 
-const EVERYTHING = { classes: [], keys: [], changedAfter: 0n, after: null }
-
 type FeedParts = Pick<PermitParts, 'clock' | 'executor' | 'world'>
 type ChartChange = FeedItem<{ readonly subject: string }>
 
 export class ChartFeed {
   readonly #parts: FeedParts
   readonly #turns = new Turns(32)
+  readonly #steps = new Turns(1)
 
   constructor(parts: FeedParts) {
     this.#parts = parts
@@ -67,28 +65,29 @@ export class ChartFeed {
   ): AsyncGenerator<ChartChange> {
     const present = (): UseSources => presentSources(this.#parts)
     const subject = toHex(use.subject)
-    const seen = { cursor: after, stamp: '', height: -1, packed: '', older: '' }
+    const seen = { cursor: after, stamp: '', counts: '', height: -1, older: '' }
+    const authority = (): Authority => requireAuthority(present(), use)
+    const pause = (): Promise<void> => this.#steps.next().then(() => signal.throwIfAborted())
+    let packed = new PermittedSet(use)
     for (let round = 0; !signal.aborted; round++) {
       const sources = present()
-      const authority = requireAuthority(sources, use)
+      const { reader } = sources
       const { height } = this.#parts.world
-      const stamp = `${authority.policyVersion} ${stampOf(sources, use)}`
-      const isChanged = stamp !== seen.stamp
-      if (isChanged) {
-        seen.stamp = stamp
-        const chart = readChart(sources.reader, use.subject)
-        seen.packed = permittedEntries(chart, authority, use, EVERYTHING)
-          .map(({ key, version }) => `${toHex(key)}/${version}`)
-          .join()
-      }
+      const stamp = `${authority().policyVersion} ${stampOf(sources, use)}`
+      const counts = `${revisionOf(reader, use.subject)} ${recordCount(reader, use.subject)}`
+      const isChanged = stamp !== seen.stamp || counts !== seen.counts
+      if (stamp !== seen.stamp) packed = new PermittedSet(use)
+      Object.assign(seen, { stamp, counts })
+      await packed.advance(reader, authority, pause)
       if (isChanged || (round % OLDER_EVERY_ROUNDS === 0 && height !== seen.height)) {
         seen.height = height
         seen.older = (await permittedOlderRecords(present, use, () => this.#turns.next()))
           .map(({ record, version, sections }) => `${toHex(record)}/${version}/${sections.join()}`)
           .join()
-        const set = utf8Bytes(`${toHex(use.requester)} ${subject} ${seen.packed} ${seen.older}`)
+        const set = utf8Bytes(`${toHex(use.requester)} ${subject} ${packed.digest} ${seen.older}`)
         const cursor = toHex(sha256(set).subarray(0, 16))
-        if (seen.cursor === null) yield { cursor }
+        // The first pass over a large chart takes a while, and must not swallow a change.
+        if (seen.cursor === null && packed.changedAt <= height) yield { cursor }
         else if (seen.cursor !== cursor) yield { cursor, value: { subject } }
         seen.cursor = cursor
       }
@@ -106,7 +105,7 @@ function requireAuthority(sources: UseSources, use: ChartUse): Authority {
   })
 }
 
-/** While this stays the same, so does the set of permitted packed entries. */
+/** While this stays the same, so does the verdict on each unchanged entry. */
 function stampOf(sources: UseSources, use: ChartUse): string {
   const { reader, timeMs } = sources
   const { subject, requester } = use
@@ -125,7 +124,6 @@ function stampOf(sources: UseSources, use: ChartUse): string {
     ({ id, version, terms }) =>
       `${toHex(id)}/${version}/${terms.rules.map(({ from, until }) => from <= timeMs && timeMs < until).join()}`,
   )
-  const counts = [reader.get(heads, subject)?.revision, recordCount(reader, subject)]
   // An exception may name a role, a specialty or a group.
   const own = personFacts(sources, requester, live)
   const facts = [own, ...(own.others ?? [])].flatMap(({ role, specialty, groups }) => [
@@ -135,5 +133,5 @@ function stampOf(sources: UseSources, use: ChartUse): string {
   ])
   const links = (own.others ?? []).map(({ account, lends }) => `${toHex(account)}/${lends}`)
   const unmatched = own.isUnmatched === true ? ['unmatched'] : []
-  return [...counts, ...inForce, ...directives, ...facts, ...links, ...unmatched].join()
+  return [...inForce, ...directives, ...facts, ...links, ...unmatched].join()
 }

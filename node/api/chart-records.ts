@@ -1,28 +1,27 @@
 /** Shows the entries of a chart as record versions, for `record_list` and `record_history`. */
-import { custodianMember, readRows } from '../../contracts/charts/read.ts'
-import { heads, marks, prefixes } from '../../contracts/charts/tables.ts'
+import { readRecords } from '../../contracts/charts/excerpt.ts'
+import { custodianMember } from '../../contracts/charts/read.ts'
+import { closedCharts, heads, marks, prefixes } from '../../contracts/charts/tables.ts'
 import { listRecords, readAccount, readMember, recordCount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { versions } from '../../contracts/records/tables.ts'
 import { bytesToText, toHex } from '../../primitives/bytes.ts'
-import { undoneIn } from '../../primitives/calls/announcements.ts'
-import {
-  flagsOf,
-  foldChart,
-  historyOf,
-  newestOf,
-  recordIdOf,
-  tagsOf,
-  visibleHeights,
-} from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartEntry, ChartRow } from '../../primitives/calls/chart-log.ts'
+import { flagsOf, historyOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { WithdrawalReason } from '../../primitives/calls/charts.ts'
 import { TAG_BYTES } from '../../primitives/calls/labels.ts'
-import { decodeFlags, isInternal, secondHalf } from '../../primitives/calls/pack-labels.ts'
+import {
+  decodeFlags,
+  firstHalf,
+  isInternal,
+  secondHalf,
+} from '../../primitives/calls/pack-labels.ts'
 import { encode } from '../../primitives/codec.ts'
 import { receiptBundle } from '../../primitives/receipt.ts'
 import type { RecordVersion } from '../../rpc/shapes/record.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
+import { bisect, firstRowAbove, rowAt } from '../charts/chart-walk.ts'
+import type { RecordLists } from '../charts/record-lists.ts'
 
 const NO_TAG = '00'.repeat(TAG_BYTES)
 
@@ -35,70 +34,89 @@ type Store = Pick<ChainStore, 'keeps' | 'locate' | 'receiptBundle'>
 export const subjectOfPacked = (reader: Reader, record: Uint8Array): Uint8Array | undefined =>
   reader.get(prefixes, secondHalf(record))
 
-/** One subject's chart at one state. */
+export interface Listing {
+  readonly length: number
+  slice(from: number, to: number): Current[]
+}
+
+/** One subject's chart, for one call. It reads only the records that are asked for. */
 export class ChartRecords {
   readonly #reader: Reader
   readonly #store: Store
-  readonly #rows: readonly ChartRow[]
-  readonly #heights: readonly bigint[]
-  readonly #chart: Chart
-  readonly #isErased: boolean
+  readonly #lists: RecordLists
+  readonly #subject: Uint8Array
   readonly #bundles = new Map<number, Promise<string | null>>()
-  readonly #reasons = new Map<string, WithdrawalReason>()
 
   /** Undefined if the subject has no chart, and so only live format 1 records. */
-  static of(reader: Reader, store: Store, subject: Uint8Array): ChartRecords | undefined {
-    return reader.get(heads, subject) && new ChartRecords(reader, store, subject)
+  static of(
+    reader: Reader,
+    store: Store,
+    lists: RecordLists,
+    subject: Uint8Array,
+  ): ChartRecords | undefined {
+    return reader.get(heads, subject) && new ChartRecords(reader, store, lists, subject)
   }
 
-  private constructor(reader: Reader, store: Store, subject: Uint8Array) {
-    const head = reader.get(heads, subject)!
+  private constructor(reader: Reader, store: Store, lists: RecordLists, subject: Uint8Array) {
     this.#reader = reader
     this.#store = store
-    this.#rows = readRows(reader, subject, 0, head.revision)
-    this.#heights = visibleHeights(this.#rows)
-    this.#chart = foldChart(subject, this.#rows)
-    this.#isErased = head.erased
-    const undone = undoneIn(this.#rows)
-    for (const { change, transaction } of this.#rows.toReversed()) {
-      if (change.kind !== 'withdrawal' || undone.has(bytesToText(transaction))) continue
-      for (const record of change.value.records)
-        this.#reasons.set(bytesToText(record), change.value.reason)
-    }
+    this.#lists = lists
+    this.#subject = subject
   }
 
   /** The records of both formats, by the block in which each first appeared. So the list only grows at its end. */
-  list(): Current[] {
-    const [reader, { subject, entries }] = [this.#reader, this.#chart]
-    const formatOne = listRecords(reader, subject, 0, recordCount(reader, subject)).map((each) => ({
-      height: reader.get(versions, each.record, 1)!.height,
-      item: this.history(each.record).at(-1) ?? each,
-    }))
-    const packed = entries
-      .filter((entry) => entry === entry.history[0] && entry.original === undefined)
-      .filter((entry) => !isInternal(flagsOf(newestOf(entry))))
-      .map((entry) => ({ height: this.#heights[entry.position]!, item: newestOf(entry) }))
-    return [...formatOne, ...packed]
-      .sort((a, b) => Number(a.height - b.height))
-      .map(({ item }) => item)
+  async list(): Promise<Listing> {
+    const [reader, subject] = [this.#reader, this.#subject]
+    const packed = await this.#lists.of(reader, subject)
+    const count = recordCount(reader, subject)
+    /** Where the nth format 1 record stands. Within a block, those come first. */
+    const indexOf = (n: number): number => {
+      const { height } = reader.get(versions, listRecords(reader, subject, n, 1)[0]!.record, 1)!
+      return n + packed.countBefore(firstRowAbove(reader, subject, height - 1n))
+    }
+    const olderBefore = (index: number): number => bisect(count, (n) => indexOf(n) >= index)
+    const slice = (from: number, to: number): Current[] => {
+      const first = olderBefore(from)
+      const older = listRecords(reader, subject, first, olderBefore(to) - first)
+      const keys = Array.from({ length: to - from - older.length }, (_, i) =>
+        packed.keyAt(reader, from - first + i),
+      )
+      const chart = readRecords(reader, subject, [
+        ...keys,
+        ...older.map(({ record }) => firstHalf(record)),
+      ])
+      const items: Current[] = keys.map((key) => chart.histories.get(bytesToText(key))!.at(-1)!)
+      older.forEach((each, i) => {
+        const item = historyOf(chart, each.record).findLast(isListed) ?? each
+        items.splice(indexOf(first + i) - from, 0, item)
+      })
+      return items
+    }
+    return { length: count + packed.length, slice }
   }
 
   /** The packed versions of a record, oldest first. */
   history(record: Uint8Array): readonly ChartEntry[] {
-    return historyOf(this.#chart, record).filter((entry) => !isInternal(flagsOf(entry)))
+    const chart = readRecords(this.#reader, this.#subject, [firstHalf(record)])
+    return historyOf(chart, record).filter(isListed)
   }
 
   /** The fields that tell that the format 1 versions of a record are closed. */
-  closing(record: Uint8Array): Pick<RecordVersion, 'state' | 'reason'> {
-    const state = this.#isErased ? 'erased' : (this.#reader.get(marks, record)?.state ?? 'live')
-    if (state === 'live' && this.#chart.isClosed) return closingOf('withdrawn', 'deleted-at-source')
-    return closingOf(state, this.#reasons.get(bytesToText(record)))
+  async closing(record: Uint8Array): Promise<Pick<RecordVersion, 'state' | 'reason'>> {
+    const [reader, subject] = [this.#reader, this.#subject]
+    const state = reader.get(heads, subject)!.erased
+      ? 'erased'
+      : (reader.get(marks, record)?.state ?? 'live')
+    if (state === 'live' && reader.get(closedCharts, subject) !== undefined)
+      return closingOf('withdrawn', 'deleted-at-source')
+    if (state !== 'withdrawn') return closingOf(state, undefined)
+    return closingOf(state, (await this.#lists.of(reader, subject)).reasonOf(record))
   }
 
   /** A reader with a permit gets nothing that tells of the pack's other entries. */
   async version(entry: ChartEntry, isKeeper: boolean): Promise<RecordVersion> {
-    const { subject } = this.#chart
-    const { transaction, height, timeMs } = this.#rows[entry.position]!
+    const subject = this.#subject
+    const { transaction, height, timeMs } = rowAt(this.#reader, subject, entry.position)
     const { class: coarse, confidentiality } = decodeFlags(flagsOf(entry))
     const member = custodianMember(this.#reader, readAccount(this.#reader, subject)!.member)
     const section = {
@@ -111,7 +129,7 @@ export class ChartRecords {
     }
     const isShown = isKeeper && this.#store.keeps(Number(height))
     return {
-      record: toHex(recordIdOf(this.#chart, entry)),
+      record: toHex(recordIdOf({ subject }, entry)),
       version: entry.version,
       subject: toHex(subject),
       sections: [section, section],
@@ -134,7 +152,7 @@ export class ChartRecords {
 
   #bundleOf(position: number): Promise<string | null> {
     const load = async (): Promise<string | null> => {
-      const location = this.#store.locate(this.#rows[position]!.transaction)
+      const location = this.#store.locate(rowAt(this.#reader, this.#subject, position).transaction)
       const bundle = location && (await this.#store.receiptBundle(location))
       return bundle === undefined ? null : toHex(encode(receiptBundle, bundle))
     }
@@ -142,6 +160,8 @@ export class ChartRecords {
     return this.#bundles.get(position)!
   }
 }
+
+const isListed = (entry: ChartEntry): boolean => !isInternal(flagsOf(entry))
 
 function closingOf(
   state: ChartEntry['state'],

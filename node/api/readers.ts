@@ -23,6 +23,7 @@ import type { Account, Members } from '../../rpc/shapes/identity.ts'
 import type { ReadBackAccounts } from '../../rpc/shapes/read-back.ts'
 import type { RecordVersion } from '../../rpc/shapes/record.ts'
 import { maySeeChart, overseesChart, requireCharts } from './chart.ts'
+import { RecordLists } from '../charts/record-lists.ts'
 import { ChartRecords, subjectOfPacked } from './chart-records.ts'
 import type { Head } from './head.ts'
 import { holdsPermit } from './permits.ts'
@@ -40,6 +41,7 @@ export class NodeReaders implements IdentityReader, RecordReader {
   readonly #head: Head
   /** A version with all its sections takes milliseconds. */
   readonly #turns = new Turns(1)
+  readonly #lists = new RecordLists(() => this.#turns.next())
 
   constructor(node: ReadersNode, head: Head) {
     this.#node = node
@@ -88,8 +90,8 @@ export class NodeReaders implements IdentityReader, RecordReader {
     const reader = this.#reader
     const id = fromHex(subject)
     if (!this.#maySeeRecords(id, caller)) throw notFound()
-    const chart = ChartRecords.of(reader, this.#node.parts.store, id)
-    const all = chart?.list()
+    const chart = ChartRecords.of(reader, this.#node.parts.store, this.#lists, id)
+    const all = await chart?.list()
     return this.#provenPage(page, all?.length ?? recordCount(reader, id), async (from, limit) => {
       const items: RecordVersion[] = []
       for (const item of all?.slice(from, from + limit) ?? listRecords(reader, id, from, limit)) {
@@ -110,7 +112,7 @@ export class NodeReaders implements IdentityReader, RecordReader {
       if (!isKeeper && !(await permitFor(subject))) continue
       const found = readRecord(this.#reader, id)
       const latest = found !== undefined && equalBytes(found.subject, subject) ? found.latest : 0
-      const chart = ChartRecords.of(this.#reader, this.#node.parts.store, subject)
+      const chart = ChartRecords.of(this.#reader, this.#node.parts.store, this.#lists, subject)
       const packed = chart?.history(id) ?? []
       if (latest + packed.length === 0) continue
       return this.#provenPage(page, latest + packed.length, async (from, limit) => [
@@ -151,7 +153,7 @@ export class NodeReaders implements IdentityReader, RecordReader {
   #versions(subject: Uint8Array, record: Uint8Array, from: number, limit: number, chart?: ChartRecords): Promise<RecordVersion[]> {
     return this.#turns.each(Array.from({ length: limit }, (_, i) => from + 1 + i), async (number) => {
       const version = readVersion(this.#reader, record, number)!
-      return { ...recordJson(record, subject, version, await this.#registration(record, version)), ...chart?.closing(record) }
+      return { ...recordJson(record, subject, version, await this.#registration(record, version)), ...await chart?.closing(record) }
     })
   }
 

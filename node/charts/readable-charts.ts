@@ -1,17 +1,20 @@
 /** Tells an institution which charts have changed, and which of them one of its accounts may read. */
+import { setImmediate } from 'node:timers/promises'
 import { authorityFor } from '../../contracts/access/authority.ts'
 import type { ChartUse, UseSources } from '../../contracts/access/authority.ts'
 import { permittedEntries } from '../../contracts/access/chart-decision.ts'
-import { readChart, readRows } from '../../contracts/charts/read.ts'
-import { heads, subjectCounts, subjects } from '../../contracts/charts/tables.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { readRecords } from '../../contracts/charts/excerpt.ts'
+import { subjectCounts, subjects } from '../../contracts/charts/tables.ts'
+import { bytesToText, fromHex, toHex } from '../../primitives/bytes.ts'
 import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { chartsEvents } from '../../primitives/calls/charts.ts'
+import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import { receiptSchema } from '../../primitives/receipt.ts'
 import type { ReadableQuery } from '../../rpc/methods/custody.ts'
 import type { ChangedCharts, ReadableCharts } from '../../rpc/shapes/custody.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
+import { changedKeys, firstRowAbove, revisionOf } from './chart-walk.ts'
 import { permittedOlderRecords } from './older-records.ts'
 import { allMembers } from './pack-inventory.ts'
 
@@ -52,16 +55,17 @@ export async function readableCharts(
 /** With `changedAfter`, a chart without such a record is left out. */
 async function readable(
   sources: () => UseSources,
-  { reader: requester, purpose, changedAfter }: ReadableQuery,
+  { reader: requester, purpose, changedAfter, records: named }: ReadableQuery,
   subject: Uint8Array,
   pause: () => Promise<void>,
 ): Promise<Item | undefined> {
   const present = sources()
-  if (changedAfter) {
-    const revision = present.reader.get(heads, subject)?.revision ?? 0
-    const [last] = revision > 0 ? readRows(present.reader, subject, revision - 1, revision) : []
-    if (last === undefined || last.height <= changedAfter) return undefined
+  const { reader } = present
+  const range = {
+    from: changedAfter ? firstRowAbove(reader, subject, BigInt(changedAfter)) : 0,
+    to: revisionOf(reader, subject),
   }
+  if (changedAfter && range.from === range.to) return undefined
   const use: ChartUse = {
     subject,
     requester: fromHex(requester),
@@ -74,16 +78,29 @@ async function readable(
   const authority = authorityFor(present, use)
   if (typeof authority === 'string' || authority.subject.kind !== 'patient') return undefined
   if (changedAfter === undefined) return { subject: toHex(subject), records: [] }
-  const chart = readChart(present.reader, subject)
   const selection = { classes: [], keys: [], changedAfter: BigInt(changedAfter), after: null }
-  const records = permittedEntries(chart, authority, use, selection).map((entry) => ({
-    record: toHex(recordIdOf(chart, entry)),
-    version: entry.version,
-    height: Number(entry.changedAt),
-  }))
+  const steps = named
+    ? [named.map((id) => firstHalf(fromHex(id)))]
+    : changedKeys(reader, subject, range, setImmediate)
+  const found = new Map<string, Item['records'][number] & { position: number; slot: number }>()
+  for await (const keys of steps) {
+    const current = authorityFor(sources(), use)
+    if (typeof current === 'string') return undefined
+    const chart = readRecords(reader, subject, keys)
+    for (const key of keys) found.delete(bytesToText(key))
+    for (const entry of permittedEntries(chart, current, use, selection)) {
+      const { key, version, position, slot, changedAt } = entry
+      const record = toHex(recordIdOf(chart, entry))
+      found.set(bytesToText(key), { record, version, height: Number(changedAt), position, slot })
+    }
+  }
+  const all = [...found.values()]
+    .sort((a, b) => a.position - b.position || a.slot - b.slot)
+    .map(({ record, version, height }) => ({ record, version, height }))
   const older = changedAfter === 0 ? await permittedOlderRecords(sources, use, pause) : []
-  for (const { record, version } of older)
-    records.push({ record: toHex(record), version, height: 0 })
+  for (const { record, version } of older) all.push({ record: toHex(record), version, height: 0 })
+  const wanted = named && new Set(named)
+  const records = all.filter(({ record }) => wanted?.has(record) ?? true)
   return records.length === 0 ? undefined : { subject: toHex(subject), records }
 }
 

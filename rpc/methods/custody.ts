@@ -30,6 +30,7 @@ export interface ReadableQuery {
   readonly subject?: string
   readonly from?: SubjectPlace
   readonly changedAfter?: number
+  readonly records?: readonly string[]
 }
 
 export interface CustodyPort {
@@ -156,6 +157,9 @@ const readable = defineMethod({
     from: Type.Optional(subjectPlace),
     changedAfter: Type.Optional(
       height('list the permitted records that changed above this height; 0 lists all'),
+    ),
+    records: Type.Optional(
+      Type.Array(hash('record id'), { maxItems: 512, description: 'list only these records' }),
     ),
     consistency,
   },
