@@ -14,7 +14,7 @@ export const DEVICE_ERRORS = {
   DEVICE_SPOOL_FULL:
     "Too much of this patient's data is waiting to be stored. Keep the batch, and send it again later.",
   DEVICE_CHART_FULL:
-    'The room left in the chart is reserved for clinical records. Enrol a second account for the devices.',
+    'The room left in the chart is reserved for clinical records. Protocol 3 lifts the limit; see `stele member upgrade`.',
   DEVICE_LIMIT: 'The patient has as many devices or alert rules as are allowed.',
   DEVICE_CARER_NO_CONSENT:
     'No live consent lets this carer read the class `device`. Grant one, and set the alert again.',

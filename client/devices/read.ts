@@ -6,7 +6,6 @@ import { MEASURES, type Measure } from '../../primitives/measures.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { openChartPage, requestChart, type ChartRequestInput } from '../actions/request-chart.ts'
 import { watchChart } from '../actions/watch-chart.ts'
-import { CHART_READ_DEFAULTS } from '../charts/types.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { parseDescriptor, type Descriptor } from '../packs/descriptor.ts'
@@ -26,18 +25,18 @@ async function readPages(
   input: ChartRequestInput,
   options: SignedOptions,
 ): Promise<{ readonly entries: OpenedEntry[]; readonly height: number }> {
-  const { pagesMax } = CHART_READ_DEFAULTS
-  const entries: OpenedEntry[] = []
+  // A record may come twice, and the later one counts.
+  const entries = new Map<string, OpenedEntry>()
   let [after, height]: [ChartRequestInput['after'], number | undefined] = [null, undefined]
-  for (let page = 0; page < pagesMax; page++) {
+  for (;;) {
     const asked: ChartRequestInput = { ...input, classes: ['device'], after: after ?? null }
     const decided = await requestChart(client, asked, options)
-    entries.push(...(await openChartPage(client, decided, options)).entries)
+    for (const entry of (await openChartPage(client, decided, options)).entries)
+      entries.set(toHex(entry.record), entry)
     height ??= decided.receipt.height
-    if (decided.next === null) return { entries, height }
+    if (decided.next === null) return { entries: [...entries.values()], height }
     after = decided.next
   }
-  throw clientError('CLIENT_CHART_TOO_LARGE', { details: { pagesMax } })
 }
 
 const isKind = ({ id }: Descriptor, kind: DeviceEntry['facts']['kind']): boolean =>

@@ -18,7 +18,7 @@ export const DEVICE_LIMITS = {
   largePoints: 600_000,
   largeBatches: 10_000,
   entryPointsMax: 100_000,
-  /** Devices leave the rest of a chart to clinical records. */
+  /** Before protocol 3, devices leave the rest of a chart to clinical records. */
   chartBytesMax: 1_600_000,
   alertQuietMs: 10 * MINUTE_MS,
   alertQuietMsMax: 6 * HOUR_MS,

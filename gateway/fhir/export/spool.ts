@@ -1,14 +1,16 @@
 /** The encrypted parts in which an export waits, and their download under today's permissions. */
+import { statfs } from 'node:fs/promises'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
-import { permittedVersions } from '../readable.ts'
+import { stillPermitted } from './recheck.ts'
 
 const PART_CHARACTERS = 1024 * 1024
 /** A part ends with the line that fills it, and one resource may be very large. */
 const PART_BYTES_MAX = 512 * 1024 * 1024
-const EXPORT_CHARACTERS_MAX = 4 * 1024 ** 3
+/** An export beyond this size goes on only while this share of the disk is free. */
+const LARGE = { characters: 4 * 1024 ** 3, freeShare: 0.2 } as const
 
 export interface Line {
   readonly text: string
@@ -29,6 +31,16 @@ export interface Spooled {
 const partsOf = (context: GatewayContext): Promise<Store<Line[]>> =>
   context.store('export-parts', PART_BYTES_MAX)
 
+async function requireRoom({ config }: GatewayContext): Promise<void> {
+  const { bavail, blocks } = await statfs(config.file(config.dataDir))
+  if (bavail < LARGE.freeShare * blocks)
+    throw new Refusal(
+      413,
+      'EXPORT_TOO_LARGE',
+      "the gateway's disk has no room for this export; narrow it",
+    )
+}
+
 export class SpoolWriter {
   readonly #context: GatewayContext
   readonly #job: Spooled
@@ -45,8 +57,6 @@ export class SpoolWriter {
 
   async add(type: string, line: Line): Promise<void> {
     this.#characters += line.text.length
-    if (this.#characters > EXPORT_CHARACTERS_MAX)
-      throw new Refusal(413, 'EXPORT_TOO_LARGE', 'an export may have 4 GiB; narrow it')
     const part = this.#open.get(type) ?? { lines: [], characters: 0 }
     this.#open.set(type, part)
     part.lines.push(line)
@@ -64,6 +74,7 @@ export class SpoolWriter {
       this.#open.delete(type)
       return { lines, number: this.#job.parts.push(type) - 1 }
     })
+    if (this.#characters > LARGE.characters) await requireRoom(this.#context)
     await this.#save()
     const store = await partsOf(this.#context)
     for (const { lines, number } of closed) await store.put(`${this.#job.id} ${number}`, lines)
@@ -86,7 +97,14 @@ export async function* download(
     if (lines === undefined) throw new Refusal(404, 'GATEWAY_NOT_FOUND', 'the export has ended')
     for (const [subject, own] of Map.groupBy(lines, (line) => line.subject)) {
       const permitted =
-        subject === undefined ? undefined : await permittedVersions(context, caller, subject)
+        subject === undefined
+          ? undefined
+          : await stillPermitted(
+              context,
+              caller,
+              subject,
+              own.map(({ version }) => version),
+            )
       if (permitted?.size === 0) continue
       let text = ''
       for (const { text: json, version, shared } of own) {
