@@ -1,10 +1,12 @@
 /** `stele chart`: everything that the reader may see of a patient, as a table or a FHIR Bundle. */
-import { writeFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { createWriteStream } from 'node:fs'
+import { pipeline } from 'node:stream/promises'
 import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
 import { readMergedChart } from '../../client/actions/read-chart.ts'
 import type { MergedChart } from '../../client/actions/read-chart.ts'
-import { chartBundle } from '../../client/charts/bundle.ts'
+import { bundlePieces } from '../../client/charts/bundle.ts'
 import { isDate, isNarrowed } from '../../client/charts/filter.ts'
 import type { ChartFilter } from '../../client/charts/filter.ts'
 import { mustBeWritable } from '../../host/files.ts'
@@ -26,6 +28,7 @@ import {
   openPerson,
   personOptions,
 } from '../support/command-options.ts'
+import { ContentSpool } from '../support/content-spool.ts'
 import { EXIT, print, printJson, say } from '../support/output.ts'
 import { isRelationGiven, openWholeWallet } from '../support/patient-accounts.ts'
 import { patientId, memberNumber, prefixOf } from '../support/references.ts'
@@ -173,6 +176,7 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
     options,
   )
   const { client } = person
+  const spool = new ContentSpool()
   try {
     const family =
       options.for === undefined ? undefined : await wardParts(person, options.for, options)
@@ -198,10 +202,15 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
         ...filter,
         ...(options.localPurpose && { localPurpose: options.localPurpose }),
       },
-      { ...(wait !== undefined && { keyWaitMs: wait * 1000 }), onProgress },
+      {
+        ...(wait !== undefined && { keyWaitMs: wait * 1000 }),
+        onProgress,
+        keep: (each) => spool.keep(each),
+      },
     )
-    report(chart, parts, options, isNarrowed(filter))
+    await report(chart, parts, options, isNarrowed(filter))
   } finally {
+    spool.close()
     await client.transport.close()
   }
 }
@@ -210,12 +219,12 @@ function onProgress(done: number, total: number): void {
   if (process.stderr.isTTY && done % 25 === 0) say(`read ${done} of ${total} older records`)
 }
 
-function report(
+async function report(
   chart: MergedChart,
   parts: readonly ChartPart[],
   { out, json }: ChartCommandOptions,
   narrowed: boolean,
-): void {
+): Promise<void> {
   const { resources, missing, faults, requests } = chart
   const failed = chart.failed.map(({ subject, error }) => ({
     subject,
@@ -224,11 +233,13 @@ function report(
   }))
   const complete = missing.length + failed.length === 0
   const outcome = { complete, count: resources.length, requests, missing, failed, faults }
-  if (out === '-') process.stdout.write(chartBundle(chart))
-  else if (out !== undefined) {
-    const bundle = chartBundle(chart)
-    writeFileSync(out, bundle, { mode: 0o600, flag: 'wx' })
-    if (json === true) printJson({ ...outcome, bytes: bundle.length, out })
+  if (out === '-') {
+    for (const piece of bundlePieces(chart))
+      if (!process.stdout.write(piece)) await once(process.stdout, 'drain')
+  } else if (out !== undefined) {
+    const file = createWriteStream(out, { mode: 0o600, flags: 'wx' })
+    await pipeline(bundlePieces(chart), file)
+    if (json === true) printJson({ ...outcome, bytes: file.bytesWritten, out })
     else print(`wrote ${counted(resources.length, 'resource')} to ${out}`)
   } else if (json === true) {
     const rows = resources.map((each) => ({

@@ -2,6 +2,8 @@
 import type { AuditGap, DescribedEntry } from '../../client/actions/index.ts'
 import type { AuditWarning } from '../../client/actions/list-audit.ts'
 import type { AuditRecord } from '../../client/audit/opened-records.ts'
+import { auditSentence } from '../../client/audit/sentence.ts'
+import type { Visit } from '../../client/audit/visits.ts'
 import { typeNoun } from '../../client/audit/words.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
@@ -11,6 +13,9 @@ import { dayText } from './usage.ts'
 
 /** In a list, longer words are cut, so that they cannot wrap into something like another entry. */
 const QUOTED_MAX = 60
+
+/** A visit names this many of its requests. */
+const IDS_MAX = 5
 
 const DETAILS_PROBLEMS = {
   absent: 'details missing: never deposited, erased, or not yet at these nodes',
@@ -76,6 +81,25 @@ export function entryText(entry: DescribedEntry): string {
   ].join('\n')
 }
 
+/** A visit as one entry. It is called proven only if all its decisions are. */
+export function visitText(visit: Visit, viewer: Uint8Array): string {
+  const { decisions, decision, requester } = visit
+  const [newest, oldest] = [decisions[0]!, decisions.at(-1)!]
+  if (newest === oldest) return entryText(newest)
+  const ids = decisions.slice(0, IDS_MAX).map((each) => short(each.decision.request))
+  const rest = decisions.length - ids.length
+  const requests = `requests ${ids.join(', ')}${rest > 0 ? ` and ${rest} more (see --each)` : ''}`
+  const account = `account ${short(decision.requester)} at ${requester?.memberName ?? 'unknown'}`
+  const outcome = outcomeText(decisions.find(({ bundle }) => bundle === undefined) ?? newest)
+  const since = `${decisions.length} requests since ${timeText(oldest.timeMs!)}`
+  return [
+    `${timeText(newest.timeMs!)}  ${auditSentence(visit, viewer)}`,
+    `  ${dim(printable(`${since}, ${account}: ${outcome}`))}`,
+    `  ${ownWords(newest, QUOTED_MAX)}`,
+    `  ${dim(requests)}`,
+  ].join('\n')
+}
+
 function nameText({ requester }: DescribedEntry): string {
   if (requester === null) return 'unknown'
   const { kind, name, title, left, directory } = requester
@@ -117,7 +141,7 @@ export function openedEntryText(entry: DescribedEntry): string {
     `${facts}\n${ownWords(entry, Infinity)}`,
     records.length > 0 && table([heading, ...records.map(recordRow)]),
     !isComplete && bad('This list is incomplete: the node did not supply every record.'),
-    opened?.more === true && 'More records were permitted. Each further page is its own entry.',
+    opened?.more === true && 'More records were permitted. Each further page is its own request.',
   ]
     .filter(Boolean)
     .join('\n\n')

@@ -32,7 +32,7 @@ export const plain = (text: string): string => text.replaceAll(/[\p{Cc}\p{Cf}\p{
 /** Left-aligned columns; the first row is the heading. Cells may hold what others wrote: without control characters and direction marks no cell can look like more than it is, or rewrite others. */
 export function table(cells: readonly (readonly string[])[]): string {
   const rows = cells.map((row) => row.map(plain))
-  const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => (row[column] ?? '').length)))
+  const widths = (rows[0] ?? []).map((_, column) => rows.reduce((width, row) => Math.max(width, (row[column] ?? '').length), 0))
   return rows.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ').trimEnd()).join('\n')
 }
 

@@ -1,11 +1,27 @@
 /** Reads everything that a reader may see of a chart (docs/clinicians/charts.md). */
+import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Account } from '../account.ts'
 import { ChartReading, newestFirst } from '../charts/chart-reading.ts'
 import { applyFilter, checkFilter } from '../charts/filter.ts'
 import type { ChartContents, ChartInput, ChartOptions } from '../charts/types.ts'
+import type { ChartResource, WholeChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+
+/**
+ * Reads the chart of one account page by page, in no order. The next decision is requested only
+ * when its page is asked for. A record that is corrected meanwhile comes again, and the later one
+ * counts. Check `missing` in each page. Throws as `readChart`.
+ */
+export async function* readChartPages(
+  client: Client,
+  input: ChartInput,
+  options: ChartOptions = {},
+): AsyncGenerator<ChartContents> {
+  checkFilter(input)
+  yield* new ChartReading(client, input, options).pages()
+}
 
 /**
  * Reads the chart of one account, every byte verified against the ledger. Check `missing` in the
@@ -15,10 +31,26 @@ import { clientError } from '../errors.ts'
 export async function readChart(
   client: Client,
   input: ChartInput,
-  options: ChartOptions = {},
+  { keep = (resource) => resource, ...options }: WholeChartOptions = {},
 ): Promise<ChartContents> {
-  checkFilter(input)
-  return new ChartReading(client, input, options).read()
+  const found = new Map<string, ChartResource>()
+  const reports: Report[] = []
+  for await (const { resources, ...report } of readChartPages(client, input, options)) {
+    for (const each of resources) found.set(`${toHex(each.record)} ${each.section}`, keep(each))
+    reports.push(report)
+  }
+  return { resources: newestFirst(applyFilter([...found.values()], input)), ...joined(reports) }
+}
+
+type Report = Omit<ChartContents, 'resources'>
+
+function joined(reports: readonly Report[]): Report {
+  const faults = reports.flatMap((each) => each.faults)
+  return {
+    missing: reports.flatMap((each) => each.missing),
+    faults: [...new Map(faults.map((each) => [`${each.node} ${each.code}`, each])).values()],
+    requests: reports.flatMap((each) => each.requests),
+  }
 }
 
 export interface MergedChartInput extends Omit<ChartInput, 'subject'> {
@@ -38,7 +70,7 @@ export interface MergedChart extends ChartContents {
 export async function readMergedChart(
   client: Client,
   { accounts, ...input }: MergedChartInput,
-  options: ChartOptions = {},
+  options: WholeChartOptions = {},
 ): Promise<MergedChart> {
   if (accounts.length === 0) {
     throw clientError('CLIENT_CALL_INVALID', {
@@ -59,12 +91,5 @@ export async function readMergedChart(
   const charts = results.filter((chart) => chart !== undefined)
   if (charts.length === 0) throw failed[0]!.error
   const resources = charts.flatMap((chart) => chart.resources)
-  const faults = charts.flatMap((chart) => chart.faults)
-  return {
-    resources: newestFirst(applyFilter(resources, input)),
-    missing: charts.flatMap((chart) => chart.missing),
-    faults: [...new Map(faults.map((each) => [`${each.node} ${each.code}`, each])).values()],
-    requests: charts.flatMap((chart) => chart.requests),
-    failed,
-  }
+  return { resources: newestFirst(applyFilter(resources, input)), ...joined(charts), failed }
 }

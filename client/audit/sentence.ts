@@ -22,6 +22,8 @@ export interface SentenceFacts {
   readonly requester: Requester | null
   readonly count: number | null
   readonly records: readonly AuditRecord[]
+  /** Of a visit: the further records that it only listed. */
+  readonly listed?: { readonly count: number }
 }
 
 /** Further kinds of record are counted together. */
@@ -36,6 +38,11 @@ const VERBS: Readonly<Record<Action, { readonly ask: string; readonly did: strin
   append: { ask: 'add to', did: 'was allowed to add to' },
   export: { ask: 'export', did: 'was allowed to export' },
 }
+
+/** Whether a decision is about descriptors only. */
+export const isListing = ({ action, sections }: DecisionEvent): boolean =>
+  action === 'query' ||
+  (['read', 'decrypt'].includes(action) && sections.every((each) => each === 0))
 
 /** `viewer` is the account that reads the trail. The subject is addressed as "you". */
 export function auditSentence(facts: SentenceFacts, viewer: Uint8Array): string {
@@ -52,9 +59,7 @@ export function auditSentence(facts: SentenceFacts, viewer: Uint8Array): string 
   const who = aside === undefined ? name : `${name.replace(/,$/, '')}, ${aside},`
   const isChart = equalBytes(decision.record, WHOLE_CHART)
   const asked = isChart ? `${whose} chart` : 'a record'
-  const isListing =
-    ['read', 'decrypt'].includes(decision.action) && decision.sections.every((each) => each === 0)
-  const verb = VERBS[isListing ? 'query' : decision.action]
+  const verb = VERBS[isListing(decision) ? 'query' : decision.action]
   const isRecovery = capacity === 'recovery'
   const needsNoPurpose =
     isRecovery ||
@@ -75,7 +80,10 @@ export function auditSentence(facts: SentenceFacts, viewer: Uint8Array): string 
   if (count === 0) return `${who} ${conjugate('was allowed')} to ${wish}, but no record matched.`
   const records = recordWords(count, facts.records)
   if (isRecovery) return `${who}, as ${whose} custodian, recovered the keys of ${records}.`
-  const done = `${who} ${conjugate(verb.did)} ${records}${purpose}.`
+  const more = facts.listed?.count
+    ? `, and listed ${facts.listed.count.toLocaleString('en')} more`
+    : ''
+  const done = `${who} ${conjugate(verb.did)} ${records}${purpose}${more}.`
   return capacity === 'custodian' ? `${done} That institution keeps these records.` : done
 }
 

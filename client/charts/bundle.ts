@@ -49,6 +49,11 @@ export function chartBundle(chart: {
   /** That of break-glass. It becomes the text of a tag. */
   readonly caution?: string
 }): Uint8Array {
+  return join([...bundlePieces(chart)])
+}
+
+/** `chartBundle` piece by piece. It takes each resource's `bytes` twice, and keeps none. */
+export function* bundlePieces(chart: Parameters<typeof chartBundle>[0]): Generator<Uint8Array> {
   const { resources, missing = [], failed = [], caution } = chart
   const cited = new Map<string, string>()
   const items = resources.map((resource) => {
@@ -59,11 +64,11 @@ export function chartBundle(chart: {
       })
     }
     const parsed = parseResource(bytes)
-    if (parsed === undefined) return { resource, parts: documentOf(resource.descriptor, bytes) }
+    if (parsed === undefined) return { resource, isFhir: false }
     noteReferences(cited, resource, parsed.text)
     const { resourceType: type, id } = parsed.json
     const name = typeof id === 'string' && FHIR_ID.test(id) ? { type, id } : undefined
-    return { resource, parts: [bytes], name }
+    return { resource, isFhir: true, name }
   })
 
   const tag = [
@@ -76,15 +81,17 @@ export function chartBundle(chart: {
     type: 'collection',
   })
   // FHIR allows no empty list.
-  if (items.length === 0) return utf8Bytes(`${head}\n`)
+  if (items.length === 0) return yield utf8Bytes(`${head}\n`)
+  yield utf8Bytes(`${head.slice(0, -1)},"entry":[`)
   const taken = new Set<string>()
-  const entries = items.flatMap(({ resource, parts, name }, i) => {
+  for (const [i, { resource, isFhir, name }] of items.entries()) {
     const fullUrl = urlsOf(resource, name, cited).find((url) => !taken.has(url)) ?? ownUrl(resource)
     taken.add(fullUrl)
     const fields = JSON.stringify({ extension: extensionsOf(resource), fullUrl }).slice(0, -1)
-    return [utf8Bytes(`${i === 0 ? '' : '},'}\n${fields},"resource":`), ...parts]
-  })
-  return join([utf8Bytes(`${head.slice(0, -1)},"entry":[`), ...entries, utf8Bytes('}\n]}\n')])
+    yield utf8Bytes(`${i === 0 ? '' : '},'}\n${fields},"resource":`)
+    yield* isFhir ? [resource.bytes!] : documentOf(resource.descriptor, resource.bytes!)
+  }
+  yield utf8Bytes('}\n]}\n')
 }
 
 /** Remembers the absolute references of one account, by the id or `Type/id` that they end in. */
@@ -97,7 +104,9 @@ function noteReferences(
   for (const [, written] of text.matchAll(REFERENCE)) {
     const url = written!.replaceAll('\\/', '/').replace(/\/_history\/[^/]*$/, '')
     const name = url.startsWith('urn:') ? url.slice(9) : url.split('/').slice(-2).join('/')
-    cited.set(`${account} ${name}`, url)
+    const key = `${account} ${name}`
+    // A substring would keep the resource's whole text in memory.
+    if (cited.get(key) !== url) cited.set(...structuredClone<[string, string]>([key, url]))
   }
 }
 

@@ -22,6 +22,9 @@ import type { ChartSource, MissingRecord } from './types.ts'
 
 type Selection = Pick<ChartRequestInput, 'records' | 'after'> & { readonly part: EntryPart }
 
+/** One decision can open many large files, so a page ends after this much content. */
+const PAGE_BYTES = 32 * 1024 * 1024
+
 export const newestFirst = (resources: readonly ChartResource[]): ChartResource[] =>
   resources
     .map((resource) => ({ resource, time: timeOf(resource.descriptor) }))
@@ -42,7 +45,7 @@ export class ChartReading {
   readonly #missing: MissingRecord[] = []
   /** Both are fetched under the first permit. */
   #source: ChartSource | undefined
-  #older: readonly OlderRecord[] | undefined
+  #older: Map<string, OlderRecord> | undefined
   #bytes = 0
 
   constructor(client: Client, input: ChartInput, options: ChartOptions) {
@@ -53,46 +56,48 @@ export class ChartReading {
     this.#sourceOf = sourceFinder(client, this.#signed)
   }
 
-  async read(): Promise<ChartContents> {
+  async *pages(): AsyncGenerator<ChartContents> {
     const { action, part = action === 'query' ? 'descriptor' : 'body' } = this.#input
-    const found =
-      part === 'body' && isNarrowed(this.#input) ? await this.#narrowed() : await this.#whole(part)
-    return {
-      // A record may have been corrected since its descriptor was read.
-      resources: newestFirst(applyFilter(found, this.#input)),
-      missing: this.#missing,
-      faults: [...this.#faults.values()],
-      requests: this.#requests,
+    for await (const resources of isNarrowed(this.#input)
+      ? this.#narrowed(part)
+      : this.#whole(part)) {
+      const faults = [...this.#faults.values()]
+      this.#faults.clear()
+      yield {
+        resources,
+        missing: this.#missing.splice(0),
+        faults,
+        requests: this.#requests.splice(0),
+      }
     }
   }
 
-  async #whole(part: EntryPart): Promise<ChartResource[]> {
-    const packed = await this.#packed({ part })
-    const older = this.#olderBesides(packed)
-    return [...packed, ...(await this.#readOlder(part === 'body' ? older : descriptorsOf(older)))]
+  async *#whole(part: EntryPart): AsyncGenerator<ChartResource[]> {
+    yield* this.#packed({ part })
+    const older = [...this.#older!.values()]
+    if (older.length > 0)
+      yield await this.#readOlder(part === 'body' ? older : descriptorsOf(older))
   }
 
   /** Descriptors are requested with the action of the bodies, so a consent need not allow `query`. */
-  async #narrowed(): Promise<ChartResource[]> {
-    const packed = await this.#packed({ part: 'descriptor' })
-    const older = this.#olderBesides(packed)
-    const described = await this.#readOlder(descriptorsOf(older))
-    const wanted = applyFilter([...packed, ...described], this.#input)
+  async *#narrowed(part: EntryPart): AsyncGenerator<ChartResource[]> {
+    const passing = (page: readonly ChartResource[]): ChartResource[] =>
+      applyFilter(page, { ...this.#input, latest: false })
+    const found = new Map<string, ChartResource>()
+    for await (const page of this.#whole('descriptor')) {
+      for (const { record } of page) found.delete(toHex(record))
+      for (const each of passing(page)) found.set(toHex(each.record), each)
+    }
+    const wanted = applyFilter([...found.values()], this.#input)
+    if (part === 'descriptor' || wanted.length === 0) return yield wanted
     const records = wanted.filter(({ format }) => format === 2).map(({ record }) => record)
-    const bodies: ChartResource[][] = []
     for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax) {
       const batch = records.slice(at, at + PAGE_LIMITS.entriesMax)
-      bodies.push(await this.#packed({ part: 'body', records: batch }))
+      // A record may have been corrected since its descriptor was read.
+      for await (const page of this.#packed({ part, records: batch })) yield passing(page)
     }
-    const ids = new Set(wanted.map(({ record }) => toHex(record)))
-    bodies.push(await this.#readOlder(older.filter(({ record }) => ids.has(toHex(record)))))
-    return bodies.flat()
-  }
-
-  /** A record that was repacked during the reading is in both lists. */
-  #olderBesides(packed: readonly ChartResource[]): OlderRecord[] {
-    const ids = new Set(packed.map(({ record }) => toHex(record)))
-    return this.#older!.filter(({ record }) => !ids.has(toHex(record)))
+    const older = wanted.flatMap(({ record }) => this.#older!.get(toHex(record)) ?? [])
+    if (older.length > 0) yield passing(await this.#readOlder(older))
   }
 
   async #readOlder(records: readonly OlderRecord[]): Promise<ChartResource[]> {
@@ -106,10 +111,8 @@ export class ChartReading {
     return resources
   }
 
-  async #packed(selection: Selection): Promise<ChartResource[]> {
-    const { pagesMax = CHART_READ_DEFAULTS.pagesMax } = this.#options
-    // A record that is corrected between two pages comes again, in its newer version.
-    const found = new Map<string, ChartResource>()
+  async *#packed(selection: Selection): AsyncGenerator<ChartResource[]> {
+    const { pagesMax = Infinity } = this.#options
     let after: ChartDecision['next'] = null
     for (let page = 0; page < pagesMax; page++) {
       const asked: Selection = { ...selection, after }
@@ -117,11 +120,20 @@ export class ChartReading {
         if (!wasClosed(error)) throw error
         return this.#page(asked)
       })
+      const resources: ChartResource[] = []
+      let bytesBefore = this.#bytes
       for (const entry of entries) {
+        if (this.#bytes - bytesBefore >= PAGE_BYTES) {
+          yield resources.splice(0)
+          bytesBefore = this.#bytes
+        }
+        // A record that was repacked during the reading is in both lists.
+        if (this.#older!.size > 0) this.#older!.delete(toHex(entry.record))
         const resource = await this.#resourceOf(entry)
-        if (resource !== undefined) found.set(toHex(entry.record), resource)
+        if (resource !== undefined) resources.push(resource)
       }
-      if (next === null) return [...found.values()]
+      yield resources
+      if (next === null) return
       after = next
     }
     throw clientError('CLIENT_CHART_TOO_LARGE', { details: { pagesMax } })
@@ -162,7 +174,10 @@ export class ChartReading {
     const deposited = deposit()
     const [{ entries, faults }, older, source] = await Promise.all([
       deposited.then(() => openChartPage(client, decided, opening)),
-      this.#older ?? listOlderRecords(client, request, signed),
+      this.#older ??
+        listOlderRecords(client, request, signed).then(
+          (list) => new Map(list.map((each) => [toHex(each.record), each])),
+        ),
       this.#source ??
         provenAccount(client, subject, signed).then(({ member }) => this.#sourceOf(member)),
       // The audit trail gets the details even if the reading fails.
@@ -185,6 +200,8 @@ export class ChartReading {
     this.#spend(size)
     if (content.kind === 'inline') return { ...described, section: 1, bytes: content.value }
     try {
+      const { bytesMax = CHART_READ_DEFAULTS.bytesMax } = this.#options
+      if (size > bytesMax) throw clientError('CLIENT_CHART_TOO_LARGE', { details: { bytesMax } })
       const bytes = await entryContent(this.#client, entry, size, this.#signed)
       return { ...described, section: 1, bytes }
     } catch (error) {
@@ -195,7 +212,7 @@ export class ChartReading {
   }
 
   #spend(bytes: number): void {
-    const { bytesMax = CHART_READ_DEFAULTS.bytesMax } = this.#options
+    const { bytesMax = Infinity } = this.#options
     this.#bytes += bytes
     if (this.#bytes > bytesMax)
       throw clientError('CLIENT_CHART_TOO_LARGE', { details: { bytesMax } })

@@ -7,8 +7,7 @@ import type { Descriptor } from '../packs/descriptor.ts'
 import type { ChartFilter } from './filter.ts'
 
 export const CHART_READ_DEFAULTS = {
-  /** More decisions than the largest chart on the ledger needs. */
-  pagesMax: 128,
+  /** The most content of one file, and of the hits of one search. */
   bytesMax: 512 * 1024 * 1024,
   /** How long the custodian of format 1 records has to release a key. */
   custodianWaitMs: 8_000,
@@ -31,12 +30,17 @@ export interface ChartInput
 export interface ChartOptions extends SendOptions, WaitOptions {
   /** The longest wait for keys, in ms. Default: 10 s for shares, and 8 s for a custodian. */
   readonly keyWaitMs?: number
-  /** The most decisions for one pass over the chart. */
+  /** The most decisions for one pass over the chart. Default: no limit. */
   readonly pagesMax?: number
-  /** The most content to read into memory from one account. */
+  /** The most content to read from one account. Default: no limit, but 512 MiB for one file. */
   readonly bytesMax?: number
   /** Reports on the format 1 records, which are read one by one. */
   readonly onProgress?: (done: number, total: number) => void
+}
+
+export interface WholeChartOptions extends ChartOptions {
+  /** Gets each resource as it arrives, and returns what the result holds in its place. */
+  readonly keep?: (resource: ChartResource) => ChartResource
 }
 
 /** The institution that a resource comes from. */

@@ -13,8 +13,8 @@ import type { Entry } from './trail.ts'
 /** Outlasts a visit to an entry. */
 let lastChoice = false
 
-const dayOf = ({ timeMs }: Entry): string =>
-  timeMs === undefined ? text.undated : formatDay(timeMs)
+const dayOf = ({ decisions: [newest] }: Entry): string =>
+  newest?.timeMs === undefined ? text.undated : formatDay(newest.timeMs)
 
 export default function Activity(): JSX.Element {
   const [withOwn, setWithOwn] = useState(lastChoice)

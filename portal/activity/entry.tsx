@@ -1,6 +1,6 @@
 /** One entry of the activity: the records, the explanation and the proof. */
 import type { JSX } from 'preact'
-import { useEffect } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { explainAccess, getProof } from 'stele'
 import { isOpeningCause } from 'stele/portal'
 import { navigate } from '../app/router.ts'
@@ -10,31 +10,39 @@ import { text as common, roleName } from '../text/common.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { download } from '../ui/download.ts'
-import { formatMoment } from '../ui/format.ts'
+import { Select } from '../ui/form.tsx'
+import { formatMoment, formatTime } from '../ui/format.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Facts, Note, Page } from '../ui/page.tsx'
 import { isOwn, selectedEntry, useFeed } from './feed.ts'
 import { OpenedRecords } from './opened.tsx'
 import { Badges } from './rows.tsx'
 import { entrySentence, isEmergency } from './sentence.ts'
-import type { Entry } from './trail.ts'
+import type { Decision, Entry } from './trail.ts'
 
 interface Props {
   readonly entry: Entry
 }
 
+interface RequestProps {
+  readonly request: Decision
+}
+
 export default function EntryScreen(): JSX.Element {
-  const entry = selectedEntry(useFeed(true).trails)
+  const entry = selectedEntry(useFeed(true))
   const places = usePlaces()
   useEffect(() => {
     if (entry === undefined) navigate('/activity', { replace: true })
   }, [entry])
   if (entry === undefined) return <></>
-  const { timeMs, requester, member, count } = entry
+  const { requester, member, count, decisions, listed } = entry
+  const { timeMs } = decisions[0]!
   const facts: [string, string][] = [
     [text.when, timeMs === undefined ? text.undated : formatMoment(timeMs)],
     [text.place, places([member])],
   ]
+  if (decisions.length > 1)
+    facts.splice(1, 0, [text.began, formatMoment(decisions.at(-1)!.timeMs!)])
   if (requester?.role) facts.push([text.role, roleName(requester.role)])
   return (
     <Page title={text.entry} back="/activity">
@@ -45,8 +53,10 @@ export default function EntryScreen(): JSX.Element {
       </Card>
       {!isOwn(entry) && <OwnWords entry={entry} />}
       {Boolean(count) && <OpenedRecords entry={entry} />}
-      <Explanation entry={entry} />
-      <Proof entry={entry} />
+      {listed.count > 0 && (
+        <OpenedRecords entry={{ ...entry, ...listed }} title={text.onlyListed} />
+      )}
+      <Requests entry={entry} />
       {!isOwn(entry) && <p class="muted">{text.concern}</p>}
     </Page>
   )
@@ -78,7 +88,34 @@ function OwnWords({ entry: { details, detailsState } }: Props): JSX.Element {
   )
 }
 
-function Explanation({ entry: { client, decision, key } }: Props): JSX.Element {
+/** The explanation and the proof of one of the visit's decisions. */
+function Requests({ entry }: Props): JSX.Element {
+  const { decisions } = entry
+  const [key, setKey] = useState(entry.key)
+  const chosen = decisions.find((each) => each.key === key) ?? decisions[0]!
+  const labelOf = ({ timeMs, count }: Decision, at: number): string =>
+    [decisions.length - at, formatTime(timeMs!), count && text.records(count)]
+      .filter(Boolean)
+      .join(' · ')
+  return (
+    <>
+      {decisions.length > 1 && (
+        <Card title={text.requests} lead={text.requestsLead}>
+          <Select
+            label={text.request}
+            value={chosen.key}
+            onChange={setKey}
+            options={decisions.map((each, at) => ({ value: each.key, label: labelOf(each, at) }))}
+          />
+        </Card>
+      )}
+      <Explanation request={chosen} />
+      <Proof key={chosen.key} request={chosen} />
+    </>
+  )
+}
+
+function Explanation({ request: { client, decision, key } }: RequestProps): JSX.Element {
   const sentences = useLoad(
     async (signal) => {
       const { explanation } = await explainAccess(client, decision.request, { signal })
@@ -100,7 +137,7 @@ function Explanation({ entry: { client, decision, key } }: Props): JSX.Element {
   )
 }
 
-function Proof({ entry: { client, decision, bundle } }: Props): JSX.Element {
+function Proof({ request: { client, decision, bundle } }: RequestProps): JSX.Element {
   const saving = useChange()
   const save = (): Promise<boolean> =>
     saving.run(async () => {

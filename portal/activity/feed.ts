@@ -1,6 +1,6 @@
 /** Merges the audit trails of all the patient's hospitals into one list, newest first. */
-import { useEffect, useState } from 'preact/hooks'
-import { toHex } from 'stele'
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import { groupVisits, toHex } from 'stele'
 import { useSession, type Session } from '../app/session.ts'
 import { useChange, type Change } from '../ui/change.tsx'
 import { Trail, type Entry } from './trail.ts'
@@ -19,7 +19,7 @@ export interface Feed {
 /** The patient's own reads can fill whole pages, so this many are read to find someone else's. */
 const PAGES_AT_ONCE = 5
 
-export const isOwn = ({ decision }: Entry): boolean =>
+export const isOwn = ({ decision }: Pick<Entry, 'decision'>): boolean =>
   toHex(decision.requester) === toHex(decision.subject)
 
 /** They outlast a screen, so that the next one shows them at once. */
@@ -43,16 +43,17 @@ const floorOf = (trails: readonly Trail[]): number =>
 
 function merged(trails: readonly Trail[], withOwn: boolean): Entry[] {
   const floor = floorOf(trails)
-  return trails
+  const decisions = trails
     .flatMap(({ entries }) => [...entries.values()])
     .filter((entry) => entry.height > floor && (withOwn || !isOwn(entry)))
     .sort((a, b) => b.height - a.height || a.member - b.member || (a.key < b.key ? -1 : 1))
+  return groupVisits(decisions)
 }
 
 /** For one component of a screen. */
 export function useFeed(withOwn: boolean): Feed {
   const trails = trailsOf(useSession())
-  const [, setVersion] = useState(0)
+  const [version, setVersion] = useState(0)
   const [round, setRound] = useState(0)
   const paging = useChange()
   useEffect(() => {
@@ -62,7 +63,7 @@ export function useFeed(withOwn: boolean): Feed {
     return () => stop.abort()
   }, [trails, round])
 
-  const entries = merged(trails, withOwn)
+  const entries = useMemo(() => merged(trails, withOwn), [trails, withOwn, version])
   const readOlder = (): Promise<boolean> =>
     paging.run(async () => {
       for (let page = 0; page < PAGES_AT_ONCE; page++) {
@@ -90,5 +91,5 @@ let selected: string | undefined
 /** The entry that `/activity/entry` shows. It is kept in memory, never in the URL. */
 export const selectEntry = (key: string): void => void (selected = key)
 
-export const selectedEntry = (trails: readonly Trail[]): Entry | undefined =>
-  trails.map(({ entries }) => entries.get(selected ?? '')).find(Boolean)
+export const selectedEntry = ({ entries }: Feed): Entry | undefined =>
+  entries.find(({ decisions }) => decisions.some(({ key }) => key === selected))

@@ -1,7 +1,7 @@
-/** The records that one request opened: by kind at first, and one by one if the patient asks. */
+/** The records that one visit opened: by kind at first, and one by one if the patient asks. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { readChart, toHex, type AuditRecord, type ChartResource } from 'stele'
+import { readChartPages, toHex, type AuditRecord, type ChartResource } from 'stele'
 import { useSession } from '../app/session.ts'
 import { text } from '../text/activity.ts'
 import { text as common } from '../text/common.ts'
@@ -40,24 +40,33 @@ function lineOf({ state }: AuditRecord, descriptor: Descriptor | undefined): str
     .join(' · ')
 }
 
-export function OpenedRecords({ entry }: { readonly entry: Entry }): JSX.Element {
+export function OpenedRecords({
+  entry,
+  title = text.opened,
+}: {
+  readonly entry: Entry
+  readonly title?: string
+}): JSX.Element {
   const { client, decision, records, count } = entry
   const { details } = useSession()
   const reading = useChange()
   const [titles, setTitles] = useState<ReadonlyMap<string, Descriptor>>()
   const readTitles = (): Promise<boolean> =>
     reading.run(async () => {
-      const { resources } = await readChart(client, {
+      const pages = readChartPages(client, {
         subject: decision.subject,
         action: 'query',
         purpose: 'PATRQT',
         details: { ...details, reason: text.titlesReason },
       })
-      setTitles(new Map(resources.map(({ record, descriptor }) => [toHex(record), descriptor])))
+      const found = new Map<string, Descriptor>()
+      for await (const { resources } of pages)
+        for (const { record, descriptor } of resources) found.set(toHex(record), descriptor)
+      setTitles(found)
     })
   const unlisted = (count ?? 0) - records.length
   return (
-    <Card title={text.opened} lead={text.openedLead}>
+    <Card title={title} lead={text.openedLead}>
       {unlisted > 0 && <Note tone="warning">{text.unlisted(unlisted)}</Note>}
       <List>
         {kindsOf(records).map(({ label, records: same }) => (

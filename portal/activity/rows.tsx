@@ -28,13 +28,14 @@ export function Badges({ entry }: { readonly entry: Entry }): JSX.Element {
           {text.refused}
         </Badge>
       )}
-      {entry.bundle === undefined ? (
+      {entry.decisions.some(({ bundle }) => bundle === undefined) ? (
         <Badge icon="clock">{text.unchecked}</Badge>
       ) : (
         <Badge tone="good" icon="check">
           {text.checked}
         </Badge>
       )}
+      {entry.decisions.length > 1 && <Badge>{text.requestCount(entry.decisions.length)}</Badge>}
     </span>
   )
 }
@@ -45,7 +46,9 @@ export function EntryRows(props: {
 }): JSX.Element {
   const places = usePlaces()
   const rowOf = (entry: Entry): JSX.Element => {
-    const { timeMs, details, member, key } = entry
+    const { timeMs, details, member } = entry.decisions[0]!
+    // The oldest decision names the row, so that it keeps the focus while the visit goes on.
+    const { key } = entry.decisions.at(-1)!
     const [isUrgent, isRefused] = [isEmergency(entry), entry.decision.decision === 'deny']
     const detail = (
       <>
@@ -105,7 +108,9 @@ export function FeedState(props: {
       )}
       <NodeWarnings feed={props.feed} />
       {failed.length === 0 && trails.some(({ isLive }) => !isLive) && <Note>{text.notLive}</Note>}
-      {entries.some(({ hasGaps }) => hasGaps) && <Note>{text.gaps}</Note>}
+      {entries.some(({ decisions }) => decisions.some(({ hasGaps }) => hasGaps)) && (
+        <Note>{text.gaps}</Note>
+      )}
       <Announcer newest={entries[0]} />
       {entries.length > 0 && props.children}
       {entries.length === 0 && failed.length === 0 && !paging.isPending && (

@@ -70,7 +70,8 @@ export function entrySentence(entry: Entry): string {
   if (count === null) return text.allowed(who, wish, why)
   if (count === 0) return `${text.allowed(who, wish, why)} ${text.noMatch}`
   if (capacity === 'recovery') return text.recovered(who, whatOf(entry))
-  const sentence = text.did(who, did, whatOf(entry), why)
+  const more = entry.listed.count > 0 ? ` ${text.alsoListed(entry.listed.count)}` : ''
+  const sentence = text.did(who, did, whatOf(entry), why) + more
   return capacity === 'custodian' ? `${sentence} ${text.keeper}` : sentence
 }
 

@@ -1,10 +1,10 @@
 /** Follows one account's audit trail: its newest entries as they come, and older ones on request. */
-import { describeAudit, listAudit, toHex, watchAudit } from 'stele'
-import type { Client, DescribedEntry } from 'stele'
+import { describeAudit, listAudit, listWholeVisits, toHex, watchAudit } from 'stele'
+import type { Client, DescribedEntry, Visit } from 'stele'
 
 type Listing = Awaited<ReturnType<typeof listAudit>>
 
-export interface Entry extends DescribedEntry {
+export interface Decision extends DescribedEntry {
   readonly key: string
   /** The hospital that keeps the records. */
   readonly member: number
@@ -14,6 +14,9 @@ export interface Entry extends DescribedEntry {
   readonly hasGaps: boolean
 }
 
+/** What the activity shows as one row. */
+export type Entry = Visit<Decision>
+
 const PAGE = 20
 /** An entry comes before its proof and its details, so it is read again after these pauses. */
 const SETTLE_MS = [500, 1000, 2000, 4000, 8000]
@@ -22,7 +25,7 @@ const COMPARE_MS = 60_000
 
 export class Trail {
   readonly member: number
-  readonly entries = new Map<string, Entry>()
+  readonly entries = new Map<string, Decision>()
   /** Older entries go on at this height. Undefined if there are none. */
   next: number | undefined
   isLoaded = false
@@ -93,13 +96,13 @@ export class Trail {
   /** Throws, and then `next` stays. */
   async readOlder(): Promise<void> {
     if (this.next === undefined) return
-    const { next, warnings } = await this.#read({ atHeight: this.next })
+    const { next, warnings } = await this.#read({ atHeight: this.next }, listWholeVisits)
     this.next = next
     this.#olderWarnings = [...this.#olderWarnings, ...warnings]
     this.#onChange()
   }
 
-  #isUnsettled({ bundle, detailsState, hasGaps, timeMs = 0 }: Entry): boolean {
+  #isUnsettled({ bundle, detailsState, hasGaps, timeMs = 0 }: Decision): boolean {
     const isYoung = this.#client.nowMs() - timeMs < COMPARE_MS
     return isYoung && (bundle === undefined || detailsState === 'absent' || hasGaps)
   }
@@ -116,7 +119,7 @@ export class Trail {
 
   /** Reads down to what is known already, so that a burst of entries leaves no hole. */
   async #readNewest(signal: AbortSignal): Promise<void> {
-    const newest = await this.#read({ signal })
+    const newest = await this.#read({ signal }, this.isLoaded ? listAudit : listWholeVisits)
     const warnings = [...newest.warnings]
     for (let { next } = newest; this.isLoaded && next !== undefined && next > this.#top;) {
       const part = await this.#read({ signal, atHeight: next })
@@ -130,9 +133,12 @@ export class Trail {
   }
 
   /** `listAudit` checks each proof, and compares the lists of all nodes. */
-  async #read(options: { signal?: AbortSignal; atHeight?: number }): Promise<Listing> {
+  async #read(
+    options: { signal?: AbortSignal; atHeight?: number },
+    list = listAudit,
+  ): Promise<Listing> {
     const [client, member] = [this.#client, this.member]
-    const listing = await listAudit(client, { ...options, limit: PAGE })
+    const listing = await list(client, { ...options, limit: PAGE })
     const news = listing.entries.filter(({ decision, bundle, detailsState }) => {
       const known = this.entries.get(toHex(decision.request))
       if (known === undefined) return true

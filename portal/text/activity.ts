@@ -86,6 +86,14 @@ export const text = {
     `${who} looked you up${why}. No record was opened.`,
   recovered: (who: string, what: string): string => `${who} restored its keys to ${what}.`,
 
+  requestCount: (count: number): string => `${count.toLocaleString('en')} requests`,
+  alsoListed: (count: number): string =>
+    `Only the titles of ${count.toLocaleString('en')} more were shown.`,
+  began: 'Began',
+  onlyListed: 'Shown by title only',
+  requests: 'Requests in this visit',
+  requestsLead: 'Each request has its own explanation and proof.',
+  request: 'Request',
   entry: 'About this activity',
   when: 'When',
   role: 'Their job',

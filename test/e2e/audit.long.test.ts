@@ -13,6 +13,7 @@ import {
   getDirectories,
   grantConsent,
   listAudit,
+  listWholeVisits,
   publishDirectory,
   registerRecord,
   requestAccess,
@@ -263,7 +264,16 @@ await t.test('the trail names the reader and counts what was read', async (t) =>
   // The trail comes from all nodes, but only the first proves the new clinician and the role.
   await cluster.catchUp()
 
-  const text = await stele('audit', ...asAna)
+  const visits = (await stele('audit', ...asAna)).split('\n\n')
+  t.equal(visits.length, 4, "Dr Rao's three requests for treatment are one visit")
+  for (const part of [SENTENCE, '3 requests since', toHex(whole.request).slice(0, 12)])
+    t.match(visits[2], part)
+  const alone = await listWholeVisits(patient.client, { limit: 2 })
+  t.match(alone, { entries: { length: 2 }, next: Number })
+  const rest = await listWholeVisits(patient.client, { limit: 1, atHeight: alone.next })
+  t.same([rest.entries.length, rest.next], [4, undefined], 'a page does not end within a visit')
+
+  const text = await stele('audit', ...asAna, '--each')
   t.same(
     [...text.matchAll(/UTC {2}(.*)/g)].map(([, sentence]) => sentence),
     [

@@ -11,6 +11,7 @@ import {
   listAudit,
   listPatients,
   readChart,
+  readChartPages,
   requestChart,
   registerRecord,
   revokeConsent,
@@ -194,6 +195,12 @@ t.test('a chart of any size takes one decision and the same requests; then pages
   const paged = await readChart(rao.client, asking(large))
   t.equal(paged.requests.length, 2)
   t.same(contents(paged.resources), contents([...lots, ...more]))
+  const pages = await Array.fromAsync(readChartPages(rao.client, asking(large)))
+  t.match(pages, [
+    { resources: { length: 2048 }, requests: { length: 1 } },
+    { requests: { length: 1 } },
+  ])
+  t.same(contents(pages.flatMap(({ resources }) => resources)), contents(paged.resources))
   const tooLarge = { code: 'CLIENT_CHART_TOO_LARGE' }
   await t.rejects(readChart(rao.client, asking(large), { pagesMax: 1 }), tooLarge)
   await t.rejects(readChart(rao.client, asking(small), { bytesMax: 200 }), tooLarge)

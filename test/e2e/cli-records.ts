@@ -59,7 +59,7 @@ export async function useRecords(t: Test, network: ProcessCluster, directory: st
   await json('consent', 'revoke', consent, ...person('ana'))
   t.match(await stele('access', 'request', ...asking), { code: 1, stdout: /denied/ })
   t.match(await stele('consent', 'list', ...person('ana')), { code: 0, stdout: new RegExp(`${consent} +revoked`) })
-  const trail = await stele('audit', ...person('ana'))
+  const trail = await stele('audit', '--each', ...person('ana'))
   const asked = new RegExp(`[0-9:]{8} UTC .*\\n.* account ${clinician.slice(0, 12)} at (?!unknown)\\S+: \\w+, proven\\n +in their own words: name "Dr Rao`)
   t.equal(trail.stdout.split('\n\n').filter((entry) => asked.test(entry)).length, 5, 'every request stands in the audit trail, with who made it by the ledger and the name that they gave, opened by the patient')
 

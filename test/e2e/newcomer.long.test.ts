@@ -52,6 +52,6 @@ t.test('a patient of a newcomer: enrolled, written about, read by a physician, b
   await custodian.stop()
   custodian = await startCustodian()
   t.match(await read('second.json'), { valueQuantity: { value: 13.1 } }, 'its registration was certified by voters with other keys')
-  const trail = await stele(['audit', '--wallet', file('ana.json'), ...secret, ...node])
+  const trail = await stele(['audit', '--each', '--wallet', file('ana.json'), ...secret, ...node])
   t.equal(trail.out.match(/allowed, proven/g)?.length, 2, trail.out + trail.err)
 })

@@ -139,10 +139,13 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     await page.locator('.loading').waitFor({ state: 'detached' })
     const { resources } = await read()
     const sentence = `Dr Rao (Lakeside Clinic) read ${resources.length} records for treatment.`
+    await read()
+    await link(sentence).getByText('2 requests').waitFor()
     await link(sentence).getByText('Checked', { exact: true }).waitFor()
     await press(link(sentence))
     await arrive('About this activity')
     await see(MARKUP)
+    await page.getByLabel('Request', { exact: true }).selectOption({ index: 1 })
     await see('opened, because you chose to share.')
     await checkScreen(t, page, 'entry')
     await press(button('Show each record'))
@@ -290,9 +293,16 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
   await t.test('pages back through the trails of both hospitals', LONG, async (t) => {
     const rows = page.locator('.entries li')
     const before = await rows.count()
-    const asked = { subject: ana.id, purpose: 'HRESCH', details }
+    // Each has its own reason, and so is a visit of its own.
+    const asked = (reason) => ({
+      subject: ana.id,
+      purpose: 'HRESCH',
+      details: { ...details, reason },
+    })
     for (let n = 0; n < 6; n++)
-      await Promise.allSettled([1, 2, 3, 4].map(() => readChart(lindqvist.client, asked)))
+      await Promise.allSettled(
+        [1, 2, 3, 4].map((i) => readChart(lindqvist.client, asked(`study ${n}.${i}`))),
+      )
     await rows.nth(before + 23).waitFor()
     await page.reload()
     await page.getByRole('checkbox').check()

@@ -5,6 +5,7 @@ import type { Command } from 'commander'
 import { describeAudit, getProof, listAudit } from '../../../client/actions/index.ts'
 import type { DescribedEntry } from '../../../client/actions/index.ts'
 import { capacityOf } from '../../../client/audit/capacity.ts'
+import { groupVisits, listWholeVisits } from '../../../client/audit/visits.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { decisionEvent } from '../../../primitives/calls/access.ts'
@@ -12,7 +13,7 @@ import { openedEvent } from '../../../primitives/calls/chart-requests.ts'
 import { encode, toJson } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { receiptBundle } from '../../../primitives/receipt.ts'
-import { entryText, gapText, openedEntryText, warningText } from '../../support/audit-text.ts'
+import { entryText, gapText, openedEntryText, visitText, warningText } from '../../support/audit-text.ts'
 import { integer, openPerson, personOptions, signingAs } from '../../support/command-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { findRequest, requestPrefix } from '../../support/find-request.ts'
@@ -25,14 +26,17 @@ import { mustBeWritable } from '../../../host/files.ts'
 import { findWards, forOption } from '../../support/wards.ts'
 import { registerExport } from './audit-export.ts'
 
-interface AuditOptions extends PersonOptions { readonly for?: string; readonly subject?: Uint8Array; readonly limit?: number; readonly to?: number; readonly receipts?: string; readonly request?: string; readonly proof?: string; readonly allHospitals?: boolean }
+interface AuditOptions extends PersonOptions { readonly for?: string; readonly subject?: Uint8Array; readonly limit?: number; readonly to?: number; readonly receipts?: string; readonly request?: string; readonly proof?: string; readonly allHospitals?: boolean; readonly each?: boolean }
+
+const showsVisits = ({ json, each, request }: AuditOptions): boolean => json !== true && each !== true && request === undefined
 
 export function register(program: Command): void {
   const audit = personOptions(program.command('audit')
     .description('show who requested your records, and whether access was allowed')
     .option('--subject <patient>', 'the patient\'s name or account id, for auditors and legal representatives (default: your own account)', ownAccountId)
     .addOption(forOption('show the trails of a person whom you represent').conflicts(['subject', 'allHospitals']))
-    .option('--limit <n>', 'approximate number of entries to show, newest first (default: 200)', integer(1, 10_000))
+    .option('--limit <n>', 'approximate number of requests to show, newest first (default: 200)', integer(1, 10_000))
+    .option('--each', 'show each request of a visit as an entry of its own, as --json does')
     .option('--to <height>', 'show entries up to this block, to page back (default: the latest block)', integer(1, Number.MAX_SAFE_INTEGER))
     .addOption(new Option('--request <id>', 'show one entry with every record that it opened, by its request id or a prefix').argParser(requestPrefix).conflicts('limit'))
     .addOption(new Option('--all-hospitals', 'show the trail of each of your patient accounts').conflicts(['relation', 'subject', 'request']))
@@ -75,6 +79,7 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
     if (hospital !== undefined && options.json !== true) print(`${i === 0 ? '' : '\n'}Records at ${hospital}:\n`)
     if (options.json === true) json.push(...entries.map((entry) => ({ ...entryJson(entry), ...(request !== undefined && { records: entry.records }), ...(hospital !== undefined && { relation, hospital }) })))
     else if (entries.length === 0) print('no access requests')
+    else if (showsVisits(options)) print(groupVisits(entries).map((visit) => visitText(visit, wallet.account(relation).id)).join('\n\n'))
     else print(entries.map(request === undefined ? entryText : openedEntryText).join('\n\n'))
     if (entries.length === 0 && subject === undefined && !allHospitals) await hintToAuditor(client)
     const chosen = options.for !== undefined ? ` --for ${toHex(subject!).slice(0, 12)}` : hospital === undefined ? '' : ` --relation ${hospital}`
@@ -97,7 +102,8 @@ async function hintToAuditor(client: Client): Promise<void> {
 async function readTrail(client: Client, tagKey: Uint8Array | undefined, options: AuditOptions): Promise<{ readonly entries: readonly DescribedEntry[]; readonly next: number | undefined }> {
   const { subject, limit, to, request } = options
   const part = { ...(subject !== undefined && { subject }), ...(limit !== undefined && { limit }), ...(to !== undefined && { atHeight: to }) }
-  const { entries: listed, warnings, next } = request === undefined ? await listAudit(client, part) : await findRequest(client, request, part)
+  const list = showsVisits(options) && limit === undefined ? listWholeVisits : listAudit
+  const { entries: listed, warnings, next } = request === undefined ? await list(client, part) : await findRequest(client, request, part)
   const { entries, gaps } = await describeAudit(client, listed, { tagKey })
   for (const warning of warnings) say(warningText(warning))
   for (const gap of gaps) say(gapText(gap))
