@@ -1,22 +1,24 @@
 /** Adds names, roles, the records opened and a sentence to the entries of an audit trail. */
 import { forEachBounded } from '../../primitives/bounded.ts'
-import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import type { ChartRow } from '../../primitives/calls/chart-log.ts'
+import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
+import { originsBySlot, originsKey, originsRow } from '../../primitives/calls/compactions.ts'
+import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { RpcRecordVersion } from '../../primitives/rpc-types.ts'
 import { attemptInto } from '../audit/attempt.ts'
 import type { Attempt, AuditGap } from '../audit/attempt.ts'
 import { OpenedRecords } from '../audit/opened-records.ts'
-import type { AuditRecord } from '../audit/opened-records.ts'
+import type { AuditRecord, Origins } from '../audit/opened-records.ts'
 import { loadRequesters } from '../audit/requesters.ts'
 import type { Requester } from '../audit/requesters.ts'
 import { auditSentence } from '../audit/sentence.ts'
+import { followChartLog } from '../charts/log-cache.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
+import { provenValues } from '../proven-rows.ts'
 import type { AuditEntry } from './list-audit.ts'
 import { listRecordHistory } from './list-records.ts'
-import { getChartLog } from './get-chart-log.ts'
 
 export type { AuditGap, AuditRecord, Requester }
 
@@ -78,7 +80,7 @@ function countOf({ decision, opened }: AuditEntry): number | null {
   return equalBytes(decision.record, WHOLE_CHART) ? null : 1
 }
 
-/** For permits about one subject: one request for its log, and one for each format 1 record. */
+/** For permits about one subject: the new rows of its log, its compacted packs, and each format 1 record. */
 async function findRecords(
   client: Client,
   permits: readonly AuditEntry[],
@@ -89,13 +91,12 @@ async function findRecords(
   const { subject } = permits[0]!.decision
   const isOwn = equalBytes(subject, client.signer(options.account).id)
   // A representative whom a refusal names may not see the labels of the records, and gets counts only.
-  const unlessClosed = (error: unknown): [] => {
+  const unlessClosed = (error: unknown): undefined => {
     if (isOwn || errorCode(error) !== 'RPC_NOT_FOUND') throw error
-    return []
   }
-  const rows = permits.some(({ opened }) => opened !== undefined)
-    ? await attempt('records', () => rowsInForce(client, subject, options).catch(unlessClosed))
-    : []
+  const log = permits.some(({ opened }) => opened !== undefined)
+    ? await attempt('records', () => followChartLog(client, subject, options).catch(unlessClosed))
+    : undefined
   const singles = permits.filter((entry) => entry.opened === undefined && countOf(entry) === 1)
   const ids = new Set(singles.map(({ decision }) => toHex(decision.record)))
   const histories = new Map<string, RpcRecordVersion[] | undefined>()
@@ -107,20 +108,33 @@ async function findRecords(
       ),
     )
   })
-  const records = new OpenedRecords(subject, rows ?? [], tagKey)
+  const records = new OpenedRecords(subject, log, tagKey)
+  const compacted = permits
+    .flatMap(({ opened }) => opened?.packs.map(({ pack }) => pack) ?? [])
+    .filter((pack) => records.isCompacted(pack))
+  const origins =
+    compacted.length > 0
+      ? await attempt('records', () => provenOrigins(client, compacted, options))
+      : undefined
   return permits.map((entry) => [
     entry,
     entry.opened === undefined
       ? records.single(entry.decision, histories.get(toHex(entry.decision.record)) ?? [])
-      : records.packed(entry.opened, entry.height),
+      : records.packed(entry.opened, entry.height, origins),
   ])
 }
 
-async function rowsInForce(
+async function provenOrigins(
   client: Client,
-  subject: Uint8Array,
+  packs: readonly Uint8Array[],
   options: SignedOptions,
-): Promise<readonly ChartRow[]> {
-  const { head, rows } = await getChartLog(client, subject, options)
-  return rows.slice(0, head.revision)
+): Promise<Origins> {
+  const distinct = new Map(packs.map((pack) => [bytesToText(pack), originsKey(pack)]))
+  const valueOf = await provenValues(client, [...distinct.values()], options)
+  return new Map(
+    [...distinct].flatMap(([name, key]) => {
+      const value = valueOf(key)
+      return value === undefined ? [] : [[name, originsBySlot(decode(originsRow, value))]]
+    }),
+  )
 }

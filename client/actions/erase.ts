@@ -7,6 +7,7 @@ import { memberRow } from '../../primitives/calls/membership.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { poll } from '../../primitives/retry.ts'
+import { followChartLog } from '../charts/log-cache.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { resultOf } from '../failed-call.ts'
@@ -18,7 +19,6 @@ import { hasEffect } from '../directives/stored.ts'
 import { listConsents, revokeConsent } from './consent.ts'
 import { listDirectives } from './directives.ts'
 import { getStateProof } from './get-state-proof.ts'
-import { getChartLog } from './get-chart-log.ts'
 import { sendAndWait } from './wait-for-receipt.ts'
 
 const POLL_MS = 500
@@ -57,7 +57,7 @@ export async function listErasures(
   { subject, ...options }: SubjectOptions = {},
 ): Promise<Erasure[]> {
   const of = subject ?? client.signer(options.account).id
-  const { head, rows, chart } = await getChartLog(client, of, options)
+  const { head, rows, chart } = await followChartLog(client, of, options)
   const isCustodiansOwn = (record: Uint8Array): boolean => {
     const history = historyOf(chart, record)
     return history.length > 0 && !history[0]!.original && history.every(isStoredAsInternal)

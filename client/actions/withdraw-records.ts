@@ -1,11 +1,11 @@
 /** Withdraws misfiled records of either format. For the institution that keeps the chart. */
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CHART_LIMITS, type WithdrawalReason } from '../../primitives/calls/charts.ts'
+import { fetchRows } from '../charts/log-pages.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { resultOf } from '../failed-call.ts'
 import { withRoom } from '../packs/chart-index.ts'
-import { getChartLog } from './get-chart-log.ts'
 import { sendAndWait, type ConfirmedReceipt, type WaitOptions } from './wait-for-receipt.ts'
 
 export interface WithdrawalInput {
@@ -30,7 +30,8 @@ export async function withdrawRecords(
     throw clientError('CLIENT_CALL_INVALID', { details: { path: 'records', rule } })
   }
   // It names a missing upgrade vote, or another institution's patient, before anything is sent.
-  await getChartLog(client, subject, signed)
+  // No log reaches this position, so no row comes.
+  await fetchRows(client, subject, 0xffff_ffff, signed)
   const args = { subject, records: [...new Set(records.map(toHex))].map(fromHex), reason }
   const call = { contract: 'charts', call: 'withdraw', args } as const
   const waiting = { ...(until && { until }), ...(waitMs !== undefined && { waitMs }) }

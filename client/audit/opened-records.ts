@@ -1,23 +1,19 @@
 /** Turns what a decision opened into records, using the chart's log. It needs no access request. */
-import { bytesToText, fromHex, toHex } from '../../primitives/bytes.ts'
+import { bisect } from '../../primitives/bisect.ts'
+import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
-import {
-  flagsOf,
-  foldChart,
-  newestOf,
-  recordIdOf,
-  tagsOf,
-} from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartEntry, ChartRow } from '../../primitives/calls/chart-log.ts'
+import { newestOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { OpenedEvent } from '../../primitives/calls/chart-requests.ts'
 import type { WithdrawalReason } from '../../primitives/calls/charts.ts'
+import type { originsBySlot } from '../../primitives/calls/compactions.ts'
 import { CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
 import type { CoarseClass, Confidentiality } from '../../primitives/calls/labels.ts'
-import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { groupBy } from '../../primitives/group-by.ts'
+import { decodeFlags, isInternal, PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
 import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
 import type { RpcRecordVersion } from '../../primitives/rpc-types.ts'
 import { tag } from '../../privacy/tags.ts'
+import type { ChartLog } from '../actions/get-chart-log.ts'
 import { RESOURCE_TYPE_SYSTEM } from '../consent-choices.ts'
 
 /** One version of a record, with the labels that it had when it was opened. */
@@ -36,30 +32,35 @@ export interface AuditRecord {
   readonly reason: WithdrawalReason | null
 }
 
-/** The chart as it is now, but with the labels of an earlier time. */
-interface View {
-  readonly chart: Chart
-  /** Pack id and root, then slot. */
-  readonly slots: Map<string, Map<number, ChartEntry>>
-  readonly described: Map<ChartEntry, AuditRecord>
-}
+/** By `bytesToText` of a compacted pack: where the log has the entry in each of its slots. */
+export type Origins = ReadonlyMap<string, ReturnType<typeof originsBySlot>>
 
-const packName = ({ pack, root }: { pack: Uint8Array; root: Uint8Array }): string =>
-  bytesToText(pack) + bytesToText(root)
+/** The labels that a row gives to an entry are item `at` of `labels`. */
+interface Labelling extends Pick<ChartEntry, 'labels' | 'at' | 'position'> {
+  readonly height: bigint
+}
 
 export class OpenedRecords {
   readonly #subject: Uint8Array
-  readonly #rows: readonly ChartRow[]
-  readonly #relabelled: readonly bigint[]
+  readonly #log: ChartLog | undefined
+  readonly #positions = new Map<string, number>()
+  /** By entry key, oldest first. */
+  readonly #relabellings = new Map<string, Labelling[]>()
   readonly #types: ReadonlyMap<string, string>
-  /** By the number of relabellings that apply. */
-  readonly #views = new Map<number, View>()
+  /** By labelling, so that the decisions of a trail share their records. */
+  readonly #described = new Map<number, AuditRecord>()
 
-  /** `rows` are the rows in force of the subject's log. */
-  constructor(subject: Uint8Array, rows: readonly ChartRow[], tagKey: Uint8Array | undefined) {
+  constructor(subject: Uint8Array, log: ChartLog | undefined, tagKey: Uint8Array | undefined) {
     this.#subject = subject
-    this.#rows = rows
-    this.#relabelled = rows.flatMap((row) => (row.change.kind === 'relabel' ? [row.height] : []))
+    this.#log = log
+    log?.rows.slice(0, log.head.revision).forEach(({ change, height }, position) => {
+      if (change.kind === 'pack') this.#positions.set(bytesToText(change.value.pack), position)
+      if (change.kind !== 'relabel') return
+      change.value.keys.map(bytesToText).forEach((name, at) => {
+        if (!this.#relabellings.has(name)) this.#relabellings.set(name, [])
+        this.#relabellings.get(name)!.push({ labels: change.value, at, position, height })
+      })
+    })
     this.#types = new Map(
       tagKey &&
         RESOURCE_TYPES.map((type) => [
@@ -69,14 +70,21 @@ export class OpenedRecords {
     )
   }
 
-  /** Leaves out slots that the log does not have under the root that the decision names. */
-  packed({ packs }: Pick<OpenedEvent, 'packs'>, height: number): AuditRecord[] {
-    const view = this.#viewAt(height)
-    return packs.flatMap((pack) => {
-      const entries = view.slots.get(packName(pack))
-      return pack.slots.flatMap((slot) => {
-        const entry = entries?.get(slot)
-        return entry === undefined ? [] : [this.#describe(view, entry)]
+  /** A pack that a decision names and the log lacks is a compacted one. */
+  isCompacted(pack: Uint8Array): boolean {
+    return this.#log !== undefined && !this.#positions.has(bytesToText(pack))
+  }
+
+  /** Leaves out slots that the log does not have, and a logged pack with another root. */
+  packed({ packs }: Pick<OpenedEvent, 'packs'>, height: number, origins?: Origins): AuditRecord[] {
+    return packs.flatMap(({ pack, root, slots }) => {
+      const position = this.#positions.get(bytesToText(pack))
+      const moved = origins?.get(bytesToText(pack))
+      return slots.flatMap((slot) => {
+        const place = position === undefined ? moved?.get(slot) : { position, slot }
+        const entry = place && this.#entryAt(place.position, place.slot)
+        if (entry === undefined || (!moved && !equalBytes(entry.pack.root, root))) return []
+        return this.#describe(entry, this.#labellingAt(entry, height))
       })
     })
   }
@@ -110,48 +118,55 @@ export class OpenedRecords {
     ]
   }
 
-  #describe({ chart, described }: View, entry: ChartEntry): AuditRecord {
-    const known = described.get(entry)
+  #entryAt(position: number, slot: number): ChartEntry | undefined {
+    const { entries } = this.#log!.chart
+    const order = (at: number): number =>
+      entries[at]!.position - position || entries[at]!.slot - slot
+    const at = bisect(entries.length, (each) => order(each) >= 0)
+    return at < entries.length && order(at) === 0 ? entries[at] : undefined
+  }
+
+  /** As in `foldChart`, new labels reach only the newest version, and never internal data. */
+  #labellingAt(entry: ChartEntry, height: number): Labelling {
+    const { pack, position, history } = entry
+    const end = history[entry.version - history[0]!.version + 1]?.position ?? Infinity
+    let found: Labelling = {
+      labels: pack.labels,
+      at: pack.slots.indexOf(entry.slot),
+      position,
+      height: 0n,
+    }
+    for (const each of this.#relabellings.get(bytesToText(entry.key)) ?? []) {
+      if (each.height > height || each.position > end || isInternal(found.labels.flags[found.at]!))
+        break
+      if (each.position > position) found = each
+    }
+    return found
+  }
+
+  #describe(entry: ChartEntry, { labels, at, position }: Labelling): AuditRecord {
+    const name = position * PACK_LIMITS.slots + at
+    const known = this.#described.get(name)
     if (known !== undefined) return known
-    const { class: coarse, confidentiality, internal } = decodeFlags(flagsOf(entry))
+    const { chart, rows } = this.#log!
+    const { class: coarse, confidentiality, internal } = decodeFlags(labels.flags[at]!)
     const age = entry === newestOf(entry) ? 'current' : 'replaced'
     const record: AuditRecord = {
       record: recordIdOf(chart, entry),
       version: entry.version,
-      type: this.#typeOf(tagsOf(entry)),
+      type: this.#typeOf(labels.indexes[at]!.map((index) => labels.tags[index]!)),
       class: coarse,
       confidentiality,
       internal,
-      storedAt: Number(this.#rows[entry.position]!.timeMs),
+      storedAt: Number(rows[entry.position]!.timeMs),
       state: entry.state === 'live' ? age : entry.state,
       reason: entry.state === 'withdrawn' ? (entry.reason ?? null) : null,
     }
-    described.set(entry, record)
+    this.#described.set(name, record)
     return record
   }
 
   #typeOf(tags: readonly Uint8Array[]): string | null {
     return tags.map((each) => this.#types.get(bytesToText(each))).find(Boolean) ?? null
-  }
-
-  #viewAt(height: number): View {
-    const count = this.#relabelled.filter((at) => at <= height).length
-    const known = this.#views.get(count)
-    if (known !== undefined) return known
-    // A later relabelling is emptied rather than dropped, so that rows keep their positions.
-    const rows = this.#rows.map((row): ChartRow => {
-      const { change } = row
-      if (change.kind !== 'relabel' || row.height <= height) return row
-      return { ...row, change: { kind: 'relabel', value: { ...change.value, keys: [] } } }
-    })
-    const view: View = {
-      chart: foldChart(this.#subject, rows),
-      slots: new Map(),
-      described: new Map(),
-    }
-    for (const [pack, entries] of groupBy(view.chart.entries, (entry) => entry.pack))
-      view.slots.set(packName(pack), new Map(entries.map((entry) => [entry.slot, entry])))
-    this.#views.set(count, view)
-    return view
   }
 }

@@ -5,6 +5,7 @@ import { closedCharts, heads, marks, prefixes } from '../../contracts/charts/tab
 import { listRecords, readAccount, readMember, recordCount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { versions } from '../../contracts/records/tables.ts'
+import { bisect } from '../../primitives/bisect.ts'
 import { bytesToText, toHex } from '../../primitives/bytes.ts'
 import { flagsOf, historyOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
@@ -20,10 +21,30 @@ import { encode } from '../../primitives/codec.ts'
 import { receiptBundle } from '../../primitives/receipt.ts'
 import type { RecordVersion } from '../../rpc/shapes/record.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
-import { bisect, firstRowAbove, rowAt } from '../charts/chart-walk.ts'
+import { firstRowAbove, rowAt } from '../charts/chart-walk.ts'
 import type { RecordLists } from '../charts/record-lists.ts'
 
 const NO_TAG = '00'.repeat(TAG_BYTES)
+
+/** Without its history. The entry itself reads the state lazily, which moves on during a call. */
+const copyOf = (entry: ChartEntry): ChartEntry => {
+  const { key, original, version, pack, position, slot, labels, at, changedAt, state, reason } =
+    entry
+  return {
+    key,
+    original,
+    version,
+    pack,
+    position,
+    slot,
+    labels,
+    at,
+    changedAt,
+    state,
+    ...(reason && { reason }),
+    history: [],
+  }
+}
 
 /** The current version of a record: a number in format 1, or an entry of a pack. */
 export type Current = { readonly record: Uint8Array; readonly current: number } | ChartEntry
@@ -90,7 +111,7 @@ export class ChartRecords {
         const item = historyOf(chart, each.record).findLast(isListed) ?? each
         items.splice(indexOf(first + i) - from, 0, item)
       })
-      return items
+      return items.map((item) => ('current' in item ? item : copyOf(item)))
     }
     return { length: count + packed.length, slice }
   }
@@ -98,7 +119,7 @@ export class ChartRecords {
   /** The packed versions of a record, oldest first. */
   history(record: Uint8Array): readonly ChartEntry[] {
     const chart = readRecords(this.#reader, this.#subject, [firstHalf(record)])
-    return historyOf(chart, record).filter(isListed)
+    return historyOf(chart, record).filter(isListed).map(copyOf)
   }
 
   /** The fields that tell that the format 1 versions of a record are closed. */

@@ -2,10 +2,11 @@
 import { readRows } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { bisect } from '../../primitives/bisect.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
 import { announcedBy, undoneBy } from '../../primitives/calls/announcements.ts'
 import type { ChartRow } from '../../primitives/calls/chart-log.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
-import { equalBytes } from '../../primitives/bytes.ts'
 
 /** A step ends with the row that brings its rows and keys to this number. */
 const STEP_SIZE = 512
@@ -61,17 +62,6 @@ export async function* changedKeys(
     yield keys
     at += rows.length
   }
-}
-
-/** The lowest number below `end` that passes, or `end`. All numbers above one that passes must pass. */
-export function bisect(end: number, passes: (at: number) => boolean): number {
-  let [low, high] = [0, end]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (passes(middle)) high = middle
-    else low = middle + 1
-  }
-  return low
 }
 
 const isOneImport = ({ change: a }: ChartRow, { change: b }: ChartRow): boolean =>

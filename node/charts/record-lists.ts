@@ -4,13 +4,14 @@ import { readRecords } from '../../contracts/charts/excerpt.ts'
 import { marks } from '../../contracts/charts/tables.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { invariant } from '../../primitives/assert.ts'
+import { bisect } from '../../primitives/bisect.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { undoneIn } from '../../primitives/calls/announcements.ts'
 import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartRow } from '../../primitives/calls/chart-log.ts'
 import type { WithdrawalReason } from '../../primitives/calls/charts.ts'
 import { isInternal, PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
-import { bisect, revisionOf, rowAt, stepAt } from './chart-walk.ts'
+import { revisionOf, rowAt, stepAt } from './chart-walk.ts'
 
 /** A list takes 8 bytes for each record. */
 const CHARTS_MAX = 32
