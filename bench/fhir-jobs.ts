@@ -1,4 +1,5 @@
 /** The jobs of the FHIR benchmark on one server, in the order in which they run. */
+import { poll } from '../primitives/retry.ts'
 import { PULSE, type Corpus } from './fhir-data.ts'
 import { expectSame, type Fact, type FhirServer, type Patient, type Timed } from './fhir-server.ts'
 import type { FhirGroup, Sizes } from './options.ts'
@@ -103,17 +104,33 @@ export class FhirJobs implements Record<FhirGroup | 'import', () => Job[]> {
   across(): Job[] {
     const { codes } = this.#corpus
     const where = `across ${this.#patients.length} patients`
+    // Indexes follow in the background. No record has this code, so asking for it opens nothing.
+    const prepare = () =>
+      poll(() => this.#server.search(`Observation?${coded('0-0')}`), {
+        attempts: 30,
+        pauseMs: 2_000,
+        until: ({ warnings }) => warnings?.length === 0,
+      })
     const firstPage = async (): Promise<Timed> => {
       const found = await this.#server.search(`Observation?${coded(codes.common)}&_count=20`, 1)
       const all = matches(this.#patients, has(codes.common))
-      if (found.names.length !== Math.min(20, all.length)) throw new Error('the page is not full')
+      if (found.names.length !== Math.min(20, all.length))
+        throw new Error(
+          `the page has ${found.names.length} of ${all.length} hits ${found.warnings?.join()}`,
+        )
       return expectSame(
         found,
         all.filter((name) => found.names.includes(name)),
       )
     }
     return [
-      { figure: `first 20 hits ${where}, first time`, count: 1, isOnce: true, request: firstPage },
+      {
+        figure: `first 20 hits ${where}, first time`,
+        count: 1,
+        isOnce: true,
+        prepare,
+        request: firstPage,
+      },
       { figure: `first 20 hits ${where}, again`, count: 1, request: firstPage },
       ...Object.entries(codes).map(([kind, code]) => ({
         figure: `all hits of a ${kind} code ${where}`,

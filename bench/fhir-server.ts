@@ -12,6 +12,8 @@ export interface Endpoint {
 export interface Timed {
   readonly ms: number
   readonly names: readonly string[]
+  /** The OperationOutcomes of a search. */
+  readonly warnings?: readonly string[]
 }
 
 export interface Fact {
@@ -55,7 +57,7 @@ export function expectSame(found: Timed, expected: Iterable<string>): Timed {
   const missing = [...wanted].filter((name) => !got.has(name)).length
   if (missing === 0 && found.names.length === wanted.size) return found
   throw new Error(
-    `${found.names.length} came in place of ${wanted.size}, and ${missing} are missing`,
+    `${found.names.length} came in place of ${wanted.size}, and ${missing} are missing ${found.warnings?.join() ?? ''}`,
   )
 }
 
@@ -75,13 +77,14 @@ export class FhirServer {
 
   /** Follows `next`, and sums the time of the pages. */
   async search(query: string, pagesMax = Infinity): Promise<Timed> {
-    const found = { ms: 0, names: [] as string[] }
+    const found = { ms: 0, names: [] as string[], warnings: [] as string[] }
     let path: string | undefined = `/${query}`
     for (let page = 0; path !== undefined && page < pagesMax; page++) {
       const { ms, json } = await this.#send(path)
       found.ms += ms
       for (const { resource } of json.entry ?? [])
         if (resource.resourceType !== 'OperationOutcome') found.names.push(nameOf(resource))
+        else found.warnings.push(JSON.stringify(resource['issue']))
       path = json.link?.find(({ relation }) => relation === 'next')?.url
     }
     return found

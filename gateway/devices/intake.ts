@@ -3,12 +3,9 @@ import { isBatchSigned, pointFault, type Batch } from '../../client/devices/batc
 import { consentsToCollect } from '../../client/devices/consents.ts'
 import type { ReceivedBatch } from '../../client/devices/entries.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
-import { protocolAt } from '../../contracts/membership/protocol.ts'
-import type { Reader } from '../../contracts/runtime/table.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
+import { hasChartLimit } from '../../institution/chart-room.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { NO_END } from '../../primitives/calls/directives.ts'
-import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { barred, Refusal } from '../core/refusal.ts'
 import { collectableOf, consentsOf, refuse } from './chart.ts'
@@ -49,8 +46,6 @@ function requirePoints({ measure, points }: Batch): void {
   throw refuse(422, 'DEVICE_POINT_INVALID', message, details)
 }
 
-const hasChartLimit = (reader: Reader): boolean => protocolAt(reader, NO_END) < AUTHORITY_PROTOCOL
-
 async function requireAllowed(context: GatewayContext, owner: Owner, batch: Batch): Promise<void> {
   const { institution } = context
   const { patient } = owner
@@ -66,7 +61,7 @@ async function requireAllowed(context: GatewayContext, owner: Owner, batch: Batc
     throw barred('suspended', "the device's or the patient's account is suspended")
   if (consentsToCollect(consents, account, Date.now()).length === 0)
     throw refuse(403, 'DEVICE_NO_CONSENT', 'the patient does not allow this device to add data')
-  if (head.bytes >= DEVICE_LIMITS.chartBytesMax && (await state.read(hasChartLimit)))
+  if (head.bytes >= DEVICE_LIMITS.chartBytesMax && (await hasChartLimit(institution.client)))
     throw refuse(409, 'DEVICE_CHART_FULL', 'the chart has no more room for device data')
   // Labels do not depend on the points, so one stands for all.
   const sample = { ...batch, points: batch.points.slice(0, 1), receivedMs: 0 }
