@@ -21,6 +21,7 @@ export const CLIENT_ERRORS = {
   CLIENT_QUESTION_UNKNOWN: 'the node knows no paid query with this id; use the id that `stele dataset ask` printed, not the id of the data set',
   CLIENT_QUESTION_NOT_LEFT: 'the query is paid for, but no node accepted it for delivery to the institutions. Repeat it, which is free, through your own institution\'s node (`--rpc`)',
   CLIENT_STORAGE_TOO_FEW: 'too few members have stored the ciphertext to register the record; try again when more nodes are up (nothing is uploaded twice)',
+  CLIENT_BUSY: 'too many writes of this client are waiting for its node; try again shortly, with fewer at a time',
   CLIENT_HOLDERS_TOO_FEW: 'too few members answered to take shares of the keys; the details say how many did and how many are needed. Try again when more nodes are up',
   CLIENT_SHARES_TOO_FEW: 'too few members gave valid key shares; the details say how many did, how many are needed, and which nodes failed. Try again when more nodes are up',
   CLIENT_CHART_TOO_LARGE: 'the chart exceeds the limit in the details; narrow it by type, code or date, and read large files one by one with `stele record get`',

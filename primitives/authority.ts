@@ -252,6 +252,8 @@ const rpc: Rows = {
   chart_records: ['grantee', '(who holds the permit)'],
   chart_holders: OWN_NODE,
   chart_deal: OWN_NODE,
+  chart_stage: OWN_NODE,
+  chart_commit: OWN_NODE,
   chart_erasures: ANY_SIGNER,
   chart_erasureReceipts: ['patient', 'auditor', 'service', 'member'],
 

@@ -1,6 +1,6 @@
-import { bytesToText, maybeFromHex, toHex } from '#text'
+import { bytesToText, maybeFromBase64, maybeFromHex, toBase64, toHex } from '#text'
 
-export { bytesToText, maybeFromHex, toHex }
+export { bytesToText, maybeFromBase64, maybeFromHex, toBase64, toHex }
 
 const utf8 = new TextEncoder()
 

@@ -296,6 +296,29 @@ export interface RpcStateProofs {
   readonly asOf: AsOf
 }
 
+export interface RpcGroupStatus {
+  /** one for each transaction; null if the node refused it */
+  readonly items: ReadonlyArray<RpcTxStatus | null>
+}
+
+export interface RpcStagedPack {
+  readonly shares: RpcShareReceipts
+  /** all the receipts that the ledger requires for the blob, or none */
+  readonly copies: readonly {
+    /** node, from 1; never reused */
+    readonly node: number
+    /** storage receipt */
+    readonly signature: string
+  }[]
+}
+
+export interface RpcStagedPacks {
+  /** the current voters */
+  readonly voters: readonly number[]
+  /** one for each pack */
+  readonly items: readonly RpcStagedPack[]
+}
+
 export interface RpcChartAccess {
   /** empty if a request would be denied */
   readonly actions: ReadonlyArray<'query' | 'read' | 'write' | 'append' | 'export' | 'reshare' | 'decrypt'>
@@ -1652,6 +1675,35 @@ export interface SignedMethods {
     }
     readonly result: RpcShareReceipts
   }
+  /** Stores the key shares and small blobs of several new packs, with one message to each holder. */
+  chart_stage: {
+    readonly params: {
+      /** up to 32 packs, of any patients */
+      readonly packs: readonly {
+        /** account id */
+        readonly subject: string
+        /** pack id */
+        readonly pack: string
+        readonly shares: readonly {
+          /** node, from 1; never reused */
+          readonly node: number
+          /** sealed shares of dealing 1, up to 64 KiB, as base64 */
+          readonly sealed: string
+        }[]
+        /** the ciphertext of a pack without files, up to 512 KiB, as base64 */
+        readonly blob?: string
+      }[]
+    }
+    readonly result: RpcStagedPacks
+  }
+  /** Submits several transactions together, and waits up to two seconds for their commit. */
+  chart_commit: {
+    readonly params: {
+      /** up to 32 signed transactions */
+      readonly transactions: readonly string[]
+    }
+    readonly result: RpcGroupStatus
+  }
   /** Collects the key shares for a final permit from their holders. */
   chart_shares: {
     readonly params: {
@@ -1669,6 +1721,8 @@ export interface SignedMethods {
       readonly request: string
       /** first pack; default: 0 */
       readonly from?: number
+      /** of the result; default: `hex` */
+      readonly encoding?: 'hex' | 'base64'
     }
     readonly result: RpcServedPacks
   }

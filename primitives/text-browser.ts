@@ -15,6 +15,21 @@ export function maybeFromHex(hex: string): Uint8Array | undefined {
   return out
 }
 
+/** Padded base64. */
+export function toBase64(bytes: Uint8Array): string {
+  return btoa(bytesToText(bytes))
+}
+
+/** The inverse of `toBase64`; returns undefined for anything else. */
+export function maybeFromBase64(text: string): Uint8Array | undefined {
+  try {
+    const decoded = atob(text)
+    return btoa(decoded) === text ? new Uint8Array(decoded.length).map((_, i) => decoded.charCodeAt(i)) : undefined
+  } catch {
+    return undefined
+  }
+}
+
 /** Bytes as a string of one character per byte: a key for maps and sets whose order is the byte order, half the memory of hex; never shown to anyone. */
 export function bytesToText(bytes: Uint8Array): string {
   let out = ''

@@ -15,12 +15,23 @@ export function maybeFromHex(hex: string): Uint8Array | undefined {
   return decoded.toString('hex') === hex ? new Uint8Array(decoded) : undefined
 }
 
+/** Padded base64. */
+export function toBase64(bytes: Uint8Array): string {
+  return written(bytes, 'base64')
+}
+
+/** The inverse of `toBase64`; returns undefined for anything else. */
+export function maybeFromBase64(text: string): Uint8Array | undefined {
+  const decoded = Buffer.from(text, 'base64')
+  return decoded.toString('base64') === text ? new Uint8Array(decoded) : undefined
+}
+
 /** Bytes as a string of one character per byte: a key for maps and sets whose order is the byte order, half the memory of hex; never shown to anyone. */
 export function bytesToText(bytes: Uint8Array): string {
   return written(bytes, 'latin1')
 }
 
-function written(bytes: Uint8Array, encoding: 'hex' | 'latin1'): string {
+function written(bytes: Uint8Array, encoding: 'base64' | 'hex' | 'latin1'): string {
   if (bytes.length > scratch.length) return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString(encoding)
   scratch.set(bytes)
   return scratch.toString(encoding, 0, bytes.length)

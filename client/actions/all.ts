@@ -26,7 +26,6 @@ export * from './search.ts'
 export * from './send-patient-note.ts'
 export * from './staff-groups.ts'
 export * from './get-chart-log.ts'
-export * from './store-entries.ts'
 export * from './watch-chart.ts'
 export * from './withdraw-records.ts'
 

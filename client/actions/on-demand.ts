@@ -46,3 +46,4 @@ export const markOnlyAccount: Actions['markOnlyAccount'] = onDemand('markOnlyAcc
 export const listWaitingErasures: Actions['listWaitingErasures'] = onDemand('listWaitingErasures')
 export const undoErasure: Actions['undoErasure'] = onDemand('undoErasure')
 export const skipErasureDelay: Actions['skipErasureDelay'] = onDemand('skipErasureDelay')
+export const storeEntries: Actions['storeEntries'] = onDemand('storeEntries')

@@ -2,16 +2,17 @@
 import { PACK_RECEIPT_VERSION } from '../../primitives/calls/charts.ts'
 import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
 import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
+import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
 import { memorySpool } from '../cipher-spool.ts'
 import type { CipherSpool } from '../cipher-spool.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { dealKeys, findHolders } from '../packs/deal-keys.ts'
+import { dealKeys } from '../packs/deal-keys.ts'
 import type { PackKeys } from '../packs/deal-keys.ts'
+import { groupOf } from '../packs/group-commit.ts'
 import { planPacks } from '../packs/plan-packs.ts'
 import type { EntryInput } from '../packs/plan-packs.ts'
 import { preparePack } from '../packs/prepare-pack.ts'
 import { buildTransaction } from '../transaction.ts'
-import { commitTransaction } from './commit-transaction.ts'
 import { uploadRecord } from './register-record.ts'
 
 /** Where the custodian keeps entry keys. It is called before any ciphertext or share leaves. */
@@ -54,7 +55,8 @@ export interface StoredPack {
 /**
  * Stores entries as packs, which become visible together. Throws `CLIENT_TX_FAILED` with the result
  * `CHART_CHANGED` if the chart is no longer at `revision`, `CLIENT_HOLDERS_TOO_FEW`,
- * `CLIENT_STORAGE_TOO_FEW` and `UPGRADE_VOTE_MISSING`.
+ * `CLIENT_STORAGE_TOO_FEW`, `CLIENT_BUSY` and `UPGRADE_VOTE_MISSING`. Calls that run at the same time
+ * on one client share their requests, and succeed or fail separately.
  */
 export async function storeEntries(
   client: Client,
@@ -70,10 +72,12 @@ export async function storeEntries(
   const plan = planPacks(input.entries)
   const { id = client.random.bytes(16), pending: first = 0, revision } = input
   if (first >= plan.length) return []
-  const holders = await attempt(() => findHolders(client, signed))
+  const group = groupOf(client, signed)
+  const findHolders = () => attempt(() => group.holders(signed.signal))
 
   /** Everything before the transaction. The keys are on the custodian's disk first. */
   const stage = async (part: number): Promise<RegisterPackArgs> => {
+    const holders = await findHolders()
     const spool = newSpool()
     const { args, keys, chunkRoots } = await preparePack(input, plan[part]!, spool, client.random)
     await attempt(() => keyStore.keepPack(keys))
@@ -83,10 +87,20 @@ export async function storeEntries(
       sections: [args, ...args.files],
       custodians: [input.custodian],
     }
-    const [receipts, dealing] = await both(
-      attempt(() => uploadRecord(client, { register, chunkRoots }, spool, signed)),
-      dealKeys(client, keys, 1, holders, signed),
+    const upload = () =>
+      attempt(() => uploadRecord(client, { register, chunkRoots }, spool, signed))
+    const isSmall = args.files.length === 0 && args.size <= GROUP_LIMITS.blobBytesMax
+    const deal = async () => {
+      const blob = isSmall ? await spool.get(0, 0) : undefined
+      const done = await attempt(() => group.stage(keys, holders, blob, signed.signal))
+      const dealing = done.dealing ?? (await dealKeys(client, keys, 1, await findHolders(), signed))
+      return { dealing, copies: done.receipts }
+    }
+    const [{ dealing, copies }, uploaded] = await both(
+      deal(),
+      isSmall ? Promise.resolve(undefined) : upload(),
     )
+    const receipts = uploaded ?? copies ?? (await upload())
     const last = part === plan.length - 1
     return { ...args, revision, import: { id, part, last }, receipts, dealing }
   }
@@ -101,7 +115,7 @@ export async function storeEntries(
       { ...from, contract: 'charts', call: 'registerPack', args },
       client,
     )
-    const height = await attempt(() => commitTransaction(client, transaction, signed.signal))
+    const height = await attempt(() => group.commit(transaction, signed.signal))
     stored.push({ pack: args.pack, entries, transaction: transaction.id, height })
     sent += entries.length
     onProgress?.(sent, input.entries.length)

@@ -2,10 +2,11 @@
 import { toHex } from '../../primitives/bytes.ts'
 import { shareReceiptBytes } from '../../primitives/calls/charts.ts'
 import type { SignedDealing } from '../../primitives/calls/charts.ts'
-import type { RpcShareHolders } from '../../primitives/rpc-types.ts'
+import type { RpcShareHolders, RpcShareReceipts } from '../../primitives/rpc-types.ts'
 import { verify } from '../../primitives/signature.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'
 import { rootsOf, splitKeys } from '../../privacy/packs/key-shares.ts'
+import type { ShareSet } from '../../privacy/packs/key-shares.ts'
 import { holderKeyBytes, sealShareSet } from '../../privacy/packs/share-messages.ts'
 import { followMembers } from '../actions/follow-members.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
@@ -70,40 +71,68 @@ function verifiedHolders({ chain }: Client, { items }: RpcShareHolders): Holders
   return { threshold: releaseQuorum(chain.members.voters.length), nodes }
 }
 
+/** One holder's part of a dealing. */
+export interface DealtShares {
+  readonly node: number
+  readonly attestationKey: Uint8Array
+  readonly set: ShareSet
+  readonly sealed: Uint8Array
+}
+
+export async function sealShares(
+  { chain, random }: Client,
+  { pack, entries }: PackKeys,
+  number: number,
+  { threshold, nodes }: Holders,
+): Promise<DealtShares[]> {
+  const sets = await splitKeys({ pack, number, threshold }, entries, nodes.length, random)
+  const sealing = nodes.map(async ({ node, key, attestationKey }, i) => {
+    const set = sets[i]!
+    return { node, attestationKey, set, sealed: await sealShareSet(chain.id, key, set) }
+  })
+  return Promise.all(sealing)
+}
+
+/** The holders whose receipts verify, and the reasons of the others. */
+export function checkReceipts(
+  { chain }: Client,
+  dealt: readonly DealtShares[],
+  answer: RpcShareReceipts,
+): { signers: SignedDealing['holders']; refusals: RpcShareReceipts['refusals'] } {
+  const signers: SignedDealing['holders'] = []
+  const refusals = [...answer.refusals]
+  for (const { node, attestationKey, set } of dealt) {
+    const receipt = answer.receipts.find((each) => each.node === node)
+    if (receipt === undefined) continue
+    const { root } = rootsOf(set)
+    const signature = bytesOf('signature', receipt.signature, 64)
+    if (verify(attestationKey, shareReceiptBytes(chain.id, set.pack, set, root), signature))
+      signers.push({ node, root, signature })
+    else refusals.push({ node, code: 'RECEIPT_INVALID' })
+  }
+  return { signers, refusals }
+}
+
 /** Makes dealing `number` of a pack. It takes effect on the ledger. Throws `CLIENT_HOLDERS_TOO_FEW`. */
 export async function dealKeys(
   client: Client,
-  { subject, pack, entries }: PackKeys,
+  keys: PackKeys,
   number: number,
-  { threshold, nodes }: Holders,
+  to: Holders,
   signed: SignedOptions = {},
 ): Promise<SignedDealing> {
-  const chain = client.chain.id
-  const sets = await splitKeys({ pack, number, threshold }, entries, nodes.length, client.random)
+  const { threshold } = to
+  const dealt = await sealShares(client, keys, number, to)
   const holders: SignedDealing['holders'] = []
   const refusals: RpcShareHolders['refusals'][number][] = []
-  for (let first = 0; first < nodes.length; first += HOLDERS_PER_REQUEST) {
-    const batch = nodes
-      .slice(first, first + HOLDERS_PER_REQUEST)
-      .map((each, i) => ({ ...each, set: sets[first + i]! }))
-    const shares = await Promise.all(
-      batch.map(async ({ node, key, set }) => ({
-        node,
-        sealed: toHex(await sealShareSet(chain, key, set)),
-      })),
-    )
-    const params = { subject: toHex(subject), pack: toHex(pack), number, shares }
+  for (let first = 0; first < dealt.length; first += HOLDERS_PER_REQUEST) {
+    const batch = dealt.slice(first, first + HOLDERS_PER_REQUEST)
+    const shares = batch.map(({ node, sealed }) => ({ node, sealed: toHex(sealed) }))
+    const params = { subject: toHex(keys.subject), pack: toHex(keys.pack), number, shares }
     const answer = await atOwnNode(client, (node) => node.callSigned('chart_deal', params, signed))
-    refusals.push(...answer.refusals)
-    for (const { node, attestationKey, set } of batch) {
-      const receipt = answer.receipts.find((each) => each.node === node)
-      if (receipt === undefined) continue
-      const { root } = rootsOf(set)
-      const signature = bytesOf('signature', receipt.signature, 64)
-      if (verify(attestationKey, shareReceiptBytes(chain, pack, set, root), signature))
-        holders.push({ node, root, signature })
-      else refusals.push({ node, code: 'RECEIPT_INVALID' })
-    }
+    const checked = checkReceipts(client, batch, answer)
+    holders.push(...checked.signers)
+    refusals.push(...checked.refusals)
   }
   if (holders.length < threshold) throw tooFew(holders.length, threshold, refusals)
   return { number, threshold, holders }

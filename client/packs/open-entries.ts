@@ -1,5 +1,5 @@
 /** Turns a permit for packed entries into plaintext, every byte checked against the decision. */
-import { toHex } from '../../primitives/bytes.ts'
+import { maybeFromBase64, toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { collectBytes, openSection } from '../../privacy/decrypt-section.ts'
 import { filePlace, openEntry, verifyServedPack } from '../../privacy/packs/pack-format.ts'
@@ -84,20 +84,42 @@ async function fetchServed(
   const request = toHex(opened.request)
   const served: (readonly ServedEntry[])[] = []
   while (served.length < opened.packs.length) {
-    const { packs } = await client.callSigned(
-      'chart_entries',
-      { request, from: served.length },
-      signed,
-    )
+    const packs = await fetchPacks(client, { request, from: served.length }, signed)
     if (packs.length === 0 || served.length + packs.length > opened.packs.length) {
       throw clientError('CLIENT_RESPONSE_INVALID', {
         details: { field: 'packs', rule: 'must be those of the decision' },
       })
     }
-    for (const hex of packs)
-      served.push(verifyServedPack(opened.packs[served.length]!, part, bytesOf('packs', hex)))
+    for (const bytes of packs)
+      served.push(verifyServedPack(opened.packs[served.length]!, part, bytes))
   }
   return served
+}
+
+async function fetchPacks(
+  client: Client,
+  params: { readonly request: string; readonly from: number },
+  signed: SignedOptions,
+): Promise<Uint8Array[]> {
+  try {
+    const { packs } = await client.callSigned(
+      'chart_entries',
+      { ...params, encoding: 'base64' },
+      signed,
+    )
+    return packs.map((text) => {
+      const bytes = typeof text === 'string' ? maybeFromBase64(text) : undefined
+      if (bytes !== undefined) return bytes
+      throw clientError('CLIENT_RESPONSE_INVALID', {
+        details: { field: 'packs', rule: 'must be base64' },
+      })
+    })
+  } catch (error) {
+    // An older node knows only hex.
+    if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
+    const { packs } = await client.callSigned('chart_entries', params, signed)
+    return packs.map((hex) => bytesOf('packs', hex))
+  }
 }
 
 /**

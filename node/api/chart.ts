@@ -6,7 +6,7 @@ import { oversees } from '../../contracts/guardians/oversight.ts'
 import { readAccount, readerOf, recordCount, takesPart } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { fromHex, toBase64, toHex } from '../../primitives/bytes.ts'
 import { chartHead } from '../../primitives/calls/chart-log.ts'
 import { dealing } from '../../primitives/calls/charts.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
@@ -16,6 +16,8 @@ import { CHARTS_PROTOCOL } from '../../primitives/protocol.ts'
 import { shareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { ShareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { ChartPort, DealParams } from '../../rpc/methods/chart.ts'
+import type { OfferedPack } from '../../rpc/methods/chart-group.ts'
+import type { TransactionGate } from '../../rpc/methods/tx.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type {
   ChartChanges,
@@ -28,11 +30,13 @@ import type {
   ShareReceipts,
 } from '../../rpc/shapes/chart.ts'
 import type { ChartAccess, ChartRecords } from '../../rpc/shapes/chart-reader.ts'
+import type { GroupStatus, StagedPacks } from '../../rpc/shapes/chart-group.ts'
 import type { ChartService } from '../charts/chart-service.ts'
 import { custodiansOf, listEnd } from '../charts/erasure-state.ts'
 import { finalPermit, releaseRefused, requireInForce } from '../charts/permits.ts'
 import type { EntryPermit, PermitParts } from '../charts/permits.ts'
 import { dealingOf } from '../charts/share-holder.ts'
+import { commitGroup, stageGroup } from './chart-group.ts'
 import { ChartReader } from './chart-reader.ts'
 import { listRows } from './chart-rows.ts'
 import type { Head } from './head.ts'
@@ -88,12 +92,14 @@ export class NodeChart implements ChartPort {
   readonly #node: ChartNode
   readonly #service: ChartService
   readonly #head: Head
+  readonly #transactions: TransactionGate
   readonly #forReaders: ChartReader
 
-  constructor(node: ChartNode, service: ChartService, head: Head) {
+  constructor(node: ChartNode, service: ChartService, head: Head, transactions: TransactionGate) {
     this.#node = node
     this.#service = service
     this.#head = head
+    this.#transactions = transactions
     this.#forReaders = new ChartReader(node.parts)
   }
 
@@ -156,6 +162,21 @@ export class NodeChart implements ChartPort {
     return { receipts, refusals: [...refusals] }
   }
 
+  async stage(offered: readonly OfferedPack[], caller: Caller): Promise<StagedPacks> {
+    this.#requireOwnInstitution(caller)
+    const items = await stageGroup(this.#service.stager, offered)
+    return { voters: this.#node.parts.rules.members.voters.map(({ node }) => node), items }
+  }
+
+  async commit(
+    transactions: readonly string[],
+    caller: Caller,
+    signal: AbortSignal,
+  ): Promise<GroupStatus> {
+    this.#requireOwnInstitution(caller)
+    return commitGroup(this.#transactions, transactions, signal)
+  }
+
   async shares(request: string, without: readonly number[], caller: Caller): Promise<SealedShares> {
     const { decision, opened } = await this.#permitOf(request, caller)
     const dealings = opened.packs.map((each) => {
@@ -182,7 +203,12 @@ export class NodeChart implements ChartPort {
     }
   }
 
-  async entries(request: string, from: number, caller: Caller): Promise<ServedPacks> {
+  async entries(
+    request: string,
+    from: number,
+    caller: Caller,
+    encoding?: 'hex' | 'base64',
+  ): Promise<ServedPacks> {
     const permit = await this.#permitOf(request, caller)
     await requireInForce(this.#node.parts, permit)
     const served: string[] = []
@@ -192,7 +218,7 @@ export class NodeChart implements ChartPort {
       const part = stored.serve(slots, partOf(permit.decision))
       bytes += part.length
       if (served.length > 0 && bytes > SERVED_BYTES_MAX) break
-      served.push(toHex(part))
+      served.push(encoding === 'base64' ? toBase64(part) : toHex(part))
     }
     return { packs: served }
   }

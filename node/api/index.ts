@@ -52,7 +52,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     notice: new NodeNotices(node, head),
     alert: new NodeAlerts(node, alerts, head),
     search: new NodeSearch(node, searches, head),
-    chart: new NodeChart(node, charts, head),
+    chart: new NodeChart(node, charts, head, transactions),
     directory: new NodeDirectory(node, directories),
     volume: new NodeVolumes(node),
     index: new NodeIndex(node, searchKeys),

@@ -13,6 +13,7 @@ import type { NodeParts } from '../runtime/node-parts.ts'
 import { ErasureWorker } from './erasure-worker.ts'
 import { NoteService } from './note-service.ts'
 import { PackCache } from './pack-cache.ts'
+import { PackStager } from './pack-stager.ts'
 import { ShareHolder } from './share-holder.ts'
 import { ShareNetwork } from './share-network.ts'
 import { TagKeyRelay } from './tag-key-relay.ts'
@@ -23,6 +24,7 @@ export class ChartService {
   readonly tagKeys: TagKeyRelay
   readonly holder: ShareHolder
   readonly network: ShareNetwork
+  readonly stager: PackStager
   readonly packs: PackCache
   readonly erasures: ErasureWorker
 
@@ -54,12 +56,14 @@ export class ChartService {
       },
     )
     this.network = new ShareNetwork(parts, this.holder, this.erasures, logger)
+    this.stager = new PackStager(parts, this.network, vault, logger)
   }
 
   async start(): Promise<void> {
     await this.store.start()
     await this.erasures.start()
     this.network.start()
+    this.stager.start()
     this.tagKeys.start()
     await this.notes.start()
   }

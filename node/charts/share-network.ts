@@ -18,9 +18,10 @@ import type { ShareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import type { ErasureWorker } from './erasure-worker.ts'
 import type { Delivery, ShareHolder } from './share-holder.ts'
+import { Stragglers } from './stragglers.ts'
 
 const METHOD = 'shares'
-const TIMEOUT_MS = { key: 1_500, deliver: 10_000, release: 8_000, erased: 2_500 } as const
+export const TIMEOUT_MS = { key: 1_500, deliver: 10_000, release: 8_000, erased: 2_500 } as const
 
 const id = fixedBytes(32)
 const signature = fixedBytes(64)
@@ -31,9 +32,9 @@ const question = variant({
   release: id,
   erased: id,
 })
-type Question = Infer<typeof question>
+export type Question = Infer<typeof question>
 
-const answer = variant({
+export const answer = variant({
   key: struct({ key: id, signature }),
   deliver: signature,
   release: shareAnswer,
@@ -55,6 +56,7 @@ export interface Gathered<T> {
 }
 
 export class ShareNetwork {
+  readonly stragglers = new Stragglers()
   readonly #parts: Pick<NodeParts, 'config' | 'network' | 'rules'>
   readonly #holder: ShareHolder
   readonly #erasures: Pick<ErasureWorker, 'receipt'>
@@ -74,7 +76,7 @@ export class ShareNetwork {
 
   start(): void {
     this.#parts.network.sync.handle(METHOD, async (from, body) =>
-      encode(answer, await this.#answer(from, decode(question, body))),
+      encode(answer, await this.answer(from, decode(question, body))),
     )
   }
 
@@ -83,14 +85,25 @@ export class ShareNetwork {
    * import only a little. If too few answer for a dealing, they get a second chance.
    */
   async keys(): Promise<Gathered<ValueOf<'key'>>> {
-    const voters = this.#parts.rules.members.voters
-    const questions = voters.map(({ node }): [number, Question] => [
-      node,
-      { kind: 'key', value: [] },
-    ])
-    const first = await this.#gather('key', questions)
-    if (first.answers.length >= releaseQuorum(voters.length)) return first
-    return this.#gather('key', questions)
+    const voters = this.#parts.rules.members.voters.map(({ node }) => node)
+    const quorum = releaseQuorum(voters.length)
+    const askAll = async (): Promise<Gathered<ValueOf<'key'>>> => {
+      const codes = new Map<number, string>()
+      const keys = await this.stragglers.gather<ValueOf<'key'>>(voters, quorum, async (node) => {
+        const got = await this.#request(node, { kind: 'key', value: [] })
+        if (typeof got === 'string') return got
+        if (got.kind === 'refused') codes.set(node, got.value)
+        return got.kind === 'key' ? got.value : 'failed'
+      })
+      return {
+        answers: [...keys].map(([node, value]) => ({ node, value })),
+        refusals: voters
+          .filter((node) => !keys.has(node))
+          .map((node) => ({ node, code: codes.get(node) ?? 'UNREACHABLE' })),
+      }
+    }
+    const first = await askAll()
+    return first.answers.length >= quorum ? first : askAll()
   }
 
   /** Hands each holder its shares, and returns their receipts. */
@@ -134,7 +147,7 @@ export class ShareNetwork {
     return new Promise((resolve, reject) => {
       const finish = (): void => resolve({ answers: [...answers], refusals: [...refusals] })
       const asking = questions.map(async ([node, asked]) => {
-        const got = await this.#ask(node, asked)
+        const got = await this.ask(node, asked)
         if (got.kind === kind) answers.push({ node, value: got.value as ValueOf<K> })
         else refusals.push({ node, code: got.kind === 'refused' ? got.value : 'UNREACHABLE' })
         if (isEnough(answers.map(({ value }) => value))) finish()
@@ -143,9 +156,14 @@ export class ShareNetwork {
     })
   }
 
-  async #ask(node: number, asked: Question): Promise<Answer> {
+  async ask(node: number, asked: Question): Promise<Answer> {
+    const got = await this.#request(node, asked)
+    return typeof got === 'string' ? { kind: 'refused', value: 'UNREACHABLE' } : got
+  }
+
+  async #request(node: number, asked: Question): Promise<Answer | 'timeout' | 'failed'> {
     const { config, network } = this.#parts
-    if (node === config.node) return this.#answer(node, asked)
+    if (node === config.node) return this.answer(node, asked)
     try {
       const options = { timeoutMs: TIMEOUT_MS[asked.kind] }
       return decode(
@@ -153,12 +171,18 @@ export class ShareNetwork {
         await network.sync.request(node, METHOD, encode(question, asked), options),
       )
     } catch (error) {
-      this.#logger.debug({ node, code: errorCode(error) }, 'a holder of key shares did not answer')
-      return { kind: 'refused', value: 'UNREACHABLE' }
+      return this.unanswered(node, error)
     }
   }
 
-  async #answer(from: number, asked: Question): Promise<Answer> {
+  /** Logs a failed request, and tells whether the node kept this one waiting. */
+  unanswered(node: number, error: unknown): 'timeout' | 'failed' {
+    const code = errorCode(error)
+    this.#logger.debug({ node, code }, 'a holder of key shares did not answer')
+    return code === 'P2P_TIMED_OUT' ? 'timeout' : 'failed'
+  }
+
+  async answer(from: number, asked: Question): Promise<Answer> {
     const peer = this.#parts.rules.members.voters.find(({ node }) => node === from)
     if (peer === undefined) return { kind: 'refused', value: 'SHARES_REFUSED' }
     try {

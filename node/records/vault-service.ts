@@ -47,8 +47,8 @@ export class VaultService {
   /** Reads blobs of this vault past their damage, and mends them. */
   readonly blobs: BlobRepair
   readonly copies: RecordCopies
+  readonly peers: VaultPeerHandler
   readonly #node: SteleNode
-  readonly #handler: VaultPeerHandler
 
   constructor(node: SteleNode, keys: NodeKeys, logger: Logger, register: MetricsRegister = noMetrics) {
     const metrics = createVaultMetrics(register)
@@ -80,7 +80,7 @@ export class VaultService {
       whenFinal: (signal) => whenFinal(node.parts, signal),
     })
     this.blobs = new BlobRepair(BLOB_REPAIR_DEFAULTS, { store: this.store, reader, repair: new VaultRepair({ store: this.store, client, logger }), copies: this.copies, clock, logger })
-    this.#handler = new VaultPeerHandler({ store: this.store, mailbox: this.mailbox, receipts: this.receipts, mayPost, mayErase: (member, erasure) => this.mayErase(member, erasure), clock, logger })
+    this.peers = new VaultPeerHandler({ store: this.store, mailbox: this.mailbox, receipts: this.receipts, mayPost, mayErase: (member, erasure) => this.mayErase(member, erasure), clock, logger })
   }
 
   async start(): Promise<void> {
@@ -92,7 +92,7 @@ export class VaultService {
     network.sync.handle(METHOD, (from, body) => {
       const peer = rules.members.voters.find((voter) => voter.node === from)
       if (peer === undefined) return Promise.reject(new SteleError({ code: 'VAULT_PEER_REFUSED', message: 'only voters may ask this vault', details: { node: from } }))
-      return this.#handler.handle({ node: from, member: peer.member }, body)
+      return this.peers.handle({ node: from, member: peer.member }, body)
     })
   }
 

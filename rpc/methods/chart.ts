@@ -5,7 +5,16 @@ import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import type { Caller, ReadBarrier } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF } from '../samples.ts'
-import { accountId, auth, hash, hexUpTo, nodeNumber, record, transactionId } from '../schema.ts'
+import {
+  accountId,
+  auth,
+  hash,
+  hexUpTo,
+  nodeNumber,
+  oneOf,
+  record,
+  transactionId,
+} from '../schema.ts'
 import {
   chartChanges,
   erasureCount,
@@ -27,6 +36,8 @@ import type {
   ShareReceipts,
 } from '../shapes/chart.ts'
 import { callerOf } from '../signed.ts'
+import { chartGroupMethods } from './chart-group.ts'
+import type { ChartGroupPort } from './chart-group.ts'
 import { chartReaderMethods } from './chart-reader.ts'
 import type { ChartReaderPort } from './chart-reader.ts'
 
@@ -37,13 +48,18 @@ export interface DealParams {
   readonly shares: readonly { readonly node: number; readonly sealed: string }[]
 }
 
-export interface ChartPort extends ChartReaderPort {
+export interface ChartPort extends ChartGroupPort, ChartReaderPort {
   changes(subject: string, from: number, caller: Caller, isPaged: boolean): Promise<ChartChanges>
   originals(subject: string, from: number, caller: Caller): Promise<ChartOriginals>
   holders(caller: Caller): Promise<ShareHolders>
   deal(params: DealParams, caller: Caller): Promise<ShareReceipts>
   shares(request: string, without: readonly number[], caller: Caller): Promise<SealedShares>
-  entries(request: string, from: number, caller: Caller): Promise<ServedPacks>
+  entries(
+    request: string,
+    from: number,
+    caller: Caller,
+    encoding?: 'hex' | 'base64',
+  ): Promise<ServedPacks>
   erasures(): Promise<ErasureCount>
   erasureReceipts(erasure: string, caller: Caller): Promise<ErasureReceipts>
 }
@@ -248,6 +264,7 @@ const entries = defineMethod({
     request: transactionId,
     auth,
     from: Type.Optional(count('first pack; default: 0', PAGE_LIMITS.packsMax)),
+    encoding: Type.Optional(oneOf(['hex', 'base64'], 'of the result; default: `hex`')),
   },
   result: servedPacks,
   errors: [
@@ -267,8 +284,8 @@ const entries = defineMethod({
   access: 'signed',
   rateClass: 'write',
   timeoutMs: ASKING_MS_MAX,
-  handle: (ports, { request, from = 0 }, context) =>
-    ports.chart.entries(request, from, callerOf(context)),
+  handle: (ports, { request, from = 0, encoding }, context) =>
+    ports.chart.entries(request, from, callerOf(context), encoding),
 })
 
 const erasures = defineMethod({
@@ -325,6 +342,7 @@ export const chartMethods = [
   originals,
   holders,
   deal,
+  ...chartGroupMethods,
   shares,
   entries,
   erasures,

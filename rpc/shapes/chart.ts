@@ -71,7 +71,12 @@ export const sealedShares = record({
 export type SealedShares = Static<typeof sealedShares>
 
 export const servedPacks = record({
-  packs: Type.Array(encoded('the permitted ciphertext of one pack, with its proof')),
+  packs: Type.Array(
+    Type.String({
+      description:
+        'the permitted ciphertext of one pack, with its proof, in the requested encoding',
+    }),
+  ),
 })
 export type ServedPacks = Static<typeof servedPacks>
 

@@ -170,6 +170,8 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   yield rpc('index_packs', { packs: [random()] })
   yield rpc('chart_holders')
   yield rpc('chart_deal', { subject, pack: random(), number: 1, shares })
+  yield rpc('chart_stage', { packs: [{ subject, pack: random(), shares }] })
+  yield rpc('chart_commit', { transactions: [random(100)] })
   yield rpc('custody_status')
   yield rpc('custody_repairs')
   yield rpc('custody_changed', { after: 0 })

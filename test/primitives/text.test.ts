@@ -25,3 +25,14 @@ tap.test('a view into a larger buffer is written alone', (t) => {
   t.equal(native.bytesToText(view), portable.bytesToText(view))
   t.end()
 })
+
+test('both read and write the same base64', async (t) => {
+  for (const { toBase64, maybeFromBase64 } of [native, portable]) {
+    for (const length of [0, 1, 2, 3, 1000]) {
+      const bytes = Uint8Array.from({ length }, (_, i) => 255 - i)
+      t.equal(toBase64(bytes), Buffer.from(bytes).toString('base64'))
+      t.strictSame(maybeFromBase64(toBase64(bytes)), bytes)
+    }
+    for (const text of ['A', 'AA', 'AB==', 'AA A', '-_-_', 'AA==AA==', 'ääää']) t.equal(maybeFromBase64(text), undefined, text)
+  }
+})

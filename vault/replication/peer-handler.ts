@@ -57,7 +57,7 @@ export class VaultPeerHandler {
         await this.#store.finish(request.value.blob)
         return done(true)
       case 'receipt': return this.#sign(from.member, request.value)
-      case 'pack': return this.#pack(from.member, request.value)
+      case 'pack': return { kind: 'receipt', value: { signature: await this.keep(from.member, request.value) } }
       case 'hashes': return this.#hashes(request.value.blob)
       case 'read': return { kind: 'chunk', value: { bytes: await this.#store.getChunk(request.value.blob, request.value.index) } }
       case 'post': return this.#post(from, request.value)
@@ -72,11 +72,12 @@ export class VaultPeerHandler {
     return { kind: 'status', value: { complete, missing: [...missing] } }
   }
 
-  async #pack(member: number, { record, version, chunks }: RequestOf<'pack'>): Promise<VaultAnswer> {
+  /** Stores small blobs for another member, and returns the signature of the receipt. */
+  async keep(member: number, { record, version, chunks }: RequestOf<'pack'>): Promise<Uint8Array> {
     const blobs = chunks.map(smallBlobRef)
     await this.#shares.take(member, blobs)
     await Promise.all(chunks.map((chunk, i) => putSmallBlob(this.#store, chunk, blobs[i])))
-    return this.#sign(member, { record, version, blobs })
+    return this.#receipts.sign(record, version, blobs)
   }
 
   async #sign(member: number, { record, version, blobs }: RequestOf<'receipt'>): Promise<VaultAnswer> {

@@ -78,6 +78,17 @@ export class Replicator {
     return receipts.sort((a, b) => Number(b === own) - Number(a === own) || a.node - b.node)
   }
 
+  /** The other nodes that should keep a record, out of `among`, for a caller that sends the copies itself. */
+  choose(record: Uint8Array, among: readonly number[]): number[] {
+    return this.#membersByPreference(record).flatMap((nodes) => nodes.find(({ node }) => among.includes(node))?.node ?? []).slice(0, this.needed - 1)
+  }
+
+  /** Such a caller reports a node that kept it waiting. */
+  askLast(node: number): void { this.#laggards.add(node) }
+
+  /** Such a caller reports the copies that it made. */
+  countCopies(count: number): void { this.#metrics.copies.inc({ outcome: 'made' }, count) }
+
   /** Other members' nodes, one list per member, in an order that differs from record to record, so that load spreads; laggards last. */
   #membersByPreference(record: Uint8Array): VaultNode[][] {
     const members = new Map<number, VaultNode[]>()

@@ -1,0 +1,184 @@
+/**
+ * Lets one institution's concurrent writes share their requests. A round handles only the good
+ * case: a write that it leaves unfinished goes on alone, and gets its own retries and its own error.
+ */
+import { toBase64, toHex } from '../../primitives/bytes.ts'
+import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import type { RpcParams, RpcStagedPack, RpcTxStatus } from '../../primitives/rpc-types.ts'
+import type { Transaction } from '../../primitives/transaction.ts'
+import type { Account } from '../account.ts'
+import { commitTransaction } from '../actions/commit-transaction.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { bytesOf } from '../hex.ts'
+import { checkReceipts, findHolders, sealShares } from './deal-keys.ts'
+import type { Holders, PackKeys } from './deal-keys.ts'
+import { atOwnNode } from './own-node.ts'
+import { Rounds } from './rounds.ts'
+
+/** Sizes count characters of JSON. A node takes 1 MiB in a request. */
+const LIMITS = {
+  itemsMax: GROUP_LIMITS.packsMax,
+  bytesMax: 960_000,
+  patienceMs: 250,
+  runningMax: 4,
+  waitingMax: 32,
+} as const
+/** The JSON around one share. */
+const SHARE_OVERHEAD_BYTES = 32
+/** After this, a node that did not know the methods is asked again. */
+const OLD_NODE_MS = 60_000
+/** With these refusals, a holder shows that it has another key by now. */
+const KEY_CHANGED = ['SEAL_OPEN_FAILED', 'RECEIPT_INVALID']
+
+type Offer = RpcParams<'chart_stage'>['packs'][number]
+type Staged = RpcStagedPack & { readonly voters: readonly number[] }
+
+/** Holders, and the voters at the time when they were found. */
+export type KnownHolders = Holders & { readonly voters: readonly number[] }
+
+const groups = new WeakMap<Client, WeakMap<Account, GroupCommit>>()
+
+/** The group that a client shares among all calls for one account. */
+export function groupOf(
+  client: Client,
+  { account = client.signer(), signal: _, ...limits }: SignedOptions,
+): GroupCommit {
+  // A call's own timeout or retries must not apply to others.
+  if (Object.keys(limits).length > 0) return new GroupCommit(client, { account, ...limits })
+  const byAccount = groups.get(client) ?? new WeakMap<Account, GroupCommit>()
+  const group = byAccount.get(account) ?? new GroupCommit(client, { account })
+  groups.set(client, byAccount.set(account, group))
+  return group
+}
+
+export class GroupCommit {
+  readonly #client: Client
+  readonly #signed: SignedOptions
+  readonly #finding = new Rounds<null, KnownHolders>(LIMITS, async (callers, signal) => {
+    const holders = this.#holders ?? (await this.#findHolders(signal))
+    return callers.map(() => holders)
+  })
+  readonly #staging = new Rounds<Offer, Staged | undefined>(LIMITS, (offers, signal) =>
+    this.#stageAll(offers, signal),
+  )
+  readonly #committing = new Rounds<Transaction, number | undefined>(
+    LIMITS,
+    (transactions, signal) => this.#commitAll(transactions, signal),
+  )
+  /** Kept only while every voter is among them. */
+  #holders: KnownHolders | undefined
+  #oldUntilMs = 0
+
+  constructor(client: Client, signed: SignedOptions) {
+    this.#client = client
+    this.#signed = signed
+  }
+
+  /** Throws as `findHolders` does. */
+  async holders(signal?: AbortSignal): Promise<KnownHolders> {
+    return this.#holders ?? this.#finding.join(null, 0, signal)
+  }
+
+  /**
+   * Deals a new pack's keys, and stores `blob` if that is all of its ciphertext. Returns what
+   * succeeded. If the dealing is missing, the next call of `holders` asks the node. Safe to repeat.
+   */
+  async stage(
+    keys: PackKeys,
+    holders: KnownHolders,
+    blob: Uint8Array | undefined,
+    signal?: AbortSignal,
+  ): Promise<Partial<Pick<RegisterPackArgs, 'dealing' | 'receipts'>>> {
+    const dealt = this.#isNodeOld ? [] : await sealShares(this.#client, keys, 1, holders)
+    const shares = dealt.map(({ node, sealed }) => ({ node, sealed: toBase64(sealed) }))
+    const offer = {
+      subject: toHex(keys.subject),
+      pack: toHex(keys.pack),
+      shares,
+      ...(blob && { blob: toBase64(blob) }),
+    }
+    const bytes = shares.reduce(
+      (sum, { sealed }) => sum + sealed.length + SHARE_OVERHEAD_BYTES,
+      offer.blob?.length ?? 0,
+    )
+    const canJoin = dealt.length > 0 && bytes <= LIMITS.bytesMax
+    const staged = canJoin ? await this.#staging.join(offer, bytes, signal) : undefined
+    if (staged === undefined) {
+      this.#holders = undefined
+      return {}
+    }
+    const { signers, refusals } = checkReceipts(this.#client, dealt, staged.shares)
+    const isOutdated =
+      String(staged.voters) !== String(holders.voters) ||
+      refusals.some(({ code }) => KEY_CHANGED.includes(code))
+    if (isOutdated || signers.length < dealt.length) this.#holders = undefined
+    const { threshold } = holders
+    const receipts = staged.copies.map(({ node, signature }) => ({
+      node,
+      signature: bytesOf('copies.signature', signature, 64),
+    }))
+    return {
+      ...(!isOutdated &&
+        signers.length >= threshold && { dealing: { number: 1, threshold, holders: signers } }),
+      ...(receipts.length > 0 && { receipts }),
+    }
+  }
+
+  /** As `commitTransaction`. */
+  async commit(transaction: Transaction, signal?: AbortSignal): Promise<number> {
+    const height = this.#isNodeOld
+      ? undefined
+      : await this.#committing.join(transaction, 2 * transaction.bytes.length, signal)
+    return height ?? commitTransaction(this.#client, transaction, signal)
+  }
+
+  get #isNodeOld(): boolean {
+    return this.#client.nowMs() < this.#oldUntilMs
+  }
+
+  async #findHolders(signal: AbortSignal): Promise<KnownHolders> {
+    const found = await findHolders(this.#client, { ...this.#signed, signal })
+    const holders = { ...found, voters: this.#client.chain.members.voters.map(({ node }) => node) }
+    if (holders.nodes.length === holders.voters.length) this.#holders = holders
+    return holders
+  }
+
+  async #stageAll(packs: readonly Offer[], signal: AbortSignal): Promise<Staged[]> {
+    const options = { timeoutMs: GROUP_LIMITS.stageMsMax, ...this.#signed, signal }
+    try {
+      const { items, voters } = await atOwnNode(this.#client, (node) =>
+        node.callSigned('chart_stage', { packs: [...packs] }, options),
+      )
+      return items.map((item) => ({ ...item, voters }))
+    } catch (error) {
+      const code = errorCode(error)
+      if (code === 'RPC_METHOD_UNKNOWN') this.#oldUntilMs = this.#client.nowMs() + OLD_NODE_MS
+      else if (code !== 'RPC_BODY_TOO_LARGE' && code !== 'RPC_PARAMS_INVALID') throw error
+      return []
+    }
+  }
+
+  async #commitAll(
+    all: readonly Transaction[],
+    signal: AbortSignal,
+  ): Promise<(number | undefined)[]> {
+    if (all.length === 1) return [await commitTransaction(this.#client, all[0]!, signal)]
+    const transactions = all.map(({ bytes }) => toHex(bytes))
+    const options = { ...this.#signed, retries: 0, signal }
+    try {
+      const { items } = await atOwnNode(this.#client, (node) =>
+        node.callSigned('chart_commit', { transactions }, options),
+      )
+      return items.map(committedHeight)
+    } catch (error) {
+      // Any node takes them one by one.
+      if (error instanceof SteleError) return []
+      throw error
+    }
+  }
+}
+
+const committedHeight = (told: RpcTxStatus | null): number | undefined =>
+  told?.status === 'committed' || told?.status === 'final' ? (told.height ?? undefined) : undefined

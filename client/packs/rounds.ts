@@ -1,0 +1,112 @@
+/** Sends items in rounds. A lone item leaves at once, and those that arrive meanwhile share the next. */
+import { clientError } from '../errors.ts'
+
+export interface RoundLimits {
+  /** Of one round. An item that is larger than `bytesMax` goes alone. */
+  readonly itemsMax: number
+  readonly bytesMax: number
+  /** A round holds up the next for at most this long, while fewer than `runningMax` run. */
+  readonly patienceMs: number
+  readonly runningMax: number
+  /** The queue holds the items and bytes of this many full rounds. */
+  readonly waitingMax: number
+}
+
+/** Returns one result for each item. `signal` aborts when all their callers have given up. */
+type Send<T, R> = (items: readonly T[], signal: AbortSignal) => Promise<readonly R[]>
+
+interface Ticket<T, R> {
+  readonly item: T
+  readonly bytes: number
+  readonly resolve: (result: R) => void
+  readonly reject: (error: unknown) => void
+  /** Takes it out of the queue, or later out of its round. */
+  leave: () => void
+}
+
+export class Rounds<T, R> {
+  readonly #limits: RoundLimits
+  readonly #send: Send<T, R>
+  readonly #queue = new Set<Ticket<T, R>>()
+  #queuedBytes = 0
+  #running = 0
+  /** The round for which the queue waits. */
+  #awaited: object | undefined
+
+  constructor(limits: RoundLimits, send: Send<T, R>) {
+    this.#limits = limits
+    this.#send = send
+  }
+
+  /** Throws `CLIENT_BUSY` if the queue is full, and what the item's round throws. */
+  async join(item: T, bytes: number, signal?: AbortSignal): Promise<R> {
+    signal?.throwIfAborted()
+    const { itemsMax, bytesMax, waitingMax, patienceMs } = this.#limits
+    if (this.#queue.size >= waitingMax * itemsMax || this.#queuedBytes >= waitingMax * bytesMax)
+      throw clientError('CLIENT_BUSY', { retryable: true, details: { retryAfterMs: patienceMs } })
+    let ticket: Ticket<T, R>
+    const result = new Promise<R>((resolve, reject) => {
+      ticket = { item, bytes, resolve, reject, leave: () => this.#dequeue(ticket) }
+      this.#queue.add(ticket)
+      this.#queuedBytes += bytes
+    })
+    const abort = (): void => {
+      ticket.reject(signal?.reason)
+      ticket.leave()
+    }
+    signal?.addEventListener('abort', abort)
+    // Callers that one event has woken all join before the round starts.
+    queueMicrotask(() => this.#advance())
+    return result.finally(() => signal?.removeEventListener('abort', abort))
+  }
+
+  #dequeue(ticket: Ticket<T, R>): void {
+    if (this.#queue.delete(ticket)) this.#queuedBytes -= ticket.bytes
+  }
+
+  #advance(): void {
+    const { itemsMax, bytesMax, runningMax } = this.#limits
+    while (this.#queue.size > 0 && this.#running < runningMax) {
+      const isFull = this.#queue.size >= itemsMax || this.#queuedBytes >= bytesMax
+      if (this.#awaited !== undefined && !isFull) return
+      const round: Ticket<T, R>[] = []
+      let bytes = 0
+      for (const ticket of this.#queue) {
+        bytes += ticket.bytes
+        if (round.length === itemsMax || (round.length > 0 && bytes > bytesMax)) break
+        round.push(ticket)
+        this.#dequeue(ticket)
+      }
+      void this.#run(round)
+    }
+  }
+
+  async #run(round: readonly Ticket<T, R>[]): Promise<void> {
+    const abandoned = new AbortController()
+    let callers = round.length
+    const leave = (): void => {
+      if (--callers === 0) abandoned.abort()
+    }
+    for (const ticket of round) ticket.leave = leave
+    const makeWay = (): void => {
+      if (this.#awaited === round) this.#awaited = undefined
+      this.#advance()
+    }
+    const timer = setTimeout(makeWay, this.#limits.patienceMs)
+    this.#awaited = round
+    this.#running++
+    try {
+      const results = await this.#send(
+        round.map(({ item }) => item),
+        abandoned.signal,
+      )
+      round.forEach(({ resolve }, i) => resolve(results[i]!))
+    } catch (error) {
+      for (const { reject } of round) reject(error)
+    } finally {
+      clearTimeout(timer)
+      this.#running--
+      makeWay()
+    }
+  }
+}

@@ -1,0 +1,65 @@
+/** `chart_stage` and `chart_commit`, for a caller that chart.ts has checked. */
+import { setMaxListeners } from 'node:events'
+import { fromHex, maybeFromBase64, toHex } from '../../primitives/bytes.ts'
+import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import { SEAL_LIMITS } from '../../privacy/seal.ts'
+import { isPublicError } from '../../rpc/error-map.ts'
+import type { OfferedPack } from '../../rpc/methods/chart-group.ts'
+import type { TransactionGate } from '../../rpc/methods/tx.ts'
+import { rpcError } from '../../rpc/refuse.ts'
+import type { GroupStatus, StagedPacks } from '../../rpc/shapes/chart-group.ts'
+import type { PackStager, Receipt } from '../charts/pack-stager.ts'
+
+/** Short, because the whole group waits for its slowest transaction. */
+const COMMIT_WAIT_MS = 2_000
+
+function decoded(text: string, path: string, bytesMax: number): Uint8Array {
+  const bytes = maybeFromBase64(text)
+  if (bytes !== undefined && bytes.length > 0 && bytes.length <= bytesMax) return bytes
+  throw rpcError('RPC_PARAMS_INVALID', 'the parameters break the schema of the method', {
+    issues: [
+      { path: `/params/packs/${path}`, message: `must be 1 to ${bytesMax} bytes as base64` },
+    ],
+  })
+}
+
+export async function stageGroup(
+  stager: PackStager,
+  offered: readonly OfferedPack[],
+): Promise<StagedPacks['items']> {
+  const packs = offered.map(({ subject, pack, shares, blob }, p) => ({
+    subject: fromHex(subject),
+    pack: fromHex(pack),
+    shares: new Map(
+      shares.map(({ node, sealed }, s) => [
+        node,
+        decoded(sealed, `${p}/shares/${s}/sealed`, SEAL_LIMITS.sealedBytesMax),
+      ]),
+    ),
+    blob: blob === undefined ? null : decoded(blob, `${p}/blob`, GROUP_LIMITS.blobBytesMax),
+  }))
+  const json = ({ node, signature }: Receipt) => ({ node, signature: toHex(signature) })
+  return (await stager.stage(packs)).map(({ shares, refusals, copies }) => ({
+    shares: { receipts: shares.map(json), refusals },
+    copies: copies.map(json),
+  }))
+}
+
+/** Transactions that arrive in one turn of the event loop are verified and proposed together. */
+export async function commitGroup(
+  gate: TransactionGate,
+  transactions: readonly string[],
+  signal: AbortSignal,
+): Promise<GroupStatus> {
+  setMaxListeners(0, signal)
+  const committing = transactions.map(async (transaction) => {
+    try {
+      const { id } = await gate.send(fromHex(transaction))
+      return await gate.wait(id, 'committed', COMMIT_WAIT_MS, signal)
+    } catch (error) {
+      if (isPublicError(error)) return null
+      throw error
+    }
+  })
+  return { items: await Promise.all(committing) }
+}

@@ -1,0 +1,101 @@
+/** The two requests of a group commit. `storeEntries` uses them. */
+import { Type } from 'typebox'
+import type { Static } from 'typebox'
+import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import type { Caller } from '../ports.ts'
+import { methodDefiner } from '../registry.ts'
+import { SAMPLE } from '../samples.ts'
+import { accountId, auth, hash, hexUpTo, nodeNumber, record } from '../schema.ts'
+import { groupStatus, stagedPacks } from '../shapes/chart-group.ts'
+import type { GroupStatus, StagedPacks } from '../shapes/chart-group.ts'
+import { callerOf } from '../signed.ts'
+
+/** No pattern: decoding checks it in a fraction of the time. */
+const base64 = (what: string) => Type.String({ description: `${what}, as base64` })
+
+const offeredPack = record({
+  subject: accountId,
+  pack: hash('pack id'),
+  shares: Type.Array(
+    record({ node: nodeNumber, sealed: base64('sealed shares of dealing 1, up to 64 KiB') }),
+    { minItems: 1, maxItems: 64 },
+  ),
+  blob: Type.Optional(base64('the ciphertext of a pack without files, up to 512 KiB')),
+})
+export type OfferedPack = Static<typeof offeredPack>
+
+export interface ChartGroupPort {
+  stage(packs: readonly OfferedPack[], caller: Caller): Promise<StagedPacks>
+  commit(transactions: readonly string[], caller: Caller, signal: AbortSignal): Promise<GroupStatus>
+}
+
+const defineMethod = methodDefiner<{ readonly chart: ChartGroupPort }>()
+const ONE_ROUND = { minItems: 1, maxItems: GROUP_LIMITS.packsMax } as const
+const receipts = [{ node: 1, signature: SAMPLE.signature }]
+
+const stage = defineMethod({
+  name: 'chart_stage',
+  summary:
+    'Stores the key shares and small blobs of several new packs, with one message to each holder.',
+  description:
+    "For the node's own institution. Each pack succeeds or fails by itself. For one that lacks receipts, go on with `chart_deal` or `vault_commit`. Calling this again is harmless.",
+  params: {
+    packs: Type.Array(offeredPack, {
+      ...ONE_ROUND,
+      description: 'up to 32 packs, of any patients',
+    }),
+    auth,
+  },
+  result: stagedPacks,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', 'UPGRADE_VOTE_MISSING'],
+  examples: [
+    {
+      name: 'one pack and one holder',
+      params: {
+        packs: [
+          {
+            subject: SAMPLE.patient,
+            pack: SAMPLE.record,
+            shares: [{ node: 1, sealed: 'v8rV4Ov2' }],
+            blob: 'KDM+SVRf',
+          },
+        ],
+        auth: SAMPLE.auth,
+      },
+      result: { voters: [1], items: [{ shares: { receipts, refusals: [] }, copies: receipts }] },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'write',
+  timeoutMs: GROUP_LIMITS.stageMsMax,
+  handle: (ports, { packs }, context) => ports.chart.stage(packs, callerOf(context)),
+})
+
+const commit = defineMethod({
+  name: 'chart_commit',
+  summary: 'Submits several transactions together, and waits up to two seconds for their commit.',
+  description:
+    "For the node's own institution. They usually share a block, but each succeeds or fails by itself. Send one again with `tx_send` to wait longer, or to learn why it was refused.",
+  params: {
+    transactions: Type.Array(hexUpTo(64 * 1024, 'a signed transaction'), {
+      ...ONE_ROUND,
+      description: 'up to 32 signed transactions',
+    }),
+    auth,
+  },
+  result: groupStatus,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', 'UPGRADE_VOTE_MISSING'],
+  examples: [
+    {
+      name: 'a refused one',
+      params: { transactions: [SAMPLE.bytes], auth: SAMPLE.auth },
+      result: { items: [null] },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'write',
+  handle: (ports, { transactions }, context) =>
+    ports.chart.commit(transactions, callerOf(context), context.signal),
+})
+
+export const chartGroupMethods = [stage, commit] as const

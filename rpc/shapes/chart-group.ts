@@ -1,0 +1,26 @@
+/** Results of the methods for group commit. */
+import { Type } from 'typebox'
+import type { Static } from 'typebox'
+import { hexBytes, nodeNumber, nullable, record } from '../schema.ts'
+import { shareReceipts } from './chart.ts'
+import { txStatus } from './transaction.ts'
+
+export const stagedPack = record({
+  shares: shareReceipts,
+  copies: Type.Array(record({ node: nodeNumber, signature: hexBytes(64, 'storage receipt') }), {
+    description: 'all the receipts that the ledger requires for the blob, or none',
+  }),
+})
+
+export const stagedPacks = record({
+  voters: Type.Array(nodeNumber, { description: 'the current voters' }),
+  items: Type.Array(stagedPack, { description: 'one for each pack' }),
+})
+export type StagedPacks = Static<typeof stagedPacks>
+
+export const groupStatus = record({
+  items: Type.Array(nullable(txStatus), {
+    description: 'one for each transaction; null if the node refused it',
+  }),
+})
+export type GroupStatus = Static<typeof groupStatus>
