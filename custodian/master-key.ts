@@ -69,7 +69,7 @@ export class CustodianKeys {
   constructor(options: { readonly directory: string }, masterKey: Uint8Array) {
     this.#directory = options.directory
     this.sections = new KeyStore(new EncryptedFiles({ directory: join(options.directory, 'keys') }, masterKey))
-    this.packs = new PackKeyStore(new EncryptedFiles({ directory: join(options.directory, 'packs') }, masterKey))
+    this.packs = new PackKeyStore(new EncryptedFiles({ directory: join(options.directory, 'packs'), appended: true }, masterKey))
     this.enrolments = new EncryptedFiles({ directory: join(options.directory, 'enrolments') }, masterKey)
     this.patients = new PatientStore(options, masterKey)
     this.reviews = new ReviewStore(options, masterKey)

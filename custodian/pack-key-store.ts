@@ -1,4 +1,4 @@
-/** The custodian's entry keys: one encrypted file for each pack. */
+/** The custodian's entry keys: one encrypted object for each pack. */
 import type { PackKeys } from '../client/packs/deal-keys.ts'
 import { equalBytes, toHex } from '../primitives/bytes.ts'
 import { PACK_LIMITS } from '../primitives/calls/pack-labels.ts'
@@ -53,7 +53,7 @@ export class PackKeyStore {
     })
   }
 
-  /** Writes recovered keys over whatever the file holds, even if it is damaged. */
+  /** Writes recovered keys over whatever is stored, even if it is damaged. */
   restore(keys: PackKeys, nowMs: number): Promise<void> {
     return this.#locks.run(toHex(keys.pack), () =>
       this.#write({ ...keys, keptAtMs: BigInt(nowMs) }),
@@ -65,7 +65,7 @@ export class PackKeyStore {
     return value === undefined ? undefined : { ...decode(fileSchema, value), pack }
   }
 
-  /** As `get`, but a damaged file counts as missing. A recovery restores both. */
+  /** As `get`, but a damaged object counts as missing. A recovery restores both. */
   getIntact(pack: Uint8Array): Promise<KeptPackKeys | undefined> {
     return this.get(pack).catch((error: unknown) => {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
@@ -73,7 +73,7 @@ export class PackKeyStore {
     })
   }
 
-  /** Destroys the keys of all slots but `kept`, and the file with its last key. */
+  /** Destroys the keys of all slots but `kept`, and the object with its last key. */
   keepOnly(pack: Uint8Array, kept: ReadonlySet<number>): Promise<void> {
     return this.#locks.run(toHex(pack), async () => {
       const found = kept.size === 0 ? undefined : await this.get(pack)
@@ -83,7 +83,7 @@ export class PackKeyStore {
     })
   }
 
-  /** Reads every file. */
+  /** Reads every object. */
   async *all(onDamaged?: (error: unknown) => void): AsyncGenerator<KeptPackKeys> {
     for await (const { id, value } of this.#files.entries(onDamaged))
       yield { ...decode(fileSchema, value), pack: id }

@@ -41,6 +41,8 @@ export interface BlobDriver {
   renew(blob: Uint8Array, nowMs: number): Promise<void>
   /** Takes over a synced local file. The blob is durable when this returns. */
   adopt(path: string, blob: Uint8Array): Promise<void>
+  /** Stores the content of a small blob's file durably, if the driver can do so without a file. */
+  append?(blob: Uint8Array, content: Uint8Array, nowMs: number): Promise<void>
   /** Throws `VAULT_NOT_FOUND`. */
   read<T>(blob: Uint8Array, task: (file: BlobFile) => Promise<T>): Promise<T>
   /** Overwrites part of a file durably. A gap before it is filled with zeros. */

@@ -56,6 +56,8 @@ export interface BlobStore {
   deleteOlder(blob: Uint8Array, sinceMs: number): Promise<boolean>
   /** Ids of complete blobs, damaged ones too, in byte order; only `from` and those behind it, when given. */
   list(from?: Uint8Array): AsyncIterable<Uint8Array>
+  /** Stores a small blob with one append; `ref` must be the chunk's. False, and nothing is stored, if it needs a stage. Use `putSmallBlob`. */
+  append(ref: BlobRef, chunk: Uint8Array): Promise<boolean>
   /** A blob whose id comes out at the end, from a custodian that encrypts as it goes. */
   stage(): Promise<BlobStage>
   /** Reads and re-hashes everything: indexes of damaged chunks, -1 for the list of hashes itself; empty when sound. `VAULT_NOT_FOUND`. */

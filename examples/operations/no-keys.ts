@@ -9,9 +9,10 @@ import { itemSchema, type Item } from '../../node/backup/format.ts'
 import { folderPlace } from '../../node/backup/place.ts'
 import { encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
+import { ObjectLog } from '../../vault/disk/object-log.ts'
 
 /** The encrypted files of a key store or share store. */
-const storedIn = (folder: string): Buffer[] =>
+const filesIn = (folder: string): Buffer[] =>
   readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => /files\/\w\w\/\w{64}$/.test(path))
     .flatMap((path) => {
@@ -23,6 +24,20 @@ const storedIn = (folder: string): Buffer[] =>
         return []
       }
     })
+
+/** Its encrypted values, in files and in object logs. */
+async function storedIn(folder: string): Promise<Uint8Array[]> {
+  const values: Uint8Array[] = filesIn(folder)
+  for (const path of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    if (!path.endsWith('/objects')) continue
+    const log = new ObjectLog({ directory: join(folder, path) })
+    for await (const key of log.keys()) {
+      const value = log.get(key)
+      if (value !== undefined) values.push(value)
+    }
+  }
+  return values
+}
 
 /** `disk` is the folder of an idle institution. Returns how many secrets of each kind it tried. */
 export async function mustHoldNoKeys(
@@ -54,8 +69,8 @@ export async function mustHoldNoKeys(
   const secrets = {
     'record keys': recordKeys,
     'tag keys': tagKeys,
-    'share files': storedIn(join(disk, 'data', 'shares')),
-    'custodian files': [...storedIn(dataDir), readFileSync(keystore)],
+    'share files': await storedIn(join(disk, 'data', 'shares')),
+    'custodian files': [...(await storedIn(dataDir)), readFileSync(keystore)],
     'other secrets': [master, Buffer.from(passphrase), readFileSync(join(disk, 'tls.key'))],
   }
   return Object.entries(secrets)

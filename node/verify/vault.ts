@@ -26,7 +26,9 @@ export async function openVault(dataDir: string, place: VaultPlace | undefined, 
   const directory = join(dataDir, 'vault')
   if (((await readPlacement(directory))?.driver ?? 'disk') === 'disk') {
     const driver = new DiskDriver(join(directory, 'blobs'))
-    return { driver, has: (blob) => existsSync(driver.locationOf(blob)), count: await fileCount(join(directory, 'blobs')) }
+    let count = 0
+    for await (const _ of driver.list()) count++
+    return { driver, has: (blob) => existsSync(driver.locationOf(blob)), count }
   }
   if (place?.s3 === undefined) {
     journal.skip('vault', 'the blobs are in an S3 bucket; name the folder of the node\'s config.yaml with --data to check them')
@@ -71,11 +73,6 @@ async function namesIn(folder: string): Promise<string[]> {
     if (errorCode(error) === 'ENOENT') return []
     throw error
   }
-}
-
-async function fileCount(root: string): Promise<number> {
-  const counts = await Promise.all((await namesIn(root)).map(async (bucket) => (await namesIn(join(root, bucket))).length))
-  return counts.reduce((sum, count) => sum + count, 0)
 }
 
 async function strays(root: string): Promise<string[]> {

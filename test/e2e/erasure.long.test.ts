@@ -1,6 +1,6 @@
 // Erasure on four node processes and two custodians. The search of the disks has every real key.
 import { randomBytes } from 'node:crypto'
-import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
@@ -45,6 +45,7 @@ import { decode } from '../../primitives/codec.ts'
 import { combineKeys } from '../../privacy/packs/key-shares.ts'
 import { descriptorKeyOf } from '../../privacy/packs/pack-format.ts'
 import { shareStoreKey } from '../../privacy/packs/share-messages.ts'
+import { DiskDriver } from '../../vault/blobs/disk-driver.ts'
 import { ShareStore } from '../../vault/shares/share-store.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
@@ -213,19 +214,21 @@ const liveShares = () =>
       return new Set(live).size
     }),
   )
-const blobs = () =>
-  new Set(
-    disks.flatMap(({ dataDir }) =>
-      readdirSync(join(dataDir, 'vault', 'blobs'), { recursive: true }).filter((name) =>
-        madeBlobs.has(name.slice(-64)),
-      ),
-    ),
+const driverAt = ({ dataDir }) => new DiskDriver(join(dataDir, 'vault', 'blobs'))
+async function blobs() {
+  const lists = await Promise.all(disks.map((disk) => Array.fromAsync(driverAt(disk).list())))
+  return new Set(
+    lists
+      .flat()
+      .map(({ blob }) => toHex(blob))
+      .filter((name) => madeBlobs.has(name)),
   )
+}
 
 const stranger = await enrol(1, 'patient')
 const strangers = entryOf(stranger.id, random(50))
 await store(stranger.id, [strangers])
-const strangersBlobs = blobs()
+const strangersBlobs = await blobs()
 const [secret, kept] = [entryOf(subject, random(200)), entryOf(subject, random(300))]
 const scan = entryOf(subject, random(1_100_000))
 await store(subject, [secret, kept, scan])
@@ -316,7 +319,11 @@ t.test('both catch up, also when they are killed as they start', async (t) => {
   )
   for (const record of erased) t.same(await search(record), [])
   t.same(await liveShares(), [2, 2, 2, 2])
-  t.equal(blobs().size, 4, "the stranger's pack, the pack with an entry left, one old record")
+  t.equal(
+    (await blobs()).size,
+    4,
+    "the stranger's pack, the pack with an entry left, one old record",
+  )
   t.same((await own.keys.patients.read(subject)).labels, {
     verdicts: [],
     resources: [remembered('Observation/2', kept)],
@@ -500,7 +507,7 @@ t.test('erasing a patient leaves nothing of them, and all of another patient', a
   t.match(done, { code: 0, stdout: /Erased everything[^]*Revoked 1 consent[^]*: complete/ })
   for (const record of [kept.record, oldKept]) t.same(await search(record), [])
   t.same(await search(strangers.record), EVERYWHERE)
-  t.same(blobs(), strangersBlobs)
+  t.same(await blobs(), strangersBlobs)
   t.equal(await own.door.tagKey(subject), undefined)
   for (const store of ['patients', 'patient-index', 'enrolments', 'relations', 'keys']) {
     const names = readdirSync(join(own.dataDir, store, 'files'), { recursive: true })
@@ -527,8 +534,9 @@ t.test('the chain still verifies, and a missing blob of a live pack is reported'
   const genesis = readGenesis(cluster.genesis)
   const verify = ({ dataDir }) => verifyData({ dataDir, genesis, threads: 0 })
   for (const disk of [disks[0], disks[3]]) t.same((await verify(disk)).findings, [])
-  const path = join(disks[0].dataDir, 'vault', 'blobs', [...strangersBlobs][0])
-  renameSync(path, join(folder, 'blob'))
+  const driver = driverAt(disks[0])
+  await driver.start()
+  await driver.remove(Buffer.from([...strangersBlobs][0], 'hex'))
   t.match((await verify(disks[0])).findings, [
     { code: 'VAULT_NOT_FOUND', details: { pack: String } },
   ])

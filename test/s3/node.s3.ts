@@ -18,6 +18,7 @@ import { eventually } from '../helpers/dev.ts'
 import { spawnStele } from '../helpers/stele.ts'
 import { startSeaweed } from '../outside/seaweed.ts'
 import { filesBelow } from '../vault/fixtures.ts'
+import { objectsIn } from '../vault/object-files.ts'
 
 const MIB = 1024 * 1024
 const FILE_MIB = Number(process.env['STELE_TEST_S3_MIB'] ?? 1024)
@@ -84,6 +85,7 @@ t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {
   const large = (await objects()).filter(isLarge)
   t.equal(large.length, 1, 'the file is in the bucket')
   for (const local of ['blobs', 'partial']) t.strictSame(filesBelow(join(data, 'vault', local)), [])
+  t.strictSame(await objectsIn(join(data, 'vault')), [])
 
   await seaweed.kill()
   const askHashes = () =>

@@ -1,10 +1,13 @@
-// Keeps complete blobs as files `<first byte>/<id>` below one folder.
-import { mkdir, rename, rm, stat, utimes } from 'node:fs/promises'
+// Keeps complete blobs as files `<first byte>/<id>` below one folder, and small ones in the
+// object log `objects` beside it.
+import { mkdir, rename, rm, utimes } from 'node:fs/promises'
+import { statSync } from 'node:fs'
 import type { BigIntStats } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { syncDirectory } from '../../host/durable-file.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import {
+  fileExists,
   isMissing,
   isUnreadable,
   namesIn,
@@ -12,6 +15,7 @@ import {
   withFile,
   writeFully,
 } from '../disk/disk.ts'
+import { ObjectLog } from '../disk/object-log.ts'
 import type { BlobDriver, BlobFile, ListedBlob, Patch, SparePath } from '../driver.ts'
 import { asBlobFile } from './blob-file.ts'
 import { blobError } from './complete-blobs.ts'
@@ -19,40 +23,46 @@ import { blobError } from './complete-blobs.ts'
 export class DiskDriver implements BlobDriver {
   readonly isLocal = true
   readonly #root: string
+  readonly #log: ObjectLog
   /** Folders known to be there and on disk; at most 256. */
   readonly #buckets = new Set<string>()
 
   constructor(directory: string) {
     this.#root = directory
+    this.#log = new ObjectLog({ directory: join(dirname(directory), 'objects') })
   }
 
   async start(): Promise<void> {
     await mkdir(this.#root, { recursive: true, mode: 0o700 })
     await syncDirectory(dirname(this.#root))
+    await this.#log.start()
   }
 
   stop(): void {}
 
   locationOf(blob: Uint8Array): string {
-    const name = toHex(blob)
-    return join(this.#root, name.slice(0, 2), name)
+    return this.#log.stat(blob)?.path ?? this.#pathOf(blob)
   }
 
   async fileBytes(blob: Uint8Array): Promise<bigint | undefined> {
-    return (await this.#stat(blob))?.size
+    const small = this.#log.stat(blob)
+    return small === undefined ? this.#stat(blob)?.size : BigInt(small.length)
   }
 
   async timeMs(blob: Uint8Array): Promise<number | undefined> {
-    const found = await this.#stat(blob)
+    const small = this.#log.stat(blob)
+    if (small !== undefined) return small.timeMs
+    const found = this.#stat(blob)
     return found && Number(found.mtimeNs / 1000n) / 1000
   }
 
   async renew(blob: Uint8Array, nowMs: number): Promise<void> {
-    await orNotFound(blob, utimes(this.locationOf(blob), nowMs / 1000, nowMs / 1000))
+    if (this.#log.touch(blob, nowMs)) return
+    await orNotFound(blob, utimes(this.#pathOf(blob), nowMs / 1000, nowMs / 1000))
   }
 
   async adopt(path: string, blob: Uint8Array): Promise<void> {
-    const target = this.locationOf(blob)
+    const target = this.#pathOf(blob)
     if (!this.#buckets.has(dirname(target))) {
       await mkdir(dirname(target), { recursive: true, mode: 0o700 })
       await syncDirectory(this.#root)
@@ -60,17 +70,31 @@ export class DiskDriver implements BlobDriver {
     }
     await rename(path, target)
     await syncDirectory(dirname(target))
+    if (this.#log.stat(blob) !== undefined) await this.#log.delete(blob)
   }
 
-  read<T>(blob: Uint8Array, task: (file: BlobFile) => Promise<T>): Promise<T> {
+  append(blob: Uint8Array, content: Uint8Array, nowMs: number): Promise<void> {
+    return this.#log.put(blob, content, nowMs)
+  }
+
+  async read<T>(blob: Uint8Array, task: (file: BlobFile) => Promise<T>): Promise<T> {
+    const small = this.#log.get(blob)
+    if (small !== undefined) return task(inMemory(small))
     return orNotFound(
       blob,
-      withFile(this.locationOf(blob), 'r', (file) => task(asBlobFile(file))),
+      withFile(this.#pathOf(blob), 'r', (file) => task(asBlobFile(file))),
     )
   }
 
   async patch(blob: Uint8Array, { at, bytes, isEnd }: Patch, spare: SparePath): Promise<void> {
-    const path = this.locationOf(blob)
+    const small = this.#log.get(blob)
+    if (small !== undefined) {
+      const content = new Uint8Array(Math.max(at + bytes.length, isEnd ? 0 : small.length))
+      content.set(small.subarray(0, content.length))
+      content.set(bytes, at)
+      return this.#log.put(blob, content, this.#log.stat(blob)?.timeMs)
+    }
+    const path = this.#pathOf(blob)
     const overwrite = (): Promise<void> =>
       withFile(path, 'r+', async (file) => {
         if (isEnd) await file.truncate(at)
@@ -95,11 +119,25 @@ export class DiskDriver implements BlobDriver {
   }
 
   async remove(blob: Uint8Array): Promise<void> {
-    await rm(this.locationOf(blob), { force: true })
-    await syncDirectory(dirname(this.locationOf(blob)))
+    await this.#log.delete(blob)
+    if (!fileExists(this.#pathOf(blob))) return
+    await rm(this.#pathOf(blob), { force: true })
+    await syncDirectory(dirname(this.#pathOf(blob)))
   }
 
   async *list(from: Uint8Array = new Uint8Array(32)): AsyncGenerator<ListedBlob> {
+    const files = this.#listFiles(from)
+    let file = await files.next()
+    for await (const blob of this.#log.keys(from)) {
+      for (; !file.done && Buffer.compare(file.value.blob, blob) <= 0; file = await files.next())
+        if (!equalBytes(file.value.blob, blob)) yield file.value
+      yield { blob }
+    }
+    if (!file.done) yield file.value
+    yield* files
+  }
+
+  async *#listFiles(from: Uint8Array): AsyncGenerator<ListedBlob> {
     const first = toHex(from)
     for (const bucket of await namesIn(this.#root)) {
       if (bucket < first.slice(0, 2)) continue
@@ -108,13 +146,21 @@ export class DiskDriver implements BlobDriver {
     }
   }
 
-  async #stat(blob: Uint8Array): Promise<BigIntStats | undefined> {
-    try {
-      return await stat(this.locationOf(blob), { bigint: true })
-    } catch (error) {
-      if (isMissing(error)) return undefined
-      throw error
-    }
+  #pathOf(blob: Uint8Array): string {
+    const name = toHex(blob)
+    return join(this.#root, name.slice(0, 2), name)
+  }
+
+  #stat(blob: Uint8Array): BigIntStats | undefined {
+    return statSync(this.#pathOf(blob), { bigint: true, throwIfNoEntry: false })
+  }
+}
+
+function inMemory(content: Uint8Array): BlobFile {
+  return {
+    length: async () => BigInt(content.length),
+    read: async (at, length) =>
+      at + length > content.length ? undefined : content.slice(at, at + length),
   }
 }
 

@@ -1,13 +1,13 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as rest } from 'node:timers/promises'
-import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { concatBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { noMetrics } from '../../primitives/ports.ts'
 import type { Clock, Logger } from '../../primitives/ports.ts'
-import { blobIdOfHashes, chunkCount } from '../../privacy/blob.ts'
+import { blobIdOfHashes, chunkCount, chunkHash } from '../../privacy/blob.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
-import { blobFileBytes, indexFits } from './blob-file.ts'
+import { blobFileBytes, indexBytes, indexFits } from './blob-file.ts'
 import { blobError, CompleteBlobs, unlessDamaged } from './complete-blobs.ts'
 import { DiskDriver } from './disk-driver.ts'
 import type { BlobDriver, SparePath } from '../driver.ts'
@@ -37,6 +37,8 @@ export interface LocalBlobStoreCollaborators {
 const COUNTED_AT_ONCE = 16
 /** A count that an outage of the object store has interrupted goes on after this long. */
 const COUNT_RETRY_MS = 500
+/** A longer blob gets a file of its own, because appended ones are read synchronously. */
+const APPENDED_BYTES_MAX = 256 * 1024
 
 /**
  * This node's blobs: `partial/<id>-<owner>` on the local disk while they grow, with the driver once complete; a blob moves there after its bytes are
@@ -251,6 +253,28 @@ export class LocalBlobStore implements BlobStore {
     } catch (error) {
       throw diskError(error, 'list blobs')
     }
+  }
+
+  async append(ref: BlobRef, chunk: Uint8Array): Promise<boolean> {
+    const append = this.#driver.append?.bind(this.#driver)
+    if (append === undefined || chunk.length > APPENDED_BYTES_MAX) return false
+    const [size, hashes] = [BigInt(chunk.length), [chunkHash(chunk)]]
+    requireFit({ blob: ref.blob, size }, hashes)
+    await this.#exclusive(ref.blob, 'append a blob', async () => {
+      if ((await this.#driver.fileBytes(ref.blob)) !== undefined) return
+      const bytes = blobFileBytes(size)
+      await this.#space.reserve(bytes)
+      try {
+        await this.#uploads.remove(ref.blob)
+        await append(ref.blob, concatBytes(chunk, indexBytes(size, hashes)), this.#clock.nowMs())
+      } catch (error) {
+        this.#space.release(bytes, bytes)
+        throw error
+      }
+      this.#space.written(bytes)
+      this.#first.add(ref.blob)
+    })
+    return true
   }
 
   async stage(): Promise<BlobStage> {

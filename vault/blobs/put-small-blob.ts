@@ -10,11 +10,11 @@ export function smallBlobRef(chunk: Uint8Array): BlobRef {
 }
 
 /**
- * Stores a blob of one chunk in one go: one file written, synced and moved into place, where announcing, sending and completing would open it three times.
+ * Stores a blob of one chunk in one go: one append whose sync concurrent calls share, or else one file.
  * Complete and on disk when this returns; bytes that are there already cost one look.
  */
-export async function putSmallBlob(store: Pick<BlobStore, 'has' | 'stage'>, chunk: Uint8Array, ref = smallBlobRef(chunk)): Promise<BlobRef> {
-  if (await store.has(ref.blob)) return ref
+export async function putSmallBlob(store: Pick<BlobStore, 'append' | 'has' | 'stage'>, chunk: Uint8Array, ref = smallBlobRef(chunk)): Promise<BlobRef> {
+  if ((await store.append(ref, chunk)) || (await store.has(ref.blob))) return ref
   const stage = await store.stage()
   try {
     await stage.append(chunk)

@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs'
 import { open, readdir } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -13,6 +14,9 @@ export function diskError(error: unknown, operation: string): SteleError {
 }
 
 export const isMissing = (error: unknown): boolean => errorCode(error) === 'ENOENT'
+
+/** Unlike `existsSync`, this throws if the disk cannot tell. */
+export const fileExists = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined
 
 /** A bad sector, or bytes whose checksum in the file system is wrong. */
 export const isUnreadable = (error: unknown): boolean => errorCode(error) === 'EIO'

@@ -1,12 +1,13 @@
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { concatBytes, equalBytes, toHex } from '../../primitives/bytes.ts'
+import { concatBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { bytes, decode, encode, struct } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { replaceFile, syncDirectory } from '../../host/durable-file.ts'
-import { diskError, isMissing, namesIn, withFile, writeFully } from './disk.ts'
+import { diskError, fileExists, isMissing, namesIn, withFile, writeFully } from './disk.ts'
 import { KeyedLock } from './keyed-lock.ts'
+import { ObjectLog } from './object-log.ts'
 
 /** Bytes of one value at most, by default. */
 export const ENCRYPTED_VALUE_BYTES_MAX = 256 * 1024
@@ -20,19 +21,23 @@ const contentSchema = (valueBytesMax: number) => struct({ id: bytes({ max: 256 }
  * leaves every file old or new, whole. File = random salt ‖ AES-256-GCM under HKDF(master key, salt); name = HMAC(master key, id), also the
  * associated data, so files cannot be swapped. Destroying overwrites before it unlinks; on flash memory or copy-on-write file systems only the
  * loss of the master key is certain.
+ *
+ * With `appended`, new values go into an object log, with the same names and bytes. A value that has a file stays in its file.
  */
 export class EncryptedFiles {
   readonly #directory: string
   readonly #masterKey: Uint8Array
   readonly #content: ReturnType<typeof contentSchema>
   readonly #locks = new KeyedLock()
+  readonly #log: ObjectLog | undefined
   #temporary = 0
 
   /** `masterKey` is 32 bytes, from the keystore. One process at a time opens `directory`. */
-  constructor(options: { readonly directory: string; readonly valueBytesMax?: number }, masterKey: Uint8Array) {
+  constructor(options: { readonly directory: string; readonly valueBytesMax?: number; readonly appended?: boolean }, masterKey: Uint8Array) {
     if (masterKey.length !== 32) throw new SteleError({ code: 'KEY_STORE_WRONG_KEY', message: 'a master key has 32 bytes', details: { length: masterKey.length } })
     this.#directory = options.directory
     this.#masterKey = masterKey
+    this.#log = options.appended ? new ObjectLog({ directory: join(options.directory, 'objects') }) : undefined
     this.#content = contentSchema(options.valueBytesMax ?? ENCRYPTED_VALUE_BYTES_MAX)
   }
 
@@ -49,6 +54,7 @@ export class EncryptedFiles {
       const found = await readFile(path).catch((error: unknown) => { if (isMissing(error)) return undefined; throw error })
       if (found === undefined) await replaceFile(path, this.#temporaryPath(), check)
       else if (!equalBytes(found, check)) throw new SteleError({ code: 'KEY_STORE_WRONG_KEY', message: 'the key store was made under another master key', details: { directory: this.#directory } })
+      await this.#log?.start()
     })
   }
 
@@ -56,6 +62,9 @@ export class EncryptedFiles {
   async put(id: Uint8Array, value: Uint8Array): Promise<void> {
     const path = this.#pathOf(id)
     await this.#exclusive(path, 'write a key', async () => {
+      if (this.#log !== undefined && !fileExists(path)) return this.#log.put(logKeyOf(path), this.#encrypt(id, value))
+      // Both exist if a release without the log ran in between.
+      await this.#log?.delete(logKeyOf(path))
       const folder = join(path, '..')
       if ((await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined) await syncDirectory(join(folder, '..'))
       const old = await open(path, 'r+').catch((error: unknown) => { if (isMissing(error)) return undefined; throw error })
@@ -78,11 +87,12 @@ export class EncryptedFiles {
   async delete(id: Uint8Array): Promise<boolean> {
     const path = this.#pathOf(id)
     return this.#exclusive(path, 'destroy a key', async () => {
+      const wasInLog = (await this.#log?.delete(logKeyOf(path))) ?? false
       const doomed = join(this.#directory, 'shred', `${nameOf(path)}-${++this.#temporary}`)
       try {
         await rename(path, doomed)
       } catch (error) {
-        if (isMissing(error)) return false
+        if (isMissing(error)) return wasInLog
         throw error
       }
       await syncDirectory(join(path, '..'))
@@ -94,17 +104,29 @@ export class EncryptedFiles {
 
   /** All values, in no telling order; reads and opens every file. With `onDamaged`, a file that does not open is reported and skipped. */
   async *entries(onDamaged?: (error: unknown) => void): AsyncGenerator<{ readonly id: Uint8Array; readonly value: Uint8Array }> {
+    for await (const path of this.#paths()) {
+      const found = await this.#exclusive(path, 'read a key', () => this.#readFile(path)).catch((error: unknown) => {
+        if (onDamaged === undefined || errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+        onDamaged(error)
+        return undefined
+      })
+      if (found !== undefined) yield found
+    }
+  }
+
+  /** A value in the log goes by the path that its file would have. */
+  async *#paths(): AsyncGenerator<string> {
     const root = join(this.#directory, 'files')
-    for (const bucket of await this.#disk('list keys', () => namesIn(root))) {
-      for (const name of await this.#disk('list keys', () => namesIn(join(root, bucket)))) {
-        const path = join(root, bucket, name)
-        const found = await this.#exclusive(path, 'read a key', () => this.#readFile(path)).catch((error: unknown) => {
-          if (onDamaged === undefined || errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
-          onDamaged(error)
-          return undefined
-        })
-        if (found !== undefined) yield found
+    try {
+      for (const bucket of await namesIn(root)) {
+        for (const name of await namesIn(join(root, bucket))) yield join(root, bucket, name)
       }
+      for await (const key of this.#log?.keys() ?? []) {
+        const path = this.#pathOfName(toHex(key))
+        if (!fileExists(path)) yield path
+      }
+    } catch (error) {
+      throw diskError(error, 'list keys')
     }
   }
 
@@ -113,7 +135,10 @@ export class EncryptedFiles {
   }
 
   #pathOf(id: Uint8Array): string {
-    const name = toHex(this.#mac('name', id))
+    return this.#pathOfName(toHex(this.#mac('name', id)))
+  }
+
+  #pathOfName(name: string): string {
     return join(this.#directory, 'files', name.slice(0, 2), name)
   }
 
@@ -130,7 +155,9 @@ export class EncryptedFiles {
   }
 
   async #readFile(path: string): Promise<{ readonly id: Uint8Array; readonly value: Uint8Array } | undefined> {
-    const raw = await readFile(path).catch((error: unknown) => { if (isMissing(error)) return undefined; throw error })
+    const raw = this.#log !== undefined && !fileExists(path)
+      ? this.#log.get(logKeyOf(path))
+      : await readFile(path).catch((error: unknown) => { if (isMissing(error)) return undefined; throw error })
     if (raw === undefined) return undefined
     try {
       const decipher = createDecipheriv('aes-256-gcm', this.#keyOf(raw.subarray(0, SALT_BYTES)), new Uint8Array(12), { authTagLength: TAG_BYTES })
@@ -156,6 +183,8 @@ export class EncryptedFiles {
 }
 
 function nameOf(path: string): string { return path.slice(path.lastIndexOf('/') + 1) }
+
+function logKeyOf(path: string): Uint8Array { return fromHex(nameOf(path)) }
 
 async function overwrite(file: Awaited<ReturnType<typeof open>>): Promise<void> {
   const { size } = await file.stat()

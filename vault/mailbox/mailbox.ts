@@ -1,6 +1,6 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { concatBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { concatBytes, equalBytes, fromHex, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { bytes, decode, encode, oneOf, optional, struct, u32, u64 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -8,14 +8,16 @@ import { sha256 } from '../../primitives/hash.ts'
 import { noMetrics } from '../../primitives/ports.ts'
 import type { Clock, Logger } from '../../primitives/ports.ts'
 import { replaceFile, syncDirectory } from '../../host/durable-file.ts'
-import { diskError, isMissing, namesIn, readExactly, withFile } from '../disk/disk.ts'
+import { diskError, fileExists, isMissing, namesIn, readExactly, withFile } from '../disk/disk.ts'
 import { freeBytesOf } from '../disk/disk-space.ts'
 import type { VaultErrorCode } from '../errors.ts'
 import { KeyedLock } from '../disk/keyed-lock.ts'
+import { ObjectLog } from '../disk/object-log.ts'
 import { createVaultMetrics } from '../metrics.ts'
 import type { VaultMetrics } from '../metrics.ts'
 import type { MailboxOptions } from '../options.ts'
 
+/** A kind is stored as its position, so add new ones at the end. */
 export const MAILBOX_KINDS = ['key', 'details', 'joint', 'question', 'share', 'answer'] as const
 export type MailboxKind = (typeof MAILBOX_KINDS)[number]
 
@@ -59,6 +61,7 @@ type Stored = Infer<typeof fileSchema>
 /**
  * Sealed keys and sealed audit details waiting for their readers; bytes only holders of the right key can open, deletable for good.
  * The first bytes under an address stay; the same bytes again are a no-op; after a deletion nothing comes back.
+ * Entries without an end go into an object log, unless they have a file already.
  */
 export class Mailbox {
   readonly #options: MailboxOptions
@@ -67,6 +70,7 @@ export class Mailbox {
   readonly #metrics: VaultMetrics
   readonly #locks = new KeyedLock()
   readonly #freeBytes: () => Promise<bigint>
+  readonly #log: ObjectLog
   #expiring = 0
   #temporary = 0
   #sweeper: NodeJS.Timeout | undefined
@@ -77,6 +81,7 @@ export class Mailbox {
     this.#metrics = metrics ?? createVaultMetrics(noMetrics)
     this.#freeBytes = freeBytes ?? (() => freeBytesOf(options.directory))
     this.#options = options
+    this.#log = new ObjectLog({ directory: join(options.directory, 'objects') })
     this.#clock = clock
     this.#logger = logger
   }
@@ -92,6 +97,7 @@ export class Mailbox {
       await rm(join(this.#options.directory, 'temporary'), { recursive: true, force: true })
       for (const folder of ['temporary', OWED, ...LIFETIMES]) await mkdir(join(this.#options.directory, folder), { recursive: true, mode: 0o700 })
       for await (const bucket of this.#expiringFolders()) this.#expiring += (await namesIn(bucket)).length
+      await this.#log.start()
     }).catch((error: unknown) => { this.#running = false; throw error })
     await this.sweep()
     this.#sweeper = setInterval(() => {
@@ -179,7 +185,7 @@ export class Mailbox {
   async list(request: Uint8Array): Promise<MailboxEntry[]> {
     const prefix = `${toHex(request)}.`
     const names = await this.#disk('list entries', async () => {
-      const found = new Set<string>()
+      const found = new Set(this.#log.keysWith(request).map((key) => nameOf(addressOf(key))))
       for (const lifetime of LIFETIMES) {
         for (const name of await namesIn(join(this.#options.directory, lifetime, prefix.slice(0, FOLDER_DIGITS[lifetime])))) if (name.startsWith(prefix)) found.add(name)
       }
@@ -231,14 +237,15 @@ export class Mailbox {
   }
 
   /** The live entry or tombstone at an address; an expired one is removed on sight. */
-  async #find(address: MailboxAddress): Promise<{ readonly stored: Stored; readonly path: string } | undefined> {
+  async #find(address: MailboxAddress): Promise<{ readonly stored: Stored } | undefined> {
     for (const lifetime of LIFETIMES) {
       const path = this.#pathOf(lifetime, address)
-      const raw = await readSmallFile(path, this.#options.entryBytesMax + FILE_OVERHEAD_BYTES)
+      let raw = fileExists(path) ? await readSmallFile(path, this.#options.entryBytesMax + FILE_OVERHEAD_BYTES) : undefined
+      if (lifetime === 'kept') raw ??= this.#log.get(logKeyOf(address))
       if (raw === undefined) continue
       const stored = parseFile(raw)
       if (stored === undefined) throw this.#error('MAILBOX_DAMAGED', 'a stored entry is damaged', address)
-      if (stored.until === null || stored.until > BigInt(this.#clock.nowMs())) return { stored, path }
+      if (stored.until === null || stored.until > BigInt(this.#clock.nowMs())) return { stored }
       await rm(path, { force: true })
       this.#expiring-- // Nothing else has an end.
     }
@@ -250,10 +257,16 @@ export class Mailbox {
     const lifetime = stored.until === null ? 'kept' : 'expiring'
     const path = this.#pathOf(lifetime, address)
     if (before === undefined) await this.#requireRoom(lifetime, address)
-    const folder = join(path, '..')
-    if ((await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined) await syncDirectory(join(folder, '..'))
     const body = encode(fileSchema, stored)
-    await replaceFile(path, join(this.#options.directory, 'temporary', String(++this.#temporary)), concatBytes(body, sha256(body)))
+    const content = concatBytes(body, sha256(body))
+    if (lifetime === 'kept' && !fileExists(path)) {
+      await this.#log.put(logKeyOf(address), content)
+    } else {
+      if (before !== undefined) await this.#log.delete(logKeyOf(address))
+      const folder = join(path, '..')
+      if ((await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined) await syncDirectory(join(folder, '..'))
+      await replaceFile(path, join(this.#options.directory, 'temporary', String(++this.#temporary)), content)
+    }
     if (before === undefined && lifetime === 'expiring') this.#expiring++
     // A damaged entry may lie in the other folder; two files under one address would be one too many. The count may then be off by one until the next start.
     if (before === 'damaged') for (const other of LIFETIMES) if (other !== lifetime) await rm(this.#pathOf(other, address), { force: true })
@@ -290,6 +303,14 @@ export class Mailbox {
 
 function nameOf({ request, section, kind }: MailboxAddress): string {
   return `${toHex(request)}.${section}.${kind}`
+}
+
+function logKeyOf({ request, section, kind }: MailboxAddress): Uint8Array {
+  return concatBytes(request, u32Bytes(section), Uint8Array.of(MAILBOX_KINDS.indexOf(kind)))
+}
+
+function addressOf(key: Uint8Array): MailboxAddress {
+  return { request: key.subarray(0, 32), section: Buffer.from(key).readUInt32BE(32), kind: MAILBOX_KINDS[key[36]!]! }
 }
 
 function debtName(member: number, erasure: Erasure): string {

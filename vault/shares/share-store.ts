@@ -1,4 +1,4 @@
-/** A node's key shares on disk: one encrypted file for each pack, with the dealings that it holds. */
+/** A node's key shares on disk: one encrypted object for each pack, with the dealings that it holds. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { array, decode, encode, fixedBytes, struct, u64 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
@@ -28,7 +28,7 @@ export class ShareStore {
   readonly #locks = new KeyedLock()
 
   constructor(options: { readonly directory: string }, key: Uint8Array) {
-    this.#files = new EncryptedFiles(options, key)
+    this.#files = new EncryptedFiles({ ...options, appended: true }, key)
   }
 
   start(): Promise<void> {
@@ -46,7 +46,7 @@ export class ShareStore {
   }
 
   /**
-   * Replaces what is held of a pack, on disk when this returns. The old file is overwritten, and a
+   * Replaces what is held of a pack, on disk when this returns. The old value is overwritten, and a
    * pack with no sets is deleted. If `change` returns its argument, nothing is written.
    */
   update(
@@ -62,12 +62,12 @@ export class ShareStore {
     })
   }
 
-  /** Destroys a pack's file without opening it. */
+  /** Destroys a pack's shares without opening them. */
   async delete(pack: Uint8Array): Promise<void> {
     await this.#locks.run(toHex(pack), () => this.#files.delete(pack))
   }
 
-  /** Reads every file. */
+  /** Reads every object. */
   async *all(
     onDamaged?: (error: unknown) => void,
   ): AsyncGenerator<HeldPack & { readonly pack: Uint8Array }> {

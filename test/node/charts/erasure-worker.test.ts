@@ -1,5 +1,5 @@
 // A node's erasure worker on a chain in memory, with a real share store, vault and mailbox.
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { dealings } from '../../../contracts/charts/tables.ts'
@@ -21,6 +21,7 @@ import { ShareStore } from '../../../vault/shares/share-store.ts'
 import { ChartWorld, DAY_MS } from '../../helpers/chart-world.ts'
 import { bytes32, sectionOf, signerOf } from '../../helpers/contract-world.ts'
 import { testDirectory } from '../../helpers/directory.ts'
+import { flipByte, objectsIn } from '../../vault/object-files.ts'
 import { makeBlob, putAll, random } from '../../vault/fixtures.ts'
 
 async function scene(t) {
@@ -212,14 +213,10 @@ t.test('a damaged share file of an erased entry is deleted, and stops nothing', 
   const { world, worker, pack, erase, directory } = await scene(t)
   await pack(['a', 'b'])
   await pack(['c'])
-  const files = () =>
-    readdirSync(join(directory, 'files'), { recursive: true })
-      .filter((name) => name.includes('/'))
-      .map((name) => join(directory, 'files', name))
-  for (const path of files()) writeFileSync(path, readFileSync(path).subarray(1))
+  for (const { path, at } of await objectsIn(directory)) flipByte(path, at)
   erase(world.recordId('a'))
   await worker().applyNew()
-  t.equal(files().length, 1)
+  t.equal((await objectsIn(directory)).length, 1)
 })
 
 t.test(

@@ -1,5 +1,4 @@
 import t from 'tap'
-import { readFileSync, writeFileSync } from 'node:fs'
 import { silentLogger } from '../../../primitives/ports.ts'
 import { Mailbox } from '../../../vault/mailbox/mailbox.ts'
 import type { MailboxEntry } from '../../../vault/mailbox/mailbox.ts'
@@ -8,6 +7,7 @@ import { createSealKeyPair } from '../../../privacy/seal.ts'
 import { MAILBOX_DEFAULTS } from '../../../vault/options.ts'
 import type { MailboxOptions } from '../../../vault/options.ts'
 import { createClock, filesBelow, filesWith, random } from '../fixtures.ts'
+import { flipByte, objectsIn } from '../object-files.ts'
 
 async function createMailbox(directory: string, options: Partial<MailboxOptions> = {}, clock = createClock(), freeBytes = async () => 2n ** 40n): Promise<Mailbox> {
   const mailbox = new Mailbox({ ...MAILBOX_DEFAULTS, directory, ...options }, { clock, logger: silentLogger, freeBytes })
@@ -36,6 +36,7 @@ t.test('the first bytes stay: the same are a no-op, others a conflict', async (t
   t.equal(await mailbox.put(entry), true)
   t.equal(await mailbox.put(entry), false)
   await t.rejects(mailbox.put({ ...entry, sealed: random.bytes(9) }), { code: 'MAILBOX_CONFLICT' })
+  t.equal((await objectsIn(directory)).length, 1)
   t.equal(filesBelow(directory).length, 1)
 })
 
@@ -135,10 +136,10 @@ t.test('every flipped byte of a stored entry is found, not served, and may be de
   const mailbox = await createMailbox(directory)
   t.teardown(() => mailbox.stop())
   await mailbox.put(entry)
-  const path = filesBelow(directory)[0]!
-  const good = readFileSync(path)
+  const { path, at: start, value: good } = (await objectsIn(directory))[0]!
   for (let at = 0; at < good.length; at++) {
-    writeFileSync(path, good.map((byte, i) => (i === at ? byte ^ 1 : byte)))
+    if (at > 0) flipByte(path, start + at - 1)
+    flipByte(path, start + at)
     await t.rejects(mailbox.get(address), { code: 'MAILBOX_DAMAGED' }, `byte ${at}`)
   }
   t.equal(await mailbox.sweep(), 0)

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -9,6 +9,7 @@ import type { VaultRequest } from '../../../vault/replication/messages.ts'
 import { PostOffice } from '../../../vault/replication/mailbox-delivery.ts'
 import { createCluster, type Vault } from '../cluster.ts'
 import { createClock, filesWith, random } from '../fixtures.ts'
+import { flipByte } from '../object-files.ts'
 
 const address = { request: random.bytes(32), section: 0, kind: 'key' } as const
 const entry = { ...address, sealed: Buffer.from('canary-sealed-bytes'), untilMs: null }
@@ -115,7 +116,7 @@ t.test('a damaged copy keeps nobody from deleting an entry, here or elsewhere', 
   const [first, second, third] = cluster.vaults as [Vault, Vault, Vault]
   for (const kind of ['key', 'details'] as const) {
     await first.office.put({ ...entry, kind })
-    for (const { directory } of [first, second]) for (const path of filesWith(directory, 'canary-sealed-bytes')) writeFileSync(path, readFileSync(path).fill(0, 0, 9))
+    for (const { directory } of [first, second]) for (const path of filesWith(directory, 'canary-sealed-bytes')) flipByte(path, readFileSync(path).indexOf('canary-sealed-bytes'))
     t.match(await first.office.delete({ ...address, kind }), { found: true, delivered: [2, 3] }, kind)
     t.ok(await third.mailbox.isDeleted({ ...address, kind }))
   }
@@ -126,7 +127,7 @@ t.test('a damaged copy hides none that other members have', async (t) => {
   t.teardown(() => cluster.stop())
   const [{ office, directory }] = cluster.vaults as [Vault, Vault]
   await office.put(entry)
-  for (const path of filesWith(directory, 'canary-sealed-bytes')) writeFileSync(path, readFileSync(path).fill(0, 0, 9))
+  for (const path of filesWith(directory, 'canary-sealed-bytes')) flipByte(path, readFileSync(path).indexOf('canary-sealed-bytes'))
   t.same(Buffer.from((await office.get(address)).sealed), entry.sealed)
   cluster.down.add(2)
   await t.rejects(office.get(address), { code: 'MAILBOX_DAMAGED' }, 'the last one is not told as missing')
