@@ -73,6 +73,12 @@ t.test('details in a file of release 0.2.0 are served and deleted', async (t) =>
   t.equal(await mailbox.delete(address), true)
   t.same(filesWith(directory, 'canary'), [])
   await t.rejects(mailbox.put(entry), { code: 'MAILBOX_DELETED' })
+
+  await mailbox.put({ ...entry, section: 1 })
+  const [tombstone] = filesBelow(join(directory, 'kept'))
+  writeFileSync(tombstone.replace('.0.details', '.1.details'), readFileSync(tombstone))
+  t.same(await mailbox.list(address.request), [])
+  t.same(filesWith(directory, 'canary'), [], 'a deletion during a rollback reaches the log')
 })
 
 t.test('small blobs are listed, backed up, verified, repaired and erased like files', async (t) => {

@@ -245,6 +245,8 @@ export class Mailbox {
       if (raw === undefined) continue
       const stored = parseFile(raw)
       if (stored === undefined) throw this.#error('MAILBOX_DAMAGED', 'a stored entry is damaged', address)
+      // A release without the log deletes by writing a tombstone file.
+      if (stored.state === 'deleted' && fileExists(path) && this.#log.stat(logKeyOf(address))) await this.#log.delete(logKeyOf(address))
       if (stored.until === null || stored.until > BigInt(this.#clock.nowMs())) return { stored }
       await rm(path, { force: true })
       this.#expiring-- // Nothing else has an end.
