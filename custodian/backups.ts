@@ -1,17 +1,20 @@
 /**
- * Keeps a copy of each tag key and patient file in the subject's chart, where the same key shares
- * protect it as the records. Importers ask for it; a background task catches every other change.
+ * Keeps in each subject's chart what no entry holds: the tag key, the identity, and labels without a
+ * memo. The same key shares protect these copies as the records. Importers ask for one when it is
+ * needed; a background task catches every other change.
  */
-import { getChartLog } from '../client/actions/get-chart-log.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { storeEntries } from '../client/actions/store-entries.ts'
 import type { ChartLog } from '../client/actions/get-chart-log.ts'
 import { sendAndWait } from '../client/actions/wait-for-receipt.ts'
+import { followChartLog } from '../client/charts/log-cache.ts'
 import type { Client } from '../client/create-client.ts'
 import { causeOf, resultOf } from '../client/failed-call.ts'
+import { withRoom } from '../client/packs/chart-index.ts'
 import { repeat } from '../host/repeat.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../primitives/bytes.ts'
-import { recordIdOf } from '../primitives/calls/chart-log.ts'
-import type { ChartEntry } from '../primitives/calls/chart-log.ts'
+import { historyOf, recordIdOf } from '../primitives/calls/chart-log.ts'
+import type { Chart, ChartEntry } from '../primitives/calls/chart-log.ts'
 import { CHART_LIMITS } from '../primitives/calls/charts.ts'
 import { errorCode } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
@@ -20,6 +23,7 @@ import { KeyedLock } from '../vault/disk/keyed-lock.ts'
 import {
   copiesOf,
   digestOf,
+  divideFile,
   encodeCopy,
   newCopyId,
   OLD_COPIES_MAX,
@@ -27,20 +31,27 @@ import {
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { unlessBeforeUpgrade } from './before-upgrade.ts'
+import type { AccountLabels, Mark } from './labels/account-labels.ts'
+import { labelsOf } from './labels/items.ts'
 import type { CustodianKeys } from './master-key.ts'
-import { encodePatientFile } from './patient-file.ts'
-import type { PatientFile } from './patient-file.ts'
+import { encodeIdentityFile } from './patient-file.ts'
+import type { PatientIdentity } from './patient-identity.ts'
 
 export const BACKUP_TIMES = {
   /** The background task waits until importers have been silent this long, in ms. */
   quietMs: 20_000,
-  /** After this long it no longer waits for them. */
+  /** After this long it no longer waits for them, and a silent import counts as abandoned. */
   overdueMs: 900_000,
   pollMs: 2_000,
+  /** How long a new pack gives way to a backup of its chart. */
+  yieldMs: 2_000,
 } as const
 
 /** How often a backup starts again because the chart changed under it. */
 const ATTEMPTS = 5
+/** With more labels than this in the copies, a change is stored as an increment. */
+const SMALL_COPY_ITEMS = 256
+const NO_NOTE = new Uint8Array(0)
 
 /** Causes that concern one account, and that trying again does not cure. */
 const LASTING: ReadonlySet<unknown> = new Set([
@@ -59,10 +70,30 @@ export interface BackupParts {
 
 type Content = Omit<BackupCopy, 'replaces'>
 
-const contentOf = (tagKey: Uint8Array, file: PatientFile): Content => ({
-  tagKey,
-  file: encodePatientFile(file),
-})
+const markDigest = (tagKey: Uint8Array, identity: PatientIdentity): string =>
+  toHex(digestOf({ tagKey, file: encodeIdentityFile(identity) }))
+
+const isMarked = ({ mark, unsaved }: AccountLabels, digest: string): boolean =>
+  mark?.digest === digest && unsaved.size === 0
+
+/** Whether the copies are still live, and know of no record that was erased since. */
+const stands = ({ copies, revision }: Mark, chart: Chart): boolean =>
+  chart.lastErasure < revision &&
+  copies.every((id) => historyOf(chart, fromHex(id))[0]?.state === 'live')
+
+/** What to store, and the copies that it adds to, if it is an increment. Undefined if nothing. */
+function planBackup(state: AccountLabels, digest: string, { chart, head }: ChartLog) {
+  const { mark, copied, epoch, unsaved, memosFrom } = state
+  const isStanding = mark !== undefined && stands(mark, chart)
+  if (isStanding && isMarked(state, digest)) return undefined
+  const isIncrement =
+    isStanding && copied.size > SMALL_COPY_ITEMS && mark.copies.length < OLD_COPIES_MAX
+  return {
+    base: isIncrement ? mark.copies : undefined,
+    labels: labelsOf(state.itemsToCopy(!isIncrement)),
+    snapshot: { epoch, unsaved: new Map(unsaved), memosFrom: memosFrom ?? head.revision },
+  }
+}
 
 export class Backups {
   readonly #member: number
@@ -72,6 +103,7 @@ export class Backups {
   readonly #stop = new AbortController()
   /** Subject → since when its backup may be out of date. */
   readonly #due = new Map<string, number>()
+  #inBackground: { readonly name: string; readonly done: Promise<unknown> } | undefined
   #busyAt = performance.now()
   #isScanned = false
   #running: Promise<void> | undefined
@@ -122,6 +154,25 @@ export class Backups {
     await this.#update(subject, true).catch(unlessBeforeUpgrade)
   }
 
+  /** Whether the last backup and the memos hold all that is known. It asks no node. */
+  async isCurrent(subject: Uint8Array): Promise<boolean> {
+    const { keys } = this.#parts
+    const [tagKey, identity] = await Promise.all([
+      keys.tagKey(subject),
+      keys.patients.identity(subject),
+    ])
+    if (tagKey === undefined) return true
+    return keys.patients.labels.read(subject, (state) =>
+      isMarked(state, markDigest(tagKey, identity)),
+    )
+  }
+
+  /** Call it before keeping a pack, so that a steady feed cannot outrun the background task. */
+  async giveWay(subject: Uint8Array): Promise<void> {
+    if (this.#inBackground?.name !== toHex(subject)) return
+    await Promise.race([this.#inBackground.done, sleep(this.#times.yieldMs, null, { ref: false })])
+  }
+
   /** Has the background task look at every account again. */
   rescan(): void {
     this.#isScanned = false
@@ -141,20 +192,10 @@ export class Backups {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       logger.error({ error }, 'a file of the key store is damaged')
     }
-    for await (const { subject, tagKey } of keys.tagKeys(onDamaged)) {
+    for await (const { subject } of keys.tagKeys(onDamaged)) {
       this.#stop.signal.throwIfAborted()
-      await keys.patients
-        .read(subject)
-        .then(async (file) => {
-          if (!(await this.#isMarked(subject, contentOf(tagKey, file)))) this.changed(subject)
-        })
-        .catch(onDamaged)
+      if ((await this.isCurrent(subject).catch(onDamaged)) === false) this.changed(subject)
     }
-  }
-
-  async #isMarked(subject: Uint8Array, content: Content): Promise<boolean> {
-    const marked = await this.#parts.keys.backedUp.get(subject)
-    return marked !== undefined && equalBytes(marked, digestOf(content))
   }
 
   async #catchUp(): Promise<void> {
@@ -164,7 +205,13 @@ export class Backups {
       const isOverdue = now - since >= overdueMs
       const isQuiet = now - Math.max(this.#busyAt, since) >= quietMs
       if (!this.#due.has(name) || !(isQuiet || isOverdue)) continue
-      await this.#update(fromHex(name), isOverdue).catch((error: unknown) => {
+      const update = this.#update(fromHex(name), false).finally(
+        () => (this.#inBackground = undefined),
+      )
+      this.#inBackground = { name, done: Promise.allSettled([update]) }
+      await update.catch((error: unknown) => {
+        // It stays due, and the others need not wait.
+        if (resultOf(error) === 'CHART_CHANGED') return
         if (!LASTING.has(causeOf(error))) throw error
         // A full chart or an account that was never enrolled must not hold up the others.
         this.#due.delete(name)
@@ -173,7 +220,7 @@ export class Backups {
     }
   }
 
-  /** A new pack drops an incomplete import of the chart, so only `mayInterrupt` allows that. */
+  /** A new pack drops a running import of the chart, so only `mayInterrupt` allows that. */
   #update(subject: Uint8Array, mayInterrupt: boolean): Promise<void> {
     const name = toHex(subject)
     return this.#locks.run(name, async () => {
@@ -197,18 +244,45 @@ export class Backups {
     const { signal } = this.#stop
     const tagKey = await keys.tagKey(subject)
     if (tagKey === undefined) return true
-    const log = await getChartLog(client, subject, { signal })
+    const log = await followChartLog(client, subject, { signal })
     if (log.head.erased || log.chart.isClosed) return true
-    if (log.head.pending !== null && !mayInterrupt) return false
+    if (!mayInterrupt && this.#isImporting(log)) return false
+    const identity = await keys.patients.identity(subject)
+    const digest = markDigest(tagKey, identity)
+    const plan = await keys.patients.labels.read(subject, (state) => planBackup(state, digest, log))
+    if (plan === undefined) return true
+    const { base, labels, snapshot } = plan
+    // The copy is stored at the log's revision, so it reflects every erasure below it.
+    const files = divideFile({ identity, labels: withoutErased(labels, log) })
+    const parts = files.map((file) => ({ tagKey, file, memosFrom: snapshot.memosFrom }))
+    const stored =
+      base === undefined ? await this.#replaceAll(log, parts) : await this.#store(log, parts)
+    const copies = [...(base ?? []), ...stored.map(toHex)]
+    await keys.patients.labels.backedUp(subject, snapshot, {
+      digest,
+      revision: log.head.revision,
+      copies,
+    })
+    return true
+  }
+
+  #isImporting({ head, rows }: ChartLog): boolean {
+    if (head.pending === null) return false
+    return this.#parts.client.nowMs() - Number(rows.at(-1)!.timeMs) < this.#times.overdueMs
+  }
+
+  /** The erasures follow the new copy in the chain, so none is final before it. */
+  async #replaceAll(log: ChartLog, parts: readonly Content[]): Promise<Uint8Array[]> {
     const known = await this.#knownCopies(log)
     const newest = known.at(-1)
-    const file = await keys.patients.read(subject)
-    // The copy is stored at the log's revision, so it reflects every erasure below it.
-    const content = contentOf(tagKey, withoutErased(file, log))
-    const isCurrent = newest?.entry.state === 'live' && equalBytes(newest.note, digestOf(content))
+    const note = parts.length === 1 ? digestOf(parts[0]!) : undefined
+    const isCurrent =
+      note !== undefined && newest?.entry.state === 'live' && equalBytes(newest.note, note)
     const old = (isCurrent ? known.slice(0, -1) : known).map(({ entry }) => entry)
     const replaces = old.map((entry) => recordIdOf(log.chart, entry))
-    if (!isCurrent) await this.#store(log, { ...content, replaces })
+    const stored = isCurrent
+      ? [recordIdOf(log.chart, newest.entry)]
+      : await this.#store(log, parts, replaces, note)
     // Copies from before an erasure go at once. A call that also named others would have to wait.
     const { lastErasure, waiting } = log.chart
     await this.#erase(
@@ -220,9 +294,7 @@ export class Backups {
         entry.position > lastErasure && !waiting.has(bytesToText(recordIdOf(log.chart, entry))),
     )
     if (others.length >= OLD_COPIES_MAX) await this.#erase(log, others)
-    const seen = contentOf(tagKey, file)
-    if (!(await this.#isMarked(subject, seen))) await keys.backedUp.put(subject, digestOf(seen))
-    return true
+    return stored
   }
 
   async #erase({ chart }: ChartLog, copies: readonly ChartEntry[]): Promise<void> {
@@ -231,7 +303,10 @@ export class Backups {
       const records = ids.slice(at, at + CHART_LIMITS.recordsPerCallMax)
       const args = { subject: chart.subject, records }
       const call = { contract: 'charts', call: 'erase', args } as const
-      await sendAndWait(this.#parts.client, call, { signal: this.#stop.signal })
+      const { client } = this.#parts
+      await withRoom(client, chart.subject, { signal: this.#stop.signal }, () =>
+        sendAndWait(client, call, { signal: this.#stop.signal }),
+      )
     }
   }
 
@@ -247,25 +322,37 @@ export class Backups {
     return found.flat()
   }
 
-  async #store({ chart: { subject }, head }: ChartLog, copy: BackupCopy): Promise<void> {
+  /** The parts become visible together. Returns their record ids. */
+  async #store(
+    { chart: { subject }, head }: ChartLog,
+    parts: readonly Content[],
+    replaces: Uint8Array[] = [],
+    note: Uint8Array = NO_NOTE,
+  ): Promise<Uint8Array[]> {
     const { client, keys } = this.#parts
-    const entry = {
-      record: newCopyId(subject, client.random),
-      version: 1,
-      class: 'clinical',
-      confidentiality: 'V',
-      summary: false,
-      internal: true,
-      tags: [],
-      descriptor: new Uint8Array(0),
-      content: encodeCopy(copy),
-      note: digestOf(copy),
-    } as const
-    await storeEntries(
-      client,
-      { subject, custodian: this.#member, revision: head.revision, kinds: [], entries: [entry] },
-      { keepPack: (pack) => keys.packs.put(pack, client.nowMs()) },
-      { signal: this.#stop.signal },
+    const entries = parts.map(
+      (part) =>
+        ({
+          record: newCopyId(subject, client.random),
+          version: 1,
+          class: 'clinical',
+          confidentiality: 'V',
+          summary: false,
+          internal: true,
+          tags: [],
+          descriptor: new Uint8Array(0),
+          content: encodeCopy({ ...part, replaces }),
+          note,
+        }) as const,
     )
+    await withRoom(client, subject, { signal: this.#stop.signal }, () =>
+      storeEntries(
+        client,
+        { subject, custodian: this.#member, revision: head.revision, kinds: [], entries },
+        { keepPack: (pack) => keys.packs.put(pack, client.nowMs()) },
+        { signal: this.#stop.signal },
+      ),
+    )
+    return entries.map(({ record }) => record)
   }
 }

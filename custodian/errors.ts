@@ -25,6 +25,6 @@ export const CUSTODIAN_ERRORS = {
   IMPORT_CHART_ERASED: 'Everything of this patient was erased, and the chart takes nothing new. Enrol the person again to store new records.',
   IMPORT_RESOURCE_TOO_LARGE: 'A resource has more labels, or a longer list of codes, than one entry of a pack can hold. Labels are never truncated, so nothing was stored for this account. Leave the resource out or split it.',
   IMPORT_ALREADY_PACKED: 'Format 1 was asked for, but a resource of the input is already in a pack and would be stored twice. Import it without `--format 1`.',
-  PATIENT_FILE_FULL: 'The names and labels that the custodian remembers for this account would exceed 64 MiB, so nothing more was stored for it. Split the import, and clear the memory with `stele identity patient --forget-labels`.',
+  PATIENT_FILE_FULL: 'The names and labels of one import for one account exceed 512 MiB, so nothing was stored for it. Split the import.',
 } as const
 export type CustodianErrorCode = keyof typeof CUSTODIAN_ERRORS

@@ -16,9 +16,9 @@ import {
   variant,
 } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'
-import { SteleError } from '../primitives/error.ts'
 import { identitySchema, NO_IDENTITY } from './patient-identity.ts'
 
+/** Of one encoded file. A label log has no limit, and a backup divides it into several files. */
 export const PATIENT_FILE_BYTES_MAX = 64 * 1024 * 1024
 
 // The size of the whole file is the only limit.
@@ -34,7 +34,7 @@ const verdict = struct({
 })
 
 /** The references of an imported resource, without its content. */
-const resource = struct({
+export const resourceSchema = struct({
   /** The source system and the stable name, which together determine the record. */
   source: name,
   name,
@@ -50,44 +50,34 @@ const resource = struct({
 
 export const labelsSchema = struct({
   verdicts: array(verdict, unbounded),
-  resources: array(resource, unbounded),
+  resources: array(resourceSchema, unbounded),
 })
 
 const version1 = struct({ identity: identitySchema, labels: labelsSchema })
-const storedFile = variant({ version1 })
+/** The labels are in the account's log. */
+const version2 = struct({ identity: identitySchema })
+const storedFile = variant({ version1, version2 })
 
 export type RememberedVerdict = Infer<typeof verdict>
-export type RememberedResource = Infer<typeof resource>
+export type RememberedResource = Infer<typeof resourceSchema>
 export type RememberedLabels = Infer<typeof labelsSchema>
 export type PatientFile = Infer<typeof version1>
 
 export const NO_LABELS: RememberedLabels = { verdicts: [], resources: [] }
 export const EMPTY_PATIENT_FILE: PatientFile = { identity: NO_IDENTITY, labels: NO_LABELS }
 
-/** Throws `PATIENT_FILE_FULL`. */
-export function encodePatientFile(file: PatientFile): Uint8Array {
-  const bytes = encode(storedFile, { kind: 'version1', value: file })
-  if (bytes.length <= PATIENT_FILE_BYTES_MAX) return bytes
-  throw new SteleError({
-    code: 'PATIENT_FILE_FULL',
-    message: 'the custodian cannot remember more resources for this account',
-    details: { bytesMax: PATIENT_FILE_BYTES_MAX },
-  })
-}
+/** For a backup copy. */
+export const encodePatientFile = (file: PatientFile): Uint8Array =>
+  encode(storedFile, { kind: 'version1', value: file })
+
+/** For the custodian's folder. A release that knows no label logs refuses it, and so opens nothing. */
+export const encodeIdentityFile = (identity: PatientFile['identity']): Uint8Array =>
+  encode(storedFile, { kind: 'version2', value: { identity } })
 
 export function decodePatientFile(bytes: Uint8Array): PatientFile {
-  return decode(storedFile, bytes, { maxBytes: PATIENT_FILE_BYTES_MAX }).value
-}
-
-/** Verdicts only rise and references only accumulate, so an old export undoes nothing. */
-export function mergeLabels(known: RememberedLabels, added: RememberedLabels): RememberedLabels {
   return {
-    verdicts: mergeBy([...known.verdicts, ...added.verdicts], (each) => each.name, mergeVerdicts),
-    resources: mergeBy(
-      [...known.resources, ...added.resources],
-      (each) => JSON.stringify([each.source, each.name]),
-      mergeResources,
-    ),
+    labels: NO_LABELS,
+    ...decode(storedFile, bytes, { maxBytes: PATIENT_FILE_BYTES_MAX }).value,
   }
 }
 
@@ -108,28 +98,20 @@ export function withoutRecords(
   return { verdicts: verdicts.filter(stays), resources: rest }
 }
 
-function mergeVerdicts(a: RememberedVerdict, b: RememberedVerdict): RememberedVerdict {
+/** Verdicts only rise and references only accumulate, so an old export undoes nothing. */
+export function mergeVerdicts(a: RememberedVerdict, b: RememberedVerdict): RememberedVerdict {
   const higher = isWithinConfidentiality(b.confidentiality, a.confidentiality) ? a : b
   return { ...higher, sensitivities: union(a.sensitivities, b.sensitivities).sort() }
 }
 
-function mergeResources(a: RememberedResource, b: RememberedResource): RememberedResource {
+export function mergeResources(a: RememberedResource, b: RememberedResource): RememberedResource {
   return {
     ...a,
     citedAs: union(a.citedAs, b.citedAs),
     cites: union(a.cites, b.cites),
     storedAt: b.storedAt ?? a.storedAt,
-    keys: mergeBy([...a.keys, ...b.keys], toHex, (key) => key),
+    keys: [...new Map([...a.keys, ...b.keys].map((key) => [toHex(key), key])).values()],
   }
-}
-
-function mergeBy<T>(items: T[], keyOf: (item: T) => string, merge: (a: T, b: T) => T): T[] {
-  const merged = new Map<string, T>()
-  for (const item of items) {
-    const earlier = merged.get(keyOf(item))
-    merged.set(keyOf(item), earlier === undefined ? item : merge(earlier, item))
-  }
-  return [...merged.values()]
 }
 
 function union(a: readonly string[], b: readonly string[]): string[] {

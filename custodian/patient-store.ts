@@ -1,5 +1,5 @@
 /**
- * Stores one encrypted patient file per account, and an index from identifiers to accounts.
+ * Stores each account's identity and label log, and an index from identifiers to accounts.
  *
  * The index holds nothing that the files do not. It is written first and checked against the file
  * on every lookup, so a crash between the two writes leaves no wrong answer.
@@ -21,14 +21,13 @@ import { errorCode } from '../primitives/error.ts'
 import { sha256 } from '../primitives/hash.ts'
 import { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
+import { LabelStore } from './labels/label-store.ts'
 import {
   decodePatientFile,
   EMPTY_PATIENT_FILE,
+  encodeIdentityFile,
   encodePatientFile,
-  mergeLabels,
-  NO_LABELS,
   PATIENT_FILE_BYTES_MAX,
-  withoutRecords,
 } from './patient-file.ts'
 import type { PatientFile, RememberedLabels } from './patient-file.ts'
 import {
@@ -90,6 +89,8 @@ export function isContradiction({ differing, owners }: ClaimResult): boolean {
 }
 
 export class PatientStore {
+  /** It takes an account's lock here, so never call it while holding one. */
+  readonly labels: LabelStore
   readonly #files: EncryptedFiles
   readonly #index: EncryptedFiles
   readonly #locks = new KeyedLock()
@@ -100,15 +101,33 @@ export class PatientStore {
       masterKey,
     )
     this.#index = new EncryptedFiles({ directory: join(directory, 'patient-index') }, masterKey)
+    this.labels = new LabelStore(join(directory, 'labels'), masterKey, {
+      labels: async (account) => (await this.#file(account)).labels,
+      dropLabels: (account) =>
+        this.#locks.run(toHex(account), async () => {
+          const file = await this.#file(account)
+          if (hasLabels(file)) await this.#files.put(account, encodeIdentityFile(file.identity))
+        }),
+    })
   }
 
   async start(): Promise<void> {
     await this.#files.start()
     await this.#index.start()
+    await this.labels.start()
   }
 
-  /** An empty file for an account that the custodian knows nothing about. */
+  /** Empty for an account that the custodian knows nothing about. */
+  async identity(account: Uint8Array): Promise<PatientIdentity> {
+    return (await this.#file(account)).identity
+  }
+
+  /** The identity and every label. */
   async read(account: Uint8Array): Promise<PatientFile> {
+    return { identity: await this.identity(account), labels: await this.labels.all(account) }
+  }
+
+  async #file(account: Uint8Array): Promise<PatientFile> {
     const bytes = await this.#files.get(account)
     return bytes === undefined ? EMPTY_PATIENT_FILE : decodePatientFile(bytes)
   }
@@ -139,7 +158,7 @@ export class PatientStore {
     const [, system, value] = /^([^|]+)\|(.+)$/.exec(wanted) ?? []
     if (system !== undefined && value !== undefined) {
       const accounts = await this.find({ ...NO_IDENTITY, identifiers: [{ system, value }] })
-      for (const account of accounts) add(account, (await this.read(account)).identity)
+      for (const account of accounts) add(account, await this.identity(account))
       return matches
     }
     const lower = wanted.toLowerCase()
@@ -155,14 +174,23 @@ export class PatientStore {
   }
 
   /** Compares a claim with what is known and, as `mode` says, remembers it in the same step. */
-  claim(account: Uint8Array, claim: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
+  async claim(account: Uint8Array, claim: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
+    const takesBack = mode === 'replace' || mode === 'alive'
+    // Before, in case of a crash, and after, in case a backup ran in between.
+    if (takesBack) await this.labels.outdateCopies(account)
+    const result = await this.#claim(account, claim, mode)
+    if (takesBack) await this.labels.outdateCopies(account)
+    return result
+  }
+
+  #claim(account: Uint8Array, claim: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
     // Claims take turns across all accounts, because two accounts may claim one identifier.
     return this.#locks.run('claims', () =>
       this.#locks.run(toHex(account), async () => {
-        const file = await this.read(account)
+        const file = await this.#file(account)
         const known = mode === 'replace' ? NO_IDENTITY : file.identity
         const compared = await this.#compare(account, known, claim)
-        const owners = await Promise.all(compared.owners.map((owner) => this.read(owner)))
+        const owners = await Promise.all(compared.owners.map((owner) => this.#file(owner)))
         const result = { ...compared, isOwnerDead: owners.some((each) => each.identity.deceased) }
         if (mode === 'confirm' || (mode !== 'check' && !isContradiction(result))) {
           const merged = mergeIdentities(known, claim)
@@ -174,36 +202,30 @@ export class PatientStore {
     )
   }
 
-  /** Adds to the labels remembered for an account, and returns them all. */
-  rememberLabels(account: Uint8Array, added: RememberedLabels): Promise<RememberedLabels> {
-    return this.#changeLabels(account, (known) => mergeLabels(known, added))
+  /** Adds to the labels remembered for an account, and returns them all, as earlier importers ask. */
+  async rememberLabels(account: Uint8Array, added: RememberedLabels): Promise<RememberedLabels> {
+    await this.labels.add(account, added, 'unsaved')
+    return this.labels.all(account)
   }
 
-  /** Adds a recovered file to what is known, and indexes it. */
-  restore(account: Uint8Array, recovered: PatientFile): Promise<void> {
+  /** Adds a recovered identity to what is known, and indexes it. */
+  restoreIdentity(account: Uint8Array, recovered: PatientIdentity): Promise<void> {
     return this.#locks.run('claims', () =>
       this.#locks.run(toHex(account), async () => {
-        const file = await this.read(account)
-        await this.#writeIdentity(account, file, mergeIdentities(recovered.identity, file.identity))
-        const merged = await this.read(account)
-        const labels = mergeLabels(recovered.labels, file.labels)
-        await this.#write(account, merged, { ...merged, labels })
+        const file = await this.#file(account)
+        await this.#writeIdentity(account, file, mergeIdentities(recovered, file.identity))
       }),
     )
   }
 
-  async forgetLabels(account: Uint8Array): Promise<void> {
-    await this.#changeLabels(account, () => NO_LABELS)
-  }
-
   /** Forgets the names and labels of erased records. A file that does not open is destroyed. */
   async forgetRecords(account: Uint8Array, records: readonly Uint8Array[]): Promise<void> {
-    try {
-      await this.#changeLabels(account, (known) => withoutRecords(known, records))
-    } catch (error) {
+    const destroyIn = (store: EncryptedFiles | LabelStore) => async (error: unknown) => {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
-      await this.#files.delete(account)
+      await store.delete(account)
     }
+    await this.#file(account).catch(destroyIn(this.#files))
+    await this.labels.forgetRecords(account, records).catch(destroyIn(this.labels))
   }
 
   /** Destroys the files of accounts. It reads the whole index, where a crash may have left more. */
@@ -211,6 +233,7 @@ export class PatientStore {
     const stays = (holder: Uint8Array): boolean => !accounts.some((one) => equalBytes(one, holder))
     for (const account of accounts) {
       await this.#locks.run(toHex(account), () => this.#files.delete(account))
+      await this.labels.delete(account)
     }
     for await (const { id, value } of this.#index.entries(onDamaged)) {
       if (decode(accountList, value).every(stays)) continue
@@ -221,18 +244,6 @@ export class PatientStore {
         else await this.#index.put(id, encode(accountList, rest))
       })
     }
-  }
-
-  #changeLabels(
-    account: Uint8Array,
-    change: (known: RememberedLabels) => RememberedLabels,
-  ): Promise<RememberedLabels> {
-    return this.#locks.run(toHex(account), async () => {
-      const file = await this.read(account)
-      const labels = change(file.labels)
-      await this.#write(account, file, { ...file, labels })
-      return labels
-    })
   }
 
   async #compare(
@@ -273,8 +284,9 @@ export class PatientStore {
   }
 
   async #write(account: Uint8Array, before: PatientFile, after: PatientFile): Promise<void> {
-    const bytes = encodePatientFile(after)
-    if (!equalBytes(bytes, encodePatientFile(before))) await this.#files.put(account, bytes)
+    const bytes = encodeIdentityFile(after.identity)
+    if (equalBytes(bytes, encodeIdentityFile(before.identity))) return
+    await this.#files.put(account, hasLabels(after) ? encodePatientFile(after) : bytes)
   }
 
   /** For each key, the accounts whose files really have it. */
@@ -285,7 +297,7 @@ export class PatientStore {
       const listed = await this.#listed(key)
       for (const account of listed) {
         if (keysByAccount.has(toHex(account))) continue
-        keysByAccount.set(toHex(account), indexKeys((await this.read(account)).identity))
+        keysByAccount.set(toHex(account), indexKeys(await this.identity(account)))
       }
       holders.push(listed.filter((account) => keysByAccount.get(toHex(account))!.includes(key)))
     }
@@ -303,6 +315,9 @@ export class PatientStore {
     else await this.#index.put(id, encode(accountList, accounts.slice(0, HOLDERS_MAX)))
   }
 }
+
+const hasLabels = ({ labels }: PatientFile): boolean =>
+  labels.verdicts.length + labels.resources.length > 0
 
 /** An identifier without a system means nothing outside its own account. */
 function identifierKeys({ identifiers }: PatientIdentity): string[] {

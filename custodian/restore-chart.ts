@@ -1,19 +1,22 @@
 /** Restores one chart's keys, tag key and patient file under an open recovery. */
 import { openChartPage, requestChart } from '../client/actions/request-chart.ts'
 import type { ChartRequestInput } from '../client/actions/request-chart.ts'
-import { getChartLog } from '../client/actions/get-chart-log.ts'
+import type { ChartLog } from '../client/actions/get-chart-log.ts'
+import { followChartLog } from '../client/charts/log-cache.ts'
 import type { Client } from '../client/create-client.ts'
-import type { PackKeys } from '../client/packs/deal-keys.ts'
 import { entryContent } from '../client/packs/open-entries.ts'
 import { equalBytes, toHex } from '../primitives/bytes.ts'
-import { recordIdOf } from '../primitives/calls/chart-log.ts'
+import { isBackupCopy, recordIdOf } from '../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../primitives/calls/chart-log.ts'
+import { PAGE_LIMITS } from '../primitives/calls/chart-requests.ts'
 import { errorCode } from '../primitives/error.ts'
 import { groupBy } from '../primitives/group-by.ts'
 import type { SealKeyPair } from '../privacy/seal.ts'
 import { copiesOf, COPY_BYTES_MAX, decodeCopy, withoutErased } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { firstDirectoryKey } from './directory-key.ts'
+import { itemsOf, labelsOf } from './labels/items.ts'
+import { readMemo, type MemoEntry } from './labels/memo.ts'
 import type { CustodianKeys } from './master-key.ts'
 import { decodePatientFile } from './patient-file.ts'
 
@@ -32,6 +35,9 @@ const OF_ONE_PACK = new Set<string | undefined>([
   'VAULT_NOT_FOUND',
 ])
 
+/** Packs are opened and stored in batches of about this many records. */
+const BATCH_RECORDS = 512
+
 export interface RestoreParts {
   readonly client: Client
   readonly keys: CustodianKeys
@@ -46,116 +52,196 @@ export interface RestoredChart {
   readonly lacksTagKey: boolean
 }
 
-/** What the opened pages gave: keys by pack, and copies by record id. */
+/** The entries of one logged pack that are not erased. */
+interface Pack {
+  readonly id: Uint8Array
+  readonly entries: readonly ChartEntry[]
+  /** A key is missing, or the file is damaged. */
+  readonly lacksKeys: boolean
+}
+
+type OpenedEntry = Required<MemoEntry> & { readonly key: Uint8Array }
+
+/** What a batch gave: its entries, and the copies among them by record id. */
 interface Opened {
-  readonly entries: Map<string, Map<number, PackKeys['entries'][number]>>
+  readonly entries: Map<ChartEntry, OpenedEntry>
   readonly copies: Map<string, BackupCopy>
 }
 
-/** A chart whose keys are all present costs no request, so a recovery can be run again. */
+/** A chart that lacks nothing costs no request, so a recovery can be run again. */
 export async function restoreChart(
   parts: RestoreParts,
   subject: Uint8Array,
 ): Promise<RestoredChart> {
   const { client, keys } = parts
-  const log = await getChartLog(client, subject)
+  const log = await followChartLog(client, subject)
   const { chart } = log
   if (log.head.erased) return { packs: 0, failed: [], lacksTagKey: false }
-  const missing = await missingPacks(keys, chart)
-  const opened: Opened = { entries: new Map(), copies: new Map() }
-  const failed = missing.length === 0 ? [] : await openPacks(parts, chart, missing, opened)
-  // The patient file comes first, because the keys of a copy mark it as read.
-  for (const copy of copiesToApply(chart, opened.copies)) {
-    await keys.putTagKey(subject, copy.tagKey)
-    await keys.patients.restore(subject, withoutErased(decodePatientFile(copy.file), log))
+  const failed: RestoredChart['failed'][number][] = []
+  let packs = 0
+  for (const batch of batchesOf(await packsToOpen(keys, chart))) {
+    const opened: Opened = { entries: new Map(), copies: new Map() }
+    const codes = await openPacks(parts, chart, batch, opened)
+    // The patient file comes first, because the keys of a pack mark it as read.
+    await applyCopies(keys, log, opened)
+    await applyMemos(keys, subject, opened)
+    for (const pack of batch) {
+      const code = codes.get(pack)
+      if (code !== undefined) failed.push({ pack: toHex(pack.id), code })
+      const entries = pack.entries.flatMap((entry) => {
+        const found = opened.entries.get(entry)
+        return found ? [{ slot: entry.slot, key: found.key, note: found.note }] : []
+      })
+      if (code !== undefined || entries.length === 0 || !pack.lacksKeys) continue
+      await keys.packs.restore({ subject, pack: pack.id, entries }, client.nowMs())
+      packs++
+    }
   }
   if (equalBytes(subject, client.signer().id) && (await keys.tagKey(subject)) === undefined)
     await keys.putTagKey(subject, firstDirectoryKey(client.signer()))
-  let packs = 0
-  for (const list of missing) {
-    const { pack } = list[0]!.pack
-    const entries = [...(opened.entries.get(toHex(pack))?.values() ?? [])]
-    if (entries.length === 0 || failed.some((each) => each.pack === toHex(pack))) continue
-    entries.sort((a, b) => a.slot - b.slot)
-    await keys.packs.restore({ subject, pack, entries }, client.nowMs())
-    packs++
-  }
   return { packs, failed, lacksTagKey: (await keys.tagKey(subject)) === undefined }
 }
 
-/** The entries, by pack, of the packs that lack a key or whose file is damaged. */
-async function missingPacks(keys: CustodianKeys, chart: Chart): Promise<ChartEntry[][]> {
+/** Those that lack keys or, if the chart has a backup and the folder no label log, all. */
+async function packsToOpen(keys: CustodianKeys, chart: Chart): Promise<Pack[]> {
   const kept = chart.entries.filter(({ state }) => state !== 'erased')
-  const missing: ChartEntry[][] = []
-  for (const [{ pack }, list] of groupBy(kept, (entry) => entry.pack)) {
-    const held = await keys.packs.getIntact(pack)
+  const lacksLabels = kept.some(isBackupCopy) && !(await keys.patients.labels.has(chart.subject))
+  const packs: Pack[] = []
+  for (const [{ pack: id }, entries] of groupBy(kept, (entry) => entry.pack)) {
+    const held = await keys.packs.getIntact(id)
     const slots = new Set(held?.entries.map(({ slot }) => slot))
-    if (!list.every(({ slot }) => slots.has(slot))) missing.push(list)
+    const lacksKeys = !entries.every(({ slot }) => slots.has(slot))
+    if (lacksKeys || lacksLabels) packs.push({ id, entries, lacksKeys })
   }
-  return missing
+  return packs
 }
 
-/** Opens the whole chart. If that fails, it opens pack by pack, so that one loss stays one. */
+/** All copies are in the first batch, because memos open with their tag key. */
+function* batchesOf(packs: readonly Pack[]): Generator<Pack[]> {
+  const hasCopy = ({ entries }: Pack): boolean => entries.some(isBackupCopy)
+  const batch = packs.filter(hasCopy)
+  const records = new Set<ChartEntry['history']>()
+  for (const pack of packs.filter((each) => !hasCopy(each))) {
+    batch.push(pack)
+    for (const { history } of pack.entries) records.add(history)
+    if (records.size < BATCH_RECORDS) continue
+    yield batch.splice(0)
+    records.clear()
+  }
+  if (batch.length > 0) yield batch
+}
+
+async function applyCopies(keys: CustodianKeys, log: ChartLog, opened: Opened): Promise<void> {
+  if (opened.copies.size === 0) return
+  const [{ subject }, { patients }] = [log.chart, keys]
+  const copies = copiesToApply(log.chart, opened.copies)
+  const files = copies.map(({ file }) => decodePatientFile(file))
+  for (const { tagKey } of copies) await keys.putTagKey(subject, tagKey)
+  for (const { identity } of files) await patients.restoreIdentity(subject, identity)
+  const labels = labelsOf(files.flatMap((file) => itemsOf(file.labels)))
+  await patients.labels.outdateCopies(
+    subject,
+    Math.max(0, ...copies.map(({ memosFrom = 0 }) => memosFrom)),
+  )
+  await patients.labels.add(subject, withoutErased(labels, log), 'copied')
+}
+
+async function applyMemos(keys: CustodianKeys, subject: Uint8Array, opened: Opened): Promise<void> {
+  const { labels } = keys.patients
+  const tagKey = await keys.tagKey(subject)
+  const from = await labels.read(subject, ({ memosFrom }) => memosFrom)
+  if (tagKey === undefined || from === null) return
+  const items = [...opened.entries]
+    .filter(([{ position }]) => position >= from)
+    .sort(([a], [b]) => a.position - b.position)
+    .flatMap(([, entry]) => readMemo(entry, tagKey))
+  await labels.add(subject, labelsOf(items), 'packed')
+}
+
+/** If the batch fails, it opens pack by pack, so that one loss stays one. Returns the error codes. */
 async function openPacks(
   parts: RestoreParts,
   chart: Chart,
-  missing: readonly ChartEntry[][],
+  batch: readonly Pack[],
   opened: Opened,
-): Promise<RestoredChart['failed']> {
-  const attempt = (selection: Selection): Promise<string | undefined> =>
-    openPages(parts, chart, selection, opened).then(
+): Promise<Map<Pack, string | undefined>> {
+  const attempt = (packs: readonly Pack[]): Promise<string | undefined> =>
+    openEntries(
+      parts,
+      chart,
+      packs.flatMap(({ entries }) => entries),
+      opened,
+    ).then(
       () => undefined,
       (error: unknown) => {
         if (!OF_ONE_PACK.has(errorCode(error))) throw error
         return errorCode(error)
       },
     )
-  if ((await attempt({})) === undefined) return []
-  const failed: RestoredChart['failed'][number][] = []
-  for (const list of missing) {
-    const code = await attempt({ records: list.map((entry) => recordIdOf(chart, entry)) })
-    if (code !== undefined) failed.push({ pack: toHex(list[0]!.pack.pack), code })
-  }
-  return failed
+  const codes = new Map<Pack, string | undefined>()
+  if ((await attempt(batch)) === undefined) return codes
+  for (const pack of batch) codes.set(pack, await attempt([pack]))
+  return codes
 }
 
-type Selection = Pick<ChartRequestInput, 'records'>
-
-async function openPages(
-  { client, recoveryKeys }: RestoreParts,
+async function openEntries(
+  parts: RestoreParts,
   chart: Chart,
-  selection: Selection,
+  entries: readonly ChartEntry[],
   opened: Opened,
 ): Promise<void> {
-  const copies = new Set(copiesOf(chart).map((entry) => toHex(recordIdOf(chart, entry))))
-  let after: ChartRequestInput['after'] = null
-  do {
-    const decision = await requestChart(client, {
-      ...selection,
-      subject: chart.subject,
-      purpose: 'RECORDMGT',
-      capacity: 'recovery',
-      details: DETAILS,
-      readerKeys: recoveryKeys,
-      after,
+  // A decision may name a compacted pack, whose slots are not those in the log.
+  const nameOf = (record: Uint8Array, version: number): string => `${toHex(record)} ${version}`
+  const wanted = new Map(
+    entries.map((each) => [nameOf(recordIdOf(chart, each), each.version), each]),
+  )
+  const records = [...new Set(entries.map(({ history }) => history[0]!))].map((first) =>
+    recordIdOf(chart, first),
+  )
+  for await (const entry of openRecords(parts, chart.subject, records)) {
+    const { record, version, key, descriptor, body } = entry
+    const logged = wanted.get(nameOf(record, version))
+    if (logged === undefined) continue
+    // Copies of the bytes, so that the page's buffers can be freed.
+    opened.entries.set(logged, {
+      record: record.slice(),
+      key: key.slice(),
+      descriptor,
+      note: body!.note.slice(),
     })
-    for (const entry of (await openChartPage(client, decision)).entries) {
-      const { pack, slot, key, record, body } = entry
-      const known = opened.entries.get(toHex(pack)) ?? new Map()
-      // Copies of the bytes, so that the page's buffers can be freed.
-      known.set(slot, { slot, key: key.slice(), note: body!.note.slice() })
-      opened.entries.set(toHex(pack), known)
-      if (!copies.has(toHex(record))) continue
+    if (isBackupCopy(logged))
       opened.copies.set(
         toHex(record),
-        decodeCopy(await entryContent(client, entry, COPY_BYTES_MAX)),
+        decodeCopy(await entryContent(parts.client, entry, COPY_BYTES_MAX)),
       )
-    }
-    after = decision.next
-  } while (after !== null)
+  }
 }
 
-/** The copies that no later one replaces, oldest first. That is usually the newest alone. */
+/** Every version of these records that is not erased. */
+async function* openRecords(
+  { client, recoveryKeys }: RestoreParts,
+  subject: Uint8Array,
+  records: readonly Uint8Array[],
+) {
+  for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax) {
+    let after: ChartRequestInput['after'] = null
+    do {
+      const decision = await requestChart(client, {
+        subject,
+        records: records.slice(at, at + PAGE_LIMITS.entriesMax),
+        purpose: 'RECORDMGT',
+        capacity: 'recovery',
+        details: DETAILS,
+        readerKeys: recoveryKeys,
+        after,
+      })
+      yield* (await openChartPage(client, decision)).entries
+      after = decision.next
+    } while (after !== null)
+  }
+}
+
+/** The copies that no later one replaces, oldest first. Usually one, with any increments. */
 export function copiesToApply(chart: Chart, opened: ReadonlyMap<string, BackupCopy>): BackupCopy[] {
   const replaced = new Set([...opened.values()].flatMap(({ replaces }) => replaces.map(toHex)))
   return copiesOf(chart).flatMap((entry) => {

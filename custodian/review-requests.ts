@@ -81,7 +81,7 @@ export async function answerReviewRequest(
 async function uncheckedAccounts(keys: CustodianKeys): Promise<Uint8Array[]> {
   const accounts: Uint8Array[] = []
   for await (const account of keys.subjects()) {
-    const { identity } = await keys.patients.read(account)
+    const identity = await keys.patients.identity(account)
     const { terms } = await keys.reviews.check(account)
     if (!identity.deceased && identityTerms(identity).some((term) => !terms.includes(term)))
       accounts.push(account)

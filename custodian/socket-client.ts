@@ -9,7 +9,9 @@ import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
 import type { PackNotes } from './pack-key-store.ts'
 import type { SectionKeyStore } from '../client/actions/register-record.ts'
-import { EMPTY_PATIENT_FILE, encodePatientFile } from './patient-file.ts'
+import { LabelGraph } from './labels/graph.ts'
+import type { AddLabels, FinishLabels, Inherited, LabelsAdded, LabelsFinished } from './labels/messages.ts'
+import { NO_LABELS } from './patient-file.ts'
 import type { RememberedLabels } from './patient-file.ts'
 import type { PatientIdentity } from './patient-identity.ts'
 import type { ClaimMode, ClaimResult, PatientMatches } from './patient-store.ts'
@@ -26,6 +28,8 @@ const BACKUP_TIMEOUT_MS = 120_000
 const REVIEWS_TIMEOUT_MS = 600_000
 /** The first question after a start opens the genomes. That goes on after a timeout. */
 const GENOMES_TIMEOUT_MS = 30_000
+/** The first request about an account reads its whole label log. */
+const LABELS_TIMEOUT_MS = 120_000
 const FACT_TIMEOUT_MS = 90_000
 const CATCH_UP_TIMEOUT_MS = 3_000
 /** Backups and searches wait on their connections, and must leave some for writes. */
@@ -145,11 +149,29 @@ export class CustodianDoorClient implements SectionKeyStore {
 
   /** Adds to the labels remembered for an account, and returns them all. */
   async rememberLabels(subject: Uint8Array, labels: RememberedLabels): Promise<RememberedLabels> {
-    // Fails with `PATIENT_FILE_FULL` here, because the custodian would cut such a request off.
-    encodePatientFile({ ...EMPTY_PATIENT_FILE, labels })
     const answer = await this.#ask({ kind: 'rememberLabels', value: { subject, labels } })
     invariant(answer.kind === 'labels', 'the response fits the request')
     return answer.value
+  }
+
+  /** Remembers the labels of a write, and returns what they inherit from all that is remembered. */
+  async addLabels(value: AddLabels): Promise<LabelsAdded> {
+    const answer = await this.#askIfKnown({ kind: 'addLabels', value })
+    if (answer?.kind === 'labelsAdded') return answer.value
+    const all = await this.rememberLabels(value.subject, value.isPreview ? NO_LABELS : value.labels)
+    return LabelGraph.of(value.labels, LabelGraph.of(all)).about(value.labels.resources)
+  }
+
+  /** Tells which labels a committed write holds, and returns what is left to do before it is acknowledged. */
+  async finishLabels(value: FinishLabels): Promise<LabelsFinished> {
+    const answer = await this.#askIfKnown({ kind: 'finishLabels', value })
+    if (answer?.kind === 'labelsFinished') return answer.value
+    return { inherited: LabelGraph.of(await this.rememberLabels(value.subject, NO_LABELS)).needs(null), isBackedUp: false }
+  }
+
+  /** Spares later writes the check of records that have their levels on the ledger. */
+  async settleLabels(subject: Uint8Array, inherited: Inherited[]): Promise<void> {
+    await this.#askIfKnown({ kind: 'settleLabels', value: { subject, inherited } })
   }
 
   async forgetLabels(subject: Uint8Array): Promise<void> {
@@ -158,7 +180,7 @@ export class CustodianDoorClient implements SectionKeyStore {
 
   /** Forgets the names and labels of erased records, which a later export has brought back. */
   async forgetRecords(subject: Uint8Array, records: readonly Uint8Array[]): Promise<void> {
-    await this.#ask({ kind: 'forgetRecords', value: { subject, records: [...records] } })
+    await this.#ask({ kind: 'forgetRecords', value: { subject, records: [...records] } }, LABELS_TIMEOUT_MS)
   }
 
   /** When this returns, the subject's tag key and patient file survive the loss of the custodian's folder, unless the network has no charts yet. Throws `CUSTODIAN_BACKUP_PENDING`. */
@@ -191,8 +213,18 @@ export class CustodianDoorClient implements SectionKeyStore {
     this.#agent.destroy()
   }
 
+  /** Undefined from a custodian that keeps no label logs. */
+  #askIfKnown(asked: DoorRequest): Promise<DoorAnswer | undefined> {
+    return this.#ask(asked, LABELS_TIMEOUT_MS).catch((error: unknown) => {
+      if (!isUnknownRequest(error)) throw error
+      return undefined
+    })
+  }
+
   async #ask(asked: DoorRequest, timeoutMs = TIMEOUT_MS): Promise<DoorAnswer> {
     const body = encode(doorRequest, asked)
+    // Only labels can be this large. The custodian would cut such a request off.
+    if (body.length > BODY_BYTES_MAX) throw new SteleError({ code: 'PATIENT_FILE_FULL', message: 'one import has too many resources for one account', details: { bytesMax: BODY_BYTES_MAX } })
     // Every request may be repeated; a kept connection that the custodian has just closed looks like a dead custodian. The others may be closed too, so the second try opens a new one.
     const answer = decode(doorAnswer, await this.#post(body, timeoutMs, this.#agent).catch(() => this.#post(body, timeoutMs, false)), { maxBytes: BODY_BYTES_MAX })
     // To callers, a custodian that is still starting is the same as one that is not running yet.

@@ -14,9 +14,10 @@ import { factAnswer, factRequest } from './record-proofs/messages.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { Genomes } from './genomics/genomes.ts'
 import { countRequest, genomeCount, genomeStatus } from './genomics/requests.ts'
+import { addLabels, finishLabels, labelsAdded, labelsFinished, settleLabels } from './labels/messages.ts'
 import type { CustodianKeys } from './master-key.ts'
 import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
-import { labelsSchema, PATIENT_FILE_BYTES_MAX } from './patient-file.ts'
+import { labelsSchema } from './patient-file.ts'
 import { identitySchema } from './patient-identity.ts'
 import { accountList, claimMode, claimResult, isContradiction, patientMatches, searchText } from './patient-store.ts'
 import { rowsAnswer, rowsRequest } from './studies/messages.ts'
@@ -25,8 +26,8 @@ import { answerReviewRequest, reviewAnswer, reviewRequest } from './review-reque
 import type { Indexer } from './search/indexer.ts'
 import { indexCommand, indexStatus, NO_INDEX } from './search/status.ts'
 
-/** Bytes of one request or response at most: a whole patient file. */
-export const BODY_BYTES_MAX = PATIENT_FILE_BYTES_MAX + 1024
+/** Bytes of one request or response at most: the labels of about a million resources. */
+export const BODY_BYTES_MAX = 512 * 1024 * 1024
 /** Bytes a Unix socket's path may have; Linux takes 107, macOS 103. */
 export const SOCKET_PATH_MAX = 103
 const transaction = bytes({ max: TRANSACTION_LIMITS.transactionBytesMax })
@@ -47,6 +48,7 @@ export const doorRequest = variant({
   claimIdentity: struct({ subject: fixedBytes(32), identity: identitySchema, mode: claimMode }),
   reviews: reviewRequest,
   rememberLabels: struct({ subject: fixedBytes(32), labels: labelsSchema }),
+  addLabels, finishLabels, settleLabels,
   forgetLabels: struct({ subject: fixedBytes(32) }),
   forgetRecords: struct({ subject: fixedBytes(32), records: array(fixedBytes(32), { max: 1_000_000 }) }),
   backUp: struct({ subject: fixedBytes(32) }),
@@ -61,7 +63,7 @@ export const doorAnswer = variant({
   kept: struct({}), relation: struct({ tagKey: optional(fixedBytes(32)) }), enrolment: struct({ transaction: optional(transaction) }), refused: struct({ code: text({ max: 64 }), message: text({ max: 256 }) }),
   keysFound: struct({ changedMs: optional(u64) }), noKeys: struct({}), packNotes: packNotesSchema,
   patients: patientMatches, reviews: reviewAnswer,
-  accounts: accountList, identity: identitySchema, claim: claimResult, labels: labelsSchema,
+  accounts: accountList, identity: identitySchema, claim: claimResult, labels: labelsSchema, labelsAdded, labelsFinished,
   backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
   studyRows: rowsAnswer,
   fact: factAnswer,
@@ -77,8 +79,8 @@ interface DoorParts {
   /** Resolves when the ledger's erasures are applied, or throws. */
   readonly erasuresApplied?: () => Promise<void>
   /** Absent where there is no ledger to back up to. */
-  readonly backups?: Pick<Backups, 'backUp' | 'busy' | 'changed'>
-  readonly indexer?: Pick<Indexer, 'carryOut' | 'identityChanged' | 'packKept'>
+  readonly backups?: Pick<Backups, 'backUp' | 'busy' | 'changed' | 'giveWay' | 'isCurrent'>
+  readonly indexer?: Pick<Indexer, 'carryOut' | 'identityChanged' | 'packKept' | 'written'>
   readonly genomes?: Pick<Genomes, 'count' | 'packKept' | 'status'>
   readonly studyRows?: (asked: RowsRequest) => Promise<RowsAnswer>
   readonly readFact?: (asked: FactRequest) => Promise<FactAnswer>
@@ -149,7 +151,8 @@ export class CustodianDoor {
       // The text of foreign errors may hold paths; the code says enough to the caller.
       return { kind: 'refused', value: { code: errorCode(error) ?? 'INTERNAL', message: error instanceof SteleError ? error.message : 'the log of the custodian says more' } }
     })
-    response.writeHead(200, { 'content-type': 'application/octet-stream' }).end(encode(doorAnswer, answer))
+    const body = encode(doorAnswer, answer)
+    response.writeHead(200, { 'content-type': 'application/octet-stream', 'content-length': body.length }).end(body)
   }
 
   async #answer(request: IncomingMessage): Promise<DoorAnswer> {
@@ -157,6 +160,7 @@ export class CustodianDoor {
     // The indexer waits for erasures itself, and a status must not hold up the backups.
     if (asked.kind === 'index') return { kind: 'index', value: (await this.#indexer?.carryOut(asked.value.command)) ?? NO_INDEX }
     if (!ONLY_STORING.has(asked.kind)) await this.#erasuresApplied?.()
+    if (asked.kind === 'keepPack') await this.#backups?.giveWay(asked.value.subject)
     const account = accountStoredFor(asked)
     if (account !== undefined) await this.#keys.requireNotErased(account)
     this.#backups?.busy()
@@ -229,7 +233,7 @@ export class CustodianDoor {
       case 'searchPatients':
         return { kind: 'patients', value: await this.#keys.patients.search(asked.value.text) }
       case 'identity':
-        return { kind: 'identity', value: (await this.#keys.patients.read(asked.value.subject)).identity }
+        return { kind: 'identity', value: await this.#keys.patients.identity(asked.value.subject) }
       case 'claimIdentity': {
         const { subject, identity, mode } = asked.value
         const result = await this.#keys.patients.claim(subject, identity, mode)
@@ -243,11 +247,21 @@ export class CustodianDoor {
         return { kind: 'reviews', value: await answerReviewRequest(this.#keys, this.#logger, asked.value) }
       case 'rememberLabels':
         return { kind: 'labels', value: await this.#keys.patients.rememberLabels(asked.value.subject, asked.value.labels) }
+      case 'addLabels':
+        return { kind: 'labelsAdded', value: await this.#keys.patients.labels.begin(asked.value) }
+      case 'finishLabels': {
+        if (asked.value.indexSoon) this.#indexer?.written()
+        const inherited = await this.#keys.patients.labels.finish(asked.value)
+        return { kind: 'labelsFinished', value: { inherited, isBackedUp: (await this.#backups?.isCurrent(asked.value.subject)) ?? false } }
+      }
+      case 'settleLabels':
+        await this.#keys.patients.labels.settle(asked.value.subject, asked.value.inherited)
+        return { kind: 'kept', value: {} }
       case 'forgetRecords':
         await this.#keys.patients.forgetRecords(asked.value.subject, asked.value.records)
         return { kind: 'kept', value: {} }
       case 'forgetLabels':
-        await this.#keys.patients.forgetLabels(asked.value.subject)
+        await this.#keys.patients.labels.clear(asked.value.subject)
         this.#logger.warn({ account: toHex(asked.value.subject) }, 'the operator cleared the remembered labels of an account')
         return { kind: 'kept', value: {} }
     }
@@ -259,7 +273,7 @@ const ONLY_STORING: ReadonlySet<DoorRequest['kind']> = new Set(['keepKeys', 'kee
 
 function accountStoredFor(asked: DoorRequest): Uint8Array | undefined {
   if (asked.kind === 'keepEnrolment') return asked.value.account
-  const stores = ONLY_STORING.has(asked.kind) || asked.kind === 'claimIdentity' || asked.kind === 'rememberLabels'
+  const stores = ONLY_STORING.has(asked.kind) || asked.kind === 'claimIdentity' || asked.kind === 'rememberLabels' || asked.kind === 'addLabels'
   return stores && 'subject' in asked.value ? asked.value.subject : undefined
 }
 
@@ -267,6 +281,7 @@ function accountStoredFor(asked: DoorRequest): Uint8Array | undefined {
 function changedSubject({ kind, value }: DoorRequest): Uint8Array | undefined {
   if (kind === 'keepEnrolment') return value.tagKey === null ? undefined : value.account
   if (kind === 'claimIdentity') return value.mode === 'check' ? undefined : value.subject
+  if (kind === 'addLabels') return value.isPreview ? undefined : value.subject
   return kind === 'keepRelation' || kind === 'rememberLabels' || kind === 'forgetLabels' ? value.subject : undefined
 }
 

@@ -1,11 +1,20 @@
 /** Carries labels between the imports of one account, through what the custodian remembers. */
+import { idOf, itemsOf, labelsOf, type Item } from '../custodian/labels/items.ts'
+import { withMemo, type MemoEntry } from '../custodian/labels/memo.ts'
+import type {
+  FinishLabels,
+  Inherited,
+  LabelsAdded,
+  LabelsFinished,
+} from '../custodian/labels/messages.ts'
+import { NO_LABELS } from '../custodian/patient-file.ts'
 import type {
   RememberedLabels,
   RememberedResource,
   RememberedVerdict,
 } from '../custodian/patient-file.ts'
 import type { PlannedResource } from '../interop/fhir/plan.ts'
-import { CitationGraph, packLevel, unpackLevel, type Level } from '../interop/fhir/spread.ts'
+import { packLevel, unpackLevel, type Level } from '../interop/fhir/spread.ts'
 import { topicsOf, type Confidentiality } from '../interop/labels/verdict.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import { fromHex, toHex } from '../primitives/bytes.ts'
@@ -35,12 +44,18 @@ export interface Need extends Level {
   readonly keys: readonly Uint8Array[]
 }
 
+const EVERY_RESOURCE = { packed: NO_LABELS, others: null, indexSoon: false }
+
 type Parts = Pick<Institution, 'client' | 'door'>
 
-/** The labels of one account during one import. Call `apply` before storing and `finish` after. */
+/** The labels of one account during one import. Call `apply`, store, and then finish. */
 export class EarlierLabels {
   readonly #scope: RecordScope
   readonly #parts: Parts
+  /** What the custodian was told of each resource that `apply` returned. */
+  readonly #told = new Map<object, RememberedLabels>()
+  readonly #withMemo = new Set<object>()
+  readonly #packed = new Set<object>()
 
   constructor(scope: RecordScope, parts: Parts) {
     this.#scope = scope
@@ -49,32 +64,60 @@ export class EarlierLabels {
 
   /**
    * Raises each resource to the level of what it cites in any import. The custodian adds this
-   * import and returns all of them in one step, so of two imports at once, one sees the other.
+   * import before it answers, so of two imports at once, one sees the other.
    */
   async apply(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
-    return this.#raise(resources, await this.#remember(this.#labelsOf(resources)))
+    const told = resources.map((each) => this.#labelsOf(each))
+    const raised = this.#raise(resources, await this.#add(told.flatMap(itemsOf)))
+    raised.forEach((resource, at) => this.#told.set(resource, told[at]!))
+    return raised
   }
 
   /** As `apply`, but the custodian learns nothing. */
   async preview(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
-    const earlier = await this.#remember({ verdicts: [], resources: [] })
-    const added = this.#labelsOf(resources)
-    return this.#raise(resources, {
-      verdicts: [...earlier.verdicts, ...added.verdicts],
-      resources: [...earlier.resources, ...added.resources],
-    })
+    const items = resources.flatMap((each) => itemsOf(this.#labelsOf(each)))
+    return this.#raise(resources, await this.#add(items, true))
   }
 
-  #labelsOf(resources: readonly PlannedResource[]): RememberedLabels {
-    return {
-      verdicts: resources.flatMap(({ leaves }) => leaves.map(toRemembered)),
-      resources: resources.map(({ name, former, citedAs, cites }) => ({
-        ...this.#entry(name, null),
-        keys: [...new Set([name, former?.name ?? name])].flatMap((each) => this.#keysOf(each)),
-        citedAs: citedAs.map(wellFormed),
-        cites: cites.map(wellFormed),
-      })),
+  /** The descriptor for the entry of a resource from `apply`, with its memo if that fits. */
+  describe(resource: object, entry: MemoEntry, tagKey: Uint8Array): Uint8Array {
+    const items = itemsOf(this.#told.get(resource)!)
+    const descriptor = withMemo(entry, items, tagKey, this.#parts.client.random)
+    if (descriptor !== undefined) this.#withMemo.add(resource)
+    return descriptor ?? entry.descriptor
+  }
+
+  /** The resource's entry is committed. */
+  stored(resource: object): void {
+    if (this.#withMemo.has(resource)) this.#packed.add(resource)
+  }
+
+  /** After packs: has `close` raise the records that may be too open, and returns those that stay so. */
+  async finishPacks(
+    { indexSoon }: Pick<FinishLabels, 'indexSoon'>,
+    close: (needs: Need[]) => Promise<OpenRecord[]>,
+  ): Promise<{ readonly open: OpenRecord[]; readonly isBackedUp: boolean }> {
+    const { client, door } = this.#parts
+    const packed = labelsOf([...this.#packed].flatMap((each) => itemsOf(this.#told.get(each)!)))
+    const others = [...this.#told]
+      .flatMap(([each, { resources }]) => (this.#packed.has(each) ? [] : resources))
+      .map(({ source, name }) => ({ source, name }))
+    const { inherited, isBackedUp } = await this.#finish({ packed, others, indexSoon })
+    const open = await close(inherited.map(toNeed))
+    const settled = withoutOpen(inherited, open)
+    if (settled.length > 0)
+      await retry(client, () => door.settleLabels(this.#scope.subject, settled))
+    return { open, isBackedUp }
+  }
+
+  #labelsOf({ name, former, citedAs, cites, leaves }: PlannedResource): RememberedLabels {
+    const resource = {
+      ...this.#entry(name, null),
+      keys: [...new Set([name, former?.name ?? name])].flatMap((each) => this.#keysOf(each)),
+      citedAs: citedAs.map(wellFormed),
+      cites: cites.map(wellFormed),
     }
+    return { verdicts: leaves.map(toRemembered), resources: [resource] }
   }
 
   #keysOf(name: string): Uint8Array[] {
@@ -86,11 +129,12 @@ export class EarlierLabels {
     return [firstHalf(record), ...(isIdInChart(this.#scope.subject, record) ? [] : [derived()])]
   }
 
-  #raise(resources: readonly PlannedResource[], labels: RememberedLabels): PlannedResource[] {
+  #raise(resources: readonly PlannedResource[], known: LabelsAdded): PlannedResource[] {
     const inherited = new Map<string, number>()
     const byKey = new Map<string, number>()
-    const names = new RecordNames(labels.resources)
-    for (const [{ source, name, keys }, level] of inheritedLevels(labels, names)) {
+    const names = new RecordNames(known.named)
+    for (const { resource, level } of known.inherited) {
+      const { source, name, keys } = resource
       for (const key of keys.map(toHex)) byKey.set(key, level | (byKey.get(key) ?? 0))
       if (source === wellFormed(this.#scope.source.value))
         inherited.set(name, level | (inherited.get(name) ?? 0))
@@ -109,18 +153,16 @@ export class EarlierLabels {
     })
   }
 
-  /** Notes the levels that were stored, by name, and returns the records that are too open. */
+  /** After format 1: notes the stored levels by name, and returns the records that are too open. */
   async finish(stored: ReadonlyMap<string, Confidentiality>): Promise<OpenRecord[]> {
-    const labels = await this.#remember({
-      verdicts: [],
-      resources: [...stored].map(([name, level]) => this.#entry(name, level)),
-    })
+    await this.#add([...stored].map(([name, level]) => this.#entry(name, level)))
+    const { inherited } = await this.#finish(EVERY_RESOURCE)
     const open: OpenRecord[] = []
     const closed: RememberedResource[] = []
     const { subject } = this.#scope
-    await forEachBounded(inheritedLevels(labels), IMPORT_DEFAULTS.atOnce, async ([entry, bits]) => {
+    await forEachBounded(inherited, IMPORT_DEFAULTS.atOnce, async ({ resource: entry, level }) => {
       const { source, name, storedAt } = entry
-      const needed = unpackLevel(bits).confidentiality
+      const needed = unpackLevel(level).confidentiality
       if (storedAt !== null && isWithinConfidentiality(needed, storedAt)) return
       const scope = { ...this.#scope, source: { ...this.#scope.source, value: source } }
       const found = await findRecord(this.#parts.client, scope, name)
@@ -132,19 +174,13 @@ export class EarlierLabels {
         open.push({ subject, resource: name, source, record, confidentiality, needed })
       }
     })
-    if (closed.length > 0) await this.#remember({ verdicts: [], resources: closed })
+    if (closed.length > 0) await this.#add(closed)
     return open.sort((a, b) => (a.resource < b.resource ? -1 : 1))
   }
 
   /** The resources of any import that cite something closed, with the level that this asks for. */
   async needs(): Promise<Need[]> {
-    const labels = await this.#remember({ verdicts: [], resources: [] })
-    return inheritedLevels(labels).map(([{ source, name, keys }, bits]) => ({
-      source,
-      name,
-      keys,
-      ...unpackLevel(bits),
-    }))
+    return (await this.#finish(EVERY_RESOURCE)).inherited.map(toNeed)
   }
 
   #entry(name: string, storedAt: Confidentiality | null): RememberedResource {
@@ -152,33 +188,33 @@ export class EarlierLabels {
     return { source, name: wellFormed(name), citedAs: [], cites: [], storedAt, keys: [] }
   }
 
-  #remember(added: RememberedLabels): Promise<RememberedLabels> {
+  #add(items: readonly Item[], isPreview = false): Promise<LabelsAdded> {
     const { client, door } = this.#parts
-    return retry(client, () => door.rememberLabels(this.#scope.subject, added))
+    const asked = { subject: this.#scope.subject, labels: labelsOf(items), isPreview }
+    return retry(client, () => door.addLabels(asked))
+  }
+
+  #finish(asked: Omit<FinishLabels, 'subject'>): Promise<LabelsFinished> {
+    const { client, door } = this.#parts
+    return retry(client, () => door.finishLabels({ ...asked, subject: this.#scope.subject }))
   }
 }
 
-/** The resources that cite something closed, directly or through others, with the packed level. */
-function inheritedLevels(
-  { verdicts, resources }: RememberedLabels,
-  names = new RecordNames(resources),
-): [RememberedResource, number][] {
-  const graph = new CitationGraph()
-  for (const { cites } of resources) {
-    graph.add(
-      0,
-      cites.flatMap((name) => names.spellings(name)).map((name) => [name, false]),
-    )
-  }
-  const passOn = (name: string, level: number): void => {
-    for (const spelling of names.spellings(name))
-      for (const { row } of graph.citersOf(spelling)) graph.raise(row, level)
-  }
-  for (const verdict of verdicts) passOn(verdict.name, packLevel(verdict as Level))
-  graph.spread((row, level) => resources[row]!.citedAs.forEach((name) => passOn(name, level)))
-  return resources.flatMap((each, row) =>
-    graph.levelOf(row) > 0 ? [[each, graph.levelOf(row)]] : [],
+function toNeed({ resource: { source, name, keys }, level }: Inherited): Need {
+  return { source, name, keys, ...unpackLevel(level) }
+}
+
+/** An open record is reported under one of its names, and is left out under all of them. */
+function withoutOpen(inherited: readonly Inherited[], open: readonly OpenRecord[]): Inherited[] {
+  const ids = new Set(open.map(({ source, resource: name }) => idOf({ source, name })))
+  const namesOf = ({ resource }: Inherited): string[] => [
+    idOf(resource),
+    ...resource.keys.map(toHex),
+  ]
+  const names = new Set(
+    inherited.filter(({ resource }) => ids.has(idOf(resource))).flatMap(namesOf),
   )
+  return inherited.filter((each) => !namesOf(each).some((name) => names.has(name)))
 }
 
 function toRemembered(verdict: PlannedResource['leaves'][number]): RememberedVerdict {

@@ -62,6 +62,7 @@ export interface FhirImportResult {
   readonly warnings: readonly string[]
 }
 
+type RunOptions = FhirImportOptions & { readonly indexSoon: boolean }
 type Parts = Pick<Institution, 'client' | 'door' | 'member'>
 
 /**
@@ -84,7 +85,9 @@ export async function importFhir(
       ? { routes: [], unrouted: [], warnings: [] }
       : await routePatients(institution, plan, options)
 
-  const run = new ImportRun(institution, options, resolverOf(shared))
+  // A gateway, which names its callers, never flushes. A program does so at its end.
+  const indexSoon = options.flush === false && options.by !== undefined
+  const run = new ImportRun(institution, { ...options, indexSoon }, resolverOf(shared))
   const select = resourceSelector(plan, isPacked)
   const byAccount = [...groupBy(routes, (route) => toHex(route.subject)).values()]
   const refusals: unknown[] = []
@@ -128,7 +131,7 @@ export async function importChart(
   resources: readonly PlannedResource[],
   options: Pick<FhirImportOptions, 'source' | 'by' | 'onStored'>,
 ): Promise<Pick<FhirImportResult, 'stillOpen'>> {
-  const run = new ImportRun(institution, options, () => undefined)
+  const run = new ImportRun(institution, { ...options, indexSoon: true }, () => undefined)
   await run.storePacks({ ...route, patient: undefined }, resources)
   return { stillOpen: run.stillOpen.flat() }
 }
@@ -142,10 +145,10 @@ class ImportRun {
   relabelled = 0
   refused = 0
   readonly #parts: Parts
-  readonly #options: FhirImportOptions
+  readonly #options: RunOptions
   readonly #resolve: Resolver
 
-  constructor(parts: Parts, options: FhirImportOptions, resolve: Resolver) {
+  constructor(parts: Parts, options: RunOptions, resolve: Resolver) {
     this.#parts = parts
     this.#options = options
     this.#resolve = resolve
@@ -170,14 +173,21 @@ class ImportRun {
     const own = await this.#withoutDirectory(scope, selected)
     const { labels, resources } = await this.#begin(scope, own, 2)
     const erasedBefore = this.skipped.erased
+    const callbacks = this.#callbacks(scope.subject)
     await importPacked(this.#parts, scope, recognise(resources), {
-      ...this.#callbacks(scope.subject),
+      ...callbacks,
+      describe: (resource, entry) => labels.describe(resource, entry, route.tagKey),
+      onStored: (resource, stored) => {
+        labels.stored(resource)
+        callbacks.onStored(resource, stored)
+      },
       ...(resources.length < own.length && { resolve: resolverAmong(own, this.#resolve) }),
     })
-    const open = await closeEntries(this.#parts, scope, await labels.needs(), (count) => {
-      this.relabelled += count
-    })
-    await retry(this.#parts.client, () => this.#parts.door.backUp(scope.subject))
+    const { indexSoon } = this.#options
+    const { open, isBackedUp } = await labels.finishPacks({ indexSoon }, (needs) =>
+      closeEntries(this.#parts, scope, needs, (count) => (this.relabelled += count)),
+    )
+    if (!isBackedUp) await retry(this.#parts.client, () => this.#parts.door.backUp(scope.subject))
     this.stillOpen.push(open)
     if (this.skipped.erased > erasedBefore) await this.#forgetErased(scope.subject)
   }

@@ -1,17 +1,10 @@
 /** Joins the two ways to name a stored resource: by its record id, and by the id of its sender. */
+import { entryKeyIn, lastName, QUALIFIER, recordIdIn } from '../custodian/labels/names.ts'
 import type { RememberedResource } from '../custodian/patient-file.ts'
 import type { PlannedResource } from '../interop/fhir/plan.ts'
-import { localName } from '../interop/fhir/references.ts'
 import { toHex } from '../primitives/bytes.ts'
 
-const ENDS_IN_RECORD_ID = /(?:^| )[A-Z][A-Za-z]*\/([0-9a-f]{64})$/
-/** Some cited names have a word in front, as in "labelled Encounter/7". */
-const QUALIFIER = /^[a-z]+ /
-
-/** The id at the end of a name such as `Condition/ID`, if it has the form of a record id. */
-export const recordIdIn = (name: string): string | undefined => ENDS_IN_RECORD_ID.exec(name)?.[1]
-
-export const entryKeyIn = (name: string): string | undefined => recordIdIn(name)?.slice(0, 32)
+export { entryKeyIn, recordIdIn }
 
 export class RecordNames {
   readonly #resources: readonly RememberedResource[]
@@ -19,13 +12,6 @@ export class RecordNames {
 
   constructor(resources: readonly RememberedResource[]) {
     this.#resources = resources
-  }
-
-  /** A cited name and, if it holds a record id, the same with each other name of that record. */
-  spellings(name: string): string[] {
-    const qualifier = QUALIFIER.exec(name)?.[0] ?? ''
-    const others = this.#named(name).flatMap(ownNames)
-    return [...new Set([name, ...others.map((other) => qualifier + other)])]
   }
 
   /** A rule that names a record by its sender's id must still hold where the record id is used. */
@@ -54,16 +40,6 @@ export class RecordNames {
     return this.#byKey.get(key) ?? []
   }
 }
-
-/** The last part of a stable name such as "Patient/7 Condition/3". */
-const lastName = ({ name }: RememberedResource): string =>
-  name.includes('?identifier=') ? name : localName(name.slice(name.lastIndexOf(' ') + 1))
-
-/** Without identifiers, which several resources may share. */
-const ownNames = (resource: RememberedResource): string[] => [
-  lastName(resource),
-  ...resource.citedAs.filter((name) => !QUALIFIER.test(name) && !name.includes('?')),
-]
 
 /** The values of its `instance` tag: `Type/id` or, without an id, the `fullUrl`. */
 function tagNames(resource: RememberedResource): string[] {

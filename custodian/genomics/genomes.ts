@@ -2,14 +2,14 @@
 import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { READ_DEFAULTS } from '../../client/actions/read-record.ts'
-import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import type { PackKeys } from '../../client/packs/deal-keys.ts'
 import { allowsUse, type DataUse } from '../../interop/genomics/data-use.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { newestOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { newestOf, type Chart, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { entriesInPack, openEntry } from '../../privacy/packs/pack-format.ts'
@@ -53,6 +53,7 @@ export class Genomes {
   readonly #people = new Map<string, Person>()
   /** Account → record → index. A genome is opened only once a question may count it. */
   readonly #indexes = new Map<string, Map<string, GenomeIndex>>()
+  readonly #found = new WeakMap<Chart, { seen: number; entries: ChartEntry[] }>()
   #hasListed = false
 
   constructor({ member }: { readonly member: number }, parts: Parts) {
@@ -177,12 +178,10 @@ export class Genomes {
   async #readChart(subject: string): Promise<Person | undefined> {
     const { client, packs } = this.#parts
     const { signal } = this.#stopping
-    const { head, chart } = await getChartLog(client, fromHex(subject), { signal })
+    const { head, chart } = await followChartLog(client, fromHex(subject), { signal })
     const genomes: ChartEntry[] = []
     let choice: Pick<Person, 'limits' | 'isOwnChoice'> = { limits: [], isOwnChoice: false }
-    for (const entry of chart.entries) {
-      const isCurrent = entry.state === 'live' && newestOf(entry) === entry
-      if (!isCurrent || !this.#packs.get(subject)!.has(toHex(entry.pack.pack))) continue
+    for (const entry of this.#currentEntries(subject, chart)) {
       const kept = await packs.getIntact(entry.pack.pack)
       const note = decodeGenomicNote(kept?.entries.find(({ slot }) => slot === entry.slot)?.note)
       if (note?.kind === 'genome') genomes.push(entry)
@@ -193,6 +192,18 @@ export class Genomes {
       }
     }
     return { revision: head.revision, genomes, ...choice }
+  }
+
+  /** Of the packs with genomes or limits. A pack is listed before it is on the ledger. */
+  #currentEntries(subject: string, chart: Chart): ChartEntry[] {
+    const { seen, entries } = this.#found.get(chart) ?? { seen: 0, entries: [] }
+    const packs = this.#packs.get(subject)!
+    const added = chart.entries.slice(seen).filter(({ pack }) => packs.has(toHex(pack.pack)))
+    const current = [...entries, ...added].filter(
+      (entry) => entry.state === 'live' && newestOf(entry) === entry,
+    )
+    this.#found.set(chart, { seen: chart.entries.length, entries: current })
+    return current
   }
 
   async #indexOf(subject: string, entry: ChartEntry): Promise<GenomeIndex | undefined> {

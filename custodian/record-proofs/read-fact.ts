@@ -1,5 +1,5 @@
 /** Reads one fact from the records that the institution itself stored for a patient. */
-import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { JsonObject } from '../../interop/fhir/json.ts'
 import { flagsOf } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
@@ -16,7 +16,7 @@ export async function readFact(
   { subject, topic, day }: FactRequest,
 ): Promise<FactAnswer> {
   const signal = AbortSignal.timeout(CHART_TIMEOUT_MS)
-  const { chart } = await getChartLog(parts.client, subject, { signal })
+  const { chart } = await followChartLog(parts.client, subject, { signal })
   // The hospital does not vouch for what a patient's own device measured.
   const entries = currentEntries(chart).filter(
     (entry) => !['device', 'genomic'].includes(decodeFlags(flagsOf(entry)).class),

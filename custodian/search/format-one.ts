@@ -1,5 +1,5 @@
 /** Counts the format 1 records that cannot be indexed until they are repacked. */
-import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/chart-log.ts'
@@ -9,7 +9,7 @@ export async function countFormatOne(
   subject: string,
   signal: AbortSignal,
 ): Promise<number> {
-  const { chart, originals } = await getChartLog(client, fromHex(subject), { signal })
+  const { chart, originals } = await followChartLog(client, fromHex(subject), { signal })
   let count = 0
   for (let from = 0; from < originals;) {
     const { items } = await client.callSigned('chart_originals', { subject, from }, { signal })

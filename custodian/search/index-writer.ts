@@ -201,12 +201,12 @@ export class IndexWriter {
   /** The patient item, if it differs from the newest one in the index. */
   async changedIdentity(name: string): Promise<IndexedItem | undefined> {
     const subject = fromHex(name)
-    const file = await this.#parts.keys.patients.read(subject).catch((error: unknown) => {
+    const identity = await this.#parts.keys.patients.identity(subject).catch((error: unknown) => {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       this.#parts.logger.error({ error }, 'a damaged patient file is not indexed')
     })
-    if (file === undefined) return undefined
-    const terms = patientTerms(file.identity)
+    if (identity === undefined) return undefined
+    const terms = patientTerms(identity)
     const held = this.#segmentWithIdentity(name)?.patients.get(name)!.identity
     const isSame = held ? equalBytes(held, identityDigest(terms)) : terms.terms.length === 0
     return isSame ? undefined : { subject, key: PATIENT_KEY, version: 0, ...terms }

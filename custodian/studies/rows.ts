@@ -1,13 +1,13 @@
 /** Builds the rows of a study from the stored records. It opens no chart without a proven consent. */
 import { getHead } from '../../client/actions/get-head.ts'
-import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Study } from '../../client/studies/study-types.ts'
 import type { ReleaseUse } from '../../contracts/anonymization/person-consent.ts'
 import { releaseRequests } from '../../contracts/anonymization/tables.ts'
 import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
 import { findWilling } from '../../datasets/federated/selection.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
-import { FACT_TYPES, factsOf, type StoredResource } from '../../datasets/studies/facts.ts'
+import { FACT_TYPES, factsOf, type Fact, type PatientFacts } from '../../datasets/studies/facts.ts'
 import { rowOf } from '../../datasets/studies/row.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { parseVariant } from '../../datasets/studies/variant.ts'
@@ -25,7 +25,7 @@ interface Parts extends Omit<ReadParts, 'signal'> {
   readonly genomes: Pick<Genomes, 'carries'>
 }
 
-const CHART_TIMEOUT_MS = 120_000
+const TIMEOUT_MS = { chart: 120_000, perEntry: 5 } as const
 
 /** Nobody has checked that a study meets any condition on a genome, so it meets none. */
 const GENOME_USE = {
@@ -57,10 +57,10 @@ export async function studyRows(parts: Parts, asked: RowsRequest): Promise<RowsA
   for (const { person } of willing) {
     const carried = await variantsOf(parts, person.account, study)
     if (carried === undefined) continue
-    const resources = await readChart(parts, person.account, study)
-    if (resources === undefined) answer.unreadable++
+    const facts = await readChart(parts, person.account, study)
+    if (facts === undefined) answer.unreadable++
     // An account without records, such as an erased one, is no patient to report on.
-    const row = resources?.length ? rowOf(study, factsOf(resources), period, carried) : undefined
+    const row = facts ? rowOf(study, facts, period, carried) : undefined
     if (row !== undefined) answer.cohort.push({ person, row })
   }
   return answer
@@ -88,27 +88,35 @@ async function useOf(
   }
 }
 
-/** The current records up to the study's level. Undefined if one of them cannot be read. */
+/**
+ * The facts of the current records up to the study's level. Null if there is no such record, and
+ * undefined if one cannot be read.
+ */
 async function readChart(
   { client, packs }: Parts,
   account: Uint8Array,
   { privacy }: Study,
-): Promise<StoredResource[] | undefined> {
-  const signal = AbortSignal.timeout(CHART_TIMEOUT_MS)
-  const { chart } = await getChartLog(client, account, { signal })
+): Promise<PatientFacts | null | undefined> {
+  const { chart } = await followChartLog(client, account)
   const entries = currentEntries(chart).filter((entry) => {
     const flags = decodeFlags(flagsOf(entry))
     const isPermitted = isWithinConfidentiality(flags.confidentiality, privacy.confidentiality)
     return isPermitted && flags.class !== 'device' && flags.class !== 'genomic'
   })
-  const resources: StoredResource[] = []
+  const signal = AbortSignal.timeout(TIMEOUT_MS.chart + TIMEOUT_MS.perEntry * entries.length)
+  let all: { patient: PatientFacts['patient']; facts: Fact[] } | null = null
   let read = 0
   for await (const { descriptor, bytes } of readEntries({ client, packs, signal }, entries)) {
     read++
     const { resourceType = '', codes, date } = descriptor
     const isUsed = resourceType === 'Patient' || FACT_TYPES.has(resourceType)
     const json = isUsed ? resourceIn(bytes, resourceType) : undefined
-    if (json !== undefined) resources.push({ json, codes, date })
+    if (json === undefined) continue
+    // One at a time, so that the resources of a large chart do not stay in memory.
+    const { patient, facts } = factsOf([{ json, codes, date }])
+    all ??= { patient: {}, facts: [] }
+    Object.assign(all.patient, patient)
+    for (const fact of facts) all.facts.push(fact)
   }
-  return read === entries.length ? resources : undefined
+  return read === entries.length ? all : undefined
 }

@@ -7,9 +7,14 @@ import { getChartLog, sendAndWait } from '../../client/actions/index.ts'
 import { copiesOf, OLD_COPIES_MAX } from '../../custodian/backup-copy.ts'
 import { Backups } from '../../custodian/backups.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
+import { itemsOf, textOf } from '../../custodian/labels/items.ts'
 import { CustodianKeys, masterKeyOf } from '../../custodian/master-key.ts'
 import { Town } from '../../examples/reconfigure/town.ts'
+import { withImportPlan } from '../../institution/fhir-import-plan.ts'
+import { importChart } from '../../institution/fhir-import.ts'
 import { openInstitution } from '../../institution/institution.ts'
+import { IMPORTER } from '../../institution/record-lookup.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { keyRecoveryBytes } from '../../primitives/calls/charts.ts'
@@ -143,6 +148,18 @@ async function put(member, name, ids, ...flags) {
   return lines.filter(({ record }) => record !== undefined)
 }
 
+/** Stores a restricted Condition of Ana's as the gateway does, with no flush after it. */
+async function write(id) {
+  const path = join(directory, `${id}.ndjson`)
+  const about = { subject: { reference: 'Patient/ana' }, encounter: { reference: 'Encounter/7' } }
+  const meta = { security: [{ code: 'R' }] }
+  writeFileSync(path, JSON.stringify({ resourceType: 'Condition', id, meta, ...about }))
+  const route = { subject: fromHex(ana), tagKey: await hospital.door.tagKey(fromHex(ana)) }
+  await withImportPlan([path], { labeller: createLabeller() }, (plan) =>
+    importChart(hospital, route, plan.allResources(), { source: IMPORTER }),
+  )
+}
+
 /** The ids of the resources that `reader` gets. */
 async function chartOf(reader, subject) {
   const out = join(directory, `chart-${++files}.json`)
@@ -226,13 +243,13 @@ await stele(
 await put(1, 'ana', ['a0'], '--format', '1')
 await stele('record', 'repack', ...as(1), '--subject', ana)
 
-t.test('an import costs one backup, and none when nothing changed', async (t) => {
+t.test('an import costs no backup unless the identity is new', async (t) => {
   t.equal(await revisionOf(cy), 1, 'a patient without records has a backup')
   const before = await revisionOf(ana)
   await put(1, 'ana', ['a1', 'a2', 'practitioner'])
-  t.equal(await revisionOf(ana), before + 2)
+  t.equal(await revisionOf(ana), before + 1)
   await put(1, 'ana', ['a1', 'a2', 'practitioner'])
-  t.equal(await revisionOf(ana), before + 2)
+  t.equal(await revisionOf(ana), before + 1)
   await put(2, 'bo', ['b1'])
 })
 
@@ -291,8 +308,26 @@ t.test('the operator key alone cannot start a recovery, but can cancel one', asy
 t.test("a custodian's whole folder is recovered, without what was erased", async (t) => {
   const single = ['--subject', cy, '--file', 'why.json', '--format', '1']
   const { record: unpacked } = await stele('record', 'put', ...as(1), ...single)
+  await write('forgotten')
+  await stele('identity', 'patient', ...as(1), '--account', ana, '--forget-labels')
+  // No entry holds these labels, and there are so many that later copies are increments.
+  const verdicts = Array.from({ length: 300 }, (_, i) => ({
+    name: `Flag/${i}`,
+    confidentiality: 'R',
+    sensitivities: [],
+  }))
+  await hospital.door.rememberLabels(fromHex(ana), { verdicts, resources: [] })
+  await put(1, 'ana', ['a1', 'a2', 'a3'])
+  await stele('identity', 'patient', ...as(1), '--account', ana, '--identifier', 'urn:card|7')
+  const copies = await (
+    await keysOf(1)
+  ).patients.labels.read(fromHex(ana), ({ mark }) => mark.copies)
+  t.equal(copies.length, 2, 'a full copy and an increment')
   const [{ record: erased }] = await put(1, 'ana', ['erased'])
+  const revision = await revisionOf(ana)
+  await write('last')
   await killCustodian(1)
+  t.equal(await revisionOf(ana), revision + 1, 'no backup followed the last write')
   const subjects = [ana, cy, toHex(hospital.client.signer().id)]
   const before = await knowledge(1, subjects)
   t.match(JSON.stringify(before.files), /Observation\/erased/)
@@ -315,6 +350,14 @@ t.test("a custodian's whole folder is recovered, without what was erased", async
     after.files.map(({ identity }) => identity),
     before.files.map(({ identity }) => identity),
   )
+  const labelsIn = (known) =>
+    known.files.flatMap(({ labels }) => itemsOf(labels).map(textOf)).sort()
+  t.same(
+    labelsIn(after),
+    labelsIn(before).filter((text) => !text.includes('Observation/erased')),
+  )
+  t.ok(labelsIn(after).includes('["Condition/last","R",[]]'))
+  t.notMatch(JSON.stringify(after.files), /forgotten/)
   t.match(JSON.stringify(after.files), /Observation\/a1/)
   t.notMatch(JSON.stringify(after.files), /Observation\/erased/)
   const trail = await stele('audit', ...asPerson('cy'))
@@ -342,7 +385,7 @@ t.test('with another node down, old and new records open under a new consent', a
   const terms = ['--account', rao, '--type', 'Observation', '--purpose', 'TREAT', '--days', '30']
   await stele('consent', 'grant', ...asPerson('cy'), ...terms)
   t.same(await chartOf('rao', cy), ['c1'], 'the recovered tag key is the one in the wallet')
-  t.same(await chartOf('ana', ana), ['a0', 'a1', 'a2', 'a3', 'a4', 'ana'])
+  t.same(await chartOf('ana', ana), ['a0', 'a1', 'a2', 'a3', 'a4', 'ana', 'forgotten', 'last'])
   t.same(await chartOf('bo', bo), ['b1', 'bo'])
   await town.boot(town.post(4))
   await heldBy([1, 2, 4, 5, 6], 4)

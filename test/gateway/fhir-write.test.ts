@@ -13,6 +13,7 @@ import { withLocks } from '../../gateway/fhir/write/locks.ts'
 import { rewrite } from '../../gateway/fhir/write/rewrite.ts'
 import { Siblings } from '../../gateway/fhir/write/siblings.ts'
 import { writeOf } from '../../gateway/fhir/write/write.ts'
+import { LabelGraph } from '../../custodian/labels/graph.ts'
 import { RecordNames } from '../../institution/record-names.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
@@ -167,11 +168,16 @@ t.test('NDJSON is grouped by patient, however it is cut into chunks', async (t) 
 t.test("a record id stands for its sender's names, but not for an identifier", async (t) => {
   const id = 'ab'.repeat(32)
   const citedAs = ['Encounter/7', 'Encounter?identifier=s|1']
-  const names = new RecordNames([
-    { name: 'Patient/1 Encounter/7', citedAs, keys: [fromHex(id.slice(32))] },
-  ])
+  const common = { source: '', storedAt: null, citedAs: [], cites: [], keys: [] }
+  const visit = { ...common, name: 'Patient/1 Encounter/7', citedAs, keys: [fromHex(id.slice(32))] }
+  const names = new RecordNames([visit])
   const cited = `labelled Encounter/${id}`
-  t.same(names.spellings(cited), [cited, 'labelled Encounter/7'])
+  const closes = (name) => {
+    const verdicts = [{ name: `labelled ${name}`, confidentiality: 'R', sensitivities: [] }]
+    const resources = [visit, { ...common, name: 'Observation/1', cites: [cited] }]
+    return LabelGraph.of({ verdicts, resources }).needs(null).length > 0
+  }
+  t.same([`Encounter/${id}`, ...citedAs].map(closes), [true, true, false])
   const { otherNames } = names.withFormerNames({ name: 'Observation/1', cites: [cited] })
   t.same(otherNames, { [`Encounter/${id}`]: ['Encounter/7'] })
 })

@@ -1,0 +1,98 @@
+/** The state that an account's label log folds to: the labels, and where each is backed up. */
+import { LabelGraph } from './graph.ts'
+import { fromJson, idOf, isResource, mergeItems, toJson } from './items.ts'
+import type { Item, ItemJson } from './items.ts'
+import { QUALIFIER } from './names.ts'
+
+export const ITEMS_PER_FRAME = 1_000
+
+/** Where a recovery finds an item: nowhere yet, in the memo of an entry, or in a backup copy. */
+export type Place = 'unsaved' | 'packed' | 'copied'
+
+/** The last complete backup. */
+export interface Mark {
+  /** Of the tag key and the identity, in hex. */
+  readonly digest: string
+  /** The chart's revision before it. It reflects every erasure below that. */
+  readonly revision: number
+  /** The record ids of a full copy and its increments, in hex. */
+  readonly copies: readonly string[]
+}
+
+export type Frame =
+  | { readonly kind: 'add'; readonly place: Place; readonly items: readonly ItemJson[] }
+  | { readonly kind: 'packed'; readonly ids: readonly string[] }
+  | {
+      readonly kind: 'copied'
+      readonly ids: readonly string[]
+      readonly mark: Mark
+      readonly memosFrom: number
+    }
+  /** Something was taken back, which an increment cannot say. */
+  | { readonly kind: 'epoch'; readonly epoch: string; readonly memosFrom: number | null }
+
+export function* addFrames(
+  items: Iterable<Item>,
+  placeOf: (item: Item) => Place,
+): Generator<Frame> {
+  const waiting: Record<Place, ItemJson[]> = { copied: [], packed: [], unsaved: [] }
+  for (const item of items) {
+    const place = placeOf(item)
+    if (waiting[place].push(toJson(item)) === ITEMS_PER_FRAME)
+      yield { kind: 'add', place, items: waiting[place].splice(0) }
+  }
+  for (const place of Object.keys(waiting) as Place[])
+    if (waiting[place].length > 0) yield { kind: 'add', place, items: waiting[place] }
+}
+
+export class AccountLabels {
+  readonly graph = new LabelGraph()
+  /** By id, the changes that neither a memo nor a copy holds. */
+  readonly unsaved = new Map<string, Item>()
+  /** The ids of the items that every full copy must hold. */
+  readonly copied = new Set<string>()
+  epoch = ''
+  mark: Mark | undefined
+  /** Memos below this position of the chart were forgotten. Null until a backup has fixed it. */
+  memosFrom: number | null = 0
+
+  /** Returns whether the log needs the item. */
+  add(item: Item, place: Place): boolean {
+    const [id, isNew] = [idOf(item), this.graph.add(item)]
+    if (place === 'copied') this.copied.add(id)
+    if (place === 'unsaved' && isNew) this.unsaved.set(id, mergeItems(this.unsaved.get(id), item))
+    return isNew || place === 'copied'
+  }
+
+  apply(frame: Frame): void {
+    if (frame.kind === 'add') {
+      for (const json of frame.items) this.add(fromJson(json), frame.place)
+      return
+    }
+    if (frame.kind === 'epoch') {
+      this.epoch = frame.epoch
+      this.memosFrom = frame.memosFrom
+      this.mark = undefined
+      return
+    }
+    for (const id of frame.ids) this.unsaved.delete(id)
+    if (frame.kind === 'packed') return
+    for (const id of frame.ids) this.copied.add(id)
+    this.mark = frame.mark
+    this.memosFrom = frame.memosFrom
+  }
+
+  /** A verdict comes with the resources of its name, by which an erasure finds it in the copy. */
+  itemsToCopy(isFull: boolean): Item[] {
+    const ids = new Set([...(isFull ? this.copied : []), ...this.unsaved.keys()])
+    const items: Item[] = []
+    for (const id of ids) {
+      const item = this.graph.get(id)!
+      items.push(item)
+      if (isResource(item)) continue
+      for (const owner of this.graph.withName(item.name.replace(QUALIFIER, '')))
+        ids.add(idOf(owner))
+    }
+    return items
+  }
+}

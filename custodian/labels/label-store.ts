@@ -1,0 +1,246 @@
+/** Keeps each account's labels as a log on disk, and those in use folded in memory. */
+import { randomUUID } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import { LRUCache } from 'lru-cache'
+import { toHex } from '../../primitives/bytes.ts'
+import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { diskError } from '../../vault/disk/disk.ts'
+import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import { withoutRecords, type RememberedLabels } from '../patient-file.ts'
+import { AccountLabels, addFrames, ITEMS_PER_FRAME } from './account-labels.ts'
+import type { Frame, Mark, Place } from './account-labels.ts'
+import { LabelGraph } from './graph.ts'
+import { covers, idOf, isResource, itemsOf, labelsOf, mergeItems, type Item } from './items.ts'
+import { LogFiles } from './log-files.ts'
+import type { AddLabels, FinishLabels, Inherited, LabelsAdded } from './messages.ts'
+
+/** In items, of about 600 bytes each. A larger log counts as `countedMax`, so that it stays. */
+const CACHE = { items: 400_000, countedMax: 100_000, perAccount: 120 } as const
+
+/** Patient files of version 1 hold labels, which move to the log before it first changes. */
+export interface EarlierFiles {
+  labels(account: Uint8Array): Promise<RememberedLabels>
+  dropLabels(account: Uint8Array): Promise<void>
+}
+
+interface Loaded {
+  readonly account: Uint8Array
+  readonly state: AccountLabels
+  readonly generation: number
+  readonly earlier: Item[]
+  end: number
+  stamp: string | undefined
+}
+
+/** What a backup began from. */
+export type Snapshot = Pick<AccountLabels, 'epoch' | 'unsaved'> & { readonly memosFrom: number }
+
+const newEpoch = (memosFrom: number | null): Frame => ({
+  kind: 'epoch',
+  epoch: randomUUID(),
+  memosFrom,
+})
+
+function* encoded(...lists: Iterable<Frame>[]): Generator<string> {
+  for (const frames of lists) for (const frame of frames) yield JSON.stringify(frame)
+}
+
+export class LabelStore {
+  readonly #files: LogFiles
+  readonly #earlier: EarlierFiles
+  readonly #locks = new KeyedLock()
+  readonly #cache = new LRUCache<string, Loaded>({
+    maxSize: CACHE.items,
+    sizeCalculation: ({ state }) => Math.min(CACHE.perAccount + state.graph.size, CACHE.countedMax),
+  })
+  #generation = 0
+
+  constructor(directory: string, masterKey: Uint8Array, earlier: EarlierFiles) {
+    this.#files = new LogFiles(directory, masterKey)
+    this.#earlier = earlier
+  }
+
+  start(): Promise<void> {
+    return this.#files.start()
+  }
+
+  read<T>(account: Uint8Array, read: (state: AccountLabels) => T): Promise<T> {
+    return this.#use(account, async ({ state }) => read(state))
+  }
+
+  has(account: Uint8Array): Promise<boolean> {
+    return this.#use(account, async ({ end, earlier }) => end > 0 || earlier.length > 0)
+  }
+
+  all(account: Uint8Array): Promise<RememberedLabels> {
+    return this.read(account, ({ graph }) => labelsOf([...graph.items()]))
+  }
+
+  /** On disk when this returns. */
+  add(account: Uint8Array, labels: RememberedLabels, place: Place): Promise<void> {
+    return this.#use(account, async (loaded) => {
+      const added: Item[] = []
+      for (const [i, item] of itemsOf(labels).entries()) {
+        if (loaded.state.add(item, place)) added.push(item)
+        if ((i + 1) % ITEMS_PER_FRAME === 0) await setImmediate()
+      }
+      if (added.length > 0)
+        await this.#append(
+          loaded,
+          addFrames(added, () => place),
+          true,
+        )
+    })
+  }
+
+  async begin({ subject, labels, isPreview }: AddLabels): Promise<LabelsAdded> {
+    if (!isPreview) await this.add(subject, labels, 'unsaved')
+    return this.read(subject, ({ graph }) =>
+      (isPreview ? LabelGraph.of(labels, graph) : graph).about(labels.resources),
+    )
+  }
+
+  finish({ subject, packed, others }: FinishLabels): Promise<Inherited[]> {
+    return this.#use(subject, async (loaded) => {
+      const { unsaved, graph, memosFrom } = loaded.state
+      const memos = new Map<string, Item>()
+      for (const item of itemsOf(packed)) {
+        const id = idOf(item)
+        if (unsaved.has(id)) memos.set(id, mergeItems(memos.get(id), item))
+      }
+      const ids = [...memos.keys()].filter((id) => covers(memos.get(id)!, unsaved.get(id)!))
+      if (ids.length > 0 && memosFrom !== null) await this.#note(loaded, { kind: 'packed', ids })
+      return graph.needs(others && [...packed.resources, ...others])
+    })
+  }
+
+  /** In memory only, so the first write after a start checks every closed record again. */
+  settle(account: Uint8Array, inherited: readonly Inherited[]): Promise<void> {
+    return this.#use(account, async ({ state }) =>
+      inherited.forEach((each) => state.graph.settle(each)),
+    )
+  }
+
+  /** After an undo, which may bring back records that were closed when their level rose. */
+  unsettle(): void {
+    this.#generation++
+  }
+
+  /** What changed during the backup stays unsaved. */
+  backedUp(
+    account: Uint8Array,
+    { epoch, unsaved, memosFrom }: Snapshot,
+    mark: Mark,
+  ): Promise<void> {
+    return this.#use(account, async (loaded) => {
+      const { state } = loaded
+      if (state.epoch !== epoch) return
+      const isSaved = (id: string): boolean =>
+        state.unsaved.has(id) && covers(unsaved.get(id)!, state.unsaved.get(id)!)
+      await this.#note(loaded, {
+        kind: 'copied',
+        ids: [...unsaved.keys()].filter(isSaved),
+        mark,
+        memosFrom,
+      })
+    })
+  }
+
+  /** Makes the next backup a full copy. A recovery passes the `memosFrom` of the copies. */
+  outdateCopies(account: Uint8Array, memosFrom = 0): Promise<void> {
+    return this.#use(account, (loaded) => {
+      const own = loaded.state.memosFrom
+      return this.#note(loaded, newEpoch(own === null ? null : Math.max(own, memosFrom)))
+    })
+  }
+
+  /** Rewrites the log, if it knows any of these records. */
+  forgetRecords(account: Uint8Array, records: readonly Uint8Array[]): Promise<void> {
+    return this.#use(account, async (loaded) => {
+      const { graph, unsaved, copied, memosFrom } = loaded.state
+      if (records.every((record) => graph.withKey(toHex(firstHalf(record))).length === 0)) return
+      await this.#migrate(loaded)
+      const rest = itemsOf(withoutRecords(labelsOf([...graph.items()]), records))
+      // A verdict that stays may have been in the memo of an erased entry alone.
+      const placeOf = (item: Item): Place =>
+        !isResource(item) || copied.has(idOf(item)) || unsaved.has(idOf(item)) ? 'copied' : 'packed'
+      await this.#files.replace(account, encoded([newEpoch(memosFrom)], addFrames(rest, placeOf)))
+    })
+  }
+
+  /** Forgets every label, also for a later recovery. */
+  clear(account: Uint8Array): Promise<void> {
+    return this.#exclusive(account, async () => {
+      await this.#earlier.dropLabels(account)
+      await this.#files.replace(account, encoded([newEpoch(null)]))
+    })
+  }
+
+  delete(account: Uint8Array): Promise<void> {
+    return this.#exclusive(account, () => this.#files.delete(account))
+  }
+
+  /** Only an epoch is synced. To lose another note costs no more than a backup. */
+  #note(loaded: Loaded, frame: Frame): Promise<void> {
+    loaded.state.apply(frame)
+    return this.#append(loaded, [frame], frame.kind === 'epoch')
+  }
+
+  async #append(loaded: Loaded, frames: Iterable<Frame>, sync: boolean): Promise<void> {
+    await this.#migrate(loaded)
+    loaded.end = await this.#files.append(loaded.account, loaded.end, encoded(frames), { sync })
+    loaded.stamp = this.#files.stamp(loaded.account)
+  }
+
+  async #migrate(loaded: Loaded): Promise<void> {
+    const items = loaded.earlier.splice(0)
+    if (items.length === 0) return
+    await this.#append(
+      loaded,
+      addFrames(items, () => 'copied'),
+      true,
+    )
+    await this.#earlier.dropLabels(loaded.account)
+  }
+
+  /** After a failure or a rewrite, memory may differ from the disk, and is not kept. */
+  #use<T>(account: Uint8Array, work: (loaded: Loaded) => Promise<T>): Promise<T> {
+    return this.#exclusive(account, async (cached) => {
+      const stamp = this.#files.stamp(account)
+      const loaded =
+        cached?.generation === this.#generation && cached.stamp === stamp
+          ? cached
+          : await this.#load(account, stamp)
+      const result = await work(loaded)
+      if (loaded.stamp === this.#files.stamp(account)) this.#cache.set(toHex(account), loaded)
+      return result
+    })
+  }
+
+  #exclusive<T>(account: Uint8Array, work: (cached: Loaded | undefined) => Promise<T>): Promise<T> {
+    const name = toHex(account)
+    return this.#locks.run(name, () => {
+      const cached = this.#cache.get(name)
+      this.#cache.delete(name)
+      return work(cached).catch((error: unknown) => {
+        throw diskError(error, 'use a label log')
+      })
+    })
+  }
+
+  async #load(account: Uint8Array, stamp: string | undefined): Promise<Loaded> {
+    const state = new AccountLabels()
+    const apply = (text: string): void => state.apply(JSON.parse(text) as Frame)
+    const end = stamp === undefined ? 0 : await this.#files.read(account, apply)
+    const earlier = itemsOf(await this.#earlier.labels(account))
+    for (const item of earlier) state.add(item, 'copied')
+    return {
+      account: Uint8Array.from(account),
+      state,
+      generation: this.#generation,
+      earlier,
+      end,
+      stamp,
+    }
+  }
+}

@@ -1,0 +1,182 @@
+/**
+ * One encrypted, append-only file for each account (docs/reference/spec/packs.md#label-logs).
+ * The caller runs one operation at a time for each account.
+ */
+import { createHmac, randomBytes } from 'node:crypto'
+import { statSync } from 'node:fs'
+import { link, mkdir, rename, rm } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
+import { join } from 'node:path'
+import { syncDirectory } from '../../host/durable-file.ts'
+import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { namesIn, withFile, writeFully } from '../../vault/disk/disk.ts'
+
+/** The length, its complement, and a salt. */
+const HEADER_BYTES = 24
+const CHUNK_BYTES = 256 * 1024
+
+export class LogFiles {
+  readonly #files: string
+  readonly #temporary: string
+  readonly #masterKey: Uint8Array
+
+  constructor(directory: string, masterKey: Uint8Array) {
+    this.#files = join(directory, 'files')
+    this.#temporary = join(directory, 'temporary')
+    this.#masterKey = masterKey
+  }
+
+  /** Finishes the destructions that a crash interrupted. */
+  async start(): Promise<void> {
+    for (const path of [this.#files, this.#temporary])
+      await mkdir(path, { recursive: true, mode: 0o700 })
+    await syncDirectory(join(this.#files, '..'))
+    for (const name of await namesIn(this.#temporary)) await destroy(join(this.#temporary, name))
+  }
+
+  /** It changes whenever the file does. Undefined if there is none. */
+  stamp(account: Uint8Array): string | undefined {
+    const found = statSync(this.#pathOf(account), { throwIfNoEntry: false })
+    return found && `${found.ino} ${found.size} ${found.mtimeMs}`
+  }
+
+  /** Returns where the last whole frame ends. Throws `KEY_STORE_DAMAGED`. */
+  read(account: Uint8Array, onFrame: (text: string) => void): Promise<number> {
+    return withFile(this.#pathOf(account), 'r', async (file) => {
+      let [end, rest] = [0, Buffer.alloc(0)]
+      for await (const chunk of file.createReadStream({
+        highWaterMark: CHUNK_BYTES,
+        autoClose: false,
+      })) {
+        rest = Buffer.concat([rest, chunk as Buffer])
+        while (rest.length >= HEADER_BYTES) {
+          const isSound = rest.readInt32BE(0) === ~rest.readInt32BE(4)
+          const length = HEADER_BYTES + (isSound ? rest.readUInt32BE(0) : 0)
+          if (rest.length < length) break
+          const text = isSound ? this.#open(account, end, rest.subarray(0, length)) : undefined
+          if (text === undefined) {
+            // A power failure can leave zeros where the end of an append should be.
+            if (rest.subarray(length - 1).every((byte) => byte === 0)) break
+            throw new SteleError({
+              code: 'KEY_STORE_DAMAGED',
+              message: 'a label log does not open',
+              details: { file: this.#nameOf(account), offset: end },
+            })
+          }
+          onFrame(text)
+          end += length
+          rest = rest.subarray(length)
+        }
+      }
+      return end
+    })
+  }
+
+  /** Writes frames after `end`, in place of any torn one. Returns the new end. */
+  async append(
+    account: Uint8Array,
+    end: number,
+    frames: Iterable<string>,
+    { sync }: { sync: boolean },
+  ): Promise<number> {
+    const path = this.#pathOf(account)
+    const next = await withFile(path, end === 0 ? 'w' : 'r+', async (file) => {
+      if (statSync(path).size > end) await file.truncate(end)
+      const written = await this.#write(file, account, end, frames)
+      if (sync) await file.datasync()
+      return written
+    })
+    if (end === 0) await syncDirectory(this.#files)
+    return next
+  }
+
+  /** A crash leaves the old log or the new one. The old one is destroyed. */
+  async replace(account: Uint8Array, frames: Iterable<string>): Promise<void> {
+    const [path, fresh, old] = [this.#pathOf(account), this.#newPath(), this.#newPath()]
+    try {
+      await withFile(fresh, 'wx', async (file) => {
+        await this.#write(file, account, 0, frames)
+        await file.datasync()
+      })
+      if (this.stamp(account) !== undefined) await link(path, old)
+      await rename(fresh, path)
+      await syncDirectory(this.#files)
+    } finally {
+      await destroy(fresh)
+      await destroy(old)
+    }
+  }
+
+  async delete(account: Uint8Array): Promise<void> {
+    if (this.stamp(account) === undefined) return
+    const old = this.#newPath()
+    await rename(this.#pathOf(account), old)
+    await syncDirectory(this.#files)
+    await destroy(old)
+  }
+
+  async #write(
+    file: FileHandle,
+    account: Uint8Array,
+    from: number,
+    frames: Iterable<string>,
+  ): Promise<number> {
+    let end = from
+    for (const text of frames) {
+      const header = randomBytes(HEADER_BYTES)
+      const sealed = encryptOnce(this.#keyOf(account, end, header), Buffer.from(text))
+      header.writeInt32BE(sealed.length, 0)
+      header.writeInt32BE(~sealed.length, 4)
+      await writeFully(file, end, Buffer.concat([header, sealed]))
+      end += HEADER_BYTES + sealed.length
+    }
+    return end
+  }
+
+  #open(account: Uint8Array, offset: number, frame: Buffer): string | undefined {
+    const key = this.#keyOf(account, offset, frame)
+    try {
+      return Buffer.from(decryptOnce(key, frame.subarray(HEADER_BYTES))).toString()
+    } catch {
+      return undefined
+    }
+  }
+
+  #keyOf(account: Uint8Array, offset: number, header: Buffer): Uint8Array {
+    const salt = header.subarray(8, HEADER_BYTES)
+    return this.#mac('frame', account).update(salt).update(String(offset)).digest()
+  }
+
+  #mac(purpose: 'name' | 'frame', account: Uint8Array): ReturnType<typeof createHmac> {
+    return createHmac('sha256', this.#masterKey)
+      .update(`stele/label-log/${purpose}/v1\0`)
+      .update(account)
+  }
+
+  #nameOf(account: Uint8Array): string {
+    return this.#mac('name', account).digest('hex')
+  }
+
+  #pathOf(account: Uint8Array): string {
+    return join(this.#files, this.#nameOf(account))
+  }
+
+  #newPath(): string {
+    return join(this.#temporary, randomBytes(16).toString('hex'))
+  }
+}
+
+/** Overwrites before it unlinks, unless the file is still a log under another name. */
+async function destroy(path: string): Promise<void> {
+  const found = statSync(path, { throwIfNoEntry: false })
+  if (found === undefined) return
+  if (found.nlink === 1) {
+    await withFile(path, 'r+', async (file) => {
+      for (let at = 0; at < found.size; at += CHUNK_BYTES)
+        await writeFully(file, at, randomBytes(Math.min(CHUNK_BYTES, found.size - at)))
+      await file.datasync()
+    })
+  }
+  await rm(path)
+}

@@ -1,0 +1,231 @@
+// The label graph against a plain model, and what a label log survives.
+import { randomBytes } from 'node:crypto'
+import { closeSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { deepEqual } from 'node:assert/strict'
+import t from 'tap'
+import { parseDescriptor } from '../../client/packs/descriptor.ts'
+import { divideFile } from '../../custodian/backup-copy.ts'
+import { LabelGraph } from '../../custodian/labels/graph.ts'
+import { itemsOf, labelsOf } from '../../custodian/labels/items.ts'
+import { readMemo, withMemo } from '../../custodian/labels/memo.ts'
+import { entryKeyIn, ownNames, qualifierOf } from '../../custodian/labels/names.ts'
+import { decodePatientFile, encodePatientFile, NO_LABELS } from '../../custodian/patient-file.ts'
+import { toIdentity } from '../../custodian/patient-identity.ts'
+import { PatientStore } from '../../custodian/patient-store.ts'
+import { packLevel } from '../../interop/fhir/spread.ts'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { shortFolder } from '../helpers/custodian-door.ts'
+
+const id = (n) => new Uint8Array(32).fill(n)
+const [subject, MASTER] = [id(200), id(201)]
+const identity = toIdentity({ names: ['Ana Lima'] })
+const verdict = (name, confidentiality = 'R') => ({ name, confidentiality, sensitivities: [] })
+const resource = (n, cites = []) => ({
+  source: 'ward',
+  name: `Condition/${n}`,
+  citedAs: [`Condition/${n}`],
+  cites,
+  storedAt: null,
+  keys: [id(n).slice(16)],
+})
+
+/** Passes every level to every citer, until nothing rises. */
+function model(items) {
+  const { verdicts, resources } = labelsOf(items)
+  const withKey = (key) =>
+    resources.filter(({ keys }) => keys.map(toHex).includes(key)).map(({ name }) => name)
+  const spellings = (name) => [
+    name,
+    ...resources
+      .filter((each) => withKey(entryKeyIn(name)).includes(each.name))
+      .flatMap(ownNames)
+      .map((own) => qualifierOf(name) + own),
+  ]
+  const levels = {}
+  const passOn = (name, level) => {
+    const given = spellings(name)
+    for (const citer of resources) {
+      const before = levels[citer.name] ?? 0
+      if (
+        (before | level) === before ||
+        !citer.cites.flatMap(spellings).some((each) => given.includes(each))
+      )
+        continue
+      levels[citer.name] = before | level
+      for (const { citedAs } of resources.filter((each) => each.name === citer.name))
+        for (const each of citedAs) passOn(each, level)
+    }
+  }
+  for (const each of verdicts) passOn(each.name, packLevel(each))
+  return levels
+}
+
+t.test('in any order, and in a preview, levels are those of the model', async (t) => {
+  const number = fc.nat(5)
+  const name = fc
+    .tuple(
+      fc.constantFrom('', '', 'labelled '),
+      fc.oneof(
+        number,
+        number.map((n) => toHex(id(n))),
+      ),
+    )
+    .map(([word, last]) => `${word}Condition/${last}`)
+  const few = (of) => fc.array(of, { maxLength: 2 })
+  const item = fc.oneof(
+    fc.record({
+      name,
+      confidentiality: fc.constantFrom('R', 'V'),
+      sensitivities: fc.subarray(['ETH', 'HIV']),
+    }),
+    {
+      weight: 3,
+      arbitrary: fc
+        .tuple(number, few(name), few(name), few(number))
+        .map(([n, cites, citedAs, keys]) => ({
+          ...resource(n, cites),
+          citedAs,
+          keys: keys.map((key) => id(key).slice(16)),
+        })),
+    },
+  )
+  const byName = (list) => Object.fromEntries(list.map((each) => [each.resource.name, each.level]))
+  const property = fc.property(fc.array(item), fc.array(item), (first, second) => {
+    const [before, after] = [model(first), model([...first, ...second])]
+    const graph = new LabelGraph()
+    for (const each of first) graph.add(each)
+    const preview = LabelGraph.of(labelsOf(second), graph)
+    deepEqual(byName(preview.about(labelsOf([...first, ...second]).resources).inherited), after)
+    const needs = graph.needs([])
+    deepEqual(byName(needs), before)
+    for (const each of second) graph.add(each)
+    for (const each of needs) graph.settle(each)
+    deepEqual(byName(graph.needs(null)), after)
+    const risen = Object.entries(after).filter(([key, level]) => before[key] !== level)
+    deepEqual(byName(graph.needs([])), Object.fromEntries(risen))
+  })
+  t.doesNotThrow(() => fc.assert(property, { seed: 39, numRuns: 500 }))
+})
+
+async function open(t, directory = shortFolder(t)) {
+  const restart = async () => {
+    const store = new PatientStore({ directory }, MASTER)
+    await store.start()
+    return store
+  }
+  const store = await restart()
+  const folder = join(directory, 'labels', 'files')
+  return {
+    store,
+    restart,
+    logs: () => readdirSync(folder).map((name) => join(folder, name)),
+    add: (...items) => store.labels.begin({ subject, labels: labelsOf(items), isPreview: false }),
+    finish: (...items) => store.labels.finish({ subject, packed: labelsOf(items), others: [] }),
+    onDisk: async () => itemsOf(await (await restart()).labels.all(subject)),
+  }
+}
+
+t.test('a write to a large closed chart appends, and hears only of itself', async (t) => {
+  const { store, add, finish, logs } = await open(t)
+  const many = Array.from({ length: 3000 }, (_, n) => resource(n, [`Condition/${n - 1}`]))
+  await add(verdict('Condition/-1'), ...many)
+  await store.labels.settle(subject, await finish(...many))
+  const before = readFileSync(logs()[0])
+  const next = resource(3000, ['Condition/2999'])
+  const inherited = [{ resource: next, level: packLevel(verdict('')) }]
+  t.same([await add(next), await finish(next)], [{ inherited, named: [] }, inherited])
+  const after = readFileSync(logs()[0])
+  t.ok(after.subarray(0, before.length).equals(before) && after.length < before.length + 400)
+  store.labels.unsettle()
+  t.equal((await finish()).length, 3001)
+})
+
+t.test('what no memo holds in full waits for a copy, also after a restart', async (t) => {
+  const { add, finish, restart } = await open(t)
+  await add(resource(1), resource(2, ['Encounter/1']), resource(3), resource(4))
+  await finish(resource(1), resource(2), resource(4))
+  await add(verdict('Condition/4'))
+  t.same(await (await restart()).labels.read(subject, (state) => state.itemsToCopy(false)), [
+    resource(2, ['Encounter/1']),
+    resource(3),
+    verdict('Condition/4'),
+    resource(4),
+  ])
+})
+
+t.test('a torn append is dropped, and other damage is refused', async (t) => {
+  const { add, logs, onDisk } = await open(t)
+  await add(resource(1))
+  const [path] = logs()
+  const { length } = readFileSync(path)
+  await add(resource(2, ['a name that makes this frame longer than the next one']))
+  const whole = readFileSync(path)
+  for (const end of [length, length + 5, length + 30, whole.length - 8]) {
+    for (const size of [end, whole.length]) {
+      writeFileSync(path, Buffer.concat([whole.subarray(0, end)], size))
+      await add(resource(3))
+      t.same(await onDisk(), [resource(1), resource(3)])
+    }
+  }
+  for (const at of [1, 10, length - 1]) {
+    writeFileSync(path, whole.with(at, whole[at] ^ 1))
+    await t.rejects(onDisk(), { code: 'KEY_STORE_DAMAGED' })
+  }
+})
+
+t.test('an erasure overwrites the old log', async (t) => {
+  const { store, add, logs, onDisk } = await open(t)
+  await add(verdict('Condition/1'), resource(1), resource(2))
+  for (const [erase, rest] of [
+    [() => store.forgetRecords(subject, [id(1)]), [resource(2)]],
+    [() => store.erase([subject], t.fail), []],
+  ]) {
+    const [before, old] = [readFileSync(logs()[0]), openSync(logs()[0])]
+    await erase()
+    t.notOk(readFileSync(old).includes(before.subarray(-16)))
+    closeSync(old)
+    t.same([await onDisk(), itemsOf(await store.labels.all(subject))], [rest, rest])
+  }
+  t.same(logs(), [])
+})
+
+t.test('the labels of a version 1 file move to the log', async (t) => {
+  const directory = shortFolder(t)
+  const files = new EncryptedFiles({ directory: join(directory, 'patients') }, MASTER)
+  await files.start()
+  const labels = labelsOf([verdict('Condition/1'), resource(1)])
+  await files.put(subject, encodePatientFile({ identity: toIdentity({}), labels }))
+  const { store, add, onDisk } = await open(t, directory)
+  await store.claim(subject, identity, 'add')
+  t.same(await store.read(subject), { identity, labels })
+  const next = resource(2, ['Condition/1'])
+  t.equal((await add(next)).inherited.length, 1)
+  t.same(decodePatientFile(await files.get(subject)), { identity, labels: NO_LABELS })
+  t.same(await onDisk(), [...itemsOf(labels), next])
+})
+
+t.test('a memo opens only with the tag key and the note of its own entry', async (t) => {
+  const descriptor = utf8Bytes('{"resourceType":"Condition","codes":[]}')
+  const plain = { record: id(1), note: id(2), descriptor }
+  const items = [verdict('Condition/1'), resource(1, ['Encounter/7'])]
+  const seal = (list) => withMemo(plain, list, id(3), { bytes: randomBytes })
+  const entry = { ...plain, descriptor: seal(items) }
+  t.same(readMemo(entry, id(3)), items)
+  t.same(parseDescriptor(entry.descriptor), parseDescriptor(descriptor))
+  t.same(readMemo(entry, id(4)), [])
+  for (const other of [plain, { ...entry, note: id(4) }, { ...entry, record: id(4) }])
+    t.same(readMemo(other, id(3)), [])
+  t.equal(seal([verdict(randomBytes(60_000).toString('hex'))]), undefined)
+})
+
+t.test('a file too large for one copy is divided', async (t) => {
+  const items = [1, 2, 3].map((n) => resource(n))
+  const parts = divideFile({ identity, labels: labelsOf(items) }, 200).map(decodePatientFile)
+  t.same(
+    parts.map(({ labels }) => labels.resources),
+    [items.slice(0, 2), items.slice(2)],
+  )
+})
