@@ -26,7 +26,7 @@ tap.test('a view into a larger buffer is written alone', (t) => {
   t.end()
 })
 
-test('both read and write the same base64', async (t) => {
+tap.test('both read and write the same base64', async (t) => {
   for (const { toBase64, maybeFromBase64 } of [native, portable]) {
     for (const length of [0, 1, 2, 3, 1000]) {
       const bytes = Uint8Array.from({ length }, (_, i) => 255 - i)
