@@ -37,7 +37,8 @@ export class PrometheusRegister implements MetricsRegister {
       return
     }
     if (!options.processMetrics) return
-    collectDefaultMetrics({ register: this.#registry })
+    // At the default of 10 ms, this timer wakes an idle node more often than all others together.
+    collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: 50 })
     for (const name of MISNAMED_DEFAULTS) this.#registry.removeSingleMetric(name)
   }
 

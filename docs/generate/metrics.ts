@@ -109,7 +109,7 @@ only start time, resident memory and CPU time. Watch these:
 
 - \`process_start_time_seconds\`: page if it changes more than twice in 15 min. The node is in a
   crash loop, for example because its disk is full.
-- \`nodejs_eventloop_lag_p99_seconds\`: warn above 0.2 for 5 min. The node is overloaded, which can
+- \`nodejs_eventloop_lag_p99_seconds\`: 0.05 when idle; warn above 0.2 for 5 min. The node is overloaded, which can
   cause elections.
 - \`process_resident_memory_bytes\`.
 

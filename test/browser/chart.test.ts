@@ -18,6 +18,8 @@ const { outputFiles } = await build({
   logLevel: 'silent',
 })
 const page = createContext({
+  atob,
+  btoa,
   TextEncoder,
   TextDecoder,
   crypto,
