@@ -257,6 +257,10 @@ const rpc: Rows = {
   chart_erasures: ANY_SIGNER,
   chart_erasureReceipts: ['patient', 'auditor', 'service', 'member'],
 
+  visit_check: OWN_NODE,
+  visit_add: OWN_NODE,
+  visit_rows: OWN_NODE,
+
   search_evaluate: ['author'],
   search_lookup: ['author', '(the hits are those of a grantee)'],
   search_log: ['auditor'],

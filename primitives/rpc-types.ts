@@ -1212,6 +1212,40 @@ export interface RpcStorageReceipts {
   readonly asOf: AsOf
 }
 
+export interface RpcVisitRows {
+  readonly values: ReadonlyArray<string | null>
+}
+
+export interface RpcVisitState {
+  /** the visit that holds now; null if nothing may be kept */
+  readonly visit: string | null
+  /** its changes so far; pass it as `seen` */
+  readonly count: number
+  /** the changes after `seen`, oldest first */
+  readonly changed: readonly string[]
+  readonly older: readonly {
+    /** record id */
+    readonly record: string
+    readonly version: number
+    /** the permitted sections */
+    readonly sections: readonly number[]
+    /** the institution that registered it */
+    readonly member: number
+  }[]
+}
+
+export interface RpcVisitVersions {
+  /** whether the visit holds, and now watches these records */
+  readonly kept: boolean
+  readonly items: readonly {
+    /** record id */
+    readonly record: string
+    readonly version: number
+    /** ms since the epoch, UTC */
+    readonly timeMs: number
+  }[]
+}
+
 /** Methods that anyone may call. */
 export interface PublicMethods {
   /** Submits a signed transaction. */
@@ -1762,6 +1796,40 @@ export interface SignedMethods {
       readonly after?: string
     }
     readonly result: RpcChartRecords
+  }
+  /** Tells whether a reader's rights to a chart are unchanged, and which records changed. */
+  visit_check: {
+    readonly params: {
+      /** account id */
+      readonly reader: string
+      /** account id */
+      readonly subject: string
+      readonly purpose: 'BIORCH' | 'BTG' | 'CAREMGT' | 'CLINTRCH' | 'CLINTRCHNPC' | 'CLINTRCHPC' | 'CLINTRL' | 'CLMATTCH' | 'COC' | 'COVAUTH' | 'COVERAGE' | 'DISASTER' | 'DONAT' | 'DSRCH' | 'ELIGDTRM' | 'ELIGVER' | 'ENROLLM' | 'ERTREAT' | 'ETREAT' | 'FAMRQT' | 'FRAUD' | 'GOV' | 'HACCRED' | 'HCOMPL' | 'HDECD' | 'HDIRECT' | 'HDM' | 'HLEGAL' | 'HMARKT' | 'HOPERAT' | 'HOUTCOMS' | 'HPAYMT' | 'HPRGRP' | 'HQUALIMP' | 'HRESCH' | 'HSYSADMIN' | 'HTEST' | 'LABELING' | 'MEMADMIN' | 'METAMGT' | 'MILCDM' | 'MILDCRG' | 'PATADMIN' | 'PATRQT' | 'PATSFTY' | 'PERFMSR' | 'POARCH' | 'POPHLTH' | 'PRECLINTRCH' | 'PUBHLTH' | 'PWATRNY' | 'RECORDMGT' | 'REMITADV' | 'SUPNWK' | 'SYSDEV' | 'THREAT' | 'TRAIN' | 'TRANSRCH' | 'TREAT'
+      /** the `visit` of the last `visit_check` */
+      readonly visit?: string
+      /** the last `count` */
+      readonly seen?: number
+      /** list the permitted format 1 records */
+      readonly older?: boolean
+    }
+    readonly result: RpcVisitState
+  }
+  /** Adds the records of a final permit to a visit, and tells when they were stored. */
+  visit_add: {
+    readonly params: {
+      /** transaction id */
+      readonly request: string
+      /** the `visit` of the last `visit_check` */
+      readonly visit?: string
+    }
+    readonly result: RpcVisitVersions
+  }
+  /** Returns the current values of a few state keys, without proofs. */
+  visit_rows: {
+    readonly params: {
+      readonly keys: readonly string[]
+    }
+    readonly result: RpcVisitRows
   }
   /** Has the holders of the index keys evaluate a search's blinded terms. */
   search_evaluate: {

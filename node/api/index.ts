@@ -30,6 +30,7 @@ import { NodeRequests } from './requests.ts'
 import { NodeSearch } from './search.ts'
 import { NodeTransactions } from './transactions.ts'
 import { NodeMailbox, NodeVault } from './vault.ts'
+import { NodeVisits } from './visits.ts'
 import { NodeVolumes } from './volumes.ts'
 
 /** Everything RPC asks of a node. */
@@ -54,6 +55,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     search: new NodeSearch(node, searches, head),
     chart: new NodeChart(node, charts, head, transactions),
     directory: new NodeDirectory(node, directories),
+    visit: new NodeVisits(node),
     volume: new NodeVolumes(node),
     index: new NodeIndex(node, searchKeys),
     custody: new NodeCustody(node, monitor, head),

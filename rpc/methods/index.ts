@@ -20,6 +20,7 @@ import { searchMethods, type SearchPorts } from './search.ts'
 import { subscriptionMethods, type SubscriptionPorts } from './subscription.ts'
 import { txMethods, type TxPorts } from './tx.ts'
 import { vaultMethods, type VaultPorts } from './vault.ts'
+import { visitMethods, type VisitPorts } from './visit.ts'
 import { volumeMethods, type VolumePorts } from './volume.ts'
 
 /** Everything the RPC server needs from the node. */
@@ -36,6 +37,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & AccessPorts
   & AlertPorts
   & ChartPorts
+  & VisitPorts
   & SearchPorts
   & VolumePorts
   & CustodyPorts
@@ -57,6 +59,7 @@ const methods = [
   ...accessMethods,
   ...alertMethods,
   ...chartMethods,
+  ...visitMethods,
   ...searchMethods,
   ...volumeMethods,
   ...custodyMethods,

@@ -1,0 +1,147 @@
+/** The `visit` methods. A node may forget a visit at any time; the gateway then asks the ledger again. */
+import { LRUCache } from 'lru-cache'
+import { authorityFor, type ChartUse } from '../../contracts/access/authority.ts'
+import { partOf } from '../../contracts/access/chart-decision.ts'
+import { readEntries } from '../../contracts/charts/excerpt.ts'
+import { originsOf } from '../../contracts/charts/placement.ts'
+import { readRows } from '../../contracts/charts/read.ts'
+import { heads } from '../../contracts/charts/tables.ts'
+import type { Reader } from '../../contracts/index.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { recordIdOf, type ChartRow } from '../../primitives/calls/chart-log.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { VisitPort, VisitQuestion } from '../../rpc/methods/visit.ts'
+import type { Caller } from '../../rpc/ports.ts'
+import type { VisitRows, VisitState, VisitVersions } from '../../rpc/shapes/visit.ts'
+import { permittedOlderRecords } from '../charts/older-records.ts'
+import { finalPermit, releaseRefused, type PermitParts } from '../charts/permits.ts'
+import { VisitWatch } from '../charts/visit-watch.ts'
+import { presentSources } from './chart-reader.ts'
+import type { NodeView } from './node-view.ts'
+import { Turns } from './turns.ts'
+
+type VisitsNode = NodeView<keyof PermitParts | 'config' | 'rules'>
+
+const WATCHES = { maxSize: 128 * 1024 * 1024, ttl: 600_000 } as const
+const READING = { part: 'body', action: 'read', capacity: 'self' } as const
+const ANY_KEY = new Uint8Array(32)
+
+const nameOf = (use: Pick<ChartUse, 'requester' | 'subject' | 'purpose'>): string =>
+  `${toHex(use.requester)} ${toHex(use.subject)} ${use.purpose}`
+
+export class NodeVisits implements VisitPort {
+  readonly #node: VisitsNode
+  readonly #turns = new Turns(32)
+  /** Boxed, because the cache takes a new size only with a new value. */
+  readonly #watches = new LRUCache<string, { readonly watch: VisitWatch }>({
+    ...WATCHES,
+    sizeCalculation: ({ watch }) => watch.bytes,
+  })
+
+  constructor(node: VisitsNode) {
+    this.#node = node
+  }
+
+  async check(question: VisitQuestion, caller: Caller): Promise<VisitState> {
+    this.#requireOwnInstitution(caller)
+    const { parts } = this.#node
+    const [requester, subject] = [fromHex(question.reader), fromHex(question.subject)]
+    const use = { ...READING, requester, subject, purpose: question.purpose, readerKey: ANY_KEY }
+    const [present, pause] = [() => presentSources(parts), () => this.#turns.next()]
+    // First, so that a record that is repacked meanwhile is in one of the two lists.
+    const older = question.older ? await permittedOlderRecords(present, use, pause) : []
+    const name = nameOf(use)
+    const watch =
+      this.#current(name) ?? VisitWatch.start(parts.world.view(), use, BigInt(parts.clock.nowMs()))
+    if (watch !== undefined) this.#watches.set(name, { watch })
+    return {
+      visit: watch?.id ?? null,
+      count: watch?.changes.length ?? 0,
+      changed: watch && watch.id === question.visit ? watch.changes.slice(question.seen) : [],
+      older: older.map((each) => ({ ...each, record: toHex(each.record) })),
+    }
+  }
+
+  async add(request: string, visit: string | undefined, caller: Caller): Promise<VisitVersions> {
+    this.#requireOwnInstitution(caller)
+    const { decision, opened } = await finalPermit(this.#node.parts, fromHex(request))
+    const sources = presentSources(this.#node.parts)
+    if (decision.decision !== 'permit' || sources.timeMs >= decision.until)
+      throw releaseRefused(decision.request, 'PERMIT_ENDED')
+    const { capacity, localPurpose, bases, packs } = opened
+    const use = { ...decision, part: partOf(decision), capacity, localPurpose }
+    const authority = authorityFor(sources, use, bases)
+    if (typeof authority === 'string') throw releaseRefused(decision.request, 'BASIS_GONE')
+    const chart = readEntries(sources.reader, decision.subject)
+    const entries = packs.flatMap(({ pack, slots }) => {
+      const origins = originsOf(sources.reader, pack)
+      return slots.map((slot) => {
+        const place = origins?.of(slot)
+        const entry = place && chart.inSlot(place.position, place.slot)
+        if (entry !== undefined && authority.groundFor(entry) !== undefined) return entry
+        throw releaseRefused(decision.request, 'ENTRY_CLOSED')
+      })
+    })
+
+    // A read-back is asked for as `self`.
+    const isWatchedUse =
+      use.action === 'read' && localPurpose === null && ['self', 'custodian'].includes(capacity)
+    const watch = isWatchedUse ? this.#current(nameOf(use)) : undefined
+    const kept = watch !== undefined && watch.id === visit
+    if (kept) {
+      for (const { key } of entries) watch.hold(key)
+      this.#watches.set(nameOf(use), { watch })
+    }
+    const timeOf = visibleTimes(sources.reader, decision.subject)
+    const items = entries.map((entry) => ({
+      record: toHex(recordIdOf(decision, entry)),
+      version: entry.version,
+      timeMs: timeOf(entry.position),
+    }))
+    return { kept, items }
+  }
+
+  async rows(keys: readonly string[], caller: Caller): Promise<VisitRows> {
+    this.#requireOwnInstitution(caller)
+    const view = this.#node.parts.world.view()
+    const values = keys.map((key) => view.get(fromHex(key)))
+    return { values: values.map((value) => (value ? toHex(value) : null)) }
+  }
+
+  #current(name: string): VisitWatch | undefined {
+    const { world, clock } = this.#node.parts
+    const watch = this.#watches.get(name)?.watch
+    // Taken out first, so that a failure cannot leave a watch that has skipped a change.
+    this.#watches.delete(name)
+    if (!watch?.advance(world.view(), BigInt(clock.nowMs()))) return undefined
+    this.#watches.set(name, { watch })
+    return watch
+  }
+
+  #requireOwnInstitution({ kind, member }: Caller): void {
+    const { config, rules } = this.#node.parts
+    const own = rules.members.voters.find(({ node }) => node === config.node)?.member
+    if (kind === 'institution' && member === own) return
+    const message = 'only the institution that runs this node may follow visits at it'
+    throw new SteleError({ code: 'RPC_FORBIDDEN', message })
+  }
+}
+
+const isOneImport = ({ change: a }: ChartRow, { change: b }: ChartRow): boolean =>
+  a.kind === 'pack' && b.kind === 'pack' && equalBytes(a.value.import, b.value.import)
+
+/** By position in the log. A pack becomes visible with the last pack of its import. */
+function visibleTimes(reader: Reader, subject: Uint8Array): (position: number) => number {
+  const revision = reader.get(heads, subject)?.revision ?? 0
+  const rowAt = (at: number): ChartRow => readRows(reader, subject, at, at + 1)[0]!
+  const times = new Map<number, number>()
+  return (position) => {
+    if (times.has(position)) return times.get(position)!
+    const first = rowAt(position)
+    let last = position
+    while (last + 1 < revision && isOneImport(first, rowAt(last + 1))) last++
+    const timeMs = Number(rowAt(last).timeMs)
+    for (let at = position; at <= last; at++) times.set(at, timeMs)
+    return timeMs
+  }
+}

@@ -1,0 +1,124 @@
+/** Methods by which a gateway learns from its own node whether what it keeps may still be served. */
+import { Type } from 'typebox'
+import { PURPOSES } from '../../primitives/calls/purposes.ts'
+import type { Purpose } from '../../primitives/calls/purposes.ts'
+import { fresh, FRESHNESS_ERRORS } from '../consistency.ts'
+import type { Caller, ReadBarrier } from '../ports.ts'
+import { methodDefiner } from '../registry.ts'
+import { SAMPLE } from '../samples.ts'
+import { accountId, auth, hexBytes, hexUpTo, oneOf, transactionId } from '../schema.ts'
+import { visitRows, visitState, visitVersions } from '../shapes/visit.ts'
+import type { VisitRows, VisitState, VisitVersions } from '../shapes/visit.ts'
+import { callerOf } from '../signed.ts'
+
+export interface VisitQuestion {
+  readonly reader: string
+  readonly subject: string
+  readonly purpose: Purpose
+  readonly visit?: string
+  readonly seen?: number
+  readonly older?: boolean
+}
+
+export interface VisitPort {
+  check(question: VisitQuestion, caller: Caller): Promise<VisitState>
+  add(request: string, visit: string | undefined, caller: Caller): Promise<VisitVersions>
+  rows(keys: readonly string[], caller: Caller): Promise<VisitRows>
+}
+
+export interface VisitPorts {
+  readonly visit: VisitPort
+  readonly reads: ReadBarrier
+}
+
+const defineMethod = methodDefiner<VisitPorts>()
+
+const VISIT = SAMPLE.hash.slice(0, 32)
+const visit = Type.Optional(hexBytes(16, 'the `visit` of the last `visit_check`'))
+
+const check = defineMethod({
+  name: 'visit_check',
+  summary: "Tells whether a reader's rights to a chart are unchanged, and which records changed.",
+  description:
+    "For the node's own institution; always linearizable. If the answer names another visit than the call, or none, discard everything that was kept. `changed` has the records that the reader may open now, and those of `visit_add` that have closed.",
+  params: {
+    reader: accountId,
+    subject: accountId,
+    purpose: oneOf(PURPOSES),
+    auth,
+    visit,
+    seen: Type.Optional(Type.Integer({ minimum: 0, description: 'the last `count`' })),
+    older: Type.Optional(Type.Boolean({ description: 'list the permitted format 1 records' })),
+  },
+  result: visitState,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', ...FRESHNESS_ERRORS],
+  examples: [
+    {
+      name: 'one new record',
+      params: {
+        reader: SAMPLE.hash,
+        subject: SAMPLE.patient,
+        purpose: 'TREAT',
+        auth: SAMPLE.auth,
+        visit: VISIT,
+        seen: 0,
+      },
+      result: { visit: VISIT, count: 1, changed: [SAMPLE.record], older: [] },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'read',
+  handle: async (ports, params, context) => {
+    await fresh(ports, 'linearizable', context)
+    return ports.visit.check(params, callerOf(context))
+  },
+})
+
+const add = defineMethod({
+  name: 'visit_add',
+  summary: 'Adds the records of a final permit to a visit, and tells when they were stored.',
+  description:
+    "For the node's own institution. It checks the permit again, as a holder of key shares does, and lists each version with the block time at which it became visible.",
+  params: { request: transactionId, auth, visit },
+  result: visitVersions,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', 'RELEASE_REFUSED'],
+  examples: [
+    {
+      name: 'one record',
+      params: { request: SAMPLE.transaction, auth: SAMPLE.auth, visit: VISIT },
+      result: {
+        kept: true,
+        items: [{ record: SAMPLE.record, version: 1, timeMs: 1_790_000_000_000 }],
+      },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'read',
+  handle: (ports, params, context) =>
+    ports.visit.add(params.request, params.visit, callerOf(context)),
+})
+
+const rows = defineMethod({
+  name: 'visit_rows',
+  summary: 'Returns the current values of a few state keys, without proofs.',
+  description:
+    "For the node's own institution; always linearizable. A gateway compares them with the rows that it has proven about a caller.",
+  params: { keys: Type.Array(hexUpTo(512, 'state key'), { minItems: 1, maxItems: 8 }), auth },
+  result: visitRows,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', ...FRESHNESS_ERRORS],
+  examples: [
+    {
+      name: 'an absent row',
+      params: { keys: [SAMPLE.hash], auth: SAMPLE.auth },
+      result: { values: [null] },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'read',
+  handle: async (ports, { keys }, context) => {
+    await fresh(ports, 'linearizable', context)
+    return ports.visit.rows(keys, callerOf(context))
+  },
+})
+
+export const visitMethods = [check, add, rows] as const

@@ -1,0 +1,24 @@
+/** Results of the `visit` methods. */
+import { Type } from 'typebox'
+import type { Static } from 'typebox'
+import { hexBytes, nullable, record, recordId, timeMs } from '../schema.ts'
+import { chartRecords } from './chart-reader.ts'
+
+export const visitState = record({
+  visit: nullable(hexBytes(16, 'the visit that holds now; null if nothing may be kept')),
+  count: Type.Integer({ minimum: 0, description: 'its changes so far; pass it as `seen`' }),
+  changed: Type.Array(recordId, { description: 'the changes after `seen`, oldest first' }),
+  older: chartRecords.properties.items,
+})
+export type VisitState = Static<typeof visitState>
+
+export const visitVersions = record({
+  kept: Type.Boolean({ description: 'whether the visit holds, and now watches these records' }),
+  items: Type.Array(record({ record: recordId, version: Type.Integer({ minimum: 1 }), timeMs })),
+})
+export type VisitVersions = Static<typeof visitVersions>
+
+export const visitRows = record({
+  values: Type.Array(nullable(Type.String({ description: 'hex; null if there is no row' }))),
+})
+export type VisitRows = Static<typeof visitRows>
