@@ -1,4 +1,5 @@
 /** Reads and writes what the ledger says about a caller's account. */
+import { LRUCache } from 'lru-cache'
 import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
 import { addToGroup } from '../../client/actions/staff-groups.ts'
 import { groupReference } from '../../client/directives/choices.ts'
@@ -9,6 +10,7 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { groupId, READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { OwnNode } from '../core/own-node.ts'
 import { MEMBER, type Certification, type Fact, type Held } from './certifications.ts'
 
 export interface Standing {
@@ -19,12 +21,52 @@ export interface Standing {
 
 const READ_BACK_ID = groupId(groupReference(READ_BACK_GROUP))
 
-/** Includes every block that was committed before the call. Throws if the ledger cannot be asked. */
+interface Proven {
+  readonly standing: Standing
+  /** The rows that it rests on, in hex. */
+  readonly values: readonly (string | null)[]
+}
+
+class ProvenStandings {
+  readonly byAccount = new LRUCache<string, Proven>({ max: 10_000 })
+}
+
+const keysOf = (account: Uint8Array, member: number): Uint8Array[] => [
+  accounts.keyOf(account),
+  attributes.keyOf(account, 'role', member),
+  attributes.keyOf(account, 'licence', member),
+  groups.keyOf(account),
+]
+
+/**
+ * Includes every block that was committed before the call. The rows are proven again only if they
+ * have changed. Throws if the ledger cannot be asked.
+ */
 export async function readStanding(
-  { institution: { client, member }, signal }: GatewayContext,
+  context: GatewayContext,
   account: Uint8Array,
 ): Promise<Standing> {
-  const rows = await remoteState(client, 'linearizable', { signal }).read((reader) => ({
+  const { byAccount } = context.service(ProvenStandings)
+  const known = byAccount.get(toHex(account))
+  if (known !== undefined) {
+    const keys = keysOf(account, context.institution.member).map((key) => toHex(key))
+    const now = await context
+      .service(OwnNode)
+      .ask((node, options) => node.callSigned('visit_rows', { keys }, options))
+    if (known.values.every((value, at) => value === now?.values[at])) return known.standing
+  }
+  const proven = await proveStanding(context, account)
+  byAccount.set(toHex(account), proven)
+  return proven.standing
+}
+
+async function proveStanding(
+  { institution: { client, member }, signal }: GatewayContext,
+  account: Uint8Array,
+): Promise<Proven> {
+  const state = remoteState(client, 'linearizable', { signal })
+  const rows = await state.read((reader) => ({
+    values: keysOf(account, member).map((key) => state.view.get(key)),
     account: reader.get(accounts, account),
     role: reader.get(attributes, account, 'role', member),
     licence: reader.get(attributes, account, 'licence', member),
@@ -39,7 +81,7 @@ export async function readStanding(
     })
   }
   const { role, licence, readBack } = rows
-  return {
+  const standing = {
     suspended: rows.account.suspended,
     held: {
       role: role && { value: role.value, untilMs: Number(role.until) },
@@ -47,6 +89,7 @@ export async function readStanding(
       readBack: readBack && { value: MEMBER, untilMs: Number(readBack.until) },
     },
   }
+  return { standing, values: rows.values.map((value) => (value ? toHex(value) : null)) }
 }
 
 /** Undefined removes the fact. */

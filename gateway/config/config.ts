@@ -69,6 +69,12 @@ export const gatewayConfigSchema = Type.Object(
       default: [],
       description: "The institution's own sensitive codes and words, as for `--label-list`.",
     }),
+    readCacheMiB: Type.Integer({
+      minimum: 0,
+      maximum: 65_536,
+      default: 512,
+      description: 'Memory for records that FHIR callers have open, in MiB. 0 keeps none.',
+    }),
     studyRewardMax: Type.Integer({
       minimum: 0,
       default: 0,

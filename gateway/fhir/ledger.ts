@@ -2,9 +2,11 @@
  * Facts about charts that every institution may have proven: where a record is, and when it was
  * stored. A caller learns them only for records that the ledger has opened to that caller.
  */
+import { LRUCache } from 'lru-cache'
 import { getStateProof } from '../../client/actions/get-state-proof.ts'
 import { getStateProofs } from '../../client/actions/get-state-proofs.ts'
-import { concatBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
+import { provenAccount } from '../../client/charts/sources.ts'
+import { concatBytes, fromHex, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { chartHead, chartRow, foldChart, historyOf } from '../../primitives/calls/chart-log.ts'
 import { visibleHeights, type ChartHead, type ChartRow } from '../../primitives/calls/chart-log.ts'
 import { consentTerms } from '../../primitives/calls/consent.ts'
@@ -35,12 +37,33 @@ async function proven(context: GatewayContext, key: Uint8Array): Promise<Uint8Ar
     .value
 }
 
+/** Proven facts that never change. Keys and accounts are in hex. */
+class Settled {
+  readonly subjects = new LRUCache<string, string>({ max: 20_000 })
+  readonly enrollers = new LRUCache<string, number>({ max: 20_000 })
+}
+
+/** The member that enrolled an account that exists. */
+export async function enrollerOf(context: GatewayContext, account: Uint8Array): Promise<number> {
+  const [{ enrollers }, { institution, signal }] = [context.service(Settled), context]
+  const member =
+    enrollers.get(toHex(account)) ??
+    (await provenAccount(institution.client, account, { signal })).member
+  enrollers.set(toHex(account), member)
+  return member
+}
+
 export async function subjectOfPrefix(
   context: GatewayContext,
   prefix: Uint8Array,
 ): Promise<Uint8Array | undefined> {
+  const { subjects } = context.service(Settled)
+  const known = subjects.get(toHex(prefix))
+  if (known !== undefined) return fromHex(known)
   const value = await proven(context, concatBytes(PREFIXES, prefix))
-  return value && decode(fixedBytes(32), value)
+  const subject = value && decode(fixedBytes(32), value)
+  if (subject !== undefined) subjects.set(toHex(prefix), toHex(subject))
+  return subject
 }
 
 /** The id of a record that began in format 1 does not end in its chart's prefix. */

@@ -1,14 +1,18 @@
 // The parts of reading that need no ledger: JSON, matching, sorting, cursors and references.
+import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import t from 'tap'
 import { parseFhirJson } from '../../gateway/fhir/json.ts'
 import { Names, referencesIn, subjectIn } from '../../gateway/fhir/read/references.ts'
 import { servedOf, withOnePatient } from '../../gateway/fhir/read/served.ts'
 import { dateTest, matchesToken, parseToken, splitAt } from '../../gateway/fhir/search/matching.ts'
+import { decides, outlineOf } from '../../gateway/fhir/search/described.ts'
 import { openCursor, pageOf, sealCursor } from '../../gateway/fhir/search/paging.ts'
 import { parametersOf } from '../../gateway/fhir/search/parameters.ts'
 import { parseQuery } from '../../gateway/fhir/search/query.ts'
 import { orderOf } from '../../gateway/fhir/search/searchset.ts'
+import { facetsOf } from '../../interop/fhir/facets.ts'
+import { mainCodings, recordDate } from '../../interop/fhir/fields.ts'
 
 const SEED = { seed: 26, numRuns: 200 }
 const bytes = (text) => Buffer.from(text)
@@ -222,4 +226,34 @@ t.test('a record is served under its id, and a file as a DocumentReference', asy
     withOnePatient(patients).map(({ id, record }) => [id, record[0]]),
     [['aa'.repeat(32), 1]],
   )
+})
+
+t.test('a descriptor decides a parameter only with the values of the body', async (t) => {
+  const some = (shape) => fc.record(shape, { requiredKeys: [], noNullPrototype: true })
+  const day = fc.constantFrom('2020', '2021-03-04', '2021-03-04T05:06:07Z')
+  const coding = some({ system: fc.constant('urn:s'), code: fc.constantFrom('a', 'b') })
+  const concept = some({ coding: fc.array(coding, { maxLength: 2 }) })
+  const effective = fc.oneof(
+    some({ effectiveDateTime: day }),
+    some({ effectivePeriod: some({ start: day, end: day }) }),
+    some({ effectiveTiming: some({ event: fc.array(day) }) }),
+  )
+  const decided = new Set()
+  const agrees = (rest, when) => {
+    const resourceType = 'Observation'
+    const json = { resourceType, ...rest, ...when }
+    const [codes, date] = [mainCodings(resourceType, json), recordDate(resourceType, json)]
+    const described = { resourceType, id: 'x', codes, date }
+    const resource = { ...described, sensitivities: [], bytes: bytes(JSON.stringify(json)) }
+    const { elements } = facetsOf(resource, () => undefined)
+    const outline = outlineOf({ descriptor: { ...described, elements } })
+    return [...observation.filters.values()]
+      .filter((each) => decides(outline, each, observation) && decided.add(each.name))
+      .every((each) =>
+        isDeepStrictEqual(...[outline.json, json].map((one) => observation.valuesOf(each, one))),
+      )
+  }
+  const rest = some({ code: concept, category: fc.array(concept), issued: day })
+  fc.assert(fc.property(rest, effective, agrees), SEED)
+  t.same([...decided].sort(), ['code', 'date'])
 })

@@ -1,17 +1,24 @@
 /** `Patient/ID/$everything`: a chart, with the directory resources that it cites. */
+import { toHex } from '../../../primitives/bytes.ts'
+import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, notFound } from '../../core/refusal.ts'
 import { locate } from '../locate.ts'
 import type { FhirJson } from '../json.ts'
 import { entryOf, MATCH, PageRequest } from '../search/bundle.ts'
+import { judgeBodies, openPage, type RowHit } from '../search/hits.ts'
 import { parseWantedRange } from '../search/matching.ts'
-import { pageOf, type Order } from '../search/paging.ts'
 import { SERVED_TYPES } from '../search/parameters.ts'
 import { allowOnly, parseCount } from '../search/query.ts'
+import type { Chart } from '../read/chart.ts'
+import { certainTypeOf, type Row } from '../read/listing.ts'
+import { collect } from '../read/permits.ts'
 import { DIRECTORY_TYPES, type Reading } from '../read/reading.ts'
 import { updatedMs, type Served } from '../read/served.ts'
 
 export const EVERYTHING_COUNT_MAX = 50_000
+/** Sorts after every type. What a chart cites is known only once all of it was read. */
+const CITED = '~'
 
 export interface EverythingOptions {
   readonly types?: readonly string[] | undefined
@@ -25,38 +32,108 @@ function sinceMsOf(since: EverythingOptions['since']): number {
   return ms
 }
 
-/** Linked. Undefined if the caller may see nothing of the chart. */
-export async function everythingOf(
+interface Kind {
+  readonly type: string
+  readonly timeMs: number
+}
+
+const kindOf = (served: Served): Kind => ({ type: served.type, timeMs: updatedMs(served) })
+
+/** With one Patient, the newest. Opens the bodies whose descriptors do not tell the type. */
+async function withKinds(chart: Chart, rows: readonly Row[]): Promise<(Kind & { row: Row })[]> {
+  const opened = await chart.memo<Kind>('kinds')
+  const uncertain = rows.filter((row) => certainTypeOf(row) === undefined)
+  await judgeBodies(chart, uncertain, opened, async () => kindOf)
+  const all = rows.flatMap((row) => {
+    const { type = certainTypeOf(row), timeMs = row.timeMs ?? 0 } = opened.get(row) ?? {}
+    return type === undefined ? [] : { row, type, timeMs }
+  })
+  const [patient] = all
+    .filter(({ type }) => type === 'Patient')
+    .sort((a, b) => b.timeMs - a.timeMs || Buffer.compare(a.row.record, b.row.record))
+  return all.filter((each) => each.type !== 'Patient' || each === patient)
+}
+
+interface Selection {
+  /** The chart's own records, with the Patient first. */
+  readonly hits: readonly RowHit[]
+  /** Whether `cited` costs at most about one decision. */
+  readonly isSmall: boolean
+  /** Links opened hits, and returns those that are still wanted. */
+  finish(opened: readonly Served[]): Promise<Served[]>
+  /** Reads the records that `finish` has not seen in this visit. */
+  cited(): Promise<Served[]>
+}
+
+/** Undefined if the caller may see nothing of the chart. */
+async function select(
   reading: Reading,
   subject: Uint8Array,
   { types, since }: EverythingOptions,
-): Promise<Served[] | undefined> {
+  { count, isFirstPage } = { count: Infinity, isFirstPage: true },
+): Promise<Selection | undefined> {
   const sinceMs = sinceMsOf(since)
-  const { scopes } = reading.caller
   const chart = reading.chart(subject)
-  const isWanted = (type: string): boolean =>
-    scopes.allows(type, 'r') && (types === undefined || types.includes(type))
-  const wanted = SERVED_TYPES.filter(isWanted)
+  const isVisible = ({ type }: Pick<Kind, 'type'>): boolean =>
+    reading.caller.scopes.allows(type, 'r')
+  const isWanted = ({ type, timeMs }: Kind): boolean =>
+    isVisible({ type }) && (types?.includes(type) ?? true) && (timeMs || Infinity) >= sinceMs
+  const wanted = SERVED_TYPES.filter((type) => isWanted({ type, timeMs: 0 }))
   // The audit trail should show no more than the caller gets. Citations need the whole chart.
-  const hasDirectory = DIRECTORY_TYPES.some(isWanted)
+  const hasDirectory = DIRECTORY_TYPES.some((type) => wanted.includes(type))
   const isWhole = wanted.length === SERVED_TYPES.length || (hasDirectory && types !== undefined)
-  const read = isWhole ? await chart.all() : await chart.ofTypes(wanted)
-  const visible = read.filter(({ type }) => scopes.allows(type, 'r'))
-  const isKnown =
-    visible.length > 0 ||
-    (await chart.targets()).some(({ type }) => scopes.allows(type, 'r')) ||
-    chart.missing.size > 0
-  if (!isKnown) return undefined
-  await reading.link(visible)
-  const cited = hasDirectory ? await reading.citedDirectory(visible) : []
-  return [...visible, ...cited].filter(
-    (each) => isWanted(each.type) && (sinceMs === 0 || (updatedMs(each) || Infinity) >= sinceMs),
-  )
+  const listing = await chart.listing(isWhole ? count : 0)
+  const rows = isWhole ? listing.rows : listing.ofTypes(wanted)
+  const visible = (await withKinds(chart, rows)).filter(isVisible)
+  const isKnown = visible.length > 0 || listing.rows.some((row) => isVisible(chart.targetOf(row)))
+  if (!isKnown && chart.missing.size === 0) return undefined
+
+  const citing = hasDirectory ? visible.map(({ row }) => row) : []
+  const citations = await chart.memo<readonly string[]>('citations', isFirstPage)
+  return {
+    hits: visible
+      .filter(isWanted)
+      .map(({ row, type }) => ({ key: [type === 'Patient' ? '' : type, row.id], chart, row })),
+    isSmall: citing.length <= PAGE_LIMITS.entriesMax,
+    async finish(opened) {
+      await reading.link(opened)
+      for (const each of opened)
+        citations.set(listing.byId.get(toHex(each.record))!, reading.citedBy(each))
+      return opened.filter((each) => isWanted(kindOf(each)))
+    },
+    async cited() {
+      await judgeBodies(chart, citing, citations, async (batch) => {
+        await reading.link(batch)
+        return (served) => reading.citedBy(served)
+      })
+      const found = await reading.directoryRecords(
+        citing.flatMap((row) => citations.get(row) ?? []),
+      )
+      return found.filter((each) => isWanted(kindOf(each)))
+    },
+  }
 }
 
-const PATIENT_FIRST: Order<Served> = {
-  keyOf: ({ type, id }) => [type === 'Patient' ? '' : type, id],
-  descending: [],
+/** Linked batches of bounded size, the directory last. None if the caller may see nothing. */
+export async function* streamEverything(
+  reading: Reading,
+  subject: Uint8Array,
+  options: EverythingOptions,
+): AsyncGenerator<Served[]> {
+  const selection = await select(reading, subject, options)
+  if (selection === undefined) return
+  const rows = selection.hits.map(({ row }) => row)
+  for await (const batch of reading.chart(subject).open(rows)) yield selection.finish(batch)
+  yield selection.cited()
+}
+
+/** For work that needs all of it in memory. Empty if the caller may see nothing of the chart. */
+export function everythingOf(
+  reading: Reading,
+  subject: Uint8Array,
+  options: EverythingOptions,
+): Promise<Served[]> {
+  return collect(streamEverything(reading, subject, options))
 }
 
 export async function everything(
@@ -75,11 +152,22 @@ export async function everything(
   const types = listed.length === 0 ? undefined : [...new Set(listed)]
 
   const { subject } = await locate(reading, 'Patient', id)
-  const all = reading.isDirectory(subject)
+  const { after } = request
+  const options = { types, since: asked.get('_since') ?? undefined }
+  const selection = reading.isDirectory(subject)
     ? undefined
-    : await everythingOf(reading, subject, { types, since: asked.get('_since') ?? undefined })
-  if (all === undefined) throw notFound()
-  const { page, next } = pageOf(all, PATIENT_FIRST, count, request.after)
+    : await select(reading, subject, options, { count, isFirstPage: after === undefined })
+  if (selection === undefined) throw notFound()
+  const { hits } = selection
+  const own = await openPage(hits, [], count, after)
+  let [page, next] = [await selection.finish(own.page), own.next]
+  const cited = next === undefined || selection.isSmall ? await selection.cited() : undefined
+  if (next === undefined && count > 0 && cited?.length) {
+    const rest = cited.map((served) => ({ key: [CITED, served.type, served.id], served }))
+    const last = await openPage(rest, [], count - page.length, after)
+    next = page.length === count ? [CITED, '', ''] : last.next
+    page = page.concat(last.page)
+  }
   const entries = page.map((each) => entryOf(reading, each, MATCH))
-  return request.bundle('searchset', entries, all.length, next)
+  return request.bundle('searchset', entries, cited && hits.length + cited.length, next)
 }

@@ -18,6 +18,8 @@ import type { Served } from '../read/served.ts'
 
 export type { Served }
 
+const VISIT = { isVisit: true }
+
 /** Undefined both if it does not exist and if it is withheld. The caller checks the scope. */
 export function readResource(
   context: GatewayContext,
@@ -25,7 +27,7 @@ export function readResource(
   type: string,
   id: string,
 ): Promise<Served | undefined> {
-  return readVersion(new Reading(context, caller), type, id)
+  return readVersion(new Reading(context, caller, VISIT), type, id)
 }
 
 /**
@@ -39,7 +41,7 @@ export async function findResources(
   query: URLSearchParams,
   options: FindOptions = { isLocal: true },
 ): Promise<readonly Served[]> {
-  const [reading, known] = [new Reading(context, caller), await parametersOf(type)]
+  const [reading, known] = [new Reading(context, caller, VISIT), await parametersOf(type)]
   const found = await findMatches(reading, parseQuery(type, query, known), known, options)
   await reading.link(found)
   reading.requireComplete()
@@ -56,8 +58,8 @@ export async function readEverything(
   subject: Uint8Array,
   options: EverythingOptions = {},
 ): Promise<{ readonly resources: readonly Served[]; readonly issues: Reading['issues'] }> {
-  const reading = new Reading(context, caller)
-  const resources = (await everythingOf(reading, subject, options)) ?? []
+  const reading = new Reading(context, caller, VISIT)
+  const resources = await everythingOf(reading, subject, options)
   return { resources, issues: reading.issues }
 }
 
@@ -184,7 +186,7 @@ export async function answer(
   if (!found || !isAllowed || !SERVED_TYPES.includes(type) || found.except?.includes(type))
     throw noInteraction()
   const last = parts[found.path.split('/').indexOf(':last')] ?? ''
-  const reading = new Reading(context, caller)
+  const reading = new Reading(context, caller, VISIT)
   return found.answer({ reading, type, id, last, params, body: posted?.body })
 }
 

@@ -1,233 +1,292 @@
-/** What one request may see of one chart. The ledger decides every method under the caller's account. */
-import { readChart } from '../../../client/actions/read-chart.ts'
-import { readPermitted } from '../../../client/actions/read-record.ts'
-import { requestAccess } from '../../../client/actions/request-access.ts'
-import type { ChartContents, ChartResource } from '../../../client/charts/types.ts'
-import { parseDescriptor } from '../../../client/packs/descriptor.ts'
-import { fetchHits } from '../../../client/search/fetch-hits.ts'
+/** What one request may see of one chart: what its caller's visit holds, and what new permits open. */
+import { LRUCache } from 'lru-cache'
 import { forEachBounded } from '../../../primitives/bounded.ts'
-import { toHex } from '../../../primitives/bytes.ts'
-import { errorCode, SteleError } from '../../../primitives/error.ts'
-import type { AuditDetails } from '../../../privacy/audit-details.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/chart-requests.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import type { RpcVisitState } from '../../../primitives/rpc-types.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { Refusal } from '../../core/refusal.ts'
-import { versionTimes, type VersionTimes } from '../ledger.ts'
-import type { Target } from './references.ts'
-import { servedOf, withOnePatient, type Served, type Stored } from './served.ts'
+import { OwnNode } from '../../core/own-node.ts'
+import { Listing, type Row } from './listing.ts'
+import { collect, DECISIONS_AT_ONCE, Permits, type Opened, type Permitted } from './permits.ts'
+import { Names, type Target } from './references.ts'
+import { servedOf, withOnePatient, type Served } from './served.ts'
+import { visitName, Visits, type Visit } from './visits.ts'
 
-/** The content of one chart that one request reads. */
-export const CHART_BYTES_MAX = 256 * 1024 * 1024
-const AT_ONCE = 6
+/** A request keeps this much of a chart's content, so that it opens nothing twice. */
+const HELD_BYTES_MAX = 128 * 1024 * 1024
+const BATCH_BYTES = 16 * 1024 * 1024
+const IDENTIFIERS_WEIGHT = 1000
 
-const DENIED = 'CLIENT_ACCESS_DENIED'
-/** After a permit. Either the consent has just ended or the nodes lag; a new decision tells which. */
-const REFUSED = 'RELEASE_REFUSED'
-const OUTAGES = new Set(['CLIENT_SHARES_TOO_FEW', 'CLIENT_KEY_NOT_RELEASED', REFUSED])
+/** A record to open. Without a listing, its format and pack are unknown. */
+type Wanted = Pick<Row, 'id' | 'record'> & Partial<Pick<Row, 'format' | 'pack'>>
 
-export const unavailable = (code: string): Refusal =>
-  new Refusal(
-    503,
-    'GATEWAY_UNAVAILABLE',
-    `permitted records could not be read (${code}); try again`,
-  )
-
-export const tooCostly = (diagnostics: string): Refusal =>
-  new Refusal(400, 'GATEWAY_TOO_LARGE', diagnostics, {
-    issues: [{ severity: 'error', code: 'too-costly', diagnostics }],
-  })
-
-const tooLargeChart = (): Refusal =>
-  tooCostly(`one request reads at most ${CHART_BYTES_MAX / 2 ** 20} MiB of a chart; ask by type`)
-
-/** Undefined for a denial. */
-async function unlessDenied<T>(read: () => Promise<T>, mayRepeat = true): Promise<T | undefined> {
-  try {
-    return await read()
-  } catch (error) {
-    const code = errorCode(error) ?? ''
-    if (code === DENIED) return undefined
-    if (code === REFUSED && mayRepeat) return unlessDenied(read, false)
-    if (code === 'CLIENT_CHART_TOO_LARGE') throw tooLargeChart()
-    throw OUTAGES.has(code) ? unavailable(code) : error
-  }
+interface Checked {
+  readonly visit: Visit | undefined
+  readonly older: RpcVisitState['older'] | undefined
 }
-
-/** A FHIR request states a purpose, but no reason in words. */
-export const askerOf = (caller: Caller): Caller & { readonly details: AuditDetails } => ({
-  ...caller,
-  details: { reason: '', ...caller.details },
-})
-
-export type Listed = Pick<ChartResource, 'record' | 'format' | 'descriptor'>
 
 export class Chart {
   readonly subject: Uint8Array
   readonly hex: string
   /** The permitted records that could not be read, each with its error code. */
   readonly missing = new Map<string, string>()
-  /** Set once `all` has read every permitted body. */
-  whole: readonly Served[] | undefined
+  /** The opened records whose descriptors lack the id that their source gave them. */
+  readonly unnamed = new Map<string, Target>()
   readonly #context: GatewayContext
   readonly #caller: Caller
-  #listed: Promise<readonly Listed[]> | undefined
-  #times: Promise<VersionTimes> | undefined
-  #everyTarget: readonly Target[] | undefined
+  readonly #permits: Permits
+  readonly #visits: Visits | undefined
+  readonly #name: string
+  readonly #held = new LRUCache<string, Opened>({
+    maxSize: HELD_BYTES_MAX,
+    sizeCalculation: ({ row, size }) => row.weight + size,
+  })
+  #checked: Promise<Checked> | undefined
+  #listing: Promise<Listing> | undefined
 
-  constructor(context: GatewayContext, caller: Caller, subject: Uint8Array) {
-    this.#context = context
-    this.#caller = caller
+  constructor(context: GatewayContext, caller: Caller, subject: Uint8Array, isVisit: boolean) {
     this.subject = subject
     this.hex = toHex(subject)
+    this.#context = context
+    this.#caller = caller
+    this.#permits = new Permits(context, caller, subject)
+    this.#visits = isVisit ? context.service(Visits) : undefined
+    this.#name = visitName(caller, this.hex)
   }
 
-  /** The descriptors. Empty if the chart is withheld or does not exist. */
-  list(): Promise<readonly Listed[]> {
-    return (this.#listed ??= this.#read('descriptor'))
+  get isListed(): boolean {
+    return this.#listing !== undefined
   }
 
-  async all(): Promise<readonly Served[]> {
-    if (this.whole !== undefined) return this.whole
-    void this.#startTimes()
-    const served = await this.#serve(await this.#read('body'))
-    this.#everyTarget = served.map(({ target }) => target)
-    return (this.whole = withOnePatient(served))
+  /**
+   * Empty if the chart is withheld or does not exist. If the ledger must be asked, about `bodies`
+   * records are opened whole by the same decisions.
+   */
+  listing(bodies = 0): Promise<Listing> {
+    return (this.#listing ??= this.#list(bodies))
   }
 
-  /** What references can point at. Only bodies have the identifiers that some references name. */
-  async targets(): Promise<readonly Target[]> {
-    if (this.#everyTarget !== undefined) return this.#everyTarget
-    return (await this.list()).map(({ record, descriptor }) => {
-      const { resourceType: type = 'DocumentReference', id: sourceId, fullUrl } = descriptor
-      return { type, id: type === 'Patient' ? this.hex : toHex(record), sourceId, fullUrl }
-    })
+  async list(): Promise<readonly Row[]> {
+    return (await this.listing()).rows
+  }
+
+  /** Lasts for the visit, so that later pages need not open the same bodies. */
+  async memo<T>(name: string, isFresh = false): Promise<WeakMap<Row, T>> {
+    const memos = (await this.#visit())?.memos
+    const memo = (isFresh ? undefined : memos?.get(name)) ?? new WeakMap()
+    memos?.set(name, memo)
+    return memo as WeakMap<Row, T>
+  }
+
+  targetOf({ id, descriptor }: Row): Target {
+    const { resourceType: type = 'DocumentReference', id: sourceId, fullUrl } = descriptor
+    return { type, id: type === 'Patient' ? this.hex : id, sourceId, fullUrl }
+  }
+
+  /** What references can point at. With a type, by the identifiers in its bodies. */
+  async names(type = ''): Promise<Names> {
+    const listing = await this.listing()
+    const known = listing.names.get(type)
+    if (known !== undefined) return known
+    const targets = type
+      ? (await this.ofTypes([type])).map(({ target }) => target)
+      : listing.rows.map((row) => this.targetOf(row))
+    const names = new Names(targets)
+    if (listing.names.has(type) || (type && this.missing.size > 0)) return names
+    listing.names.set(type, names)
+    if (type) listing.weight += IDENTIFIERS_WEIGHT * targets.length
+    this.#weigh(await this.#visit())
+    return names
   }
 
   /** Opens the bodies of these types only. */
   async ofTypes(types: readonly string[]): Promise<Served[]> {
-    const isWanted = ({ type }: Served): boolean => types.includes(type)
-    if (this.whole !== undefined) return this.whole.filter(isWanted)
-    void this.#startTimes()
-    // A file is stored under any type, and has no id.
-    const listed = (await this.list()).filter(
-      ({ descriptor: { resourceType = '', id, fullUrl } }) =>
-        types.includes(resourceType) ||
-        (types.includes('DocumentReference') && (id ?? fullUrl) === undefined),
-    )
-    const recordsIn = (format: number): Uint8Array[] =>
-      listed.filter((each) => each.format === format).map(({ record }) => record)
-    const stored = await this.#packed(recordsIn(2))
-    await forEachBounded(recordsIn(1), AT_ONCE, async (record) => {
-      const found = await this.#single(record, 0).catch((error: unknown) => {
-        if (!(error instanceof SteleError)) throw error
-        this.missing.set(toHex(record), error.code)
-      })
-      if (found !== undefined) stored.push(found)
-    })
-    return withOnePatient(await this.#serve(stored)).filter(isWanted)
+    const served = await collect(this.open((await this.listing()).ofTypes(types)))
+    return withOnePatient(served).filter(({ type }) => types.includes(type))
   }
 
   /** The newest versions of the permitted ones among these records. */
   async records(records: readonly Uint8Array[]): Promise<Served[]> {
-    if (records.length === 0) return []
-    const wanted = new Set(records.map((record) => toHex(record)))
-    if (this.whole !== undefined) return this.whole.filter((each) => wanted.has(toHex(each.record)))
-    void this.#startTimes()
-    const stored = await this.#packed(records)
-    const found = new Set(stored.map(({ record }) => toHex(record)))
-    // An id that does not end in the chart's prefix may be that of a format 1 record.
-    const older = records.filter((record) => {
-      const id = toHex(record)
-      return !found.has(id) && !id.endsWith(this.hex.slice(0, 32))
-    })
-    await forEachBounded(older, AT_ONCE, async (record) => {
-      const each = await this.#single(record, 0)
-      if (each !== undefined) stored.push(each)
-    })
-    return this.#serve(stored)
+    const listing = await this.#listing
+    const ids = [...new Set(records.map((record) => toHex(record)))]
+    const wanted = ids.map((id) => listing?.byId.get(id) ?? { id, record: fromHex(id) })
+    return collect(this.open(wanted))
   }
 
   /** Version 0 is the newest. */
   async version(record: Uint8Array, version: number): Promise<Served | undefined> {
-    void this.#startTimes()
-    const stored = await this.#single(record, version)
-    return stored && (await this.#serve([stored]))[0]
+    const visit = await this.#visit()
+    const known = this.#known(visit, toHex(record))
+    if (known && [0, known.row.version].includes(version)) return this.#serve(known)
+    const asOf = visit?.seen ?? 0
+    const found = await this.#permits.single(visit?.id, record, version)
+    if (found && version === 0) this.#keep(visit, asOf, [found])
+    return found && this.#serve(found.items[0]!)
   }
 
-  async #read(part: 'body' | 'descriptor'): Promise<readonly ChartResource[]> {
-    const { client, purpose, details } = askerOf(this.#caller)
-    const options = { bytesMax: CHART_BYTES_MAX, signal: this.#context.signal }
-    const asked = { subject: this.subject, purpose, details, part }
-    const chart = await unlessDenied(() => readChart(client, asked, options))
-    if (chart === undefined) return []
-    this.#note(chart)
-    // One record has one id, so only the first section of a format 1 record can be served.
-    const first = new Map<string, ChartResource>()
-    for (const each of chart.resources) {
-      const id = toHex(each.record)
-      if (part === 'body' && each.bytes === undefined) continue
-      if (first.has(id)) this.missing.set(id, 'a record with several sections')
-      else first.set(id, each)
-    }
-    return [...first.values()]
-  }
-
-  async #packed(records: readonly Uint8Array[]): Promise<Stored[]> {
-    if (records.length === 0) return []
-    const { client, purpose, details } = askerOf(this.#caller)
-    const place = { subject: this.subject, source: { member: 0, name: '' } }
-    const hits = records.map((record) => ({ ...place, record }))
-    const read = (): Promise<ChartContents> =>
-      fetchHits(client, { hits, purpose, details }, { signal: this.#context.signal })
-    let chart = await read()
-    if (chart.missing.some(({ code }) => code === REFUSED)) chart = await read()
-    const failed = chart.missing.find(({ code }) => code !== DENIED)
-    const bytes = chart.resources.reduce((sum, each) => sum + each.bytes!.length, 0)
-    if (failed?.code === 'CLIENT_CHART_TOO_LARGE' || bytes > CHART_BYTES_MAX) throw tooLargeChart()
-    if (failed !== undefined && chart.resources.length === 0) throw unavailable(failed.code)
-    this.#note(chart)
-    return [...chart.resources]
-  }
-
-  async #single(record: Uint8Array, version: number): Promise<Stored | undefined> {
-    const { client, purpose, details } = askerOf(this.#caller)
-    const { subject } = this
-    const options = { plaintextBytesMax: CHART_BYTES_MAX, signal: this.#context.signal }
-    const asked = { subject, record, version, sections: [0, 1], purpose, details }
-    const found = await unlessDenied(async () => {
-      const access = await requestAccess(client, { ...asked, action: 'read' }, options)
-      const [descriptor, body] = await readPermitted(client, access, options)
-      return {
-        version: access.decision.version,
-        descriptor: parseDescriptor(descriptor!.plaintext),
-        bytes: body!.plaintext,
+  /** The newest versions of the permitted ones, in batches of bounded size and in no order. */
+  async *open(wanted: readonly Wanted[]): AsyncGenerator<Served[]> {
+    const byPack = [...groupBy(wanted, ({ pack }) => pack).values()].flat()
+    for (let at = 0; at < byPack.length; at += PAGE_LIMITS.entriesMax) {
+      const items = await this.#bodies(byPack.slice(at, at + PAGE_LIMITS.entriesMax))
+      while (items.length > 0) {
+        const batch: Served[] = []
+        for (let bytes = 0; bytes < BATCH_BYTES && items.length > 0;) {
+          // Taken out of the list, so that a downloaded file does not stay in memory.
+          const item = items.pop()!
+          bytes += item.size
+          const served = await this.#unlessFailed(item.row.id, this.#serve(item))
+          if (served !== undefined) batch.push(served)
+        }
+        yield batch
       }
-    })
-    return found && { subject, record, ...found }
-  }
-
-  #note({ missing }: ChartContents): void {
-    for (const { record, code } of missing)
-      if (code !== DENIED) this.missing.set(toHex(record), code)
-  }
-
-  /** Runs beside the decision. A denial never waits for it, so its time tells nothing. */
-  #startTimes(): Promise<VersionTimes> {
-    if (this.#times === undefined) {
-      this.#times = versionTimes(this.#context, this.subject)
-      // `#serve` throws the failure, if it needs the times.
-      this.#times.catch(() => {})
     }
-    return this.#times
   }
 
-  async #serve(stored: readonly Stored[]): Promise<Served[]> {
-    if (stored.length === 0) return []
-    const lookUp = (times: VersionTimes): (number | undefined)[] =>
-      stored.map(({ record, version }) => times(record, version))
-    let times = lookUp(await this.#startTimes())
-    // The log was proven before the decision, so it may lack a version that was stored meanwhile.
-    if (times.includes(undefined)) times = lookUp(await versionTimes(this.#context, this.subject))
-    return stored.map((each, at) => servedOf(each, times[at]))
+  async #check(older: boolean): Promise<Checked> {
+    const { client, purpose } = this.#caller
+    const asked = { reader: toHex(client.signer().id), subject: this.hex, purpose, older }
+    const params = { ...asked, ...this.#visits?.position(this.#name) }
+    const state = await this.#context
+      .service(OwnNode)
+      .ask((node, options) => node.callSigned('visit_check', params, options))
+    return { visit: this.#visits?.resume(this.#name, state), older: state?.older }
   }
+
+  /** Nothing reaches the cache but through the node's answer to this request. */
+  async #visit(): Promise<Visit | undefined> {
+    return this.#visits && (await (this.#checked ??= this.#check(false))).visit
+  }
+
+  async #list(bodies: number): Promise<Listing> {
+    const { visit, older: told } = await (this.#checked = this.#check(true))
+    const list = () => this.#listPacked(visit, bodies)
+    const packed = await (visit ? visit.lock.run('', list) : list())
+    if (packed === undefined) return new Listing([])
+    const { listing, permit } = packed
+    const older = (
+      told?.map((each) => ({ ...each, record: fromHex(each.record) })) ??
+      (await this.#permits.listOlder(permit!))
+    ).filter(({ record }) => !listing.byId.has(toHex(record)))
+    if (older.length === 0) return listing
+    const items = await this.#permits.older(older, bodies > 0 ? 'body' : 'descriptor', this.missing)
+    for (const item of items) if (item.content) this.#held.set(item.row.id, item)
+    return new Listing([...listing.rows, ...items.map(({ row }) => row)])
+  }
+
+  /** Undefined for a denial. */
+  async #listPacked(
+    visit: Visit | undefined,
+    bodies: number,
+  ): Promise<{ readonly listing: Listing; readonly permit?: Uint8Array } | undefined> {
+    const { listed, seen: asOf = 0 } = visit ?? {}
+    if (listed?.asOf === asOf) return listed
+    const changed = listed && visit!.changedAfter(listed.asOf)
+    const partAfter = (entries: number, bytes: number): EntryPart =>
+      entries < bodies && bytes < HELD_BYTES_MAX / 4 ? 'body' : 'descriptor'
+    const wanted = changed && [...changed].map((id) => ({ id, record: fromHex(id) }))
+    const pages = await (wanted
+      ? this.#named(visit, wanted, partAfter(0, 0))
+      : this.#permits.packed(visit?.id, partAfter))
+    if (pages === undefined) return undefined
+    const unchanged = listed?.listing.rows.filter(({ id }) => !changed!.has(id)) ?? []
+    const fetched = pages.flatMap(({ items }) => items.map(({ row }) => row))
+    const listing = new Listing([...unchanged, ...fetched])
+    if (visit && pages.every(({ keptUntilMs }) => keptUntilMs !== undefined))
+      visit.listed = { listing, asOf }
+    this.#keep(visit, asOf, pages)
+    return { listing, permit: pages.at(-1)!.request }
+  }
+
+  /** Sends the decisions together. Undefined if one is a denial. */
+  async #named(
+    visit: Visit | undefined,
+    wanted: readonly Wanted[],
+    part: EntryPart,
+  ): Promise<Permitted[] | undefined> {
+    const pages: (Permitted[] | undefined)[] = []
+    await forEachBounded(decisionsFor(wanted), DECISIONS_AT_ONCE, async (records) => {
+      pages.push(await this.#permits.packed(visit?.id, () => part, records))
+    })
+    return pages.every((each) => each !== undefined) ? pages.flat() : undefined
+  }
+
+  async #bodies(wanted: readonly Wanted[]): Promise<Opened[]> {
+    const visit = await this.#visit()
+    const asOf = visit?.seen ?? 0
+    const found = new Map(wanted.map(({ id }) => [id, this.#known(visit, id)]))
+    const take = (pages: readonly Permitted[]): void => {
+      this.#keep(visit, asOf, pages)
+      for (const item of pages.flatMap(({ items }) => items))
+        if (found.has(item.row.id)) found.set(item.row.id, item)
+    }
+    const packed = wanted.filter(({ id, format }) => format !== 1 && !found.get(id))
+    if (packed.length > 0) take((await this.#named(visit, packed, 'body')) ?? [])
+    // An id that does not end in the chart's prefix may be that of a format 1 record.
+    const prefix = this.hex.slice(0, 32)
+    const older = wanted.filter(({ id }) => !found.get(id) && !id.endsWith(prefix))
+    await forEachBounded(older, DECISIONS_AT_ONCE, async ({ id, record, format }) => {
+      const read = this.#permits.single(visit?.id, record, 0)
+      // Only a listed record is known to be permitted, and may be reported as missing.
+      const page = await (format === undefined ? read : this.#unlessFailed(id, read))
+      if (page !== undefined) take([page])
+    })
+    return [...found.values()].filter((each) => each !== undefined)
+  }
+
+  #known(visit: Visit | undefined, id: string): Opened | undefined {
+    const body = visit?.body(id)
+    return body
+      ? { row: body.row, size: body.bytes.length, content: body.bytes }
+      : this.#held.get(id)
+  }
+
+  #keep(visit: Visit | undefined, asOf: number, pages: readonly Permitted[]): void {
+    for (const { items, keptUntilMs } of pages) {
+      for (const item of items) if (item.content) this.#held.set(item.row.id, item)
+      if (visit === undefined || keptUntilMs === undefined) continue
+      visit.untilMs = Math.min(visit.untilMs, keptUntilMs)
+      for (const { row, content: bytes } of items)
+        if (bytes instanceof Uint8Array) visit.keep({ row, bytes }, asOf)
+    }
+    this.#weigh(visit)
+  }
+
+  #weigh(visit: Visit | undefined): void {
+    if (visit !== undefined) this.#visits!.weigh(this.#name, visit)
+  }
+
+  async #serve({ row, content }: Opened): Promise<Served> {
+    const { id, record, version, descriptor, timeMs } = row
+    const bytes = typeof content === 'function' ? await content() : content!
+    const served = servedOf({ subject: this.subject, record, version, descriptor, bytes }, timeMs)
+    if (served.target.sourceId !== descriptor.id) this.unnamed.set(id, served.target)
+    return served
+  }
+
+  #unlessFailed<T>(id: string, read: Promise<T>): Promise<T | undefined> {
+    return read.catch((error: unknown) => {
+      if (this.#context.signal.aborted || !(error instanceof SteleError)) throw error
+      this.missing.set(id, error.code)
+      return undefined
+    })
+  }
+}
+
+/** Cuts records, which are grouped by pack, into lists that one decision each can open. */
+function decisionsFor(wanted: readonly Wanted[]): Uint8Array[][] {
+  const lists: Uint8Array[][] = []
+  let packs = new Set<string | undefined>()
+  for (const { record, pack } of wanted) {
+    const isFull = (lists.at(-1)?.length ?? Infinity) >= PAGE_LIMITS.entriesMax
+    if (isFull || packs.add(pack).size > PAGE_LIMITS.packsMax) {
+      lists.push([])
+      packs = new Set([pack])
+    }
+    lists.at(-1)!.push(record)
+  }
+  return lists
 }

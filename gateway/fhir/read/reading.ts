@@ -1,20 +1,22 @@
-/** The reads of one request. Nothing outlives it, so every request is decided again. */
-import { provenAccount } from '../../../client/charts/sources.ts'
+/** The reads of one request. */
 import { directoryOf } from '../../../client/packs/directory-record.ts'
-import { parseSearch } from '../../../interop/fhir/search.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { firstHalf, idInChart } from '../../../primitives/calls/pack-labels.ts'
+import { firstHalf } from '../../../primitives/calls/pack-labels.ts'
 import { genesisAccountId } from '../../../primitives/genesis.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
+import { memoize } from '../../../primitives/memoize.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import type { OutcomeIssue } from '../http.ts'
 import { Aliases } from '../aliases.ts'
 import { isLedgerId, prefixOf } from '../ids.ts'
+import { enrollerOf } from '../ledger.ts'
 import { locate } from '../locate.ts'
-import { Chart, unavailable } from './chart.ts'
-import { Names, referencesIn, subjectIn, typeOfReference, type Reference } from './references.ts'
+import { Chart } from './chart.ts'
+import { unavailable } from './permits.ts'
+import { referencesIn, subjectIn, typeOfReference, type Reference } from './references.ts'
+import { Resolver, type Open } from './resolve.ts'
 import type { Served } from './served.ts'
 
 export const DIRECTORY_TYPES = ['Location', 'Organization', 'Practitioner', 'PractitionerRole']
@@ -22,23 +24,25 @@ export const CHARTS_AT_ONCE = 16
 
 const LEDGER_REFERENCE = /^([A-Z][A-Za-z]+)\/([0-9a-f]{64})(\/_history\/\d+)?$/
 
-/** A reference, and the `fullUrl` and the writer's account of the resource that holds it. */
-interface Open {
-  readonly holder: Reference
-  readonly from: string | undefined
-  readonly writer: string | undefined
-}
-
 export class Reading {
   readonly context: GatewayContext
   readonly caller: Caller
   readonly #charts = new Map<string, Chart>()
   readonly #issues: OutcomeIssue[] = []
   /** The references of each linked resource, as `Type/id` on the ledger. */
-  readonly #links = new Map<Served, Map<Reference, string>>()
+  readonly #links = new WeakMap<object, Map<Reference, string>>()
   readonly #aliasOf: ReturnType<Aliases['reader']>
+  readonly #resolverOf = memoize(
+    (chart: Chart) => new Resolver(chart, this.context.service(Aliases)),
+  )
+  readonly #directoryOf = memoize((prefix: string) =>
+    directoryOf(this.caller.client.chain, fromHex(prefix.padStart(64, '0'))),
+  )
+  readonly #isVisit: boolean
 
-  constructor(context: GatewayContext, caller: Caller) {
+  /** With `isVisit`, it shares permits with the caller's other requests. Background work does not. */
+  constructor(context: GatewayContext, caller: Caller, { isVisit = false } = {}) {
+    this.#isVisit = isVisit
     this.context = context
     this.caller = caller
     this.#aliasOf = context.service(Aliases).reader(caller)
@@ -46,15 +50,14 @@ export class Reading {
 
   chart(subject: Uint8Array): Chart {
     const hex = toHex(subject)
-    if (!this.#charts.has(hex)) this.#charts.set(hex, new Chart(this.context, this.caller, subject))
+    if (!this.#charts.has(hex))
+      this.#charts.set(hex, new Chart(this.context, this.caller, subject, this.#isVisit))
     return this.#charts.get(hex)!
   }
 
   /** Whether the account is an institution's own. */
   isDirectory(subject: Uint8Array): boolean {
-    return (
-      directoryOf(this.caller.client.chain, idInChart(subject, firstHalf(subject))) !== undefined
-    )
+    return this.#directoryOf(toHex(firstHalf(subject))) !== undefined
   }
 
   warn(code: string, diagnostics: string): void {
@@ -115,32 +118,31 @@ export class Reading {
   }
 
   /** `Type/id` on the ledger, for each reference of a linked resource that leads there. */
-  linksOf(served: Served): ReadonlyMap<object, string> {
+  linksOf(served: Pick<Served, 'json'>): ReadonlyMap<object, string> {
     return this.#links.get(served) ?? new Map()
   }
 
-  /** The directory resources that linked resources cite, and those that these cite in turn. */
-  async citedDirectory(list: readonly Served[]): Promise<Served[]> {
+  /** The ids of the directory records that a linked resource cites. */
+  citedBy(served: Served): string[] {
+    const ids = [...this.linksOf(served).values()].map((name) => name.slice(-64))
+    return ids.filter((id) => this.#directoryOf(id.slice(32)) !== undefined)
+  }
+
+  /** These directory records, and those that they cite in turn. Linked. */
+  async directoryRecords(ids: Iterable<string>): Promise<Served[]> {
     const seen = new Set<string>()
-    const cited: Served[] = []
-    for (let last = list; last.length > 0;) {
-      const byChart = new Map<Chart, Uint8Array[]>()
-      for (const served of last) {
-        for (const name of this.linksOf(served).values()) {
-          if (seen.has(name)) continue
-          seen.add(name)
-          const record = fromHex(name.slice(-64))
-          const directory = directoryOf(this.caller.client.chain, record)
-          if (directory === undefined) continue
-          const chart = this.chart(directory)
-          byChart.set(chart, [...(byChart.get(chart) ?? []), record])
-        }
-      }
-      last = (await Promise.all([...byChart].map(([chart, ids]) => chart.records(ids)))).flat()
-      await this.link(last)
-      cited.push(...last)
+    const cited: Served[][] = []
+    for (let next = new Set(ids); next.size > 0;) {
+      for (const id of next) seen.add(id)
+      const reads = [...groupBy([...next], (id) => id.slice(32))].map(([prefix, own]) =>
+        this.chart(this.#directoryOf(prefix)!).records(own.map(fromHex)),
+      )
+      const found = (await Promise.all(reads)).flat()
+      await this.link(found)
+      cited.push(found)
+      next = new Set(found.flatMap((each) => this.citedBy(each)).filter((id) => !seen.has(id)))
     }
-    return cited
+    return cited.flat()
   }
 
   async #linkChart(list: readonly Served[]): Promise<void> {
@@ -148,14 +150,11 @@ export class Reading {
     const { chain } = this.caller.client
     const isDirectory = this.isDirectory(chart.subject)
     const patient = `Patient/${chart.hex}`
-    const verdicts = new Map<string, boolean>()
     const isOnLedger = (reference: string): boolean => {
       const [, type, id] = LEDGER_REFERENCE.exec(reference) ?? []
       if (id === undefined) return false
       const prefix = prefixOf(type!, id)
-      if (chart.hex.startsWith(prefix)) return true
-      if (!verdicts.has(prefix)) verdicts.set(prefix, directoryOf(chain, fromHex(id)) !== undefined)
-      return verdicts.get(prefix)!
+      return chart.hex.startsWith(prefix) || this.#directoryOf(id.slice(32)) !== undefined
     }
 
     const open: Open[] = []
@@ -170,15 +169,17 @@ export class Reading {
       }
       return found
     })
-    const outside = (await resolveIn(this.context, chart, open, isDirectory)).filter(
-      ({ holder }) => {
-        const type = typeOfReference(holder.reference)
-        return type === undefined || DIRECTORY_TYPES.includes(type)
-      },
-    )
+    // Release 0.1.0 stored practitioners under the patient. Looking for them is worth no listing.
+    const mayHold = (type: string): boolean =>
+      chart.isListed || DIRECTORY_TYPES.includes(type) === isDirectory
+    const outside = (await this.#resolverOf(chart).resolve(open, mayHold)).filter(({ holder }) => {
+      const type = typeOfReference(holder.reference)
+      return type === undefined || DIRECTORY_TYPES.includes(type)
+    })
     if (!isDirectory && outside.length > 0) {
-      const { member } = await provenAccount(this.caller.client, chart.subject, {})
-      await resolveIn(this.context, this.chart(genesisAccountId(chain.id, member)), outside, true)
+      const member = await enrollerOf(this.context, chart.subject)
+      const directory = this.chart(genesisAccountId(chain.id, member))
+      await this.#resolverOf(directory).resolve(outside, () => true)
     }
 
     for (const [at, served] of list.entries()) {
@@ -195,39 +196,4 @@ export class Reading {
       this.#links.set(served, links)
     }
   }
-}
-
-/** Returns the references that name no permitted record of the chart. They stay as written. */
-async function resolveIn(
-  context: GatewayContext,
-  chart: Chart,
-  open: readonly Open[],
-  isDirectory: boolean,
-): Promise<Open[]> {
-  if (open.length === 0) return []
-  const searches = open.flatMap(({ holder }) => parseSearch(holder.reference)?.type ?? [])
-  // A reference by identifier needs the bodies of its type.
-  const types = [...new Set(searches)].filter(
-    (type) => DIRECTORY_TYPES.includes(type) === isDirectory,
-  )
-  if (isDirectory && types.length > 0) await chart.all()
-  const bodies = isDirectory || types.length === 0 ? [] : await chart.ofTypes(types)
-  const targets = await chart.targets()
-  // A reference that was written before its target holds the writer's alias.
-  const names = new Map<string | undefined, Names>()
-  for (const writer of new Set(open.map((each) => each.writer))) {
-    const aliases = await context.service(Aliases).ofChart(chart.hex, writer)
-    const aliased = targets.flatMap((target) =>
-      (aliases.get(`${target.type}/${target.id}`) ?? []).map((sourceId) => ({
-        ...target,
-        sourceId,
-      })),
-    )
-    names.set(writer, new Names([...targets, ...aliased, ...bodies.map(({ target }) => target)]))
-  }
-  return open.filter(({ holder, from, writer }) => {
-    const target = names.get(writer)!.find(holder.reference, from)
-    if (target !== undefined) holder.reference = `${target.type}/${target.id}`
-    return target === undefined
-  })
 }

@@ -53,8 +53,11 @@ export function subjectIn(json: FhirJson): FhirJson | undefined {
 /** Finds records by the names that their source gave them. A name of two records finds neither. */
 export class Names {
   readonly #targets = new Map<string, Target | null>()
+  readonly #base: Names | undefined
 
-  constructor(targets: Iterable<Target>) {
+  /** It also has the names of `base`, which stays as it is. */
+  constructor(targets: Iterable<Target>, base?: Names) {
+    this.#base = base
     for (const target of targets) {
       const { type, sourceId, fullUrl, identifier } = target
       const names = identifiersOf(identifier).flatMap((each) => [
@@ -64,7 +67,7 @@ export class Names {
       if (sourceId !== undefined) names.push(`${type}/${sourceId}`, `urn:uuid:${sourceId}`)
       if (fullUrl !== undefined) names.push(fullUrl)
       for (const name of names) {
-        const known = this.#targets.get(name)
+        const known = this.#get(name)
         this.#targets.set(name, known === undefined || known?.id === target.id ? target : null)
       }
     }
@@ -76,10 +79,15 @@ export class Names {
     if (search !== undefined) {
       const { type, id, identifiers } = search
       const name = identifiers[0] ? searchName(type, identifiers[0]) : `${type}/${id ?? ''}`
-      return this.#targets.get(name) ?? undefined
+      return this.#get(name) ?? undefined
     }
     const full = fullName(reference.split('/_history/', 1)[0]!, from)
-    const target = this.#targets.get(full) ?? this.#targets.get(localName(full))
+    const target = this.#get(full) ?? this.#get(localName(full))
     return target && !areTwoServers(full, target.fullUrl ?? '') ? target : undefined
+  }
+
+  #get(name: string): Target | null | undefined {
+    const own = this.#targets.get(name)
+    return own === undefined && this.#base ? this.#base.#get(name) : own
   }
 }

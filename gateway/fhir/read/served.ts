@@ -19,6 +19,8 @@ export interface Served {
   readonly target: Target
   /** The clinical date, as its descriptor has it. */
   readonly date: string | undefined
+  /** Of its stored content, in bytes. */
+  readonly size?: number
   readonly writer?: string | undefined
   readonly writerAccount?: string | undefined
 }
@@ -57,7 +59,8 @@ export function servedOf(stored: Stored, timeMs: number | undefined): Served {
   }
   const { fullUrl, date, writer, writerAccount } = descriptor
   const target = { type, id, sourceId: asText(sourceId), fullUrl, identifier: rest['identifier'] }
-  return { type, id, subject, record, version, json, target, date, writer, writerAccount }
+  const size = bytes.length
+  return { type, id, subject, record, version, json, target, date, size, writer, writerAccount }
 }
 
 export const lastUpdatedOf = ({ json }: Pick<Served, 'json'>): string | undefined =>

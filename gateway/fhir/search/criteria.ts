@@ -28,6 +28,5 @@ export async function matching(
   query: Query,
   candidates: readonly Served[],
 ): Promise<readonly Served[]> {
-  const ofType = candidates.filter(({ type }) => type === query.type)
-  return keepMatches(reading, ofType, query, await parametersOf(query.type))
+  return keepMatches(reading, candidates, query, await parametersOf(query.type))
 }

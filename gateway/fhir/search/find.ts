@@ -9,11 +9,14 @@ import { Aliases } from '../aliases.ts'
 import { isFhirId } from '../ids.ts'
 import { locate } from '../locate.ts'
 import { auditEventsOf } from '../read/audit-events.ts'
+import type { Chart } from '../read/chart.ts'
 import { consentsNamed, consentsOf } from '../read/consents.ts'
+import type { Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, DIRECTORY_TYPES, type Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
+import { decides, outlineOf, type Comparable } from './described.ts'
 import { patientsWith, recordsWith } from './indexes.ts'
-import { dateTest, matchesToken, unescaped } from './matching.ts'
+import { dateTest, matchesToken, unescaped, type Token } from './matching.ts'
 import type { TypeParameters } from './parameters.ts'
 import { SEARCH_LIMITS, tokensIn, type Filter, type Query } from './query.ts'
 
@@ -56,48 +59,55 @@ async function accountsOf(
   return lists[0] && [...new Set(lists[0])].filter((id) => lists.every((list) => list.includes(id)))
 }
 
-async function ofChart(reading: Reading, type: string, subject: Uint8Array): Promise<Served[]> {
-  if (type === 'AuditEvent') return auditEventsOf(reading, subject)
-  // An imported Consent is a record like any other, and decides nothing.
-  const consents = type === 'Consent' ? await consentsOf(reading, subject) : []
-  return [...consents, ...(await reading.chart(subject).ofTypes([type]))]
+/** Where the matches of a search are. */
+export interface Places {
+  readonly charts?: readonly Chart[]
+  /** Candidates that are open already. */
+  readonly served?: readonly Served[]
+  /** For the encrypted index. */
+  readonly codes?: readonly Token[]
 }
 
-async function candidatesOf(
+async function ofAccounts(reading: Reading, type: string, accounts: string[]): Promise<Places> {
+  const subjects = accounts.map(fromHex)
+  const lists: Served[][] = []
+  await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
+    if (type === 'AuditEvent') lists.push(await auditEventsOf(reading, subject))
+    if (type === 'Consent') lists.push(await consentsOf(reading, subject))
+  })
+  // An imported Consent is a record like any other, and decides nothing.
+  const charts = type === 'AuditEvent' ? [] : subjects.map((subject) => reading.chart(subject))
+  return { charts, served: lists.flat() }
+}
+
+export async function placesOf(
   reading: Reading,
   query: Query,
   known: TypeParameters,
   isLocal: boolean,
-): Promise<readonly Served[]> {
+): Promise<Places> {
   const { type, filters } = query
   const valuesOf = (name: string): readonly string[] | undefined =>
     filters.find(({ parameter }) => parameter.name === name)?.values
   const [ids, identifiers, codes] = ['_id', 'identifier', 'code'].map(valuesOf)
   const accounts = await accountsOf(reading, query, isLocal)
-  if (accounts !== undefined) {
-    const lists: Served[][] = []
-    await forEachBounded(accounts, CHARTS_AT_ONCE, async (account) => {
-      lists.push(await ofChart(reading, type, fromHex(account)))
-    })
-    return lists.flat()
-  }
+  if (accounts !== undefined) return ofAccounts(reading, type, accounts)
   if (type === 'AuditEvent') throw badRequest('a search for AuditEvent must name the patient')
   if (ids !== undefined) {
     const names = limited(ids)
       .filter(isFhirId)
       .map((id) => `${type}/${id}`)
     const consents = type === 'Consent' ? await consentsNamed(reading, ids) : []
-    return [...consents, ...(await reading.named(names))]
+    return { served: [...consents, ...(await reading.named(names))] }
   }
   if (type === 'Patient') {
     if (identifiers === undefined) throw badRequest('a search for Patient needs _id or identifier')
-    return patientsWith(reading, tokensIn('identifier', limited(identifiers)), isLocal)
+    const tokens = tokensIn('identifier', limited(identifiers))
+    return { served: await patientsWith(reading, tokens, isLocal) }
   }
-  if (DIRECTORY_TYPES.includes(type)) {
-    const all = await reading.chart(reading.context.institution.client.signer().id).all()
-    return all.filter((each) => each.type === type)
-  }
-  if (codes !== undefined) return recordsWith(reading, type, tokensIn('code', codes))
+  if (DIRECTORY_TYPES.includes(type))
+    return { charts: [reading.chart(reading.context.institution.client.signer().id)] }
+  if (codes !== undefined) return { codes: tokensIn('code', codes) }
   const ways = `patient, subject, patient.identifier${known.filters.has('code') ? ', code' : ''}`
   throw badRequest(`a search for ${type} must name one of: ${ways}, _id`)
 }
@@ -107,7 +117,7 @@ async function testOf(
   type: string,
   { parameter, values }: Filter,
   { valuesOf }: TypeParameters,
-): Promise<(served: Served) => boolean> {
+): Promise<(served: Comparable) => boolean> {
   const aliases = reading.context.service(Aliases)
   if (parameter.name === '_id') {
     const ids = new Set(
@@ -139,6 +149,26 @@ async function testOf(
   return ({ json }) => valuesOf(parameter, json).some((value) => tests.some((test) => test(value)))
 }
 
+/** Gives the outline of a row that matches, null if it does not, and undefined if only its body tells. */
+export async function rowTest(
+  reading: Reading,
+  { type, filters }: Query,
+  known: TypeParameters,
+): Promise<(row: Row) => Comparable | null | undefined> {
+  const tests = await Promise.all(filters.map((each) => testOf(reading, type, each, known)))
+  return (row) => {
+    const outline = outlineOf(row)
+    if (outline === undefined) return undefined
+    const verdicts = filters.map(({ parameter }, at) =>
+      parameter.name === '_id' || decides(outline, parameter, known)
+        ? tests[at]!(outline)
+        : undefined,
+    )
+    if (verdicts.includes(false)) return null
+    return verdicts.includes(undefined) ? undefined : outline
+  }
+}
+
 /** In no order, and linked only if a reference had to be compared. */
 export async function findMatches(
   reading: Reading,
@@ -146,7 +176,16 @@ export async function findMatches(
   known: TypeParameters,
   { isLocal = false }: FindOptions = {},
 ): Promise<readonly Served[]> {
-  return keepMatches(reading, await candidatesOf(reading, query, known, isLocal), query, known)
+  const { charts = [], served = [], codes } = await placesOf(reading, query, known, isLocal)
+  const candidates = codes ? await recordsWith(reading, query.type, codes) : served
+  const lists = [await keepMatches(reading, candidates, query, known)]
+  const test = await rowTest(reading, query, known)
+  await forEachBounded(charts, CHARTS_AT_ONCE, async (chart) => {
+    const rows = (await chart.listing()).ofTypes([query.type]).filter((row) => test(row) !== null)
+    for await (const batch of chart.open(rows))
+      lists.push(await keepMatches(reading, batch, query, known))
+  })
+  return lists.flat()
 }
 
 /** Applies every parameter but those that name the patient. */
@@ -156,7 +195,7 @@ export async function keepMatches(
   query: Query,
   known: TypeParameters,
 ): Promise<readonly Served[]> {
-  let found = candidates
+  let found = candidates.filter(({ type }) => type === query.type)
   const isReference = ({ parameter }: Filter): number => Number(parameter.type === 'reference')
   for (const filter of query.filters.toSorted((a, b) => isReference(a) - isReference(b))) {
     if (isReference(filter)) await reading.link(found)

@@ -1,18 +1,21 @@
 /** Finds patients by identifier, and records by code, without knowing their charts. */
 import { findPatient } from '../../../client/actions/find-patient.ts'
-import { searchPages } from '../../../client/actions/search.ts'
+import { searchPages, type SearchHit } from '../../../client/actions/search.ts'
 import { toIdentity } from '../../../custodian/patient-identity.ts'
+import { awaitIndex } from '../../../institution/flush-index.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { purposeCovers } from '../../../primitives/calls/purposes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
-import { askerOf, tooCostly } from '../read/chart.ts'
-import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
+import { askerOf, tooCostly } from '../read/permits.ts'
+import type { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { matchesToken, type Token } from './matching.ts'
 import { SEARCH_LIMITS } from './query.ts'
+
+const PATIENTS_AT_ONCE = 48
 
 type Failures = readonly { readonly name: string; readonly code: string }[]
 
@@ -92,40 +95,60 @@ export async function patientsWith(
   )
 }
 
-/** Through encrypted search. The index also matches ICD prefixes, so the caller filters again. */
-export async function recordsWith(
+/**
+ * Through encrypted search. Only the patients of the pages that are taken are disclosed. The index
+ * also matches ICD prefixes, so the caller filters again.
+ */
+export async function* hitPages(
   reading: Reading,
   type: string,
   codes: readonly Token[],
-): Promise<Served[]> {
+  place: { readonly limit: number; readonly after?: string | undefined },
+): AsyncGenerator<{ readonly hits: readonly SearchHit[]; readonly next: string | null }> {
   if (codes.some(({ code }) => code === undefined))
     throw badRequest('a search across patients needs a code, not only a system')
   const { client, purpose, details } = askerOf(reading.caller)
   const code = codes.map((each) =>
     `${each.system ? `${each.system}|` : ''}${each.code}`.replaceAll('*', '\\*'),
   )
-  const { hitsMax } = SEARCH_LIMITS
-  const asked = {
-    where: [{ type }, { code }],
-    purpose,
-    details,
-    descriptors: false,
-    limit: hitsMax,
-  }
-  const hits = []
+  const { institution, signal } = reading.context
+  if (place.after === undefined && !(await awaitIndex(institution.door)))
+    reading.warn('incomplete', "this institution's latest writes may not be indexed yet")
+  const asked = { where: [{ type }, { code }], purpose, details, descriptors: false, ...place }
   try {
-    for await (const page of searchPages(client, asked, { signal: reading.context.signal })) {
+    for await (const page of searchPages(client, asked, { signal })) {
       noteFailures(reading, page.failed)
-      if (hits.push(...page.hits) > hitsMax)
-        throw tooCostly(`more than ${hitsMax} records have this code; search by patient`)
+      yield page
     }
   } catch (error) {
     throw refusalOfSearch(error)
   }
+}
+
+export async function openHits(
+  reading: Reading,
+  type: string,
+  hits: readonly SearchHit[],
+): Promise<Served[]> {
   const found: Served[] = []
   const byChart = [...groupBy(hits, ({ subject }) => toHex(subject)).values()]
-  await forEachBounded(byChart, CHARTS_AT_ONCE, async (list) => {
+  await forEachBounded(byChart, PATIENTS_AT_ONCE, async (list) => {
     found.push(...(await reading.chart(list[0]!.subject).records(list.map(({ record }) => record))))
   })
   return found.filter((each) => each.type === type)
+}
+
+/** Discloses and opens every hit. */
+export async function recordsWith(
+  reading: Reading,
+  type: string,
+  codes: readonly Token[],
+): Promise<Served[]> {
+  const { hitsMax } = SEARCH_LIMITS
+  const hits: SearchHit[] = []
+  for await (const page of hitPages(reading, type, codes, { limit: hitsMax })) {
+    if (hits.push(...page.hits) > hitsMax)
+      throw tooCostly(`more than ${hitsMax} records have this code; search by patient`)
+  }
+  return openHits(reading, type, hits)
 }

@@ -59,10 +59,20 @@ export function pageOf<T>(
   count: number,
   after?: SortKey,
 ): { readonly page: T[]; readonly next: SortKey | undefined } {
-  const rest = items
-    .map((item) => ({ item, key: keyOf(item) }))
-    .filter(({ key }) => after === undefined || compareKeys(key, after, descending) > 0)
-    .sort((a, b) => compareKeys(a.key, b.key, descending))
+  const rest: { item: T; key: SortKey }[] = []
+  const sort = (): unknown => rest.sort((a, b) => compareKeys(a.key, b.key, descending))
+  // Only candidates for this page are sorted, because a chart may have hundreds of pages.
+  let bound: SortKey | undefined
+  for (const item of items) {
+    const key = keyOf(item)
+    if (after !== undefined && compareKeys(key, after, descending) <= 0) continue
+    if (bound !== undefined && compareKeys(key, bound, descending) > 0) continue
+    if (rest.push({ item, key }) <= 2 * (count + 1)) continue
+    sort()
+    rest.length = count + 1
+    bound = rest[count]!.key
+  }
+  sort()
   const page = rest.slice(0, count)
   const next = rest.length > count ? page.at(-1)?.key : undefined
   return { page: page.map(({ item }) => item), next }

@@ -10,7 +10,7 @@ export const SEARCH_LIMITS = {
   charactersMax: 8000,
   /** Patients, ids or identifiers that say where to search. Each costs a decision. */
   placesMax: 100,
-  /** Of a search across patients, before the other parameters filter. */
+  /** Of a sorted or counted search across patients, before the other parameters filter. */
   hitsMax: 5000,
 } as const
 

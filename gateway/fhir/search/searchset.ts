@@ -1,23 +1,30 @@
 /** Answers a search with one page of its matches, and what they include. */
+import { forEachBounded } from '../../../primitives/bounded.ts'
 import { requireScope } from '../../auth/caller.ts'
 import type { FhirJson } from '../json.ts'
-import type { Reading } from '../read/reading.ts'
+import type { Chart } from '../read/chart.ts'
+import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { entryOf, INCLUDE, MATCH, PageRequest, subsetOf } from './bundle.ts'
-import { findMatches } from './find.ts'
-import { rangeOf, tokensOf } from './matching.ts'
-import { pageOf, type Order } from './paging.ts'
+import { decides, type Comparable } from './described.ts'
+import { keepMatches, placesOf, rowTest, type Places } from './find.ts'
+import { judgeBodies, openPage, type Hit, type Page } from './hits.ts'
+import { hitPages, openHits, recordsWith } from './indexes.ts'
+import { rangeOf, tokensOf, type Token } from './matching.ts'
+import { pageOf, type Order, type SortKey } from './paging.ts'
 import { parametersOf, type TypeParameters } from './parameters.ts'
 import { parseQuery, type Query, type SortRule } from './query.ts'
 
 /** Keeps a cursor short. */
 const KEY_CHARACTERS_MAX = 200
+/** One request looks at so many pages of the index for a match. */
+const INDEX_PAGES_MAX = 10
 
 /** Without rules, the newest clinical date comes first. */
 export function orderOf(
   rules: readonly SortRule[],
   valuesOf: TypeParameters['valuesOf'],
-): Order<Served> {
+): Order<Comparable> {
   // JSON has no infinity, and a key travels in a cursor.
   const timesOf = (value: unknown): number[] => {
     const range = rangeOf(value)
@@ -26,7 +33,7 @@ export function orderOf(
   if (rules.length === 0)
     return { keyOf: ({ date, id }) => [timesOf(date)[0] ?? null, id], descending: [true] }
   const partOf = (
-    { json }: Served,
+    { json }: Comparable,
     { parameter, isDescending }: SortRule,
   ): string | number | null => {
     const values = valuesOf(parameter, json)
@@ -71,6 +78,87 @@ async function includedBy(
   return included
 }
 
+interface Search {
+  readonly reading: Reading
+  readonly query: Query
+  readonly known: TypeParameters
+  readonly order: Order<Comparable>
+  readonly after: SortKey | undefined
+}
+
+type Found = Page & { readonly total: number | undefined }
+
+/** The keys of the matches among resources that are open. */
+async function keysOf(
+  { reading, query, known, order }: Search,
+  candidates: readonly Served[],
+): Promise<Map<Served, SortKey>> {
+  const matches = await keepMatches(reading, candidates, query, known)
+  // The order of ids is that of the aliases, which linking sets.
+  if (query.sort.some(({ parameter }) => parameter.name === '_id')) await reading.link(matches)
+  return new Map(matches.map((each) => [each, order.keyOf(each)]))
+}
+
+/** Opens only the bodies whose descriptors do not decide, and those once in a visit. */
+async function hitsIn(search: Search, chart: Chart): Promise<Hit[]> {
+  const { reading, query, known, order, after } = search
+  const rows = (await chart.listing()).ofTypes([query.type])
+  const rules = [...query.filters, ...query.sort]
+  const name = JSON.stringify([
+    query.type,
+    rules.map((each) => ({ ...each, parameter: each.parameter.name })),
+  ])
+  // These depend on aliases and on other records, so their verdicts last for one search only.
+  const isVolatile = rules.some(
+    ({ parameter }) => parameter.name === '_id' || parameter.type === 'reference',
+  )
+  const keys = await chart.memo<SortKey | null>(name, isVolatile && after === undefined)
+  const test = await rowTest(reading, query, known)
+  for (const row of rows) {
+    const outline = keys.has(row) ? undefined : test(row)
+    if (outline === null) keys.set(row, null)
+    else if (outline && query.sort.every(({ parameter }) => decides(outline, parameter, known)))
+      keys.set(row, order.keyOf(outline))
+  }
+  await judgeBodies(chart, rows, keys, async (batch) => {
+    const found = await keysOf(search, batch)
+    return (served) => found.get(served) ?? null
+  })
+  return rows.filter((row) => keys.get(row)).map((row) => ({ key: keys.get(row)!, chart, row }))
+}
+
+async function sortedPage(search: Search, places: Places): Promise<Found> {
+  const { reading, query, known, order, after } = search
+  const candidates = places.codes
+    ? await recordsWith(reading, query.type, places.codes)
+    : places.served
+  const keys = await keysOf(search, candidates ?? [])
+  let hits: Hit[] = [...keys].map(([served, key]) => ({ key, served }))
+  await forEachBounded(places.charts ?? [], CHARTS_AT_ONCE, async (chart) => {
+    hits = (await hitsIn(search, chart)).concat(hits)
+  })
+  const { page, next } = await openPage(hits, order.descending, query.count, after)
+  // A record may have been corrected since its descriptor was read.
+  return { page: await keepMatches(reading, page, query, known), next, total: hits.length }
+}
+
+/** The pages follow the index. The position is the index's cursor. */
+async function indexPage(search: Search, codes: readonly Token[]): Promise<Found> {
+  const { reading, query, known, order, after } = search
+  const place = { limit: query.count, after: after?.[0] as string | undefined }
+  let matches: readonly Served[] = []
+  let next: SortKey | undefined
+  let taken = 0
+  for await (const found of hitPages(reading, query.type, codes, place)) {
+    const opened = await openHits(reading, query.type, found.hits)
+    matches = await keepMatches(reading, opened, query, known)
+    next = found.next === null ? undefined : [found.next]
+    if (matches.length > 0 || ++taken === INDEX_PAGES_MAX) break
+  }
+  const { page } = pageOf(matches, order, matches.length)
+  return { page, next, total: (after ?? next) ? undefined : page.length }
+}
+
 export async function searchset(
   reading: Reading,
   type: string,
@@ -80,11 +168,16 @@ export async function searchset(
   const request = new PageRequest(reading, type, params)
   const known = await parametersOf(type)
   const query = parseQuery(type, request.params, known)
-  const matches = await findMatches(reading, query, known)
-  // The order of ids is that of the aliases, which linking sets.
-  if (query.sort.some(({ parameter }) => parameter.name === '_id')) await reading.link(matches)
   const order = orderOf(query.sort, known.valuesOf)
-  const { page, next } = pageOf(matches, order, query.count, request.after)
+  const search = { reading, query, known, order, after: request.after }
+  const places = await placesOf(reading, query, known, false)
+  const needsEveryHit =
+    query.sort.length > 0 || query.count === 0 || request.params.get('_total') === 'accurate'
+  // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
+  const { page, next, total } =
+    places.codes && !needsEveryHit && (request.after?.length ?? 1) === 1
+      ? await indexPage(search, places.codes)
+      : await sortedPage(search, places)
   await reading.link(page)
   const included = await includedBy(reading, page, query, known)
   const { elements, hasTotal } = query
@@ -92,5 +185,5 @@ export async function searchset(
     ...page.map((each) => entryOf(reading, each, MATCH, elements && subsetOf(each.json, elements))),
     ...included.map((each) => entryOf(reading, each, INCLUDE)),
   ]
-  return request.bundle('searchset', entries, hasTotal ? matches.length : undefined, next)
+  return request.bundle('searchset', entries, hasTotal ? total : undefined, next)
 }

@@ -1,0 +1,39 @@
+/** Asks the institution's own node, for answers that have no proof and so must come from no other. */
+import { withTransport, type Client, type SignedOptions } from '../../client/create-client.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { GatewayContext } from './context.ts'
+
+const TIMEOUT_MS = 10_000
+/** After a failure, so that not every request waits for a node that hangs. */
+const PAUSE_MS = 5_000
+
+export class OwnNode {
+  readonly #context: GatewayContext
+  readonly #client: Client | undefined
+  #pausedUntilMs = 0
+
+  constructor(context: GatewayContext) {
+    const { client } = context.institution
+    const url = context.rpc.replace(/\/+$/, '')
+    const own = client.transport.nodes().find(({ name }) => name === url)
+    this.#context = context
+    this.#client = own && withTransport(client, own)
+  }
+
+  /** Undefined if the node is down or too old. The caller must then get proofs or decisions. */
+  async ask<T>(call: (node: Client, options: SignedOptions) => Promise<T>): Promise<T | undefined> {
+    if (this.#client === undefined || performance.now() < this.#pausedUntilMs) return undefined
+    const { signal, logger } = this.#context
+    try {
+      return await call(this.#client, { signal, timeoutMs: TIMEOUT_MS, retries: 1 })
+    } catch (error) {
+      if (signal.aborted || !(error instanceof SteleError)) throw error
+      const { code, retryable } = error
+      if (code === 'RELEASE_REFUSED' && !retryable) throw error
+      this.#pausedUntilMs = performance.now() + PAUSE_MS
+      const level = code === 'RPC_METHOD_UNKNOWN' ? 'debug' : 'warn'
+      logger[level]({ code }, "the institution's node did not answer, so reads use no cache")
+      return undefined
+    }
+  }
+}

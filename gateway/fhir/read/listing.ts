@@ -1,0 +1,52 @@
+/** The descriptors of a chart's permitted records. A listing never changes, so requests share it. */
+import type { Descriptor } from '../../../client/packs/descriptor.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import type { Names } from './references.ts'
+
+/** The newest version of a record. */
+export interface Row {
+  readonly record: Uint8Array
+  /** `record` in hex. */
+  readonly id: string
+  readonly format: number
+  readonly version: number
+  readonly descriptor: Descriptor
+  /** When the version became visible. Unknown in format 1. */
+  readonly timeMs: number | undefined
+  /** Only for batching: rows of one pack are cheap to open together. */
+  readonly pack: string
+  /** An estimate of its memory, with what searches remember about it. */
+  readonly weight: number
+}
+
+/** Undefined if only the body tells. A file is stored under any type, and has no id. */
+export function certainTypeOf({ descriptor }: Row): string | undefined {
+  const { resourceType, id, fullUrl, elements } = descriptor
+  return (id ?? fullUrl ?? elements) === undefined ? undefined : resourceType
+}
+
+export class Listing {
+  readonly byId: ReadonlyMap<string, Row>
+  readonly rows: readonly Row[]
+  /** By the type whose identifiers they hold. Those of the descriptors are under ''. */
+  readonly names = new Map<string, Names>()
+  weight: number
+  readonly #byType: ReadonlyMap<string | undefined, readonly Row[]>
+
+  /** Of two rows of one record, the later counts. */
+  constructor(rows: readonly Row[]) {
+    this.byId = new Map(rows.map((row) => [row.id, row]))
+    this.rows = [...this.byId.values()]
+    this.weight = this.rows.reduce((sum, { weight }) => sum + weight, 0)
+    this.#byType = groupBy(this.rows, certainTypeOf)
+  }
+
+  /** The rows that may be of these types. A file is served as a DocumentReference. */
+  ofTypes(types: readonly string[]): Row[] {
+    const uncertain = (this.#byType.get(undefined) ?? []).filter(
+      ({ descriptor: { resourceType = '' } }) =>
+        types.includes(resourceType) || types.includes('DocumentReference'),
+    )
+    return uncertain.concat(...types.map((type) => this.#byType.get(type) ?? []))
+  }
+}

@@ -1,0 +1,266 @@
+/** Gets the ledger's decisions on one chart under the caller's account, and opens what they permit. */
+import { readPermitted } from '../../../client/actions/read-record.ts'
+import { openedOf, requestAccess } from '../../../client/actions/request-access.ts'
+import { openChartPage, type ChartDecision } from '../../../client/actions/request-chart.ts'
+import { listOlderRecords, readOlderRecords } from '../../../client/charts/format-1.ts'
+import type { OlderRecord } from '../../../client/charts/format-1.ts'
+import { decideChart } from '../../../client/packs/decide-chart.ts'
+import { parseDescriptor, type Descriptor } from '../../../client/packs/descriptor.ts'
+import { entryContent, type OpenedEntry } from '../../../client/packs/open-entries.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import type { EntryPart } from '../../../primitives/calls/chart-requests.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
+import { memoize } from '../../../primitives/memoize.ts'
+import type { AuditDetails } from '../../../privacy/audit-details.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { OwnNode } from '../../core/own-node.ts'
+import { Refusal } from '../../core/refusal.ts'
+import { versionTimes, type VersionTimes } from '../ledger.ts'
+import { versionKey } from '../readable.ts'
+import type { Row } from './listing.ts'
+import type { Served } from './served.ts'
+
+const RECORD_BYTES_MAX = 256 * 1024 * 1024
+export const DECISIONS_AT_ONCE = 6
+const ROW_WEIGHT = 1200
+
+const DENIED = 'CLIENT_ACCESS_DENIED'
+/** After a permit. Either the consent has just ended or the nodes lag; a new decision tells which. */
+const REFUSED = 'RELEASE_REFUSED'
+const OUTAGES = new Set(['CLIENT_SHARES_TOO_FEW', 'CLIENT_KEY_NOT_RELEASED', REFUSED])
+
+/** Joins batches, for work that needs them in memory together. */
+export async function collect(batches: AsyncIterable<readonly Served[]>): Promise<Served[]> {
+  const all: Served[] = []
+  let bytes = 0
+  for await (const batch of batches) {
+    for (const served of batch) {
+      all.push(served)
+      bytes += served.size ?? 0
+    }
+    if (bytes > RECORD_BYTES_MAX)
+      throw tooCostly(`this request reads at most ${RECORD_BYTES_MAX / 2 ** 20} MiB of a chart`)
+  }
+  return all
+}
+
+export const unavailable = (code: string): Refusal =>
+  new Refusal(
+    503,
+    'GATEWAY_UNAVAILABLE',
+    `permitted records could not be read (${code}); try again`,
+  )
+
+export const tooCostly = (diagnostics: string): Refusal =>
+  new Refusal(400, 'GATEWAY_TOO_LARGE', diagnostics, {
+    issues: [{ severity: 'error', code: 'too-costly', diagnostics }],
+  })
+
+/** A FHIR request states a purpose, but no reason in words. */
+export const askerOf = (caller: Caller): Caller & { readonly details: AuditDetails } => ({
+  ...caller,
+  details: { reason: '', ...caller.details },
+})
+
+/** Undefined for a denial. */
+async function unlessDenied<T>(read: () => Promise<T>, mayRepeat = true): Promise<T | undefined> {
+  try {
+    return await read()
+  } catch (error) {
+    const code = errorCode(error) ?? ''
+    if (code === DENIED) return undefined
+    if (!OUTAGES.has(code)) throw error
+    const faults = ((error as SteleError).details['faults'] ?? []) as { code: string }[]
+    const hasClosed = code === REFUSED || faults.some((each) => each.code === 'ENTRY_CLOSED')
+    if (hasClosed && mayRepeat) return unlessDenied(read, false)
+    throw unavailable(code)
+  }
+}
+
+export interface Opened {
+  readonly row: Row
+  readonly size: number
+  /** Absent for a descriptor. A large file is downloaded on the first call. */
+  readonly content?: Uint8Array | (() => Promise<Uint8Array>) | undefined
+}
+
+export interface Permitted {
+  readonly request: Uint8Array
+  readonly items: readonly Opened[]
+  /** The end of the permit, if the node watches these records for the visit. */
+  readonly keptUntilMs: number | undefined
+}
+
+export class Permits {
+  readonly #context: GatewayContext
+  readonly #client: Caller['client']
+  readonly #asked: Pick<ReturnType<typeof askerOf>, 'purpose' | 'details'> & { subject: Uint8Array }
+  readonly #options: { readonly signal: AbortSignal }
+  #proven: Promise<VersionTimes> | undefined
+
+  constructor(context: GatewayContext, caller: Caller, subject: Uint8Array) {
+    const { client, purpose, details } = askerOf(caller)
+    this.#context = context
+    this.#client = client
+    this.#asked = { subject, purpose, details }
+    this.#options = { signal: context.signal }
+  }
+
+  /**
+   * The packed records, or those named. Undefined for a denial. `partAfter` gets the number of
+   * entries and bytes so far. The next decision is asked for while earlier ones are opened.
+   */
+  packed(
+    visit: string | undefined,
+    partAfter: (entries: number, bytes: number) => EntryPart,
+    records?: readonly Uint8Array[],
+  ): Promise<Permitted[] | undefined> {
+    return unlessDenied(async () => {
+      const pages: Promise<Permitted>[] = []
+      const settled: Promise<unknown>[] = []
+      let [entries, bytes] = [0, 0]
+      let after: ChartDecision['next'] = null
+      try {
+        do {
+          await pages.at(-DECISIONS_AT_ONCE)
+          const part = partAfter(entries, bytes)
+          const { decided, deposit } = await decideChart(
+            this.#client,
+            { ...this.#asked, part, after, ...(records && { records }) },
+            this.#options,
+          )
+          const page = deposit().then(async () => {
+            const found = await this.#open(decided, visit)
+            for (const { size } of found.items) bytes += size
+            return found
+          })
+          pages.push(page)
+          settled.push(Promise.allSettled([page]))
+          for (const { slots } of decided.opened.packs) entries += slots.length
+          after = decided.next
+        } while (after !== null)
+      } finally {
+        // The audit trail gets the details of every decision, even if the reading fails.
+        await Promise.all(settled)
+      }
+      return Promise.all(pages)
+    })
+  }
+
+  /** One version in either format; 0 is the newest. Undefined for a denial. */
+  single(
+    visit: string | undefined,
+    record: Uint8Array,
+    version: number,
+  ): Promise<Permitted | undefined> {
+    const options = { ...this.#options, plaintextBytesMax: RECORD_BYTES_MAX }
+    const asked = { ...this.#asked, record, version, sections: [0, 1], action: 'read' } as const
+    return unlessDenied(async () => {
+      const access = await requestAccess(this.#client, asked, options)
+      const opened = openedOf(access.receipt)
+      if (opened !== undefined) return this.#open({ ...access, opened }, visit)
+      const [head, body] = await readPermitted(this.#client, access, options)
+      const descriptor = parseDescriptor(head!.plaintext)
+      const item = inFormatOne(record, access.decision.version, descriptor, body!.plaintext)
+      return { request: access.request, items: [item], keptUntilMs: undefined }
+    })
+  }
+
+  /** For a node that does not list them with its answer about the visit. */
+  async listOlder(permit: Uint8Array): Promise<OlderRecord[]> {
+    return (await unlessDenied(() => listOlderRecords(this.#client, permit, this.#options))) ?? []
+  }
+
+  /** Adds to `missing` what could not be read. */
+  async older(
+    records: readonly OlderRecord[],
+    part: EntryPart,
+    missing: Map<string, string>,
+  ): Promise<Opened[]> {
+    const described = records.filter(({ sections }) => sections.includes(0))
+    const asked = part === 'body' ? records : described.map((each) => ({ ...each, sections: [0] }))
+    let total = 0
+    const read = await readOlderRecords(this.#client, asked, {
+      input: this.#asked,
+      options: this.#options,
+      sourceOf: async (member) => ({ member, name: '' }),
+      spend(bytes) {
+        if ((total += bytes) > RECORD_BYTES_MAX)
+          throw tooCostly("the chart's format 1 records are too large for one request; ask by type")
+      },
+    })
+    for (const { record, code } of read.missing)
+      if (code !== DENIED) missing.set(toHex(record), code)
+    // One record has one id, so only its first section can be served.
+    const first = new Map<string, Opened>()
+    for (const { record, version, descriptor, bytes } of read.resources) {
+      if (first.has(toHex(record))) missing.set(toHex(record), 'a record with several sections')
+      else first.set(toHex(record), inFormatOne(record, version, descriptor, bytes))
+    }
+    return [...first.values()]
+  }
+
+  async #open(decided: Omit<ChartDecision, 'next'>, visit: string | undefined): Promise<Permitted> {
+    const { request, decision } = decided
+    const params = { request: toHex(request), ...(visit && { visit }) }
+    const own = decision.decision === 'permit' ? this.#context.service(OwnNode) : undefined
+    const [{ entries }, added] = await Promise.all([
+      openChartPage(this.#client, decided, this.#options),
+      own?.ask((node, options) => node.callSigned('visit_add', params, options)),
+    ])
+    const told = new Map(added?.items.map((each) => [versionKey(each.record, each.version), each]))
+    const proven = added || entries.length === 0 ? undefined : await this.#provenTimes(entries)
+    const packName = memoize(toHex)
+    const items = entries.map((entry): Opened => {
+      const [id, { version, descriptor }] = [toHex(entry.record), entry]
+      const timeMs = told.get(versionKey(id, version))?.timeMs ?? proven?.(entry.record, version)
+      if (added !== undefined && timeMs === undefined)
+        throw new SteleError({ code: REFUSED, message: 'the node did not check this entry' })
+      const row = {
+        record: new Uint8Array(entry.record),
+        id,
+        format: 2,
+        version,
+        descriptor: parseDescriptor(descriptor),
+        timeMs,
+        pack: packName(entry.pack),
+        weight: ROW_WEIGHT + descriptor.length,
+      }
+      return { row, ...this.#contentOf(entry) }
+    })
+    return { request, items, keptUntilMs: added?.kept ? Number(decision.until) : undefined }
+  }
+
+  #contentOf(entry: OpenedEntry): Omit<Opened, 'row'> {
+    const content = entry.body?.content
+    if (content === undefined) return { size: 0 }
+    if (content.kind === 'inline') return { size: content.value.length, content: content.value }
+    const size = Number(content.value.size)
+    let file: Promise<Uint8Array> | undefined
+    const download = async (): Promise<Uint8Array> => {
+      if (size > RECORD_BYTES_MAX)
+        throw tooCostly(`this API serves records of at most ${RECORD_BYTES_MAX / 2 ** 20} MiB`)
+      return (file ??= entryContent(this.#client, entry, size, this.#options))
+    }
+    return { size, content: download }
+  }
+
+  /** Without the own node, the times come from the chart's proven log. */
+  async #provenTimes(entries: readonly OpenedEntry[]): Promise<VersionTimes> {
+    const known = await this.#proven
+    if (known && entries.every(({ record, version }) => known(record, version))) return known
+    return (this.#proven = versionTimes(this.#context, this.#asked.subject))
+  }
+}
+
+function inFormatOne(
+  record: Uint8Array,
+  version: number,
+  descriptor: Descriptor,
+  content: Uint8Array | undefined,
+): Opened {
+  const unpacked = { format: 1, timeMs: undefined, pack: '', weight: ROW_WEIGHT }
+  const row = { record, id: toHex(record), version, descriptor, ...unpacked }
+  return { row, size: content?.length ?? 0, content }
+}

@@ -1,0 +1,139 @@
+/**
+ * Keeps what permits opened, in memory, until the first of them ends. A request gets a visit only
+ * by showing an answer that the node gave after the request began (ADR 0060).
+ */
+import { LRUCache } from 'lru-cache'
+import type { RpcVisitState } from '../../../primitives/rpc-types.ts'
+import { KeyedLock } from '../../../vault/disk/keyed-lock.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import type { Listing, Row } from './listing.ts'
+
+/** Estimates, in bytes. */
+const WEIGHTS = { visit: 4096, change: 200, body: 300 } as const
+/** For a visit that never gets a permit, and for networks with longer permits. */
+const AGE_MS_MAX = 300_000
+const MEMOS_MAX = 4
+
+/** Bytes and not JSON, because serving a resource rewrites its references in place. */
+export interface Body {
+  readonly row: Row
+  readonly bytes: Uint8Array
+}
+
+const weightOf = ({ row, bytes }: Body): number => WEIGHTS.body + row.weight + bytes.length
+
+/** `asOf` is the value of `seen` before the decision was asked for. Later changes outdate it. */
+export class Visit {
+  readonly id: string
+  /** So that requests that arrive together list the chart once. */
+  readonly lock = new KeyedLock()
+  /** What the latest searches found out about each row. */
+  readonly memos = new LRUCache<string, WeakMap<Row, unknown>>({ max: MEMOS_MAX })
+  /** The number of the node's changes that have been applied. */
+  seen: number
+  untilMs = Date.now() + AGE_MS_MAX
+  listed: { readonly listing: Listing; readonly asOf: number } | undefined
+  readonly #changedAt = new Map<string, number>()
+  readonly #bodies = new Map<string, Body>()
+  #bodyWeight = 0
+
+  constructor(id: string, seen: number) {
+    this.id = id
+    this.seen = seen
+  }
+
+  get weight(): number {
+    const own = WEIGHTS.visit + WEIGHTS.change * this.#changedAt.size
+    return own + this.#bodyWeight + (this.listed?.listing.weight ?? 0)
+  }
+
+  /** Answers may arrive in any order. False if this one leaves a gap. */
+  apply({ count, changed }: Pick<RpcVisitState, 'count' | 'changed'>): boolean {
+    const first = count - changed.length
+    if (first > this.seen) return false
+    for (const id of changed.slice(this.seen - first)) {
+      this.#changedAt.set(id, ++this.seen)
+      this.#drop(id)
+    }
+    return true
+  }
+
+  changedAfter(asOf: number): Set<string> {
+    return new Set([...this.#changedAt].filter(([, at]) => at > asOf).map(([id]) => id))
+  }
+
+  body(id: string): Body | undefined {
+    return this.#bodies.get(id)
+  }
+
+  keep({ row, bytes }: Body, asOf: number): void {
+    if ((this.#changedAt.get(row.id) ?? 0) > asOf) return
+    this.#drop(row.id)
+    // A copy, because a view would keep the whole buffer that it was cut from.
+    const body = { row, bytes: new Uint8Array(bytes) }
+    this.#bodies.set(row.id, body)
+    this.#bodyWeight += weightOf(body)
+  }
+
+  /** Drops bodies, oldest first. */
+  shrinkTo(weight: number): void {
+    for (const id of this.#bodies.keys()) {
+      if (this.weight <= weight) return
+      this.#drop(id)
+    }
+  }
+
+  #drop(id: string): void {
+    const body = this.#bodies.get(id)
+    if (this.#bodies.delete(id)) this.#bodyWeight -= weightOf(body!)
+  }
+}
+
+/** Everything that a decision or its audit entry says about who asks. */
+export const visitName = ({ client, grant, purpose, details }: Caller, subject: string): string =>
+  JSON.stringify([toHex(client.signer().id), grant.profile.id, details, purpose, subject])
+
+export class Visits {
+  readonly #weightMax: number
+  /** Boxed, because the cache takes a new size only with a new value. */
+  readonly #visits: LRUCache<string, { readonly visit: Visit }>
+
+  constructor({ config }: Pick<GatewayContext, 'config'>) {
+    this.#weightMax = config.readCacheMiB * 2 ** 20
+    this.#visits = new LRUCache({
+      maxSize: Math.max(1, this.#weightMax),
+      sizeCalculation: ({ visit }) => visit.weight,
+      ttl: AGE_MS_MAX,
+      ttlAutopurge: true,
+    })
+  }
+
+  /** What to tell the node. */
+  position(name: string): { readonly visit: string; readonly seen: number } | undefined {
+    const visit = this.#visits.peek(name)?.visit
+    return visit && { visit: visit.id, seen: visit.seen }
+  }
+
+  /** `state` is undefined if the node did not answer. */
+  resume(name: string, state: Omit<RpcVisitState, 'older'> | undefined): Visit | undefined {
+    if (!state?.visit) return void this.#visits.delete(name)
+    const known = this.#visits.peek(name)?.visit
+    const holds = known?.id === state.visit && Date.now() < known.untilMs && known.apply(state)
+    const visit = holds ? known : new Visit(state.visit, state.count)
+    this.#put(name, visit)
+    return visit
+  }
+
+  /** Call it after a visit has grown. One that was dropped meanwhile keeps no bodies. */
+  weigh(name: string, visit: Visit): void {
+    if (this.#visits.peek(name)?.visit === visit) this.#put(name, visit)
+    else visit.shrinkTo(0)
+  }
+
+  #put(name: string, visit: Visit): void {
+    visit.shrinkTo(this.#weightMax)
+    this.#visits.set(name, { visit }, { ttl: Math.max(1, visit.untilMs - Date.now()) })
+  }
+}

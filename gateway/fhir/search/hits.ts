@@ -1,0 +1,69 @@
+/** Results that have their place in an order before their bodies are opened. */
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import type { Chart } from '../read/chart.ts'
+import type { Row } from '../read/listing.ts'
+import { CHARTS_AT_ONCE } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { pageOf, type SortKey } from './paging.ts'
+
+/** A page with more content than this ends early. */
+const PAGE_BYTES_MAX = 128 * 1024 * 1024
+
+export interface RowHit {
+  readonly key: SortKey
+  readonly chart: Chart
+  readonly row: Row
+}
+
+export type Hit = RowHit | { readonly key: SortKey; readonly served: Served }
+
+export interface Page {
+  readonly page: readonly Served[]
+  readonly next: SortKey | undefined
+}
+
+/** Opens the rows that `memo` lacks, a batch at a time, and remembers only what `judge` says of each. */
+export async function judgeBodies<T>(
+  chart: Chart,
+  rows: readonly Row[],
+  memo: WeakMap<Row, T>,
+  judge: (batch: readonly Served[]) => Promise<(served: Served) => T>,
+): Promise<void> {
+  const { byId } = await chart.listing()
+  for await (const batch of chart.open(rows.filter((row) => !memo.has(row)))) {
+    const verdictOn = await judge(batch)
+    for (const served of batch) memo.set(byId.get(toHex(served.record))!, verdictOn(served))
+  }
+}
+
+/** Not linked. It lacks the records that have closed since they were listed. */
+export async function openPage(
+  hits: readonly Hit[],
+  descending: readonly boolean[],
+  count: number,
+  after: SortKey | undefined,
+): Promise<Page> {
+  const { page, next } = pageOf(hits, { keyOf: ({ key }) => key, descending }, count, after)
+  const opened = new Map<string, Served>()
+  let bytes = 0
+  const isTooLarge = (): boolean => bytes > PAGE_BYTES_MAX && opened.size > 1
+  const byChart = groupBy(
+    page.filter((hit) => 'row' in hit),
+    ({ chart }) => chart,
+  )
+  await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, own]) => {
+    if (isTooLarge()) return
+    for await (const batch of chart.open(own.map(({ row }) => row))) {
+      for (const served of batch) {
+        opened.set(toHex(served.record), served)
+        bytes += served.size ?? 0
+      }
+      if (isTooLarge()) return
+    }
+  })
+  if (isTooLarge()) return openPage(hits, descending, opened.size >> 1, after)
+  const served = page.flatMap((hit) => ('row' in hit ? (opened.get(hit.row.id) ?? []) : hit.served))
+  return { page: served, next }
+}
