@@ -6,6 +6,7 @@ import { SteleError } from '../primitives/error.ts'
 import { syncDirectory } from '../host/durable-file.ts'
 import { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
+import { CachedFiles } from './cached-files.ts'
 import { KeyStore } from './key-store.ts'
 import { PackKeyStore } from './pack-key-store.ts'
 import { PatientStore } from './patient-store.ts'
@@ -58,7 +59,7 @@ export class CustodianKeys {
   readonly enrolments: EncryptedFiles
   readonly patients: PatientStore
   readonly reviews: ReviewStore
-  /** Subject → digest of its last complete backup. */
+  /** Subject → digest of a backup by release 0.2.0. Nothing reads it, but an erasure destroys it. */
   readonly backedUp: EncryptedFiles
   readonly #relations: EncryptedFiles
   /** The accounts of which everything was erased. The values are empty. */
@@ -74,8 +75,8 @@ export class CustodianKeys {
     this.patients = new PatientStore(options, masterKey)
     this.reviews = new ReviewStore(options, masterKey)
     this.backedUp = new EncryptedFiles({ directory: join(options.directory, 'backed-up') }, masterKey)
-    this.#relations = new EncryptedFiles({ directory: join(options.directory, 'relations') }, masterKey)
-    this.#erased = new EncryptedFiles({ directory: join(options.directory, 'erased') }, masterKey)
+    this.#relations = new CachedFiles({ directory: join(options.directory, 'relations') }, masterKey)
+    this.#erased = new CachedFiles({ directory: join(options.directory, 'erased') }, masterKey)
   }
 
   /** `KEY_STORE_WRONG_KEY` when the folder was made under another master key. */

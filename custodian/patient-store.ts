@@ -5,6 +5,7 @@
  * on every lookup, so a crash between the two writes leaves no wrong answer.
  */
 import { join } from 'node:path'
+import { forEachBounded } from '../primitives/bounded.ts'
 import { equalBytes, toHex, utf8Bytes } from '../primitives/bytes.ts'
 import {
   array,
@@ -21,6 +22,7 @@ import { errorCode } from '../primitives/error.ts'
 import { sha256 } from '../primitives/hash.ts'
 import { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
+import { CachedFiles } from './cached-files.ts'
 import { LabelStore } from './labels/label-store.ts'
 import {
   decodePatientFile,
@@ -46,6 +48,7 @@ import type { PatientIdentity } from './patient-identity.ts'
 
 /** Accounts listed under one index key. A key that so many share identifies nobody. */
 const HOLDERS_MAX = 8
+const KEYS_AT_ONCE = 32
 
 export const accountList = array(fixedBytes(32), { max: HOLDERS_MAX })
 
@@ -96,11 +99,14 @@ export class PatientStore {
   readonly #locks = new KeyedLock()
 
   constructor({ directory }: { readonly directory: string }, masterKey: Uint8Array) {
-    this.#files = new EncryptedFiles(
+    this.#files = new CachedFiles(
       { directory: join(directory, 'patients'), valueBytesMax: PATIENT_FILE_BYTES_MAX },
       masterKey,
     )
-    this.#index = new EncryptedFiles({ directory: join(directory, 'patient-index') }, masterKey)
+    this.#index = new EncryptedFiles(
+      { directory: join(directory, 'patient-index'), appended: true },
+      masterKey,
+    )
     this.labels = new LabelStore(join(directory, 'labels'), masterKey, {
       labels: async (account) => (await this.#file(account)).labels,
       dropLabels: (account) =>
@@ -276,9 +282,11 @@ export class PatientStore {
     const after = new Set(indexKeys(identity))
     const others = async (key: string): Promise<Uint8Array[]> =>
       (await this.#listed(key)).filter((holder) => !equalBytes(holder, account))
-    for (const key of after) {
-      if (!before.has(key)) await this.#list(key, [...(await others(key)), account])
-    }
+    // Together, so that they share one sync.
+    const added = [...after].filter((key) => !before.has(key))
+    await forEachBounded(added, KEYS_AT_ONCE, async (key) =>
+      this.#list(key, [...(await others(key)), account]),
+    )
     await this.#write(account, file, { ...file, identity })
     for (const key of before) if (!after.has(key)) await this.#list(key, await others(key))
   }

@@ -14,7 +14,7 @@ import { covers, idOf, isResource, itemsOf, labelsOf, mergeItems, type Item } fr
 import { LogFiles } from './log-files.ts'
 import type { AddLabels, FinishLabels, Inherited, LabelsAdded } from './messages.ts'
 
-/** In items, of about 600 bytes each. A larger log counts as `countedMax`, so that it stays. */
+/** In items, of about 800 bytes each. A larger log counts as `countedMax`, so that it stays. */
 const CACHE = { items: 400_000, countedMax: 100_000, perAccount: 120 } as const
 
 /** Patient files of version 1 hold labels, which move to the log before it first changes. */

@@ -3,10 +3,19 @@
  * The caller runs one operation at a time for each account.
  */
 import { createHmac, randomBytes } from 'node:crypto'
-import { statSync } from 'node:fs'
+import {
+  appendFileSync,
+  closeSync,
+  fdatasync,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  statSync,
+} from 'node:fs'
 import { link, mkdir, rename, rm } from 'node:fs/promises'
-import type { FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { promisify } from 'node:util'
 import { syncDirectory } from '../../host/durable-file.ts'
 import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -15,6 +24,8 @@ import { namesIn, withFile, writeFully } from '../../vault/disk/disk.ts'
 /** The length, its complement, and a salt. */
 const HEADER_BYTES = 24
 const CHUNK_BYTES = 256 * 1024
+
+const datasync = promisify(fdatasync)
 
 export class LogFiles {
   readonly #files: string
@@ -80,13 +91,7 @@ export class LogFiles {
     frames: Iterable<string>,
     { sync }: { sync: boolean },
   ): Promise<number> {
-    const path = this.#pathOf(account)
-    const next = await withFile(path, end === 0 ? 'w' : 'r+', async (file) => {
-      if (statSync(path).size > end) await file.truncate(end)
-      const written = await this.#write(file, account, end, frames)
-      if (sync) await file.datasync()
-      return written
-    })
+    const next = await this.#write(this.#pathOf(account), account, end, frames, sync)
     if (end === 0) await syncDirectory(this.#files)
     return next
   }
@@ -95,10 +100,7 @@ export class LogFiles {
   async replace(account: Uint8Array, frames: Iterable<string>): Promise<void> {
     const [path, fresh, old] = [this.#pathOf(account), this.#newPath(), this.#newPath()]
     try {
-      await withFile(fresh, 'wx', async (file) => {
-        await this.#write(file, account, 0, frames)
-        await file.datasync()
-      })
+      await this.#write(fresh, account, 0, frames, true)
       if (this.stamp(account) !== undefined) await link(path, old)
       await rename(fresh, path)
       await syncDirectory(this.#files)
@@ -116,22 +118,32 @@ export class LogFiles {
     await destroy(old)
   }
 
+  /** Only the sync uses the thread pool, which costs more than a small write does. */
   async #write(
-    file: FileHandle,
+    path: string,
     account: Uint8Array,
     from: number,
     frames: Iterable<string>,
+    sync: boolean,
   ): Promise<number> {
-    let end = from
-    for (const text of frames) {
-      const header = randomBytes(HEADER_BYTES)
-      const sealed = encryptOnce(this.#keyOf(account, end, header), Buffer.from(text))
-      header.writeInt32BE(sealed.length, 0)
-      header.writeInt32BE(~sealed.length, 4)
-      await writeFully(file, end, Buffer.concat([header, sealed]))
-      end += HEADER_BYTES + sealed.length
+    const file = openSync(path, 'a', 0o600)
+    try {
+      if (fstatSync(file).size > from) ftruncateSync(file, from)
+      let end = from
+      for (const text of frames) {
+        if (end > from) await setImmediate()
+        const header = randomBytes(HEADER_BYTES)
+        const sealed = encryptOnce(this.#keyOf(account, end, header), Buffer.from(text))
+        header.writeInt32BE(sealed.length, 0)
+        header.writeInt32BE(~sealed.length, 4)
+        appendFileSync(file, Buffer.concat([header, sealed]))
+        end += HEADER_BYTES + sealed.length
+      }
+      if (sync) await datasync(file)
+      return end
+    } finally {
+      closeSync(file)
     }
-    return end
   }
 
   #open(account: Uint8Array, offset: number, frame: Buffer): string | undefined {

@@ -50,6 +50,7 @@ import { ShareStore } from '../../vault/shares/share-store.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
+import { objectsIn } from '../vault/object-files.ts'
 
 t.setTimeout(590_000)
 
@@ -517,6 +518,8 @@ t.test('erasing a patient leaves nothing of them, and all of another patient', a
       store,
     )
   }
+  t.same(await objectsIn(join(own.dataDir, 'patient-index')), [])
+  t.same(readdirSync(join(own.dataDir, 'labels', 'files')), [])
   await t.rejects(own.door.keepRelation(subject, card.tagKey), {
     details: { code: 'CHART_ERASED' },
   })

@@ -12,6 +12,7 @@ import { SMALL_SEGMENTS_MAX } from '../../custodian/search/merge-plan.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
+import { awaitIndex } from '../../institution/flush-index.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -199,4 +200,13 @@ t.test('an erased patient leaves the index', async (t) => {
   await stele.erasePatient(ana.client)
   await until('identifier', 'urn:mrn|4711', [])
   t.same(await postings('code', 'second'), ['ben 1'])
+})
+
+t.test('a search waits for a write that nobody flushed, also across a crash', async (t) => {
+  for (const code of ['waited', 'crashed']) {
+    await put(ben, code, code, { flush: false })
+    if (code === 'crashed') await scene.crashCustodian()
+    await eventually(() => awaitIndex(door), Boolean)
+    t.same(await postings('code', code), ['ben 1'])
+  }
 })

@@ -162,7 +162,11 @@ await t.test('create and update', LONG, async (t) => {
   t.equal(first.headers.get('location'), `${net.gateway(1).fhir}/${path}/_history/1`)
   const read = await send('GET', path)
   t.match(read.text, '"value":1.50')
-  const found = await send('GET', `Observation?code=${code.system}|${code.code}`)
+  // On a slow machine the index may be late, but then the answer must say so.
+  const found = await eventually(
+    () => send('GET', `Observation?code=${code.system}|${code.code}`),
+    ({ text: answer }) => !answer.includes('may not be indexed yet'),
+  )
   t.match(found.json.entry, [{ resource: { id: first.json.id } }], 'searchable at once')
 
   const put = (body, headers) => send('PUT', path, body, headers)

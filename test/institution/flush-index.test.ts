@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { NO_INDEX } from '../../custodian/search/status.ts'
 import { CustodianDoorClient } from '../../custodian/socket-client.ts'
-import { flushIndex } from '../../institution/flush-index.ts'
+import { awaitIndex, flushIndex } from '../../institution/flush-index.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 
 const after = (status) => flushIndex({ index: async () => ({ ...NO_INDEX, ...status }) })
@@ -19,4 +19,9 @@ t.test('it warns of failures and unreadable records, but not before the upgrade'
   t.match(await after({ unreadable: 2 }), [/^2 records cannot be searched/])
   t.same(await after({ failure: 'UPGRADE_VOTE_MISSING' }), [])
   t.same(await after({}), [])
+})
+
+t.test('a search is told when the index may lack a write', async (t) => {
+  const given = (failure) => awaitIndex({ index: async () => ({ ...NO_INDEX, failure }) })
+  t.same([await given(null), await given('CUSTODIAN_INDEX_PENDING')], [true, false])
 })
