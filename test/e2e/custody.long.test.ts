@@ -441,6 +441,7 @@ t.test(
 t.test('a change that a crash left without a backup is found, and old copies go', async (t) => {
   const [{ client }, subject, keys] = [hospital, fromHex(cy), await keysOf(1)]
   await killCustodian(1)
+  await keys.start()
   const backups = new Backups({ member: 1, quietMs: 0 }, { client, keys, logger: silentLogger })
   const copies = async () => copiesOf((await getChartLog(client, subject)).chart).length
   const learn = (name) => {
