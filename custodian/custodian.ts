@@ -19,6 +19,7 @@ import type { Genesis } from '../primitives/genesis.ts'
 import { sectionStateKey } from '../primitives/state-key.ts'
 import { takeLock } from '../host/lock.ts'
 import { Backups } from './backups.ts'
+import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from './config.ts'
 import { CustodianCursor } from './cursor.ts'
 import { DueErasures } from './due-erasures.ts'
@@ -71,6 +72,7 @@ export class Custodian {
   readonly #genomes: Genomes
   readonly #repair: PackRepair
   readonly #foreignDealings: ForeignDealings
+  readonly #compactor: Compactor
   readonly #tagKeys: TagKeyGiver
   readonly #door: CustodianDoor
   readonly #follower: CustodianFollower
@@ -103,6 +105,7 @@ export class Custodian {
     this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, genomes, indexer, studyRows, readFact, logger })
     this.#repair = new PackRepair({ client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#foreignDealings = new ForeignDealings({ directory: config.dataDir, member: config.member }, { client, repair: this.#repair, logger })
+    this.#compactor = new Compactor({ member: config.member, masterKey }, { client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, keys: this.#keys, erasuresApplied, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {
       chain, logger, followMembers: () => followMembers(client), cursor: new CustodianCursor(join(config.dataDir, 'cursor')),
@@ -130,6 +133,7 @@ export class Custodian {
       this.#backups.start()
       this.#repair.start()
       this.#foreignDealings.start()
+      this.#compactor.start()
       this.#indexer.start()
       this.#tagKeys.start()
     } catch (error) {
@@ -148,7 +152,7 @@ export class Custodian {
     const waitMs = node.ok ? PROBE_MS : 0
     const [isApplied] = await Promise.all([this.#erasures.applied(waitMs).then(() => true, () => false), Promise.race([compared, sleep(waitMs, undefined, { ref: false })])])
     const hasFolder = existsSync(join(this.#settings.config.dataDir, 'keys', 'check'))
-    this.#show({ counts: this.#follower.counts, keysMissing: !hasFolder || this.#keyCheck.isMissing === true })
+    this.#show({ counts: this.#follower.counts, foreignCompactions: this.#compactor.foreign, keysMissing: !hasFolder || this.#keyCheck.isMissing === true })
     return [
       node,
       { name: 'erasures', ok: isApplied, text: isApplied ? 'applied' : 'not applied yet; no key is released until they are' },
@@ -160,7 +164,7 @@ export class Custodian {
     this.#genomes.stop()
     await this.#keyCheck.stop()
     await this.#erasures.stop()
-    await Promise.all([this.#dueErasures.stop(), this.#backups.stop(), this.#repair.stop(), this.#foreignDealings.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
+    await Promise.all([this.#dueErasures.stop(), this.#backups.stop(), this.#repair.stop(), this.#foreignDealings.stop(), this.#compactor.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
     await this.#door.stop()
     await this.#follower.stop()
     await this.#transport.close()

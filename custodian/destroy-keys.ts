@@ -12,7 +12,7 @@ import type { Logger } from '../primitives/ports.ts'
 import { decodeTransaction } from '../primitives/transaction.ts'
 import type { CustodianKeys } from './master-key.ts'
 import { latestVersions } from './proven-erasures.ts'
-import type { ProvenState } from './proven-erasures.ts'
+import type { ProvenErasure, ProvenState } from './proven-erasures.ts'
 
 export interface DestroyParts {
   readonly chain: Uint8Array
@@ -32,14 +32,14 @@ const reporter =
 /** Carries out proven erasures. It can be repeated after a crash at any step. */
 export async function destroyErased(
   parts: DestroyParts,
-  scopes: readonly ErasureScope[],
+  scopes: readonly ProvenErasure[],
 ): Promise<void> {
   const { keys, state, signal } = parts
   for (const { subject, all, packs, records } of scopes) {
     signal.throwIfAborted()
     // First, so that an import that is still running cannot store anything behind this work.
     if (all) await keys.markErased(subject)
-    for (const { pack, kept } of packs) await keepOnly(parts, pack, kept)
+    for (const { pack, slots } of packs) await keepOnly(parts, pack, new Set(slots))
     if (all) continue
     for (const [i, latest] of (await latestVersions(state.values, records)).entries()) {
       // One more, because a failed attempt to register the next version leaves its keys.

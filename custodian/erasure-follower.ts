@@ -171,7 +171,7 @@ export class ErasureFollower {
   async #applyBatch(end: number): Promise<void> {
     const from = this.#cursor.saved.count
     const count = Math.min(end, from + BATCH)
-    const erasures = await proveErasures(this.#parts.state.values, from, count)
+    const erasures = await proveErasures(this.#parts.state, from, count)
     await destroyErased(this.#parts, erasures)
     await this.#alsoErase?.(erasures)
     for (const { subject } of erasures) this.#onApplied?.(subject)

@@ -5,12 +5,10 @@ import { bytesOf } from '../client/hex.ts'
 import { dealKeys, findHolders } from '../client/packs/deal-keys.ts'
 import type { Holders, PackKeys } from '../client/packs/deal-keys.ts'
 import { withoutSignatures } from '../contracts/charts/dealing.ts'
-import { keptPacks } from '../contracts/charts/read.ts'
-import type { KeptPack } from '../contracts/charts/read.ts'
 import { remoteState } from '../datasets/remote-state.ts'
 import { repeat } from '../host/repeat.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
-import { equalBytes, toHex } from '../primitives/bytes.ts'
+import { toHex } from '../primitives/bytes.ts'
 import { CHART_LIMITS, dealingHash } from '../primitives/calls/charts.ts'
 import type { Dealing, SignedDealing } from '../primitives/calls/charts.ts'
 import { isRepairable } from '../primitives/pack-health.ts'
@@ -19,6 +17,7 @@ import type { RpcPackRepairs } from '../primitives/rpc-types.ts'
 import { HOUR_MS } from '../primitives/time.ts'
 import { unlessBeforeUpgrade } from './before-upgrade.ts'
 import type { PackKeyStore } from './pack-key-store.ts'
+import { keysToDeal } from './proven-keys.ts'
 
 const POLL_MS = 2_000
 /** Packs that could not be repaired are tried again after a delay that doubles; ms. */
@@ -37,13 +36,6 @@ export interface RepairParts {
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
   readonly logger: Logger
-}
-
-/** The keys that a dealing must cover, or undefined if one is missing. `slots` are not erased. */
-function keysToDeal(held: PackKeys, slots: readonly number[] | undefined): PackKeys | undefined {
-  const wanted = new Set(slots)
-  const entries = held.entries.filter(({ slot }) => wanted.has(slot))
-  return wanted.size > 0 && entries.length === wanted.size ? { ...held, entries } : undefined
 }
 
 export class PackRepair {
@@ -126,7 +118,7 @@ export class PackRepair {
       const { number, threshold } = current
       const item = { pack: toHex(pack), number, threshold, holders: [], live: [] }
       // Without its keys, which an erasure may have destroyed, trying again does not help.
-      if ((await this.#keysOf(item, new Map())) === undefined) continue
+      if ((await this.#keysOf([item]))[0] === undefined) continue
       if ((await this.#repair([item], holders)) === 0) isDone = false
     }
     return isDone
@@ -139,13 +131,14 @@ export class PackRepair {
     const voters = client.chain.members.voters.map(({ node }) => node)
     const helps = (item: Repair, nodes: readonly { readonly node: number }[]): boolean =>
       isRepairable(item, { voters, answering: nodes.map(({ node }) => node) })
-    const charts = new Map<string, Promise<KeptPack[]>>()
+    const due = batch.filter(
+      (item) => helps(item, holders.now.nodes) && this.#countOf(item.pack) < DEALINGS_PER_HOUR_MAX,
+    )
+    const found = await this.#keysOf(due)
     const dealings: { pack: Uint8Array; dealing: SignedDealing }[] = []
-    await forEachBounded(batch, AT_ONCE, async (item) => {
-      if (!helps(item, holders.now.nodes) || this.#countOf(item.pack) >= DEALINGS_PER_HOUR_MAX)
-        return
-      const keys = await this.#keysOf(item, charts)
-      if (keys === undefined) return
+    await forEachBounded([...due.entries()], AT_ONCE, async ([i, item]) => {
+      const keys = found[i]
+      if (keys === undefined || !helps(item, holders.now.nodes)) return
       const dealing = await dealKeys(client, keys, item.number + 1, holders.now, { signal })
       // A holder that did not store these shares is left out for the rest of the pass.
       const stored = new Set(dealing.holders.map(({ node }) => node))
@@ -165,29 +158,14 @@ export class PackRepair {
     return dealings.length
   }
 
-  /** Only a proven erasure leaves a slot out, so a lying node cannot make a record unreadable. */
-  async #keysOf(
-    item: Repair,
-    charts: Map<string, Promise<KeptPack[]>>,
-  ): Promise<PackKeys | undefined> {
+  /** Undefined for a pack that needs no dealing, or lacks a key. */
+  async #keysOf(items: readonly Repair[]): Promise<(PackKeys | undefined)[]> {
     const { client, packs } = this.#parts
-    const held = await packs.getIntact(bytesOf('pack', item.pack, 32))
-    if (held === undefined) return this.#reportMissing()
-    const subject = toHex(held.subject)
-    const proving =
-      charts.get(subject) ??
-      remoteState(client, 'final', { signal: this.#stop.signal }).read((reader) =>
-        keptPacks(reader, held.subject),
-      )
-    charts.set(subject, proving)
-    const slots = (await proving).find(({ pack }) => equalBytes(pack, held.pack))?.slots
-    const keys = keysToDeal(held, slots)
-    return keys === undefined && (slots?.length ?? 0) > 0 ? this.#reportMissing() : keys
-  }
-
-  #reportMissing(): undefined {
-    this.#withoutKeys++
-    return undefined
+    const state = remoteState(client, 'rising', { signal: this.#stop.signal })
+    const ids = items.map(({ pack }) => bytesOf('pack', pack, 32))
+    const found = await keysToDeal(state, packs, ids)
+    this.#withoutKeys += found.filter((each) => each === 'missing').length
+    return found.map((each) => (typeof each === 'string' ? undefined : each))
   }
 
   #countOf(pack: string): number {

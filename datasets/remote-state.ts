@@ -15,8 +15,9 @@ import { poll } from '../primitives/retry.ts'
  * - `linearizable`: the node first waits for every committed block. This trusts the node to wait.
  * - `minHeight`: a proof below this height throws `CUSTODIAN_PROOF_STALE`. This holds against a
  *   Byzantine node.
+ * - `rising`: no row is older than one that was fetched before it, as a chart's index needs.
  */
-export type Freshness = 'final' | 'linearizable' | { readonly minHeight: bigint }
+export type Freshness = 'final' | 'rising' | 'linearizable' | { readonly minHeight: bigint }
 
 type Prove = (keys: readonly Uint8Array[], onProven: OnProven) => Promise<void>
 
@@ -70,6 +71,31 @@ export class RemoteState {
     }
   }
 
+  /** As `map`, for use inside `read`. An item that lacks a row does not hide what the others lack. */
+  readonly map = <T, R>(items: readonly T[], work: (item: T) => R): R[] => {
+    const failures: unknown[] = []
+    const results: R[] = []
+    for (const item of items) {
+      try {
+        results.push(work(item))
+      } catch (error) {
+        failures.push(error)
+      }
+    }
+    if (failures.length > 0) throw failures[0]
+    return results
+  }
+
+  /** Reads for many items in as few round trips as for one. */
+  readEach<T, R>(items: readonly T[], work: (reader: Reader, item: T) => R): Promise<R[]> {
+    return this.read((reader) => this.map(items, (item) => work(reader, item)))
+  }
+
+  /** The row is fetched again when it is next read. */
+  forget(key: Uint8Array): void {
+    this.#rows.delete(toHex(key))
+  }
+
   prefetch(keys: readonly Uint8Array[]): Promise<void> {
     return this.read(() => undefined, keys)
   }
@@ -96,13 +122,15 @@ export function remoteState(
   freshness: Freshness = 'final',
   options: SignedOptions = {},
 ): RemoteState {
-  const minHeight = typeof freshness === 'object' ? freshness.minHeight : 0n
+  let floor = typeof freshness === 'object' ? freshness.minHeight : 0n
   let mustCatchUp = freshness === 'linearizable'
   return new RemoteState(async (keys, onProven) => {
     if (mustCatchUp) await catchUp(client, options)
     mustCatchUp = false
+    const minHeight = floor
     const onFresh: OnProven = (key, value, header) => {
       if (header.height < minHeight) throw stale(header.height, minHeight)
+      if (freshness === 'rising' && header.height > floor) floor = header.height
       onProven(key, value, header)
     }
     await proveEach(client, keys, onFresh, options)

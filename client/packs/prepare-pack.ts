@@ -22,10 +22,10 @@ export interface PreparedPack {
 }
 
 /** Random slots for the entries. The slots that a reader sees tell nothing about the others. */
-function placeEntries(
-  entries: readonly EntryInput[],
+export function placeEntries<T>(
+  entries: readonly T[],
   random: Random,
-): { entry: EntryInput; slot: number }[] {
+): { entry: T; slot: number }[] {
   // The first steps of a Fisher-Yates shuffle. With 64 bits for each, the bias is below 2^-55.
   const draws = new DataView(new Uint8Array(random.bytes(8 * PACK_LIMITS.slots)).buffer)
   const moved = new Map<number, number>()
@@ -111,7 +111,7 @@ export async function preparePack(
 }
 
 /** Puts the pack's blob into the spool, and returns its chunk root. */
-async function spoolBlob(spool: CipherSpool, bytes: Uint8Array): Promise<Uint8Array> {
+export async function spoolBlob(spool: CipherSpool, bytes: Uint8Array): Promise<Uint8Array> {
   const hashes: Uint8Array[] = []
   for (let at = 0; at < bytes.length; at += BLOB_LIMITS.chunkBytes) {
     const chunk = bytes.subarray(at, at + BLOB_LIMITS.chunkBytes)

@@ -68,25 +68,6 @@ export function detailsRecipients(
   return keys.map(({ key }) => key)
 }
 
-/** The slots of a pack whose keys must still be kept. None: the pack's blob can be deleted. */
-export interface KeptPack {
-  readonly pack: Uint8Array
-  readonly slots: readonly number[]
-}
-
-/** Every pack of a subject, including those of an incomplete import. */
-export function keptPacks(reader: Reader, subject: Uint8Array): KeptPack[] {
-  const head = reader.get(heads, subject)
-  const count = (head?.revision ?? 0) + (head?.pending?.packs.length ?? 0)
-  const byPosition = new Map<number, { pack: Uint8Array; slots: number[] }>()
-  for (const entry of foldChart(subject, readRows(reader, subject, 0, count)).entries) {
-    const kept = byPosition.get(entry.position) ?? { pack: entry.pack.pack, slots: [] }
-    byPosition.set(entry.position, kept)
-    if (entry.state !== 'erased') kept.slots.push(entry.slot)
-  }
-  return [...byPosition.values()]
-}
-
 /** Whether the format 1 versions of a record were erased, alone or with everything of its subject. */
 export function isErasedInFormatOne(reader: Reader, record: Uint8Array): boolean {
   if (reader.get(marks, record)?.state === 'erased') return true

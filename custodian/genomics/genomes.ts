@@ -12,11 +12,10 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { newestOf, type Chart, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { entriesInPack, openEntry } from '../../privacy/packs/pack-format.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 import type { PackKeyStore } from '../pack-key-store.ts'
 import { IndexLedger } from '../search/index-ledger.ts'
-import { download } from '../read-entries.ts'
+import { findEntries } from '../read-entries.ts'
 import { GenomeIndex } from './genome-index.ts'
 import { decodeGenomicNote, decodeLimits } from './notes.ts'
 import { Refusals } from './refusals.ts'
@@ -231,21 +230,17 @@ export class Genomes {
 
   /** Undefined, with a warning, if the record's key or blob is missing or damaged. */
   async #open<T>(
-    { pack: { pack }, slot, version }: ChartEntry,
+    entry: ChartEntry,
     read: (content: Uint8Array) => T | Promise<T>,
   ): Promise<T | undefined> {
     const { client, packs } = this.#parts
     const { signal } = this.#stopping
     try {
-      const key = (await packs.getIntact(pack))?.entries.find((each) => each.slot === slot)?.key
-      const blob = key && (await download(client, pack, signal))
-      const entry = blob && entriesInPack(blob).get(slot)
-      if (!key || !entry)
+      const { value: found } = await findEntries({ client, packs, signal }, [entry]).next()
+      if (found === undefined)
         throw new SteleError({ code: 'PACK_DAMAGED', message: 'a key or an entry is missing' })
-      const place = { record: entry.record, version, pack, slot, key }
-      const opened = { ...openEntry(pack, entry, 'body', key), ...place }
       const { plaintextBytesMax } = READ_DEFAULTS
-      return await read(await entryContent(client, opened, plaintextBytesMax, { signal }))
+      return await read(await entryContent(client, found.open(), plaintextBytesMax, { signal }))
     } catch (error) {
       if (!IS_OF_RECORD.test(errorCode(error) ?? '')) throw error
       this.#warn(error)

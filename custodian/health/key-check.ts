@@ -4,7 +4,9 @@
  */
 import type { Client } from '../../client/create-client.ts'
 import { bytesOf } from '../../client/hex.ts'
-import { keptPacks } from '../../contracts/charts/read.ts'
+import { KeptSlots, packAt } from '../../contracts/charts/kept-packs.ts'
+import { heads } from '../../contracts/charts/tables.ts'
+import { progress } from '../../contracts/charts/volumes/tables.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { repeat } from '../../host/repeat.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -17,6 +19,8 @@ import type { HealthCheck } from './checks.ts'
 const SAMPLE = 3
 /** Erased charts have no keys to compare. At most this many charts are read at each end. */
 const READ_MAX = 100
+/** Of a long log, this many rows are compared at each end. */
+const ROWS = 32
 const SCHEDULE = { firstMs: 0, intervalMs: 600_000, retryMs: 1_000 }
 const CALL_MS = 10_000
 
@@ -84,16 +88,27 @@ export class KeyCheck {
     return { oldest: items, newest: last.toReversed() }
   }
 
+  #packsAtEnds(subject: Uint8Array): Promise<Uint8Array[]> {
+    const state = remoteState(this.#parts.client, 'rising', this.#call)
+    // Without its progress, a chart's whole log would be fetched.
+    const expected = [progress.keyOf(subject)]
+    return state.read((reader) => {
+      const head = reader.get(heads, subject)
+      const count = (head?.revision ?? 0) + (head?.pending?.packs.length ?? 0)
+      const length = Math.min(count, 2 * ROWS)
+      const kept = new KeptSlots(reader, subject)
+      return Array.from({ length }, (_, i) => (i < ROWS ? i : count - length + i))
+        .filter((position) => kept.logged(position).length > 0)
+        .map((position) => packAt(reader, subject, position)!.pack)
+    }, expected)
+  }
+
   async #lacksKeys(subjects: readonly string[]): Promise<boolean> {
-    const { client, packs } = this.#parts
+    const { packs } = this.#parts
     let compared = 0
     for (const each of subjects.slice(0, READ_MAX)) {
-      const subject = bytesOf('items', each, 32)
-      const all = await remoteState(client, 'final', this.#call).read((reader) =>
-        keptPacks(reader, subject),
-      )
-      const kept = all.filter(({ slots }) => slots.length > 0)
-      for (const { pack } of kept) if ((await packs.getIntact(pack)) === undefined) return true
+      const kept = await this.#packsAtEnds(bytesOf('items', each, 32))
+      for (const pack of kept) if ((await packs.getIntact(pack)) === undefined) return true
       if (kept.length > 0 && ++compared === SAMPLE) break
     }
     return false

@@ -4,6 +4,7 @@ import type { FollowerCounts } from '../permit-follower.ts'
 
 export interface CustodianReadings {
   readonly counts: FollowerCounts
+  readonly foreignCompactions: number
   readonly keysMissing: boolean
 }
 
@@ -12,6 +13,10 @@ export function createCustodianMetrics(register: MetricsRegister) {
   const keysMissing = register.gauge(
     'stele_custodian_keys_missing',
     "1 while the ledger lists packs of this institution whose keys are not in the custodian's folder",
+  )
+  const foreign = register.gauge(
+    'stele_custodian_foreign_compactions',
+    'Compactions that the custodian has found since its start and did not make',
   )
   const releases = register.counter(
     'stele_custodian_releases_total',
@@ -23,7 +28,8 @@ export function createCustodianMetrics(register: MetricsRegister) {
     'Failures to read permits or to release keys',
   )
   let shown: FollowerCounts = { released: 0, ended: 0, waiting: 0, faults: 0 }
-  return ({ counts, keysMissing: isMissing }: CustodianReadings): void => {
+  return ({ counts, foreignCompactions, keysMissing: isMissing }: CustodianReadings): void => {
+    foreign.set(foreignCompactions)
     keysMissing.set(Number(isMissing))
     for (const outcome of ['released', 'ended', 'waiting'] as const)
       releases.inc({ outcome }, counts[outcome] - shown[outcome])

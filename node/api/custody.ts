@@ -9,10 +9,13 @@ import {
 } from '../../contracts/charts/tables.ts'
 import { readAccount, readerOf, takesPart } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { sha256 } from '../../primitives/hash.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import type { Compactable } from '../../rpc/methods/compaction.ts'
 import type { CustodyPort, ReadableQuery } from '../../rpc/methods/custody.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type {
@@ -95,11 +98,19 @@ export class NodeCustody implements CustodyPort {
     }
   }
 
+  async compactable(caller: Caller): Promise<Compactable> {
+    this.#requireOwnInstitution(caller)
+    const protocol = protocolAt(this.#reader, BigInt(this.#node.parts.executor.tip.height + 1))
+    if (protocol < AUTHORITY_PROTOCOL) return { changes: 0, due: null }
+    const { changes, due } = this.#monitor.compactable(caller.member)
+    return {
+      changes,
+      due: due ? { subject: toHex(due.subject), positions: [...due.positions] } : null,
+    }
+  }
+
   async repairs(skip: number, unless: string | undefined, caller: Caller): Promise<PackRepairs> {
-    this.#requireInstitution(caller)
-    const { config, rules } = this.#node.parts
-    if (rules.members.voters.find(({ node }) => node === config.node)?.member !== caller.member)
-      throw forbidden('only the institution that runs this node may repair packs through it')
+    this.#requireOwnInstitution(caller)
     this.#monitor.custodianSeen()
     const { voters, answering, groups } = this.#monitor.survey()
     const due = groups.filter((each) => each.repairable && each.custodian === caller.member)
@@ -151,6 +162,15 @@ export class NodeCustody implements CustodyPort {
   async changed(after: number, caller: Caller): Promise<ChangedCharts> {
     this.#requireInstitution(caller)
     return changedCharts(this.#node.parts.store, after)
+  }
+
+  #requireOwnInstitution(caller: Caller): void {
+    this.#requireInstitution(caller)
+    const { config, rules } = this.#node.parts
+    if (rules.members.voters.find(({ node }) => node === config.node)?.member !== caller.member)
+      throw forbidden(
+        'only the institution that runs this node may repair or compact packs through it',
+      )
   }
 
   #requireInstitution({ kind, member }: Caller): void {

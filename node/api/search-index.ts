@@ -1,5 +1,6 @@
 /** The `index` methods: what this node's custodian needs to keep its search index. */
-import { heads, packs } from '../../contracts/charts/tables.ts'
+import { compactionOf } from '../../contracts/charts/placement.ts'
+import { heads, packs, type PackRow } from '../../contracts/charts/tables.ts'
 import { readerOf, recordCount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { indexedPatient } from '../../contracts/search/hits.ts'
@@ -68,9 +69,10 @@ export class NodeIndex implements IndexPort {
     const reader = this.#readerFor(caller)
     const items = ids.map((hex) => {
       const row = reader.get(packs, fromHex(hex))
-      return row && indexedPatient(reader, caller.member, row.subject)
-        ? { blob: toHex(row.blob), size: Number(row.size) }
-        : null
+      if (!row || !indexedPatient(reader, caller.member, row.subject)) return null
+      const moved = compactionOf(reader, fromHex(hex))
+      if (moved?.state !== 'final') return blobOf(row)
+      return { ...blobOf(row), compacted: blobOf(reader.get(packs, moved.pack)!) }
     })
     return { items }
   }
@@ -85,6 +87,8 @@ export class NodeIndex implements IndexPort {
     throw new SteleError({ code: 'RPC_FORBIDDEN', message })
   }
 }
+
+const blobOf = ({ blob, size }: PackRow) => ({ blob: toHex(blob), size: Number(size) })
 
 function parseDealing(hex: string): KeyDealing {
   try {

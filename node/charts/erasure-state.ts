@@ -1,5 +1,7 @@
 /** Reads from the state what an erasure orders destroyed, and who holds it. */
-import { custodianMember, readRows } from '../../contracts/charts/read.ts'
+import { erasedPositions, keptPages } from '../../contracts/charts/kept-packs.ts'
+import type { KeptPack } from '../../contracts/charts/kept-packs.ts'
+import { custodianMember } from '../../contracts/charts/read.ts'
 import { erasureCount, erasureList, erasures, packs, rows } from '../../contracts/charts/tables.ts'
 import { readAccount, readVersion, takesPart } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
@@ -18,7 +20,13 @@ export function listEnd(reader: Reader): { count: number; last: Uint8Array | nul
 /** The erasure at a position of the list. */
 export function scopeAt(reader: Reader, position: number): ErasureScope {
   const row = reader.get(erasures, reader.get(erasureList, position)!)!
-  return erasureScope(row.subject, readRows(reader, row.subject, 0, row.position + 1))
+  return erasureScope(row.subject, reader.get(rows, row.subject, row.position)!)
+}
+
+/** The logged and compacted packs that this erasure touches, with what is left of them now. */
+export function packsErasedAt(state: () => Reader, at: number): Generator<KeptPack[]> {
+  const { subject, position } = state().get(erasures, state().get(erasureList, at)!)!
+  return keptPages(state, subject, erasedPositions(state(), subject, position))
 }
 
 /** Every format 1 version of those `named` records that are the subject's. None named: of all. */
@@ -37,13 +45,18 @@ function formatOneVersions(
 }
 
 /** A pack's blob goes with its last entry, and a file with its own entry. */
-export function erasedBlobs(reader: Reader, scope: ErasureScope): Uint8Array[] {
-  const packed = scope.packs.flatMap(({ pack, kept }) => {
-    const row = reader.get(packs, pack)!
-    return [...(kept.size === 0 ? [row] : []), ...row.files.filter(({ slot }) => !kept.has(slot))]
-  })
-  const versions = formatOneVersions(reader, scope.subject, scope.records)
-  return [...packed, ...versions.flatMap(({ sections }) => sections)].map(({ blob }) => blob)
+export function erasedBlobs(reader: Reader, { pack, slots }: KeptPack): Uint8Array[] {
+  const row = reader.get(packs, pack)!
+  const files = row.files.filter(({ slot }) => !slots.includes(slot))
+  return [...(slots.length === 0 ? [row] : []), ...files].map(({ blob }) => blob)
+}
+
+export function erasedSections(
+  reader: Reader,
+  { subject, records: named }: ErasureScope,
+): Uint8Array[] {
+  const versions = formatOneVersions(reader, subject, named)
+  return versions.flatMap(({ sections }) => sections.map(({ blob }) => blob))
 }
 
 /** The member that keeps the chart, and those that wrote a format 1 version. None that has left. */

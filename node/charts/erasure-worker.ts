@@ -3,7 +3,8 @@
  * repeated, and the cursor moves last, so a crash at any point only causes a repeat.
  */
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
+import { isRetired } from '../../contracts/charts/placement.ts'
 import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
 import { erasureList, erasures, packs } from '../../contracts/charts/tables.ts'
 import { CLEANUP_SCHEDULE, repeat } from '../../host/repeat.ts'
@@ -19,7 +20,7 @@ import { ErasureCursor } from '../../vault/disk/erasure-cursor.ts'
 import type { Mailbox } from '../../vault/mailbox/mailbox.ts'
 import type { HeldSet } from '../../vault/shares/share-store.ts'
 import type { RecordCopies } from '../records/record-copies.ts'
-import { erasedBlobs, listEnd, scopeAt } from './erasure-state.ts'
+import { erasedBlobs, erasedSections, listEnd, packsErasedAt, scopeAt } from './erasure-state.ts'
 import { removeEarlierFolders, removeObsoleteShares } from './share-cleanup.ts'
 import type { CleanupParts } from './share-cleanup.ts'
 
@@ -131,16 +132,23 @@ export class ErasureWorker {
   async #destroy(from: number, to: number): Promise<void> {
     const { blobs, cache, ledger } = this.#parts
     const scopes: ErasureScope[] = []
+    const erased: Uint8Array[][] = []
     for (let at = from; at < to; at++) {
       const scope = scopeAt(ledger.reader(), at)
-      for (const { pack, kept } of scope.packs) await this.#keepOnly(pack, kept)
+      for (const page of packsErasedAt(() => ledger.reader(), at)) {
+        erased.push(page.flatMap((each) => erasedBlobs(ledger.reader(), each)))
+        // The page may show later erasures and compactions too.
+        await ledger.whenFinal(this.#stop.signal)
+        for (const { pack, slots } of page) await this.#keepOnly(pack, new Set(slots))
+        await setImmediate()
+      }
+      erased.push(erasedSections(ledger.reader(), scope))
       scopes.push(scope)
     }
     await this.#removeSealedKeys()
-    await this.#removeUnregistered(scopes)
+    await this.#removeLeftOver(scopes)
     await this.#removeEarlierFolders()
-    const erased = scopes.flatMap((scope) => erasedBlobs(ledger.reader(), scope))
-    await blobs.removeErased(erased, this.#stop.signal)
+    await blobs.removeErased(erased.flat(), this.#stop.signal)
     cache.clear()
   }
 
@@ -173,14 +181,20 @@ export class ErasureWorker {
     }
   }
 
-  async #removeUnregistered(scopes: readonly ErasureScope[]): Promise<void> {
+  async #removeLeftOver(scopes: readonly ErasureScope[]): Promise<void> {
     const { ledger, shares, logger } = this.#parts
     const bySubject = groupBy(scopes, ({ subject }) => toHex(subject))
     const onDamaged = (error: unknown): void => logger.error({ error }, 'a share file is damaged')
     for await (const { subject, pack, sets } of shares.all(onDamaged)) {
       this.#stop.signal.throwIfAborted()
       const own = bySubject.get(toHex(subject))
-      if (own === undefined || ledger.reader().get(packs, pack) !== undefined) continue
+      if (own === undefined) continue
+      // Nothing leads from the log to a compaction that was undone, but it has the same keys.
+      if (isRetired(ledger.reader(), pack)) {
+        await ledger.whenFinal(this.#stop.signal)
+        await shares.delete(pack)
+      }
+      if (ledger.reader().get(packs, pack) !== undefined) continue
       const ends = (scope: ErasureScope): boolean =>
         sets.every(({ storedAtMs }) => erasesUnregistered(scope, storedAtMs))
       if (own.some(ends)) await shares.delete(pack)

@@ -1,6 +1,8 @@
 /** Keeps the index of packs up to date, and checks that this node has the shares it signed for. */
-import { setTimeout as sleep } from 'node:timers/promises'
-import { keptPacks } from '../../contracts/charts/read.ts'
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
+import { origins } from '../../contracts/charts/compaction-tables.ts'
+import { erasedPositions, keptPages, packAt } from '../../contracts/charts/kept-packs.ts'
+import { isMovable } from '../../contracts/charts/placement.ts'
 import {
   dealings,
   heads,
@@ -15,12 +17,14 @@ import { governanceTable } from '../../contracts/membership/tables.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { chartsEvents } from '../../primitives/calls/charts.ts'
 import { decode } from '../../primitives/codec.ts'
+import type { Infer } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { Receipt } from '../../primitives/receipt.ts'
 import type { ShareStore } from '../../vault/shares/share-store.ts'
 import { PackIndex } from './pack-index.ts'
 import type { LostShares } from './pack-index.ts'
+import { SmallPacks } from './small-packs.ts'
 
 /** The scan at start-up works and pauses in turns, so that it does not delay blocks; ms. */
 const SCAN = { workMs: 5, pauseMs: 20 } as const
@@ -45,6 +49,11 @@ export function allMembers(reader: Reader): number[] {
 
 export class PackInventory {
   readonly index = new PackIndex()
+  readonly small = new SmallPacks()
+  /** Enroller → how many steps of compactions it has seen. */
+  readonly compactionSteps = new Map<number, number>()
+  /** Changes of more than a page of packs, which `check` works off. */
+  readonly #unfinished: Iterator<void>[] = []
   readonly #parts: InventoryParts
   readonly #lost = new Map<string, number>()
   readonly #unchecked = new Set<string>()
@@ -84,10 +93,12 @@ export class PackInventory {
     let pausedAt = performance.now()
     for (const member of allMembers(reader())) {
       for (let i = 0; !signal.aborted && i < (reader().get(subjectCounts, member) ?? 0); i++) {
-        this.#placeChart(reader().get(subjects, member, i)!)
-        if (performance.now() - pausedAt < SCAN.workMs) continue
-        await sleep(SCAN.pauseMs)
-        pausedAt = performance.now()
+        const pages = this.#placePages(reader().get(subjects, member, i)!)
+        while (!signal.aborted && pages.next().done !== true) {
+          if (performance.now() - pausedAt < SCAN.workMs) continue
+          await sleep(SCAN.pauseMs)
+          pausedAt = performance.now()
+        }
       }
       if (signal.aborted) return
     }
@@ -103,9 +114,14 @@ export class PackInventory {
       if (event.name === 'dealt') {
         const { pack } = decode(chartsEvents.dealt, event.data)
         if (this.index.has(toHex(pack))) this.#place(pack)
+      } else if (event.name === 'compaction') {
+        this.#followCompaction(decode(chartsEvents.compaction, event.data))
       } else if (event.name === 'changed') {
         const { subject, revision, kind } = decode(chartsEvents.changed, event.data)
-        if (kind === 'erasure') this.#placeChart(subject)
+        if (kind === 'erasure')
+          this.#begin(
+            this.#placePages(subject, erasedPositions(this.#parts.reader(), subject, revision - 1)),
+          )
         else if (kind === 'pack') this.#placeImport(subject, revision)
       }
     }
@@ -113,6 +129,11 @@ export class PackInventory {
 
   /** Looks for this node's shares of new dealings, and of a few old ones. */
   async check(signal: AbortSignal): Promise<void> {
+    // First, or the shares of erased packs would count as lost.
+    while (this.#unfinished.length > 0 && !signal.aborted) {
+      if (this.#unfinished[0]!.next().done === true) this.#unfinished.shift()
+      await setImmediate()
+    }
     const deadline = performance.now() + CHECK_MS
     for (const pack of this.#unchecked) {
       if (signal.aborted || performance.now() > deadline) return
@@ -132,13 +153,50 @@ export class PackInventory {
     }
   }
 
-  #placeChart(subject: Uint8Array): void {
+  #begin(pages: Iterator<void>): void {
+    if (pages.next().done !== true) this.#unfinished.push(pages)
+  }
+
+  #followCompaction({ pack, state }: Infer<typeof chartsEvents.compaction>): void {
     const reader = this.#parts.reader()
-    const inForce = reader.get(heads, subject)!.revision
-    for (const { pack, slots } of keptPacks(reader, subject)) {
-      if (slots.length === 0) this.#forget(toHex(pack))
-      else if (reader.get(packs, pack)!.position < inForce) this.#place(pack)
+    const { subject } = reader.get(packs, pack)!
+    const { member } = readAccount(reader, subject)!
+    this.compactionSteps.set(member, (this.compactionSteps.get(member) ?? 0) + 1)
+    const positions = [...new Set(reader.get(origins, pack)!.positions)]
+    if (state === 'planned') return positions.forEach((at) => this.small.delete(subject, at))
+    if (state === 'undone') this.#forget(toHex(pack))
+    // The first of its packs leads to the compacted pack.
+    const changed = state === 'active' ? positions.slice(0, 1) : positions
+    this.#begin(this.#placePages(subject, changed, state === 'undone'))
+  }
+
+  /** Reads these packs of a chart, by default all, one page in each step. */
+  *#placePages(
+    subject: Uint8Array,
+    positions?: readonly number[],
+    wasUndone = false,
+  ): Generator<void> {
+    for (const page of keptPages(this.#parts.reader, subject, positions)) {
+      const reader = this.#parts.reader()
+      const inForce = reader.get(heads, subject)!.revision
+      for (const { pack, slots } of page) {
+        const { position } = reader.get(packs, pack)!
+        if (slots.length === 0) {
+          this.#forget(toHex(pack))
+          this.small.delete(subject, position)
+        } else if (position < inForce && reader.get(dealings, pack) !== undefined) {
+          this.#place(pack)
+          this.#noteIfSmall(subject, position, wasUndone)
+        }
+      }
+      yield
     }
+  }
+
+  #noteIfSmall(subject: Uint8Array, position: number, wasUndone = false): void {
+    const reader = this.#parts.reader()
+    const pack = packAt(reader, subject, position)!
+    if (isMovable(reader, pack)) this.small.add(subject, position, pack.slots.length, wasUndone)
   }
 
   /** The packs of an import are the rows just below `revision` that have its id. */
@@ -149,6 +207,7 @@ export class PackInventory {
       if (change.kind !== 'pack' || !equalBytes((id ??= change.value.import), change.value.import))
         return
       this.#place(change.value.pack)
+      this.#noteIfSmall(subject, position)
     }
   }
 

@@ -31,6 +31,7 @@ import type { SteleNode } from '../runtime/stele-node.ts'
 import { createCustodyMetrics } from './custody-metrics.ts'
 import type { LostShares, PackGroup } from './pack-index.ts'
 import { allMembers, PackInventory } from './pack-inventory.ts'
+import type { DuePacks } from './small-packs.ts'
 
 const METHOD = 'lost-shares'
 const ROUND_MS = 2_000
@@ -157,6 +158,16 @@ export class PackMonitor {
         atRisk: isAtRisk(group, set),
       })),
     }
+  }
+
+  /** Hands out packs for one compaction. `changes` grows with each step of the member's compactions. */
+  compactable(member: number): { readonly changes: number; readonly due: DuePacks | undefined } {
+    this.#inventory.catchUp()
+    const reader = this.#reader
+    const changes = [...this.#inventory.compactionSteps]
+      .filter(([enroller]) => custodianMember(reader, enroller) === member)
+      .reduce((sum, [, count]) => sum + count, 0)
+    return { changes, due: this.#inventory.small.take(reader, member) }
   }
 
   /** Asks every voter now. */

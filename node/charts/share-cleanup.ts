@@ -1,6 +1,7 @@
 /** Deletes the key shares that the ledger does not name, or does not need any more. */
 import { rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
+import { isRetired } from '../../contracts/charts/placement.ts'
 import { dealings } from '../../contracts/charts/tables.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { readParameters } from '../../contracts/membership/members.ts'
@@ -21,6 +22,7 @@ export interface CleanupParts {
 }
 
 function isObsolete(reader: Reader, pack: Uint8Array, held: HeldSet, nowMs: number): boolean {
+  if (isRetired(reader, pack)) return true
   const row = reader.get(dealings, pack)
   const isIn = (dealing: Dealing | null): boolean =>
     dealing?.holders.some(({ root }) => equalBytes(root, held.roots.root)) === true
@@ -31,7 +33,7 @@ function isObsolete(reader: Reader, pack: Uint8Array, held: HeldSet, nowMs: numb
   return nowMs > Number(held.storedAtMs) + UNREGISTERED_KEPT_MS
 }
 
-/** Deletes abandoned attempts and replaced dealings. Returns how many sets went. */
+/** Deletes abandoned attempts, replaced dealings and retired packs. Returns how many sets went. */
 export async function removeObsoleteShares(
   { ledger, shares, clock, logger }: CleanupParts,
   signal: AbortSignal,

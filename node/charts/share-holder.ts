@@ -1,7 +1,9 @@
 /** This node as a holder of key shares: it takes them from custodians and releases them to readers. */
 import { partOf } from '../../contracts/access/chart-decision.ts'
-import { custodianMember, keptPacks } from '../../contracts/charts/read.ts'
-import { dealings, heads } from '../../contracts/charts/tables.ts'
+import { keptFinder } from '../../contracts/charts/kept-packs.ts'
+import { isRetired } from '../../contracts/charts/placement.ts'
+import { custodianMember } from '../../contracts/charts/read.ts'
+import { dealings, heads, packs as packRows } from '../../contracts/charts/tables.ts'
 import { readAccount, readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
@@ -108,12 +110,11 @@ export class ShareHolder {
     await this.#store.update(pack, (held) => {
       // The state is read under the pack's lock, so that no erasure can come in between.
       if (this.#reader.get(heads, subject)?.erased === true) throw refuse('the chart was erased')
-      const isRegistered = this.#reader.get(dealings, pack) !== undefined
-      const kept = isRegistered
-        ? keptPacks(this.#reader, subject).find((each) => equalBytes(each.pack, pack))
-        : undefined
+      if (isRetired(this.#reader, pack)) throw refuse('a compaction has retired the pack')
+      const isKnown = this.#reader.get(packRows, pack) !== undefined
+      const kept = isKnown ? keptFinder(this.#reader)(pack) : undefined
       const added = {
-        set: kept === undefined ? set : eraseShares(set, new Set(kept.slots)),
+        set: kept === undefined ? set : eraseShares(set, new Set(kept)),
         roots,
         storedAtMs: BigInt(clock.nowMs()),
       }

@@ -4,7 +4,8 @@ import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { readVersion, readerOf } from '../../contracts/index.ts'
 import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
-import { heads } from '../../contracts/charts/tables.ts'
+import { keptFinder, keptPages } from '../../contracts/charts/kept-packs.ts'
+import { heads, packs } from '../../contracts/charts/tables.ts'
 import { versions } from '../../contracts/records/tables.ts'
 import { segments } from '../../contracts/search/tables.ts'
 import { segmentRecord } from '../../primitives/calls/search.ts'
@@ -98,7 +99,7 @@ export class RecordCopies {
     const unnamed = new Map<string, Uint8Array>()
     for (const blob of blobs) if ((await store.stat(blob)) !== undefined) unnamed.set(toHex(blob), blob)
     if (unnamed.size === 0) return
-    for await (const stored of this.#stored(signal, () => setImmediate())) {
+    for await (const stored of this.#stored(signal, () => setImmediate(), this.#packsNaming(unnamed, signal))) {
       for (const blob of stored.blobs) unnamed.delete(toHex(blob))
       await setImmediate() // Reading a large chart takes milliseconds, and consensus shares this thread.
     }
@@ -106,8 +107,31 @@ export class RecordCopies {
     for (const blob of unnamed.values()) await store.delete(blob)
   }
 
+  async* #allPacks(signal: AbortSignal, pause: () => Promise<void>): AsyncGenerator<StoredVersion> {
+    const { world } = this.#ports
+    for await (const subject of tableKeys(world, heads, signal, pause)) {
+      for (const page of keptPages(() => readerOf(world.view()), subject)) {
+        yield* storedPacks(readerOf(world.view()), page)
+        await setImmediate(undefined, { signal })
+      }
+    }
+  }
+
+  /** It reads a chart only for the packs that name one of these blobs. */
+  async* #packsNaming(blobs: ReadonlyMap<string, unknown>, signal: AbortSignal): AsyncGenerator<StoredVersion> {
+    const { world } = this.#ports
+    for await (const pack of tableKeys(world, packs, signal, () => setImmediate())) {
+      const reader = readerOf(world.view())
+      const row = reader.get(packs, pack)
+      if (row === undefined || ![row, ...row.files].some(({ blob }) => blobs.has(toHex(blob)))) continue
+      if (reader.get(heads, row.subject)!.erased) continue
+      yield* storedPacks(reader, [{ pack, slots: keptFinder(reader)(pack) }])
+      await setImmediate()
+    }
+  }
+
   /** Every version of format 1, then every pack, without what was erased; then the segments of the search index. */
-  async* #stored(signal: AbortSignal, pause: () => Promise<void>): AsyncGenerator<StoredVersion> {
+  async* #stored(signal: AbortSignal, pause: () => Promise<void>, packed = this.#allPacks(signal, pause)): AsyncGenerator<StoredVersion> {
     const { world } = this.#ports
     for await (const key of tableKeys(world, versions, signal, pause)) {
       const [record, number] = [key.subarray(0, 32), new DataView(key.buffer, key.byteOffset + 32, 4).getUint32(0)]
@@ -115,7 +139,7 @@ export class RecordCopies {
       const found = readVersion(readerOf(world.view()), record, number)
       if (found !== undefined) yield { record, nodes: found.nodes, custodians: found.custodians, blobs: found.sections.map(({ blob }) => blob) }
     }
-    for await (const subject of tableKeys(world, heads, signal, pause)) yield* storedPacks(readerOf(world.view()), subject)
+    yield* packed
     for await (const key of tableKeys(world, segments, signal, pause)) {
       const reader = readerOf(world.view())
       const { member, id, row } = segmentAt(reader, key)

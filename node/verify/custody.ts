@@ -1,8 +1,9 @@
+import { keptFinder } from '../../contracts/charts/kept-packs.ts'
 import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
 import { readAccount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { segments } from '../../contracts/search/tables.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { chartsCalls } from '../../primitives/calls/charts.ts'
 import { recordsCalls } from '../../primitives/calls/records.ts'
 import { searchCalls } from '../../primitives/calls/search.ts'
@@ -58,7 +59,7 @@ export class CustodyCheck {
 
   /** Reports the missing blobs that the newest state still needs. An erasure ends a promise, as does the end of an incomplete import. */
   finish(reader: Reader): void {
-    const keptByChart = new Map<string, ReadonlySet<string>>()
+    const keptOf = keptFinder(reader)
     const isNeeded = ({ subject, named }: StoragePromise, blob: Uint8Array): boolean => {
       if ('record' in named) return !isErasedInFormatOne(reader, fromHex(named.record))
       if ('segment' in named) {
@@ -66,9 +67,8 @@ export class CustodyCheck {
         // A retired segment is not needed for long, so it is never missed.
         return isSegmentNeeded(reader, member, reader.get(segments, member, fromHex(named.segment))!, Infinity)
       }
-      const kept = keptByChart.get(toHex(subject)) ?? new Set(storedPacks(reader, subject).flatMap(({ blobs }) => blobs.map(toHex)))
-      keptByChart.set(toHex(subject), kept)
-      return kept.has(toHex(blob))
+      const pack = fromHex(named.pack)
+      return storedPacks(reader, [{ pack, slots: keptOf(pack) }]).some(({ blobs }) => blobs.some((each) => equalBytes(each, blob)))
     }
     for (const { promise, blob, height, index } of this.#missing) {
       if (!isNeeded(promise, blob)) this.promised--
@@ -92,6 +92,10 @@ function promiseOf({ contract, call, args, account }: ExecutedBlock['transaction
   if (contract === 'search' && call === 'publish') {
     const { segment } = decode(searchCalls.publish, args)
     return segment === null ? undefined : { subject: account, receipts: segment.receipts, named: { segment: toHex(segment.id) }, blobs: [segment.blob] }
+  }
+  if (contract === 'charts' && call === 'activateCompaction') {
+    const { receipts, pack, blob } = decode(chartsCalls.activateCompaction, args)
+    return { subject: account, receipts, named: { pack: toHex(pack) }, blobs: [blob] }
   }
   if (contract !== 'charts' || call !== 'registerPack') return undefined
   const { subject, receipts, pack, blob, files } = decode(chartsCalls.registerPack, args)

@@ -3,9 +3,7 @@ import { invariant } from '../assert.ts'
 import { concatBytes, u32Bytes } from '../bytes.ts'
 import { array, boolean, fixedBytes, oneOf, struct, u32, u64 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
-import { groupBy } from '../group-by.ts'
 import { DAY_MS } from '../time.ts'
-import { foldChart } from './chart-log.ts'
 import type { ChartRow } from './chart-log.ts'
 import { CHART_LIMITS } from './charts.ts'
 
@@ -70,22 +68,14 @@ export interface ErasureScope {
   readonly all: boolean
   /** The records that it names, in either format. Empty if `all`. */
   readonly records: readonly Uint8Array[]
-  /** The packs that have an erased entry, each with the slots that are left. */
-  readonly packs: readonly { readonly pack: Uint8Array; readonly kept: ReadonlySet<number> }[]
 }
 
-/** `rows` is a chart's log from its start up to and including an erasure. These rows never change. */
-export function erasureScope(subject: Uint8Array, rows: readonly ChartRow[]): ErasureScope {
-  const last = rows.at(-1)
-  invariant(last?.change.kind === 'erasure', 'an erasure names its own row of the log')
-  const byPosition = groupBy(foldChart(subject, rows).entries, ({ position }) => position)
-  const packs = [...byPosition.values()].flatMap((entries) => {
-    const kept = new Set(entries.filter(({ state }) => state !== 'erased').map(({ slot }) => slot))
-    return kept.size < entries.length ? [{ pack: entries[0]!.pack.pack, kept }] : []
-  })
-  const { records } = last.change.value
-  const [height, timeMs] = [Number(last.height), Number(last.timeMs)]
-  return { subject, height, timeMs, all: records.length === 0, records, packs }
+/** `row` is the erasure's own row of the log. */
+export function erasureScope(subject: Uint8Array, row: ChartRow): ErasureScope {
+  invariant(row.change.kind === 'erasure', 'an erasure names its own row of the log')
+  const { records } = row.change.value
+  const [height, timeMs] = [Number(row.height), Number(row.timeMs)]
+  return { subject, height, timeMs, all: records.length === 0, records }
 }
 
 /** How long keys and shares wait for the transaction that registers them. */

@@ -126,6 +126,24 @@ export function encryptPack(
       body: encryptOnce(derive(key, 'body'), encode(entryBody, body)),
     }
   })
+  return blobOf(pack, seed, entries)
+}
+
+/** As `encryptPack`, for entries of `entriesInPack`. Their ciphertext is not bound to a pack. */
+export function joinEntries(
+  pack: Uint8Array,
+  seed: Uint8Array,
+  placed: readonly { readonly slot: number; readonly entry: ServedEntry }[],
+): ReturnType<typeof encryptPack> {
+  const entries = placed.map(({ slot, entry }) => ({ ...entry, slot, body: entry.body.value }))
+  return blobOf(pack, seed, entries)
+}
+
+function blobOf(
+  pack: Uint8Array,
+  seed: Uint8Array,
+  entries: Infer<typeof packBlob>['entries'],
+): ReturnType<typeof encryptPack> {
   const leaves = entries.map((entry) => leafOf(pack, entry.slot, entry, sha256(entry.body)))
   const { root } = slotTree(
     seed,

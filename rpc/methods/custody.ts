@@ -23,6 +23,7 @@ import type {
   SubjectPlace,
 } from '../shapes/custody.ts'
 import { callerOf } from '../signed.ts'
+import { compactable, type CompactionPort } from './compaction.ts'
 
 export interface ReadableQuery {
   readonly reader: string
@@ -33,7 +34,7 @@ export interface ReadableQuery {
   readonly records?: readonly string[]
 }
 
-export interface CustodyPort {
+export interface CustodyPort extends CompactionPort {
   readable(query: ReadableQuery, caller: Caller): Promise<ReadableCharts>
   changed(after: number, caller: Caller): Promise<ChangedCharts>
   status(caller: Caller): Promise<CustodyStatus>
@@ -213,4 +214,4 @@ const changed = defineMethod({
   },
 })
 
-export const custodyMethods = [status, repairs, subjects, readable, changed] as const
+export const custodyMethods = [status, repairs, compactable, subjects, readable, changed] as const

@@ -24,9 +24,12 @@ export const indexCharts = record({
 })
 export type IndexCharts = Static<typeof indexCharts>
 
+const blob = { blob: hash('blob id'), size: count('in bytes') }
+
+/** `compacted` has the pack's entries once its own blob is given up. */
 export const indexPacks = record({
   items: Type.Array(
-    Type.Union([record({ blob: hash('blob id'), size: count('in bytes') }), Type.Null()]),
+    Type.Union([record({ ...blob, compacted: Type.Optional(record(blob)) }), Type.Null()]),
   ),
 })
 export type IndexPacks = Static<typeof indexPacks>

@@ -6,10 +6,10 @@ import { progress } from '../../contracts/charts/volumes/tables.ts'
 import { VOLUME_LIMITS } from '../../primitives/calls/volumes.ts'
 import { packLabelsOf } from '../../client/packs/plan-packs.ts'
 import { ERASURE_TIMES } from '../../contracts/charts/announce-erasure.ts'
-import { isErasedInFormatOne, keptPacks, readChart } from '../../contracts/charts/read.ts'
+import { isErasedInFormatOne, readChart } from '../../contracts/charts/read.ts'
 import * as tables from '../../contracts/charts/tables.ts'
 import { writerOf } from '../../contracts/runtime/table.ts'
-import { scopeAt } from '../../node/charts/erasure-state.ts'
+import { packsErasedAt, scopeAt } from '../../node/charts/erasure-state.ts'
 import { concatBytes } from '../../primitives/bytes.ts'
 import { COPY_KEY_PREFIX, foldChart } from '../../primitives/calls/chart-log.ts'
 import { erasureDecisionBytes } from '../../primitives/calls/charts.ts'
@@ -17,6 +17,7 @@ import { erasureKeys } from '../../primitives/calls/erasures.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { ChartWorld, DAY_MS } from '../helpers/chart-world.ts'
+import { keptPacks } from '../helpers/kept-packs.ts'
 import { bytes32, sectionOf, signerOf } from '../helpers/contract-world.ts'
 import { familyScene, HANDOVER, RECOVERY } from '../helpers/family-scene.ts'
 
@@ -88,7 +89,7 @@ for (const [call, { args, open, left, repeat, stored }] of Object.entries(KINDS)
     t.same([complete(erasure), complete(erasure)], ['OK', 'ERASURE_NOT_WAITING'])
     t.same(facts(), erased)
     t.equal(world.reader.get(tables.erasures, erasure).by, 'custodian')
-    t.same([...scopeAt(world.reader, 0).packs[0].kept], left)
+    t.same([...packsErasedAt(() => world.reader, 0)].flat()[0].slots, left)
     t.same(world.reader.get(tables.announcedQueue), { first: 1, count: 1, undone: 0 })
   })
 
@@ -135,7 +136,7 @@ t.test("a patient's erasure does not take along what waits", async (t) => {
   const { world, send, decide, facts } = scene()
   const { tx: erasure } = send(world.hospital, 'eraseAll')
   t.equal(send(world.patient, 'erase', { records: [world.recordId('a')] }).code, 'OK')
-  t.same([...scopeAt(world.reader, 0).packs[0].kept], [1])
+  t.same([...packsErasedAt(() => world.reader, 0)].flat()[0].slots, [1])
   t.equal(decide(erasure, 'undo'), 'OK')
   t.same(facts(), { open: [false, true, true], keys: [[1], true], ordered: 1, alarms: 0 })
 })

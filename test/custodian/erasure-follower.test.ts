@@ -5,6 +5,7 @@ import { destroyAbandoned } from '../../custodian/destroy-keys.ts'
 import { ErasureFollower } from '../../custodian/erasure-follower.ts'
 import { CustodianKeys } from '../../custodian/master-key.ts'
 import { NO_IDENTITY, toIdentity } from '../../custodian/patient-identity.ts'
+import { RemoteState } from '../../datasets/remote-state.ts'
 import { listEnd } from '../../node/charts/erasure-state.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { erasureKeys } from '../../primitives/calls/erasures.ts'
@@ -22,6 +23,10 @@ async function scene(t) {
   await keys.start()
   const state = {
     values: async (asked) => asked.map((key) => world.state.get(key)),
+    rows: () =>
+      new RemoteState(async (asked, onProven) =>
+        asked.forEach((key) => onProven(key, world.state.get(key), world)),
+      ),
     absentAtMs: async (key) => (world.state.get(key) ? undefined : Number(world.timeMs)),
   }
   const honest = async () => {

@@ -8,6 +8,7 @@ import { createSigner } from '../../../primitives/signature.ts'
 import { institutionOptions, openDesk } from '../../support/command-options.ts'
 import { formatCustody, isSound, ownGroups } from '../../support/custody-text.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
+import { registerCompactions } from './compactions.ts'
 import { governanceOptions, readGovernance, registerRecover } from './custody-recover.ts'
 import type { CustodyOptions, GovernanceOptions } from './custody-recover.ts'
 import { memberNumber } from '../../support/references.ts'
@@ -80,6 +81,7 @@ It takes as many votes as a change of members, and cannot be undone. The success
 \`stele custody recover\`, which gives it the keys of all those charts.`,
     )
     .action(voteSuccessor)
+  registerCompactions(custody)
 }
 
 async function status(options: CustodyOptions & { readonly all?: boolean }): Promise<void> {

@@ -7,9 +7,9 @@ import { COARSE_CLASSES, CONFIDENTIALITIES } from '../../../primitives/calls/lab
 import { encode } from '../../../primitives/codec.ts'
 import { receiptSchema } from '../../../primitives/receipt.ts'
 import { recheckEntries } from '../../../contracts/access/chart-decision.ts'
-import { keptPacks } from '../../../contracts/charts/read.ts'
 import { coversSection } from '../../../contracts/consent/coverage.ts'
 import { ChartWorld, DAY_MS } from '../../helpers/chart-world.ts'
+import { keptPacks } from '../../helpers/kept-packs.ts'
 import { bytes32, ContractWorld, tagOf } from '../../helpers/contract-world.ts'
 
 const recheck = (world, { decision, opened }) =>

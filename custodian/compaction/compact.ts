@@ -1,0 +1,125 @@
+/** Makes one compaction. It writes nothing to the custodian's folder, so a crash leaves only a plan. */
+import { createHmac, hkdfSync } from 'node:crypto'
+import { uploadRecord } from '../../client/actions/register-record.ts'
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import { memorySpool } from '../../client/cipher-spool.ts'
+import { dealKeys, findHolders } from '../../client/packs/deal-keys.ts'
+import { placeEntries, spoolBlob } from '../../client/packs/prepare-pack.ts'
+import { withoutSignatures } from '../../contracts/charts/dealing.ts'
+import { packAt } from '../../contracts/charts/kept-packs.ts'
+import { heads, packs as packRows } from '../../contracts/charts/tables.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import type { RemoteState } from '../../datasets/remote-state.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { concatBytes, equalBytes, u64Bytes } from '../../primitives/bytes.ts'
+import type { PackChange } from '../../primitives/calls/chart-log.ts'
+import { dealingHash, PACK_RECEIPT_VERSION } from '../../primitives/calls/charts.ts'
+import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import { blobId } from '../../privacy/blob.ts'
+import type { BlobRef } from '../../privacy/blob.ts'
+import { entriesInPack, joinEntries, loadPack, openEntry } from '../../privacy/packs/pack-format.ts'
+import type { ServedEntry } from '../../privacy/packs/pack-format.ts'
+import { keysToDeal } from '../proven-keys.ts'
+import { download, unlessDamaged } from '../read-entries.ts'
+import type { ReadParts } from '../read-entries.ts'
+
+const DOWNLOADS_AT_ONCE = 4
+
+export interface CompactParts extends ReadParts {
+  readonly member: number
+  readonly masterKey: Uint8Array
+}
+
+interface Source extends PackChange {
+  readonly position: number
+  readonly entries: ReadonlyMap<number, ServedEntry>
+}
+
+/** Only the holder of the master key can make it. The operator key is not enough. */
+export function compactionMac(
+  masterKey: Uint8Array,
+  { pack, root, dealing, blob, size }: BlobRef & Record<'pack' | 'root' | 'dealing', Uint8Array>,
+): Uint8Array {
+  const key = new Uint8Array(hkdfSync('sha256', masterKey, '', 'stele compaction', 32))
+  const message = concatBytes(pack, root, dealing, blob, u64Bytes(size))
+  return new Uint8Array(createHmac('sha256', key).update(message).digest())
+}
+
+/** The packs whose ciphertext has the root in the log, and opens with the keys in the folder. */
+async function soundSources(
+  { client, packs, signal }: ReadParts,
+  state: RemoteState,
+  subject: Uint8Array,
+  positions: readonly number[],
+): Promise<Source[]> {
+  // Only a row in force never changes. The head does, and is read again after the plan.
+  const revision = await state.read((reader) => reader.get(heads, subject)?.revision ?? 0)
+  state.forget(heads.keyOf(subject))
+  const inForce = positions.filter((position) => position < revision)
+  const logged = await state.readEach(inForce, (reader, position) => {
+    const change = packAt(reader, subject, position)
+    return change ? [{ ...change, position, stored: reader.get(packRows, change.pack)! }] : []
+  })
+  const sources: Source[] = []
+  const lacking: Source[] = []
+  const check = async (each: (typeof logged)[number][number]): Promise<void> => {
+    const held = await packs.getIntact(each.pack)
+    if (held === undefined) return
+    const blob = await download(client, each.stored, signal)
+    const entries = entriesInPack(blob)
+    const isWhole = each.slots.every((slot) => entries.has(slot))
+    if (!isWhole || !equalBytes(loadPack(each.pack, blob).root, each.root)) return
+    const keys = held.entries.filter(({ slot }) => each.slots.includes(slot))
+    for (const { slot, key } of keys) openEntry(each.pack, entries.get(slot)!, 'body', key)
+    const list = keys.length === each.slots.length ? sources : lacking
+    list.push({ ...each, entries })
+  }
+  await forEachBounded(logged.flat(), DOWNLOADS_AT_ONCE, (each) => check(each).catch(unlessDamaged))
+  // A key may be absent only because its entry is erased.
+  const ids = lacking.map(({ pack }) => pack)
+  const left = await keysToDeal(remoteState(client, 'rising', { signal }), packs, ids)
+  sources.push(...lacking.filter((_, i) => typeof left[i] !== 'string'))
+  return sources.sort((a, b) => a.position - b.position)
+}
+
+/** Moves the packs at these positions of the log that are sound. Returns how many it moved. */
+export async function compact(
+  parts: CompactParts,
+  subject: Uint8Array,
+  offered: readonly number[],
+): Promise<number> {
+  const { client, packs, signal, member, masterKey } = parts
+  const state = remoteState(client, 'rising', { signal })
+  const holders = await findHolders(client, { signal })
+  const sources = await soundSources(parts, state, subject, offered)
+  if (sources.length < 2) return 0
+
+  const pack = idInChart(subject, client.random.bytes(16))
+  const sealed = sources.flatMap(({ slots, entries }) => slots.map((slot) => entries.get(slot)!))
+  const placed = placeEntries(sealed, client.random)
+  const slotOf = new Map(placed.map(({ entry, slot }) => [entry, slot]))
+  const positions = sources.map(({ position }) => position)
+  const plan = { subject, pack, positions, slots: sealed.map((entry) => slotOf.get(entry)!) }
+  await sendAndWait(client, { contract: 'charts', call: 'planCompaction', args: plan }, { signal })
+
+  // Erasures before the plan are left out here. The holders apply later ones to both copies.
+  const [keys] = await keysToDeal(state, packs, [pack])
+  if (typeof keys !== 'object') return 0
+  const kept = new Set(keys.entries.map(({ slot }) => slot))
+  const left = placed.filter(({ slot }) => kept.has(slot))
+  const { blob: bytes, root } = joinEntries(pack, client.random.bytes(32), left)
+  const spool = memorySpool()
+  const chunkRoot = await spoolBlob(spool, bytes)
+  const size = BigInt(bytes.length)
+  const stored = { pack, root, blob: blobId(chunkRoot, size), size }
+  const version = PACK_RECEIPT_VERSION
+  const register = { record: pack, version, sections: [stored], custodians: [member] }
+  const upload = { register, chunkRoots: [chunkRoot] }
+  const receipts = await uploadRecord(client, upload, spool, { signal })
+  const dealing = await dealKeys(client, keys, 1, holders, { signal })
+  const hashed = dealingHash(withoutSignatures(dealing))
+  const mac = compactionMac(masterKey, { ...stored, dealing: hashed })
+  const args = { ...stored, receipts, dealing, mac }
+  await sendAndWait(client, { contract: 'charts', call: 'activateCompaction', args }, { signal })
+  return sources.length
+}

@@ -1,0 +1,73 @@
+/** Reads an institution's open compactions with proofs, and settles them. */
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import type { Client, SignedOptions } from '../../client/create-client.ts'
+import {
+  compactionList,
+  compactionQueues,
+  compactions,
+} from '../../contracts/charts/compaction-tables.ts'
+import { isSettled } from '../../contracts/charts/placement.ts'
+import { custodianMember } from '../../contracts/charts/read.ts'
+import { packs } from '../../contracts/charts/tables.ts'
+import { governanceTable } from '../../contracts/membership/tables.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import type { CompactionRow } from '../../primitives/calls/compactions.ts'
+import type { BlobRef } from '../../privacy/blob.ts'
+
+const BATCH = 32
+
+/** The compactions `first` to before `count` of the subjects that one member enrolled. */
+export interface Queue {
+  readonly enroller: number
+  readonly first: number
+  readonly count: number
+}
+
+export interface OpenCompaction extends CompactionRow, BlobRef {
+  readonly pack: Uint8Array
+}
+
+/** The member's own queue, and those of the members that it succeeds. */
+export function queuesOf(
+  client: Client,
+  member: number,
+  options: SignedOptions = {},
+): Promise<Queue[]> {
+  return remoteState(client, 'linearizable', options).read((reader) => {
+    const length = reader.get(governanceTable)!.nextMember - 1
+    return Array.from({ length }, (_, i) => i + 1).flatMap((enroller) => {
+      const isOwn = custodianMember(reader, enroller) === member
+      const queue = isOwn ? reader.get(compactionQueues, enroller) : undefined
+      return queue === undefined ? [] : [{ ...queue, enroller }]
+    })
+  })
+}
+
+/** Those that are planned or active, oldest first. */
+export async function* openCompactions(
+  client: Client,
+  { enroller, first, count }: Queue,
+  options: SignedOptions = {},
+): AsyncGenerator<OpenCompaction> {
+  for (let from = first; from < count; from += BATCH) {
+    const positions = Array.from({ length: Math.min(BATCH, count - from) }, (_, i) => from + i)
+    const state = remoteState(client, 'rising', options)
+    const batch = await state.readEach(positions, (reader, position) => {
+      const pack = reader.get(compactionList, enroller, position)!
+      const row = reader.get(compactions, pack)!
+      if (isSettled(row)) return []
+      const { blob, size } = reader.get(packs, pack)!
+      return [{ ...row, pack, blob, size }]
+    })
+    yield* batch.flat()
+  }
+}
+
+export async function settle(
+  client: Client,
+  call: 'undoCompaction' | 'completeCompaction',
+  pack: Uint8Array,
+  options: SignedOptions = {},
+): Promise<void> {
+  await sendAndWait(client, { contract: 'charts', call, args: { pack } }, options)
+}

@@ -1,0 +1,249 @@
+// Compaction on four node processes and a custodian. The search of the disks has every real key.
+import { readdirSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import t from 'tap'
+import { startChild } from '../../cli/devnet/children.ts'
+import * as sdk from '../../client/actions/index.ts'
+import { dealKeys, findHolders } from '../../client/packs/deal-keys.ts'
+import { compactions, moves } from '../../contracts/charts/compaction-tables.ts'
+import { dealings } from '../../contracts/charts/tables.ts'
+import { compact } from '../../custodian/compaction/compact.ts'
+import { Compactor } from '../../custodian/compaction/compactor.ts'
+import { loadCustodianConfig } from '../../custodian/config.ts'
+import { CustodianKeys, masterKeyOf } from '../../custodian/master-key.ts'
+import { keysToDeal } from '../../custodian/proven-keys.ts'
+import { findEntries } from '../../custodian/read-entries.ts'
+import { CustodianDoorClient } from '../../custodian/socket-client.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { readGenesis } from '../../host/genesis-file.ts'
+import { systemRandom as random } from '../../host/system.ts'
+import { readKeys } from '../../keystore/keys.ts'
+import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
+import { loadConfig } from '../../node/config/config.ts'
+import { verifyData } from '../../node/verify/data.ts'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import { silentLogger as logger } from '../../primitives/ports.ts'
+import { combineKeys } from '../../privacy/packs/key-shares.ts'
+import { descriptorKeyOf } from '../../privacy/packs/pack-format.ts'
+import { shareStoreKey } from '../../privacy/packs/share-messages.ts'
+import { ShareStore } from '../../vault/shares/share-store.ts'
+import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
+import { eventually, startProcesses } from '../helpers/dev.ts'
+
+t.setTimeout(590_000)
+
+const start = (directory, count) => startProcesses(directory, count, { permitMsMax: 20_000 })
+const { cluster, institutions, enrol } = await startChartNetwork(t, 4, start)
+const [hospital] = institutions
+const { signal } = new AbortController()
+const passphraseOf = (node) => readFileSync(join(node.folder, 'passphrase'), 'utf8').trim()
+const proven = (work) => remoteState(hospital, 'linearizable').read(work)
+const soon = (ask, isDone) => eventually(ask, isDone, 120_000)
+
+const path = join(cluster.nodes[0].folder, 'custodian.yaml')
+const config = loadCustodianConfig(path)
+const masterKey = await masterKeyOf(config, passphraseOf(cluster.nodes[0]), KEYSTORE_TEST_COST)
+const door = new CustodianDoorClient({ socket: config.socket })
+const startCustodian = () =>
+  startChild('custodian', ['custodian', '--config', path, '--json'], dirname(path))
+let custodian = await startCustodian()
+const killCustodian = () => (custodian.process.kill('SIGKILL'), custodian.exited)
+const line = new CommandLine(dirname(path))
+t.teardown(() => Promise.all([door.close(), killCustodian(), line.stop()]))
+
+const disks = await Promise.all(
+  cluster.nodes.map(async (node) => {
+    const { dataDir, keystore } = loadConfig(join(node.folder, 'config.yaml'))
+    const { attestation } = await readKeys(keystore, 'node', passphraseOf(node))
+    const directory = join(dataDir, 'shares', readdirSync(join(dataDir, 'shares'))[0])
+    return { dataDir, shares: () => new ShareStore({ directory }, shareStoreKey(attestation)) }
+  }),
+)
+
+/** Every key that was made, also those that the custodian has destroyed since. */
+const made = new Map()
+const packs = { getIntact: async (pack) => made.get(toHex(pack)) }
+const parts = { client: hospital, packs, signal, member: 1, masterKey }
+
+/** A patient with `count` packs. The content of each record is its id. */
+async function chartOf(count, length) {
+  const { id: subject, client } = await enrol(1, 'patient')
+  const keepPack = (keys) => (made.set(toHex(keys.pack), keys), door.keepPack(keys))
+  const labels = {
+    class: 'clinical',
+    confidentiality: 'N',
+    summary: false,
+    internal: false,
+    tags: [],
+  }
+  for (let revision = 0; revision < count; revision++) {
+    const entries = Array.from({ length }, () => idInChart(subject, random.bytes(16))).map(
+      (record) => ({ ...labels, record, version: 1, descriptor: utf8Bytes('{}'), content: record }),
+    )
+    await sdk.storeEntries(
+      hospital,
+      { subject, custodian: 1, revision, kinds: [], entries },
+      { keepPack },
+    )
+  }
+  const { entries } = (await sdk.getChartLog(hospital, subject)).chart
+  const left = new Set(entries.map(({ key }) => toHex(idInChart(subject, key))))
+  return {
+    subject,
+    entries,
+    compaction: () =>
+      proven((reader) => {
+        const pack = reader.get(moves, entries[0].pack.pack)?.pack
+        return pack ? { pack, ...reader.get(compactions, pack) } : {}
+      }),
+    /** Resolves when all four nodes have signed for it. */
+    async erase(at) {
+      const record = idInChart(subject, entries[at].key)
+      left.delete(toHex(record))
+      const args = { subject, records: [record] }
+      const { id } = await sdk.sendAndWait(client, { contract: 'charts', call: 'erase', args })
+      const ask = () => hospital.callSigned('chart_erasureReceipts', { erasure: toHex(id) })
+      await soon(ask, ({ refusals }) => refusals.length === 0)
+    },
+    async readsWhole(t, packCount) {
+      const decision = await sdk.requestChart(client, {
+        subject,
+        purpose: 'PATRQT',
+        details: DETAILS,
+      })
+      const opened = (await sdk.openChartPage(client, decision)).entries
+      t.same(opened.map(({ body }) => toHex(body.content.value)).sort(), [...left].sort())
+      t.equal(new Set(opened.map(({ pack }) => toHex(pack))).size, packCount)
+    },
+  }
+}
+
+const keyOf = ({ pack, slot }) =>
+  made.get(toHex(pack.pack)).entries.find((each) => each.slot === slot).key
+
+/** In how many packs the shares on any three disks give a key of each entry. */
+async function copiesOf(...entries) {
+  const held = await Promise.all(disks.map(({ shares }) => Array.fromAsync(shares().all())))
+  const sets = held.flat().flatMap((each) => each.sets.map(({ set }) => set))
+  const keys = new Map(sets.map(({ pack }) => [toHex(pack), new Set()]))
+  for (const all of Map.groupBy(sets, ({ pack, number }) => toHex(pack) + number).values()) {
+    for (const three of disks
+      .map((_, i) => all.toSpliced(i, 1))
+      .filter(({ length }) => length === 3)) {
+      for (const part of ['descriptor', 'body']) {
+        const joined = await combineKeys(three.map((set) => ({ x: set.x, ...set[part] })))
+        for (const key of joined) keys.get(toHex(all[0].pack)).add(toHex(key))
+      }
+    }
+  }
+  const opens = (found, key) => found.has(toHex(key)) || found.has(toHex(descriptorKeyOf(key)))
+  return entries.map(
+    (entry) => [...keys.values()].filter((found) => opens(found, keyOf(entry))).length,
+  )
+}
+
+const [halfMade, foreign, byHand] = await Promise.all([1, 2, 3].map(() => chartOf(3, 2)))
+const full = await chartOf(8, 64)
+
+t.test('the custodian compacts by itself, and an erasure takes both copies', async (t) => {
+  await soon(full.compaction, ({ state }) => state === 'active')
+  await killCustodian()
+  await full.readsWhole(t, 1)
+  await full.erase(0)
+  t.same(await copiesOf(full.entries[0], full.entries[1]), [0, 2])
+})
+
+t.test('an erasure covers a half-made copy, and shares that come late', async (t) => {
+  const { subject, entries } = halfMade
+  const pack = idInChart(subject, random.bytes(16))
+  const args = { subject, pack, positions: [0, 1], slots: [7, 5, 3, 1] }
+  await sdk.sendAndWait(hospital, { contract: 'charts', call: 'planCompaction', args })
+  const [keys] = await keysToDeal(remoteState(hospital, 'linearizable'), packs, [pack])
+  await halfMade.erase(0)
+  await dealKeys(hospital, keys, 1, await findHolders(hospital))
+  t.same(await copiesOf(entries[0], entries[1]), [0, 2])
+  await halfMade.erase(2)
+  t.same(await copiesOf(entries[2], entries[3]), [0, 2])
+  await halfMade.readsWhole(t, 3)
+})
+
+t.test('an operator lists and undoes, and an erasure covers the undone copy', async (t) => {
+  const { subject, entries } = byHand
+  const lost = toHex(entries[4].pack.pack)
+  const getIntact = async (pack) => {
+    const held = await packs.getIntact(pack)
+    return toHex(pack) === lost ? { ...held, entries: held.entries.slice(1) } : held
+  }
+  t.equal(
+    await compact({ ...parts, packs: { getIntact } }, subject, [0, 1, 2]),
+    2,
+    'a pack that lacks a key stays',
+  )
+  await byHand.readsWhole(t, 2)
+  const pack = toHex((await byHand.compaction()).pack)
+  const custody = (...args) => line.run('custody', ...args, '--config', path)
+  t.match((await custody('compactions')).stdout, `${pack}  active`)
+  t.match((await custody('undo-compaction', '--pack', pack)).stdout, 'is undone')
+  await byHand.erase(0)
+  t.same(await copiesOf(entries[0], entries[1]), [0, 1])
+  await byHand.readsWhole(t, 3)
+})
+
+t.test(
+  'a custodian undoes what was left half made, and reports what it did not make',
+  async (t) => {
+    t.equal(await compact({ ...parts, masterKey: random.bytes(32) }, foreign.subject, [0, 1, 2]), 3)
+    const compactor = new Compactor(parts, {
+      client: hospital,
+      packs,
+      logger,
+      erasuresApplied: async () => {},
+    })
+    await compactor.pass()
+    t.equal(compactor.foreign, 1)
+    for (const chart of [halfMade, foreign]) t.equal((await chart.compaction()).state, 'undone')
+    await foreign.readsWhole(t, 3)
+  },
+)
+
+t.test('after the delay, the compacted pack alone is repaired, read and erased', async (t) => {
+  const { pack } = await full.compaction()
+  const [keys] = await keysToDeal(remoteState(hospital, 'linearizable'), packs, [pack])
+  const useless = {
+    ...keys,
+    entries: keys.entries.map((each) => ({ ...each, key: random.bytes(32) })),
+  }
+  const number = (await proven((reader) => reader.get(dealings, pack))).current.number + 1
+  const dealing = await dealKeys(hospital, useless, number, await findHolders(hospital))
+  await sdk.sendAndWait(hospital, {
+    contract: 'charts',
+    call: 'deal',
+    args: { dealings: [{ pack, dealing }] },
+  })
+  custodian = await startCustodian()
+  await soon(full.compaction, ({ state }) => state === 'final')
+  await soon(
+    () => proven((reader) => reader.get(dealings, pack)),
+    ({ current }) => current.number > number,
+  )
+
+  await full.erase(1)
+  await full.readsWhole(t, 1)
+  const three = full.entries.slice(0, 3)
+  t.same(await copiesOf(...three), [0, 0, 1])
+  const atCustodian = async () => {
+    const own = new CustodianKeys({ directory: config.dataDir }, masterKey).packs
+    const found = await Array.fromAsync(findEntries({ ...parts, packs: own }, three))
+    return found.map(({ open }) => toHex(open().body.content.value))
+  }
+  t.same(await soon(atCustodian, ({ length }) => length < 2), [
+    toHex(idInChart(full.subject, three[2].key)),
+  ])
+
+  await killCustodian()
+  await cluster.stop()
+  const genesis = readGenesis(cluster.genesis)
+  t.same((await verifyData({ dataDir: disks[0].dataDir, genesis, threads: 0 })).findings, [])
+})
