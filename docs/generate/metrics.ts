@@ -36,6 +36,7 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_packs_at_risk: 'Above 0 for 10 min: page. One more failure makes records unreadable ([runbook](../operators/keys.md#repair)).',
   stele_packs_unreadable: 'Above 0 for 1 min: page ([runbook](../operators/runbooks.md#steletoofewshareholders)).',
   stele_clock_offset_seconds: 'Over 0.5 either way for 10 min: warn. Over 5 for 1 min: page ([runbook](../operators/runbooks.md#steleclockwrong)).',
+  stele_custodian_foreign_compactions: 'Above 0: page ([runbook](../operators/runbooks.md#steleforeigncompaction)).',
   stele_custodian_keys_missing: '1: page ([runbook](../operators/runbooks.md#stelecustodiankeysmissing)).',
   stele_service_check_ok: '0 for 2 min: page ([probes](../operators/runbooks.md#probes)).',
   stele_gateway_requests_total: 'Over 5 % with status `5xx` for 5 min: warn.',

@@ -40,7 +40,6 @@ const [hospital] = institutions
 const { signal } = new AbortController()
 const passphraseOf = (node) => readFileSync(join(node.folder, 'passphrase'), 'utf8').trim()
 const proven = (work) => remoteState(hospital, 'linearizable').read(work)
-const soon = (ask, isDone) => eventually(ask, isDone, 120_000)
 
 const path = join(cluster.nodes[0].folder, 'custodian.yaml')
 const config = loadCustodianConfig(path)
@@ -105,7 +104,7 @@ async function chartOf(count, length) {
       const args = { subject, records: [record] }
       const { id } = await sdk.sendAndWait(client, { contract: 'charts', call: 'erase', args })
       const ask = () => hospital.callSigned('chart_erasureReceipts', { erasure: toHex(id) })
-      await soon(ask, ({ refusals }) => refusals.length === 0)
+      await eventually(ask, ({ refusals }) => refusals.length === 0)
     },
     async readsWhole(t, packCount) {
       const decision = await sdk.requestChart(client, {
@@ -148,7 +147,7 @@ const [halfMade, foreign, byHand] = await Promise.all([1, 2, 3].map(() => chartO
 const full = await chartOf(8, 64)
 
 t.test('the custodian compacts by itself, and an erasure takes both copies', async (t) => {
-  await soon(full.compaction, ({ state }) => state === 'active')
+  await eventually(full.compaction, ({ state }) => state === 'active')
   await killCustodian()
   await full.readsWhole(t, 1)
   await full.erase(0)
@@ -223,8 +222,8 @@ t.test('after the delay, the compacted pack alone is repaired, read and erased',
     args: { dealings: [{ pack, dealing }] },
   })
   custodian = await startCustodian()
-  await soon(full.compaction, ({ state }) => state === 'final')
-  await soon(
+  await eventually(full.compaction, ({ state }) => state === 'final')
+  await eventually(
     () => proven((reader) => reader.get(dealings, pack)),
     ({ current }) => current.number > number,
   )
@@ -238,7 +237,7 @@ t.test('after the delay, the compacted pack alone is repaired, read and erased',
     const found = await Array.fromAsync(findEntries({ ...parts, packs: own }, three))
     return found.map(({ open }) => toHex(open().body.content.value))
   }
-  t.same(await soon(atCustodian, ({ length }) => length < 2), [
+  t.same(await eventually(atCustodian, ({ length }) => length < 2), [
     toHex(idInChart(full.subject, three[2].key)),
   ])
 

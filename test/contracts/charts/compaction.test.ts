@@ -76,6 +76,22 @@ t.test('the old packs go only after the delay, and for good', async (t) => {
   t.same([deal(keptPacks(world.reader, subject)[0].pack), deal(pack)], ['DEALING_INVALID', 'OK'])
 })
 
+t.test('the largest plan that a node offers takes less than a block', async (t) => {
+  const single = (name) => [{ name, tags: names('tag', 60) }]
+  const { world, subject } = scene(...names('r', 512).map(single))
+  const small = new SmallPacks()
+  for (let at = 0; at < 512; at++) small.add(subject, at, 1, false)
+  const { positions } = small.take(world.reader, 1)
+  const { code, cost } = world.call(
+    world.hospital,
+    'charts',
+    'planCompaction',
+    world.planArgs(positions),
+  )
+  t.same([code, positions.length > 450], ['OK', true])
+  t.ok(cost < 2_000_000, `it costs ${cost}`)
+})
+
 t.test('bad plans and activations are refused', async (t) => {
   const { world, subject, send, erase } = scene(['a'], ['b'], names('many', 65), [
     { name: 'own', internal: true },

@@ -258,6 +258,27 @@ t.test('a replaced dealing goes when its permits have ended, an attempt after a 
   t.same([await numbers(), await shares.get(abandoned)], [[2], undefined])
 })
 
+t.test('both copies of a compaction are kept and repaired until it is final', async (t) => {
+  const { world, worker, pack, hold, erase, erasedSlots, store, withCopies } = await scene(t)
+  const [old] = [await pack(['a']), await pack(['b'])]
+  const id = world.compact()
+  await hold(id, 2, 1, world.reader.get(dealings, id).current.holders[0].root)
+  await store.delete(old.blob)
+  const { signal } = new AbortController()
+  const facts = async () => {
+    await worker().cleanUp()
+    const { missing } = await withCopies((copies) => copies.complete(signal, async () => {}))
+    return [await erasedSlots(old.id), await erasedSlots(id), missing]
+  }
+  world.block([], 2n * DAY_MS)
+  t.same(await facts(), [[[]], [[]], 2], 'repair looks for the old blob and the new one')
+  t.equal(world.call(world.hospital, 'charts', 'completeCompaction', { pack: id }).code, 'OK')
+  t.same(await facts(), [undefined, [[]], 1])
+  erase()
+  await worker().applyNew()
+  t.same(await facts(), [undefined, undefined, 0])
+})
+
 t.test('the folders of earlier keys go only if the ledger names the present key', async (t) => {
   const { worker, directory } = await scene(t)
   const earlier = join(directory, '..', 'f'.repeat(16))
