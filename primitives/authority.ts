@@ -273,6 +273,7 @@ const rpc: Rows = {
   custody_subjects: ['member', '(only its own)'],
   custody_readable: ['institution', '(about its own accounts)'],
   custody_repairs: OWN_NODE,
+  custody_compactable: OWN_NODE,
 
   vault_begin: OWN_NODE,
   vault_status: OWN_NODE,

@@ -1066,6 +1066,12 @@ export interface RpcIndexPacks {
     readonly blob: string
     /** in bytes */
     readonly size: number
+    readonly compacted?: {
+      /** blob id */
+      readonly blob: string
+      /** in bytes */
+      readonly size: number
+    }
   } | null>
 }
 
@@ -1896,6 +1902,19 @@ export interface SignedMethods {
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: RpcPackRepairs
+  }
+  /** Hands out the small packs of one chart that are due for compaction. */
+  custody_compactable: {
+    readonly params: Record<string, never>
+    readonly result: {
+      /** steps of the caller's compactions that the node has seen since its start */
+      readonly changes: number
+      readonly due: {
+        /** account id */
+        readonly subject: string
+        readonly positions: readonly number[]
+      } | null
+    }
   }
   /** Lists the accounts whose charts the caller keeps. */
   custody_subjects: {
