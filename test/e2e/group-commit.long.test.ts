@@ -148,8 +148,8 @@ t.test('an older peer gets the released messages', async (t) => {
 })
 
 t.test("a peer's false storage receipt never reaches a transaction", async (t) => {
-  // The answer ends with that receipt, if this node was chosen to keep the blob.
-  const forge = (bytes) => (bytes.length > 128 ? bytes.fill(1, -20, -10) : bytes)
+  // The answer begins with that receipt, if this node was chosen to keep the blob.
+  const forge = (bytes) => (bytes.length > 128 ? bytes.fill(1, 20, 30) : bytes)
   watchPeers(t, (method, send) => method === 'stage' && send().then(forge))
   const { client, calls } = watched()
   await write(client, patients[0])
