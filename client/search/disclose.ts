@@ -6,11 +6,13 @@ import type { ChartDecision } from '../actions/request-chart.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { Client } from '../create-client.ts'
 import { resultOf } from '../failed-call.ts'
+import { searchClientError } from './errors.ts'
 import type { DisclosureInput, SearchHandle, SearchOptions } from './types.ts'
 
 /**
  * `decision.subject` is the account. Undefined if the hit has closed since the nodes gave it, as
- * after a revocation. Handles of the kind `enrolment` are always closed.
+ * after a revocation. Handles of the kind `enrolment` are always closed. Throws
+ * `CLIENT_SEARCH_OUTDATED` if the decision lists only some of the hits.
  */
 export async function discloseHandle(
   client: Client,
@@ -31,5 +33,7 @@ export async function discloseHandle(
   if (receipt === undefined) return undefined
   const decision = decisionOf(receipt)
   await depositDetails(client, decision, receipt, salt, input, options)
-  return { request: receipt.id, decision, receipt, readerKeys, opened: openedOf(receipt)! }
+  const opened = openedOf(receipt)!
+  if (opened.more) throw searchClientError('CLIENT_SEARCH_OUTDATED', { member })
+  return { request: receipt.id, decision, receipt, readerKeys, opened }
 }

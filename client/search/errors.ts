@@ -8,6 +8,8 @@ export const SEARCH_CLIENT_ERRORS = {
     'the search has more terms than the account or its institution has left today; budgets renew at midnight UTC',
   CLIENT_SEARCH_TOO_LARGE:
     'the search has too many terms for the number of index segments; use fewer terms or name fewer hospitals',
+  CLIENT_SEARCH_OUTDATED:
+    "a patient's hits were moved or corrected during the search, and no longer fit one decision; search again",
   CLIENT_SEARCH_UNANSWERED:
     'too few members gave valid answers that agree; the details name those that failed. Try again when more nodes are up',
 } as const
@@ -23,6 +25,6 @@ export function searchClientError(
   code: keyof typeof SEARCH_CLIENT_ERRORS,
   details: Readonly<Record<string, unknown>>,
 ): BaseError {
-  const retryable = code === 'CLIENT_SEARCH_UNANSWERED'
+  const retryable = code === 'CLIENT_SEARCH_UNANSWERED' || code === 'CLIENT_SEARCH_OUTDATED'
   return new BaseError({ code, message: SEARCH_CLIENT_ERRORS[code], details, retryable })
 }
