@@ -8,7 +8,7 @@ import { refusalOf } from '../../core/refusal.ts'
 import { matching } from '../search/criteria.ts'
 import { outcomeOf, type OutcomeIssue } from '../http.ts'
 import { locate } from '../locate.ts'
-import { everythingOf } from '../interactions/everything.ts'
+import { streamEverything } from '../interactions/everything.ts'
 import { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { readableCharts, versionKey } from '../readable.ts'
@@ -49,12 +49,22 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
   const subjects = await patiently(() => subjectsOf(context, run))
   let done = 0
   await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
-    const { resources, gaps } = await patiently(() => readPatient(context, run, subject))
-    for (const { type, id, json, record, version, subject: home } of resources) {
-      const tie =
-        toHex(home) === subject ? { version: versionKey(record, version) } : { shared: id }
-      await spool.add(type, { text: JSON.stringify(json), subject, ...tie })
-    }
+    // A chart is read again from its start after an outage.
+    const written = new Set<string>()
+    const gaps = await patiently(async () => {
+      const found: string[] = []
+      for await (const batch of readPatient(context, run, subject, found)) {
+        signal.throwIfAborted()
+        for (const { type, id, json, record, version, subject: home } of batch) {
+          const key = versionKey(record, version)
+          if (written.has(key)) continue
+          const tie = toHex(home) === subject ? { version: key } : { shared: id }
+          await spool.add(type, { text: JSON.stringify(json), subject, ...tie })
+          written.add(key)
+        }
+      }
+      return found
+    })
     for (const gap of gaps) {
       const diagnostics = `Patient/${subject}: ${gap}`
       await note({ severity: 'error', code: 'incomplete', diagnostics }, subject)
@@ -75,30 +85,31 @@ async function subjectsOf(context: GatewayContext, { caller, request }: Run): Pr
   return (await readableCharts(context, caller, {})).map(({ subject }) => subject)
 }
 
-async function readPatient(
+/** Yields a chart in batches, and adds to `gaps` what could not be read. */
+async function* readPatient(
   context: GatewayContext,
   { caller, request: { types, sinceMs: since, filters } }: Run,
   subject: string,
-): Promise<{ readonly resources: readonly Served[]; readonly gaps: readonly string[] }> {
+  gaps: string[],
+): AsyncGenerator<Served[]> {
   await caller.recheck()
   // Asked now, so that a consent that has ended meanwhile leaves no denial in the trail.
   const readable = await readableCharts(context, caller, { subject })
-  if (readable.length === 0) return { resources: [], gaps: [] }
+  if (readable.length === 0) return
   const reading = new Reading(context, caller)
   try {
-    const all = (await everythingOf(reading, fromHex(subject), { types, since })) ?? []
-    const matches = await Promise.all(filters.map((query) => matching(reading, query, all)))
-    const kept = new Set(matches.flat())
-    return {
-      resources: all.filter(
+    for await (const batch of streamEverything(reading, fromHex(subject), { types, since })) {
+      const matches = await Promise.all(filters.map((query) => matching(reading, query, batch)))
+      const kept = new Set(matches.flat())
+      yield batch.filter(
         (each) => kept.has(each) || !filters.some(({ type }) => type === each.type),
-      ),
-      gaps: reading.issues.map(({ diagnostics }) => diagnostics),
+      )
     }
+    gaps.push(...reading.issues.map(({ diagnostics }) => diagnostics))
   } catch (error) {
     // One chart that cannot be read must not cost the others.
     const refusal = refusalOf(error, context.logger)
     if (refusal.retryable) throw refusal
-    return { resources: [], gaps: [refusal.message] }
+    gaps.push(refusal.message)
   }
 }

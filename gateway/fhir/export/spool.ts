@@ -47,6 +47,8 @@ export class SpoolWriter {
   readonly #save: () => Promise<void>
   readonly #open = new Map<string, { readonly lines: Line[]; characters: number }>()
   #characters = 0
+  /** A failed write has lost lines. So every later one fails too, even if its caller retries. */
+  #writing = Promise.resolve()
 
   /** `save` stores `job`. It runs before each part is written, so a crash leaves no unlisted part. */
   constructor(context: GatewayContext, job: Spooled, save: () => Promise<void>) {
@@ -68,16 +70,18 @@ export class SpoolWriter {
     return this.#write([...this.#open.keys()])
   }
 
-  async #write(types: readonly string[]): Promise<void> {
+  #write(types: readonly string[]): Promise<void> {
     const closed = types.map((type) => {
       const { lines } = this.#open.get(type)!
       this.#open.delete(type)
       return { lines, number: this.#job.parts.push(type) - 1 }
     })
-    if (this.#characters > LARGE.characters) await requireRoom(this.#context)
-    await this.#save()
-    const store = await partsOf(this.#context)
-    for (const { lines, number } of closed) await store.put(`${this.#job.id} ${number}`, lines)
+    return (this.#writing = this.#writing.then(async () => {
+      if (this.#characters > LARGE.characters) await requireRoom(this.#context)
+      await this.#save()
+      const store = await partsOf(this.#context)
+      for (const { lines, number } of closed) await store.put(`${this.#job.id} ${number}`, lines)
+    }))
   }
 }
 
