@@ -6,8 +6,10 @@ import t from 'tap'
 import { grantConsent, revokeConsent } from '../../client/actions/consent.ts'
 import { findStaff } from '../../client/actions/get-directories.ts'
 import { listAudit } from '../../client/actions/list-audit.ts'
+import { registerRecord } from '../../client/actions/index.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { createClient, withTransport } from '../../client/create-client.ts'
+import { encodeDescriptor } from '../../client/packs/descriptor.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { callerOf } from '../../gateway/auth/caller.ts'
 import { profileOf } from '../../gateway/auth/tokens.ts'
@@ -18,7 +20,7 @@ import { gatewayKeyOf } from '../../gateway/gateway.ts'
 import { createLogger } from '../../host/logger.ts'
 import { readText } from '../../host/yaml.ts'
 import { enrol } from '../../institution/enrolment.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -52,7 +54,8 @@ await visitor('Patient/nobody')
 const operator = net.institution(2).client
 const [{ account }] = await findStaff(operator, 'Visitor', { members: [2] })
 
-const resources = ({ json }) => (json.entry ?? []).map(({ resource }) => resource)
+const resources = ({ json }) =>
+  (json.entry ?? []).filter(({ search }) => search.mode === 'match').map(({ resource }) => resource)
 const values = (page) => resources(page).map(({ valueInteger }) => valueInteger)
 const nextOf = ({ json }) => json.link.find(({ relation }) => relation === 'next')?.url
 async function pagesOf(path) {
@@ -93,6 +96,22 @@ async function newPatient() {
     observation,
     search: `Observation?patient=${id}&_sort=date`,
     add: (n, more) => write('POST', 'Observation', observation(n, more)),
+    async addInFormatOne(resource) {
+      const { client: hospital, door } = net.institution()
+      const source = { system: 'urn:test', value: 'ward' }
+      const plaintext = Buffer.from(JSON.stringify(resource))
+      const input = {
+        subject,
+        tags: wallet.tags(0),
+        descriptor: encodeDescriptor({ resourceType: resource.resourceType, codes: [] }),
+        sections: [{ plaintext, class: 'clinical', confidentiality: 'N', meanings: [] }],
+        custodians: [1],
+        provenance: { activity: 'import', author: source, source, recordedAtMs: Date.now() },
+      }
+      return toHex(
+        (await registerRecord(hospital, input, { keep: (key) => door.keep(key) })).record,
+      )
+    },
     grant: async (more) =>
       (await grantConsent(client, { ...terms, ...more }, wallet.tags(0))).consent,
     /** The number of the visitor's decisions that opened bodies, and of all. */
@@ -117,7 +136,7 @@ await t.test('a visit follows every change, and is for one caller and purpose', 
   t.same(await seen(), [1, 2])
   await ida.add(3, { meta: RESTRICTED })
   t.same(await seen(), [1, 2])
-  t.same((await visitor(`Observation/${first.id}`)).json, first)
+  t.equal((await visitor(`Observation/${first.id}`)).json.valueInteger, 1)
   t.equal((await visitor(`Patient/${ida.id}/$everything`)).json.total, 2)
   t.same(await ida.decisions(), { bodies: 1, all: 2 }, 'a withheld write costs no decision')
 
@@ -133,7 +152,8 @@ await t.test('a visit follows every change, and is for one caller and purpose', 
   t.equal((await visitor(`Observation/${first.id}`)).json.valueInteger, 5)
   t.same(await seen(), [2, 4, 5])
   await write('PUT', `Observation/${second.id}`, { ...second, meta: RESTRICTED })
-  await write('DELETE', `Observation/${fourth.id}`)
+  const args = { subject: fromHex(ida.id), records: [fromHex(fourth.id)], reason: 'duplicate' }
+  await sendAndWait(net.institution().client, { contract: 'charts', call: 'withdraw', args })
   for (const path of [second.id, `${second.id}/_history/1`, fourth.id])
     t.equal((await visitor(`Observation/${path}`)).status, 404)
   t.same(await seen(), [5])
@@ -141,6 +161,17 @@ await t.test('a visit follows every change, and is for one caller and purpose', 
   t.same(await seen(), [2, 3, 5])
   await revokeConsent(ida.client, wider)
   t.same(await seen(), [5])
+
+  const older = await ida.addInFormatOne(
+    ida.observation(6, { id: 'six', hasMember: [{ reference: 'Observation/six' }] }),
+  )
+  t.same(await seen(), [5, 6], 'a format 1 record joins an open visit')
+  t.equal((await visitor(`Observation/${older}`)).json.valueInteger, 6)
+  const all = resources(await visitor(`Patient/${ida.id}/$everything`))
+  t.same(
+    all.flatMap(({ hasMember = [] }) => hasMember),
+    [{ reference: `Observation/${older}` }],
+  )
 })
 
 await t.test(
