@@ -1936,10 +1936,10 @@ export interface SignedMethods {
       readonly from?: RpcSubjectPlace
       /** list the permitted records that changed above this height; 0 lists all */
       readonly changedAfter?: number
-      /** list only these records */
-      readonly records?: readonly string[]
       /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
       readonly consistency?: 'local' | 'linearizable'
+      /** list only these records */
+      readonly records?: readonly string[]
     }
     readonly result: RpcReadableCharts
   }

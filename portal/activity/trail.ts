@@ -1,5 +1,5 @@
 /** Follows one account's audit trail: its newest entries as they come, and older ones on request. */
-import { describeAudit, listAudit, listWholeVisits, toHex, watchAudit } from 'stele'
+import { listAudit, listWholeVisits, toHex, watchAudit } from 'stele'
 import type { Client, DescribedEntry, Visit } from 'stele'
 
 type Listing = Awaited<ReturnType<typeof listAudit>>
@@ -148,6 +148,7 @@ export class Trail {
     })
     if (news.length === 0) return listing
     const lookups = { tagKey: this.#tagKey, ...(options.signal && { signal: options.signal }) }
+    const { describeAudit } = await import('./describe.ts')
     const { entries, gaps } = await describeAudit(client, news, lookups)
     for (const entry of entries) {
       const key = toHex(entry.decision.request)

@@ -159,10 +159,10 @@ const readable = defineMethod({
     changedAfter: Type.Optional(
       height('list the permitted records that changed above this height; 0 lists all'),
     ),
+    consistency,
     records: Type.Optional(
       Type.Array(hash('record id'), { maxItems: 512, description: 'list only these records' }),
     ),
-    consistency,
   },
   result: readableCharts,
   errors,

@@ -13,7 +13,6 @@ import {
   getDirectories,
   grantConsent,
   listAudit,
-  listWholeVisits,
   publishDirectory,
   registerRecord,
   requestAccess,
@@ -23,6 +22,7 @@ import {
   verifyAuditEntry,
   watchAudit,
 } from '../../client/actions/index.ts'
+import { listWholeVisits } from '../../client/audit/visits.ts'
 import { RESOURCE_TYPE_SYSTEM } from '../../client/consent-choices.ts'
 import { withTransport } from '../../client/create-client.ts'
 import { packLabelsOf } from '../../client/packs/plan-packs.ts'
