@@ -5,13 +5,15 @@ import { storeEntries, type StoreOptions } from '../client/actions/store-entries
 import type { Client } from '../client/create-client.ts'
 import { isRetryable } from '../client/errors.ts'
 import { resultOf } from '../client/failed-call.ts'
+import { catchUpIndex } from '../client/packs/chart-index.ts'
 import { divideEntries, type EntryInput } from '../client/packs/plan-packs.ts'
 import { buildTransaction } from '../client/transaction.ts'
 import { equalBytes, toHex } from '../primitives/bytes.ts'
 import type { CallArgs, CallName } from '../primitives/calls/index.ts'
 import type { LabelKind } from '../primitives/calls/pack-labels.ts'
+import { VOLUME_LIMITS } from '../primitives/calls/volumes.ts'
 import { SteleError } from '../primitives/error.ts'
-import { chartFull, divideImports, requireRoom } from './chart-room.ts'
+import { chartFull, divideImports, hasChartLimit, requireRoom, surelyFit } from './chart-room.ts'
 import type { StoredRecord } from './record-import.ts'
 import { IMPORT_DEFAULTS, retry } from './retry.ts'
 import {
@@ -24,6 +26,7 @@ import {
 /** Results after which a new attempt from the current state can succeed. */
 const OUTDATED: ReadonlySet<unknown> = new Set([
   'CHART_CHANGED',
+  'CHART_FULL',
   'DEALING_INVALID',
   'PACK_NOT_STORED',
 ])
@@ -62,7 +65,10 @@ export async function changeChart<T>(
       return await change(chart)
     } catch (error) {
       result = resultOf(error)
-      if (result === 'CHART_FULL') throw chartFull(chart.log)
+      if (result === 'CHART_FULL') {
+        if (await hasChartLimit(client)) throw chartFull(chart.log)
+        await retry(client, () => catchUpIndex(client, subject))
+      }
       const mayPass = isRetryable(error) || OUTDATED.has(result) || result === 'CHART_ERASED'
       if (!mayPass || client.nowMs() >= deadline) throw error
     } finally {
@@ -143,6 +149,10 @@ export async function appendEntries<Entry extends EntryInput>(
     })
     done += entries.length
     revision += plan.length
+    // The last pack's transaction indexes only a part of a large import.
+    const mayLag =
+      plan.length > 2 && !surelyFit(packs.length, VOLUME_LIMITS.undividedBytes - head.bytes)
+    if (mayLag && !(await hasChartLimit(client))) await attempt(() => catchUpIndex(client, subject))
   }
 }
 

@@ -4,11 +4,11 @@
  * changes and so is cached.
  */
 import { LRUCache } from 'lru-cache'
-import type { Store } from '../core/store.ts'
+import type { CachedStore } from '../core/cached-store.ts'
 
 /** `SPACE Type/id` → alias. */
 export type AliasPage = Readonly<Record<string, string>>
-export type AliasStore = Store<string | AliasPage>
+export type AliasStore = CachedStore<string | AliasPage>
 
 export interface AliasList {
   get(name: string): string | undefined

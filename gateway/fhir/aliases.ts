@@ -8,8 +8,10 @@ import { fromHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
 import { callersOf } from '../auth/enrolled.ts'
+import { CachedStore } from '../core/cached-store.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { AliasLists, type AliasList, type AliasStore } from './alias-lists.ts'
+import type { Store } from '../core/store.ts'
+import { AliasLists, type AliasList, type AliasPage, type AliasStore } from './alias-lists.ts'
 import { isFhirId, isLedgerId, prefixOf } from './ids.ts'
 import { chartHeadOf, subjectOfPrefix } from './ledger.ts'
 
@@ -29,6 +31,7 @@ export class Aliases {
   /** A client's id → its account in hex, once it has one. */
   readonly #accounts = new Map<string, string>()
   readonly #lists = new AliasLists(() => this.#store())
+  #cached: AliasStore | undefined
   #older: Promise<readonly string[]> | undefined
 
   constructor(context: GatewayContext) {
@@ -45,7 +48,7 @@ export class Aliases {
     const [store, space] = [await this.#store(), this.spaceOf(caller)]
     const chosen = aliases.filter(({ alias, id }) => alias !== id)
     for (const [prefix, list] of groupBy(chosen, ({ type, id }) => prefixOf(type, id))) {
-      await store.exclusive(prefix, async () => {
+      await this.#context.locks.run(`aliases ${prefix}`, async () => {
         // The chart's list comes first, because erasure finds the aliases through it.
         const added = list.map(({ type, alias, id }) => [`${space} ${type}/${id}`, alias])
         await this.#lists.add(prefix, Object.fromEntries(added))
@@ -124,12 +127,13 @@ export class Aliases {
   async dropErased(): Promise<void> {
     const store = await this.#store()
     const prefixes: string[] = []
-    for await (const [key] of store.entries()) if (!key.includes('/')) prefixes.push(key)
+    for await (const [key] of (await this.#files()).entries())
+      if (!key.includes('/')) prefixes.push(key)
     for (const prefix of prefixes) {
       this.#context.signal.throwIfAborted()
       const subject = await subjectOfPrefix(this.#context, fromHex(prefix))
       if (subject === undefined || !(await chartHeadOf(this.#context, subject))?.erased) continue
-      await store.exclusive(prefix, async () => {
+      await this.#context.locks.run(`aliases ${prefix}`, async () => {
         for (const [name, alias] of (await this.#lists.read(prefix)).all()) {
           const [type, id] = name.split('/')
           if ((await store.get(`${type}/${alias}`)) === id) await store.delete(`${type}/${alias}`)
@@ -160,7 +164,12 @@ export class Aliases {
     return (await (await this.#store()).get(name)) as string | undefined
   }
 
-  #store(): Promise<AliasStore> {
+  async #store(): Promise<AliasStore> {
+    const files = await this.#files()
+    return (this.#cached ??= new CachedStore(files))
+  }
+
+  #files(): Promise<Store<string | AliasPage>> {
     return this.#context.store('aliases', CHART_BYTES_MAX)
   }
 }

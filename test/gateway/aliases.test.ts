@@ -19,7 +19,11 @@ t.test("a client's reference means its own alias, not another's", async (t) => {
   await (await context.store('aliases')).put(CHART.slice(0, 32), older)
   for (const id of ['a', 'b']) {
     const alias = { type: 'Medication', alias: `of-${id}`, id: recordOf(id) }
-    await aliases.setAll({ grant: { profile: { id: `client ${id}` } } }, [alias])
+    const caller = { grant: { profile: { id: `client ${id}` } } }
+    const resolve = () => aliases.resolve(caller, alias.type, alias.alias)
+    t.equal(await resolve(), undefined)
+    await aliases.setAll(caller, [alias])
+    t.equal(await resolve(), alias.id, 'a cached miss ends with the write')
   }
   const citedBy = async (writer) => [...(await aliases.ofChart(CHART, writer)).values()].flat()
 

@@ -1,0 +1,246 @@
+// A chart takes any number of writes at a constant cost, and writes that wait share a commit.
+import t from 'tap'
+import { getChartLog, grantConsent, sendAndWait } from '../../client/actions/index.ts'
+import { createClient, withTransport } from '../../client/create-client.ts'
+import { createWallet } from '../../client/wallet.ts'
+import { Scopes } from '../../gateway/auth/scopes.ts'
+import { loadGatewayConfig } from '../../gateway/config/config.ts'
+import { GatewayContext } from '../../gateway/core/context.ts'
+import { GROUP_LIMITS, WriteGroups } from '../../gateway/fhir/write/groups.ts'
+import { chartLock } from '../../gateway/fhir/write/locks.ts'
+import { transact } from '../../gateway/fhir/write/transact.ts'
+import { writeOf } from '../../gateway/fhir/write/write.ts'
+import { enrol } from '../../institution/enrolment.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { historyOf } from '../../primitives/calls/chart-log.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import { eventually } from '../helpers/dev.ts'
+import { testDirectory } from '../helpers/directory.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { bySize } from '../helpers/size.ts'
+
+const SIZE = bySize({
+  usual: { singles: 500, bundles: 3, perBundle: 200, volumeBytes: 4096, timeout: 600_000 },
+  full: { singles: 100_000, bundles: 200, perBundle: 1000, volumeBytes: null, timeout: 7_200_000 },
+})
+const LONG = { timeout: SIZE.timeout }
+
+t.setTimeout(0)
+const net = await startSampleNetwork(t)
+const hospital = net.institution(1)
+const range = (length) => Array.from({ length }, (_, n) => n)
+
+/** `written` holds the value of each acknowledged Observation, by its id. */
+async function newPatient() {
+  const wallet = createWallet({ chain: net.chain.id })
+  wallet.addRelation(1)
+  const { signer, sealKeys } = wallet.keys(0)
+  const { account: subject } = await enrol(hospital, 'patient', {
+    signKey: ed25519KeyId(signer.publicKey),
+    sealKey: sealKeys.publicKey,
+    tagKey: wallet.relations[0].tagKey,
+  })
+  wallet.setAccount(0, subject)
+  const client = createClient({
+    chain: net.chain,
+    transport: net.transport,
+    account: wallet.account(0),
+  })
+  await grantConsent(
+    client,
+    { grantee: { member: 2 }, purposes: ['TREAT'], days: 2 },
+    wallet.tags(0),
+  )
+  const id = toHex(subject)
+  await send('PUT', `Patient/${id}`, { resourceType: 'Patient', id })
+  if (SIZE.volumeBytes !== null) {
+    const args = { subject, volumeBytes: SIZE.volumeBytes }
+    await sendAndWait(hospital.client, { contract: 'charts', call: 'advanceIndex', args })
+  }
+  return { id, subject, written: new Map() }
+}
+
+let serial = 0
+const observation = ({ id }, more) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  code: { coding: [{ system: 'urn:example:lifetime', code: 'pulse' }] },
+  subject: { reference: `Patient/${id}` },
+  valueInteger: serial++,
+  ...more,
+})
+
+async function send(method, path, body, member = 1) {
+  const { status, json, text } = await net.fhir(member, method, path, body)
+  if (status >= 300) throw new Error(`${status} ${text}`)
+  return json
+}
+
+async function create(patient) {
+  const resource = observation(patient)
+  patient.written.set((await send('POST', 'Observation', resource)).id, resource.valueInteger)
+}
+
+/** Reads at another hospital. Returns how many Observations were never acknowledged. */
+async function checkReadBack(t, { id, written }) {
+  const found = []
+  for (let path = `Patient/${id}/$everything?_count=10000`; path !== undefined;) {
+    const { entry, link } = await send('GET', path, undefined, 2)
+    for (const { resource } of entry)
+      if (resource.resourceType === 'Observation') found.push([resource.id, resource.valueInteger])
+    path = link?.find(({ relation }) => relation === 'next')?.url
+  }
+  const byId = new Map(found)
+  t.equal([...written].filter(([key, value]) => byId.get(key) !== value).length, 0, 'none is lost')
+  t.equal(new Set(byId.values()).size, found.length, 'none is doubled')
+  return found.length - written.size
+}
+
+// A second gateway's write path, in this process, where its calls can be counted.
+const cost = { calls: 0, transactions: 0, rows: 0, custodian: 0 }
+const counted = (transport) => ({
+  nodes: () => transport.nodes().map(counted),
+  bytes: (...args) => {
+    cost.calls++
+    return transport.bytes(...args)
+  },
+  async request(method, ...rest) {
+    const answer = await transport.request(method, ...rest)
+    cost.calls++
+    if (method.startsWith('tx_send')) cost.transactions++
+    if (method === 'chart_changes') cost.rows += answer.rows.length
+    return answer
+  },
+})
+const client = withTransport(hospital.client, counted(hospital.client.transport))
+const door = new Proxy(hospital.door, {
+  get:
+    (target, name) =>
+    (...args) => {
+      cost.custodian++
+      return target[name](...args)
+    },
+})
+const context = new GatewayContext(
+  { ...loadGatewayConfig(net.gateway(1).config), dataDir: testDirectory(t) },
+  { institution: { ...hospital, client, door }, masterKey: new Uint8Array(32), logger: console },
+)
+
+async function writeHere(resource, { who = 'Ward', ifMatch } = {}) {
+  const caller = {
+    client,
+    scopes: new Scopes('system/*.cu'),
+    details: { who },
+    grant: { profile: { id: who } },
+  }
+  const request =
+    resource.id === undefined
+      ? { method: 'POST', url: 'Observation' }
+      : { method: 'PUT', url: `Observation/${resource.id}`, ifMatch }
+  const write = writeOf(caller, request, resource, [])
+  return (await transact(context, caller, [write], { isAtomic: true })).get(write) ?? write.refusal
+}
+
+/** The least of several writes, since one may meet a backup or another gateway's rows. */
+async function costOfWrite(patient) {
+  const least = {}
+  for (const resource of range(6).map(() => observation(patient))) {
+    const before = { ...cost }
+    patient.written.set((await writeHere(resource)).id, resource.valueInteger)
+    for (const key of Object.keys(cost))
+      least[key] = Math.min(least[key] ?? Infinity, cost[key] - before[key])
+  }
+  return least
+}
+
+async function checkGrowth(t, fill) {
+  const patient = await newPatient()
+  const first = await costOfWrite(patient)
+  t.equal(first.transactions, 1)
+  await fill(patient)
+  t.same(await costOfWrite(patient), first, `the last writes also cost ${JSON.stringify(first)}`)
+  t.equal(await checkReadBack(t, patient), 0)
+}
+
+await t.test('a chart of single writes', LONG, (t) =>
+  checkGrowth(t, (patient) => forEachBounded(range(SIZE.singles), 16, () => create(patient))),
+)
+
+await t.test('a chart of bundles', LONG, (t) =>
+  checkGrowth(t, async (patient) => {
+    const request = { method: 'POST', url: 'Observation' }
+    for (let n = 0; n < SIZE.bundles; n++) {
+      const entry = range(SIZE.perBundle).map(() => ({ resource: observation(patient), request }))
+      const answer = await send('POST', '', { resourceType: 'Bundle', type: 'transaction', entry })
+      for (const [at, { response }] of answer.entry.entries())
+        patient.written.set(response.location.split('/')[1], entry[at].resource.valueInteger)
+    }
+  }),
+)
+
+/** Holds the chart's lock until all writes wait for it. */
+async function together(t, { id }, start) {
+  const joins = t.capture(context.service(WriteGroups), 'join', WriteGroups.prototype.join)
+  const writes = await context.locks.run(chartLock(id), async () => {
+    const started = start().map((write) => write.catch((error) => error))
+    await eventually(async () => joins.calls.length === started.length, Boolean)
+    return started
+  })
+  joins.restore()
+  return Promise.all(writes)
+}
+
+await t.test('writes that wait share a pack, and each keeps its own outcome', LONG, async (t) => {
+  const patient = await newPatient()
+  await writeHere(observation(patient, { id: 'alias' }))
+  const [{ resource: stored }] = (await send('GET', `Observation?patient=${patient.id}`)).entry
+  const [a, b, refused, ...rivals] = await together(t, patient, () => [
+    writeHere(observation(patient), { who: 'A' }),
+    writeHere(observation(patient), { who: 'B' }),
+    writeHere(observation(patient, { id: 'unknown' }), { ifMatch: '7' }),
+    ...['alias', stored.id].map((id) => writeHere(observation(patient, { id }), { ifMatch: '1' })),
+  ])
+  t.same([a.status, b.status, refused.status], [201, 201, 412])
+  t.same(rivals.map(({ status }) => status).sort(), [200, 412], 'one record under two names')
+  const { chart } = await getChartLog(hospital.client, patient.subject)
+  const packs = [a, b, stored].map(({ id }) => historyOf(chart, fromHex(id)).at(-1).position)
+  t.equal(new Set(packs).size, 1)
+  for (const [who, { id }] of Object.entries({ A: a, B: b })) {
+    const [{ response }] = (await send('GET', `Observation/${id}/_history`)).entry
+    t.equal(response.outcome.issue[0].diagnostics, `written by ${who}`)
+  }
+
+  const flood = await together(t, patient, () =>
+    range(GROUP_LIMITS.waiting + 1).map(() => writeHere(observation(patient))),
+  )
+  t.same(
+    flood
+      .filter(({ status }) => status !== 201)
+      .map(({ status, retryable }) => [status, retryable]),
+    [[429, true]],
+  )
+})
+
+await t.test('kill -9 in grouped writes loses and doubles nothing', LONG, async (t) => {
+  const patient = await newPatient()
+  const delays = bySize({ usual: [5, 25], full: range(30).map((n) => 2 * n) })
+  for (const delayMs of delays) {
+    const { child } = net.gateway(1)
+    let count = 0
+    const writeUntilKilled = async () => {
+      try {
+        for (;;) {
+          await create(patient)
+          if (++count === 24) setTimeout(() => child.process.kill('SIGKILL'), delayMs)
+        }
+      } catch (error) {
+        if (!child.process.killed) throw error
+      }
+    }
+    await Promise.all(range(16).map(writeUntilKilled))
+    await net.restartGateway(1)
+  }
+  await create(patient)
+  t.ok((await checkReadBack(t, patient)) <= 16 * delays.length, 'only those in flight are extra')
+})
