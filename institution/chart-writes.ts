@@ -12,7 +12,7 @@ import { equalBytes, toHex } from '../primitives/bytes.ts'
 import type { CallArgs, CallName } from '../primitives/calls/index.ts'
 import type { LabelKind } from '../primitives/calls/pack-labels.ts'
 import { VOLUME_LIMITS } from '../primitives/calls/volumes.ts'
-import { SteleError } from '../primitives/error.ts'
+import { errorCode, SteleError } from '../primitives/error.ts'
 import { chartFull, divideImports, hasChartLimit, requireRoom, surelyFit } from './chart-room.ts'
 import type { StoredRecord } from './record-import.ts'
 import { IMPORT_DEFAULTS, retry } from './retry.ts'
@@ -64,6 +64,8 @@ export async function changeChart<T>(
     try {
       return await change(chart)
     } catch (error) {
+      // Waiting would only add to the overload.
+      if (errorCode(error) === 'CLIENT_BUSY') throw error
       result = resultOf(error)
       if (result === 'CHART_FULL') {
         if (await hasChartLimit(client)) throw chartFull(chart.log)

@@ -59,6 +59,12 @@ async function refusalOf(
   }
 }
 
+export const collectionRule = (
+  parts: Pick<Institution, 'client' | 'member'> & SharedAnswers,
+  patient: Uint8Array,
+): Promise<Refusal | undefined> =>
+  askOnce(parts, `collection ${toHex(patient)}`, () => refusalOf(parts, patient))
+
 /** The resources that may be stored in this format. It changes nothing at the custodian. */
 export async function collectable(
   parts: Pick<Institution, 'client' | 'door' | 'member'> & SharedAnswers,
@@ -66,9 +72,7 @@ export async function collectable(
   resources: readonly PlannedResource[],
   { format, resolve: outer }: { readonly format: 1 | 2; readonly resolve: Resolver },
 ): Promise<readonly PlannedResource[]> {
-  const isRefused = await askOnce(parts, `collection ${toHex(scope.subject)}`, () =>
-    refusalOf(parts, scope.subject),
-  )
+  const isRefused = await collectionRule(parts, scope.subject)
   if (isRefused === undefined) return resources
   const tagOf = taggerOf(scope.tags)
   const labelling = { source: scope.source, tagOf, resolve: resolverAmong(resources, outer) }

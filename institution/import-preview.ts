@@ -1,5 +1,6 @@
 /** Works out what storing resources in one chart would do, and changes nothing. */
 import { divideEntries } from '../client/packs/plan-packs.ts'
+import { resolverOf } from '../interop/fhir/facets.ts'
 import type { PlannedResource } from '../interop/fhir/plan.ts'
 import { recognise } from '../interop/fhir/record.ts'
 import { equalBytes } from '../primitives/bytes.ts'
@@ -9,9 +10,8 @@ import { requireRoom, spareBytesOf, surelyFit } from './chart-room.ts'
 import { collectable } from './collection.ts'
 import { EarlierLabels } from './earlier-labels.ts'
 import type { Institution } from './institution.ts'
-import { planVersions, sharedTagger, type VersionPlan } from './pack-import.ts'
+import { entryMakerOf, planVersions, type VersionPlan } from './pack-import.ts'
 import type { RecordScope } from './record-lookup.ts'
-import { resourceEntry } from './resource-entry.ts'
 import { latestVersion, type StoredChart } from './stored-chart.ts'
 
 /** Ledger bytes of the custodian's backup. */
@@ -33,7 +33,7 @@ export async function previewChart(
   given: readonly PlannedResource[],
 ): Promise<ChartPreview> {
   const { client } = parts
-  const resolve = (): undefined => undefined
+  const resolve = resolverOf(given)
   // Inherited labels can make a new version of an unchanged record. A new record is new anyway.
   const areNew = given.every((each) => latestVersion(chart.find(scope, each)) === 0)
   const [allowed, resources] = equalBytes(scope.subject, client.signer().id)
@@ -43,9 +43,9 @@ export async function previewChart(
         areNew ? given : new EarlierLabels(scope, parts).preview(given),
       ])
   const plan = await planVersions(chart, scope, recognise(resources), client.nowMs())
-  const labelling = { source: scope.source, tagOf: sharedTagger(parts, scope), resolve }
+  const { entryOf } = entryMakerOf(parts, scope)
   const entries = plan.versions.map((place) => ({
-    ...resourceEntry(place.known.resource, labelling),
+    ...entryOf(place.known.resource, resolve),
     ...place,
     note: NOTE,
   }))

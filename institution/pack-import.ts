@@ -15,7 +15,8 @@ import { encodeNote } from './entry-note.ts'
 import type { StoredRecord } from './record-import.ts'
 import { secretOf, type RecordScope } from './record-lookup.ts'
 import { recordIdIn } from './record-names.ts'
-import { instanceOf, resourceEntry, taggerOf, type Tagger } from './resource-entry.ts'
+import { instanceOf, resourceEntry, taggerOf } from './resource-entry.ts'
+import type { EntryContent, Tagger } from './resource-entry.ts'
 import { IMPORT_DEFAULTS } from './retry.ts'
 import { latestVersion, readStoredChart } from './stored-chart.ts'
 import type { ChartRecord, PackParts, StoredChart } from './stored-chart.ts'
@@ -43,9 +44,31 @@ export interface WrittenResource extends FhirResource {
   readonly onlyAfter?: number
 }
 
-/** One for all steps of a write, so that each tag is derived once. */
-export const sharedTagger = (parts: SharedAnswers, { subject, tags }: RecordScope): Tagger =>
-  askOnce(parts, `tagger ${toHex(subject)}`, () => taggerOf(tags))
+interface EntryMaker {
+  readonly tagOf: Tagger
+  entryOf(resource: WrittenResource, resolve: Resolver, by?: Authorship): EntryContent
+}
+
+/** One for the preview and all attempts of a write, so that each tag and entry is made once. */
+export const entryMakerOf = (
+  parts: SharedAnswers,
+  { subject, tags, source }: RecordScope,
+): EntryMaker =>
+  askOnce(parts, `entries ${toHex(subject)}`, (): EntryMaker => {
+    const tagOf = taggerOf(tags)
+    const made = new WeakMap<FhirResource, EntryContent>()
+    return {
+      tagOf,
+      entryOf(resource, resolve, by) {
+        if (!made.has(resource))
+          made.set(
+            resource,
+            resourceEntry(resource, { source, tagOf, resolve, by: resource.by ?? by }),
+          )
+        return made.get(resource)!
+      },
+    }
+  })
 
 export interface NewVersion extends Pick<EntryInput, 'record' | 'version'> {
   readonly known: KnownResource
@@ -133,7 +156,7 @@ export async function importPacked(
 ): Promise<void> {
   const own = resolverOf(resources.map(({ resource }) => resource))
   const resolve: Resolver = (reference) => own(reference) ?? outer?.(reference)
-  const labelling = { source: scope.source, tagOf: sharedTagger(parts, scope), resolve }
+  const { tagOf, entryOf } = entryMakerOf(parts, scope)
   const closed = await changeChart(parts, scope.subject, async (chart) => {
     const plan = await planVersions(chart, scope, resources, parts.client.nowMs())
     const entries = plan.versions.map(({ changedMs, ...place }) => {
@@ -142,9 +165,8 @@ export async function importPacked(
         content: { kind: 'digest', value: fromHex(digest) },
         changedMs: changedMs === undefined ? null : BigInt(Math.trunc(changedMs)),
       })
-      const { by: writer = by }: WrittenResource = resource
-      const entry = resourceEntry(resource, { ...labelling, by: writer })
-      const tags = withFirstTags(entry.tags, chart.byId(place.record), place.known, labelling.tagOf)
+      const entry = entryOf(resource, resolve, by)
+      const tags = withFirstTags(entry.tags, chart.byId(place.record), place.known, tagOf)
       const built = { ...entry, tags, ...place, note }
       return { ...built, descriptor: describe?.(resource, built) ?? built.descriptor }
     })

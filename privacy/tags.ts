@@ -1,10 +1,9 @@
-import { hmac } from '@noble/hashes/hmac.js'
-import { sha256 } from '@noble/hashes/sha2.js'
 import { compareBytes, concatBytes, toHex, utf8Bytes } from '../primitives/bytes.ts'
 import { invariant } from '../primitives/assert.ts'
 import { TAG_BYTES, TAGS_PER_SECTION } from '../primitives/calls/labels.ts'
 import { LABEL_KINDS } from '../primitives/calls/pack-labels.ts'
 import { SteleError } from '../primitives/error.ts'
+import { hmacSha256 } from '../primitives/hmac.ts'
 import { requireLength } from './web-crypto.ts'
 
 /** Opaque tags: what a record is about, readable only with the tag key (DESIGN §5.12). */
@@ -39,8 +38,8 @@ export function tag(tagKey: Uint8Array, kind: TagKind, system: string, value: st
       throw new SteleError({ code: 'TAG_INPUT_INVALID', message: 'a part of a tag must be well-formed text without U+0000', details: { field } })
     }
   }
-  const message = concatBytes(utf8Bytes(kind), ZERO, utf8Bytes(system), ZERO, utf8Bytes(value))
-  return hmac(sha256, tagKey, message).slice(0, TAG_LIMITS.tagBytes)
+  const message = utf8Bytes(`${kind}\0${system}\0${value}`)
+  return hmacSha256(tagKey, message).slice(0, TAG_LIMITS.tagBytes)
 }
 
 /**
@@ -89,7 +88,7 @@ export function createTagDictionary(tagKey: Uint8Array, meanings: Iterable<TagMe
     tagOf: ({ kind, system, value }) => tag(tagKey, kind, system, value),
     meaningOf: (bytes) => known.get(toHex(bytes)),
     // No kind of tag is called so: padding is never the tag of a meaning.
-    padding: (record) => Array.from({ length: TAG_LIMITS.multipleOf }, (_, i) => hmac(sha256, tagKey, concatBytes(utf8Bytes('padding'), ZERO, record, Uint8Array.of(i))).slice(0, TAG_LIMITS.tagBytes)),
+    padding: (record) => Array.from({ length: TAG_LIMITS.multipleOf }, (_, i) => hmacSha256(tagKey, concatBytes(utf8Bytes('padding'), ZERO, record, Uint8Array.of(i))).slice(0, TAG_LIMITS.tagBytes)),
     meanings: () => [...known.values()],
   }
 }

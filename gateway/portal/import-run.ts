@@ -16,6 +16,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
+import { enrolmentLocks, withLocks } from '../fhir/write/locks.ts'
 import { asRefusal, matchPatients, withUploadPlan } from './import-plan.ts'
 
 /** The errors that the file or the chosen account causes. */
@@ -69,7 +70,9 @@ async function store(
     signal.throwIfAborted()
     if (found !== undefined) names.set(toHex(found), identity.names[0])
     if (match !== 'none' || !enrol) continue
-    const made = await locks.run('enrol-patient', () => findOrEnrolPatient(institution, identity))
+    const made = await withLocks(locks, enrolmentLocks(identity), () =>
+      findOrEnrolPatient(institution, identity),
+    )
     if (made.isNew) enrolled++
   }
 

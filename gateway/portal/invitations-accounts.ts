@@ -16,6 +16,7 @@ import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { closedAmong } from '../core/ledger.ts'
 import { Refusal } from '../core/refusal.ts'
+import { enrolmentLocks, withLocks } from '../fhir/write/locks.ts'
 
 export type PublicKeys = Readonly<Record<'signKey' | 'sealKey', Uint8Array>>
 
@@ -45,7 +46,7 @@ export async function patientAccount(
     await claimIdentity(institution.door, fromHex(named), identity, 'check')
     return fromHex(named)
   }
-  const account = await locks.run('enrol-patient', find).catch((error: unknown) => {
+  const account = await withLocks(locks, enrolmentLocks(identity), find).catch((error: unknown) => {
     if (!(error instanceof SteleError) || error.code !== 'PATIENT_MISMATCH') throw error
     const { fields } = error.details
     throw new Refusal(409, error.code, error.message, fields === undefined ? {} : { fields })

@@ -108,7 +108,7 @@ const counted = (transport) => ({
   async request(method, ...rest) {
     const answer = await transport.request(method, ...rest)
     cost.calls++
-    if (method.startsWith('tx_send')) cost.transactions++
+    if (method === 'tx_send' || method === 'chart_commit') cost.transactions++
     if (method === 'chart_changes') cost.rows += answer.rows.length
     return answer
   },
@@ -219,6 +219,22 @@ await t.test('writes that wait share a pack, and each keeps its own outcome', LO
       .filter(({ status }) => status !== 201)
       .map(({ status, retryable }) => [status, retryable]),
     [[429, true]],
+  )
+})
+
+await t.test('requests that arrive together enrol each person once', LONG, async (t) => {
+  const people = ['a', 'b', 'a', 'b'].map((value, at) => ({
+    resourceType: 'Patient',
+    identifier: [
+      { system: 'urn:example:lifetime', value },
+      { system: `urn:example:ward:${at}`, value },
+    ],
+  }))
+  const made = await Promise.all(people.map((each) => send('POST', 'Patient', each)))
+  const ids = made.map(({ id }) => id)
+  t.same(
+    ids.map((id) => ids.indexOf(id)),
+    [0, 1, 0, 1],
   )
 })
 

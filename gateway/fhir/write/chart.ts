@@ -1,6 +1,7 @@
 /** A chart that a request writes to, as it was when the request read it. */
 import { randomBytes } from 'node:crypto'
 import { withAnswers } from '../../../institution/answers.ts'
+import { collectionRule } from '../../../institution/collection.ts'
 import { directoryTagKey } from '../../../institution/directory.ts'
 import { decodeNote } from '../../../institution/entry-note.ts'
 import type { Institution } from '../../../institution/institution.ts'
@@ -40,19 +41,27 @@ export class OpenChart {
   }
 
   /** Refuses an account whose chart this institution does not keep. */
-  static async open(institution: Institution, account: string): Promise<OpenChart> {
+  static async open(
+    institution: Institution,
+    account: string,
+    knownKey?: Uint8Array,
+  ): Promise<OpenChart> {
     const { client, door } = institution
     const subject = fromHex(account)
     const isDirectory = equalBytes(subject, client.signer().id)
     const tagKey = await (isDirectory
       ? directoryTagKey(institution, subject)
-      : retry(client, () => door.tagKey(subject)))
+      : (knownKey ?? retry(client, () => door.tagKey(subject))))
     if (tagKey === undefined && !isDirectory) throw unknownPatient()
     if (tagKey === undefined) {
       const message = "the custodian has lost the directory's tag key; restore or recover it"
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
     }
-    const stored = await readStoredChart(institution, subject).catch((error: unknown) => {
+    const [stored] = await Promise.all([
+      readStoredChart(institution, subject),
+      // The check will need it.
+      isDirectory ? undefined : collectionRule(institution, subject),
+    ]).catch((error: unknown) => {
       throw errorCode(error) === 'RPC_NOT_FOUND' ? unknownPatient() : error
     })
     if (stored.log.head.erased || stored.log.chart.isClosed) throw unknownPatient()
@@ -116,9 +125,9 @@ export class OpenCharts {
     this.#institution = withAnswers(institution)
   }
 
-  open(account: string): Promise<OpenChart> {
+  open(account: string, tagKey?: Uint8Array): Promise<OpenChart> {
     if (!this.#charts.has(account))
-      this.#charts.set(account, OpenChart.open(this.#institution, account))
+      this.#charts.set(account, OpenChart.open(this.#institution, account, tagKey))
     return this.#charts.get(account)!
   }
 

@@ -1,7 +1,17 @@
 /** Holds several of the gateway's locks at once. */
+import { identifierKey, identityTerms, sourceIdKey } from '../../../custodian/patient-identity.ts'
+import type { PatientIdentity } from '../../../custodian/patient-identity.ts'
 import type { KeyedLock } from '../../../vault/disk/keyed-lock.ts'
 
 export const chartLock = (account: string): string => `chart ${account}`
+
+/** One for each name by which the custodian finds an account, so a person is enrolled once. */
+export const enrolmentLocks = (identity: PatientIdentity): string[] =>
+  [
+    ...identity.identifiers.map(identifierKey),
+    ...identityTerms(identity),
+    ...[...identity.sourceIds, ...identity.linkedIds].map(sourceIdKey),
+  ].map((name) => `enrol ${name}`)
 
 /** Takes them in sorted order, so two requests never deadlock. `release` frees one early. */
 export async function withLocks<T>(

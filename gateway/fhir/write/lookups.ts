@@ -17,6 +17,8 @@ import { checkIdentity } from './mismatches.ts'
 import { severalMatches } from './refusals.ts'
 
 export class Lookups {
+  /** Of the patients that were looked up, by account. */
+  readonly tagKeys = new Map<string, Uint8Array>()
   readonly #context: GatewayContext
   readonly #caller: Caller
   readonly #answers = new Map<string, Promise<unknown>>()
@@ -76,7 +78,9 @@ export class Lookups {
       const { client, door } = this.#context.institution
       const id = (await this.alias('Patient', name)) ?? name
       if (!isLedgerId(id) || id === toHex(client.signer().id)) return undefined
-      return (await retry(client, () => door.tagKey(fromHex(id)))) && id
+      const tagKey = await retry(client, () => door.tagKey(fromHex(id)))
+      if (tagKey !== undefined) this.tagKeys.set(id, tagKey)
+      return tagKey && id
     })
   }
 

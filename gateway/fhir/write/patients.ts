@@ -9,6 +9,7 @@ import { SteleError } from '../../../primitives/error.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
+import { enrolmentLocks, withLocks } from './locks.ts'
 import type { Lookups } from './lookups.ts'
 import { preconditionFailed, unknownPatient } from './refusals.ts'
 import { identifierNames, isOwnIdentifier } from './siblings.ts'
@@ -107,7 +108,7 @@ export async function enrol(
   write: Write,
 ): Promise<void> {
   const identity = await identityOf(lookups, write)
-  const { account, isNew } = await context.locks.run('enrol-patient', () =>
+  const { account, isNew } = await withLocks(context.locks, enrolmentLocks(identity), () =>
     findOrEnrolPatient(context.institution, identity),
   )
   write.enrolled = { account: toHex(account), isNew }

@@ -61,14 +61,14 @@ export class Preparation {
     }
   }
 
-  /** Assigns the ids, and rewrites the references. */
-  async draft(): Promise<boolean> {
+  /** Assigns the ids, and rewrites the references. `isDry` only finds what would be refused. */
+  async draft({ isDry = false } = {}): Promise<boolean> {
     const { lookups, siblings, patients, takesAnyId, context } = this.#parts
     const keepsPatient = (write: Write): boolean => patients.get(write)!.keeps
     await this.#forEach(async (homed) => {
       const found: Target[] = []
       for (const account of homed.homes) {
-        const chart = await this.#charts.open(account)
+        const chart = await this.#charts.open(account, lookups.tagKeys.get(account))
         found.push(await findTarget(homed, chart, { lookups, takesAnyId, keepsPatient }))
       }
       const { write } = homed
@@ -87,6 +87,7 @@ export class Preparation {
       for (const target of this.targets.get(write)!.filter(({ keeps }) => !keeps)) {
         const { chart, place, id } = target
         const replacements = await resolveReferences(target, parts)
+        if (isDry) continue
         this.drafts.set(target, {
           ...rewrite(write.resource, { id, lastUpdated }, replacements),
           write,

@@ -16,7 +16,7 @@ import { badRequest } from '../../core/refusal.ts'
 import { authenticate, outcomeOf, sendFhir } from '../http.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { authorshipOf } from './commit.ts'
-import { chartLock } from './locks.ts'
+import { chartLock, enrolmentLocks, withLocks } from './locks.ts'
 import { checkIdentity } from './mismatches.ts'
 import { asRefusal, noPatient } from './refusals.ts'
 import { warningOf } from './responses.ts'
@@ -67,7 +67,8 @@ async function store(
   const identity = identityOf(patient, IMPORTER.value)
   const known = await institution.door.findAccounts(identity)
   for (const each of known) await checkIdentity(context, caller, each, identity)
-  const enrol = () => locks.run('enrol-patient', () => findOrEnrolPatient(institution, identity))
+  const enrol = () =>
+    withLocks(locks, enrolmentLocks(identity), () => findOrEnrolPatient(institution, identity))
   const account = known.length === 1 ? known[0]! : (await enrol()).account
   let stored = 0
   const options = { subject: account, source: IMPORTER, flush: false, onStored: () => stored++ }

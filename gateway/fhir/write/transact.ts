@@ -113,9 +113,9 @@ class Run {
     const newcomers = patientWrites.filter((write) => patients.get(write)!.isProvisional)
     if (newcomers.length > 0) {
       // A rehearsal, so that a request that fails enrols nobody. Ids need the real accounts.
-      if (!(await preparation.draft())) return undefined
       for (const write of newcomers) homes.delete(patients.get(write)!.account)
       homes.delete(directory)
+      if (!(await preparation.draft({ isDry: homes.size === 0 }))) return undefined
       if (homes.size > 0 && !(await preparation.check(homes))) return undefined
       for (const write of newcomers) {
         await refusing([write], () => enrol(context, lookups, write))

@@ -1,0 +1,16 @@
+import { createHmac } from 'node:crypto'
+import fc from 'fast-check'
+import t from 'tap'
+import { hmacSha256 } from '../../primitives/hmac.ts'
+
+t.test("hmacSha256 equals Node's HMAC", async (t) => {
+  const bytes = (maxLength) => fc.uint8Array({ maxLength, size: 'max' })
+  const property = fc.property(bytes(64), bytes(100), bytes(5000), (key, a, b) =>
+    createHmac('sha256', key)
+      .update(a)
+      .update(b)
+      .digest()
+      .equals(hmacSha256(key, a, b)),
+  )
+  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 100 }))
+})
