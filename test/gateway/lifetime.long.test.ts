@@ -2,6 +2,7 @@
 import t from 'tap'
 import { getChartLog, grantConsent, sendAndWait } from '../../client/actions/index.ts'
 import { createClient, withTransport } from '../../client/create-client.ts'
+import { catchUpIndex } from '../../client/packs/chart-index.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { Scopes } from '../../gateway/auth/scopes.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
@@ -10,10 +11,13 @@ import { GROUP_LIMITS, WriteGroups } from '../../gateway/fhir/write/groups.ts'
 import { chartLock } from '../../gateway/fhir/write/locks.ts'
 import { transact } from '../../gateway/fhir/write/transact.ts'
 import { writeOf } from '../../gateway/fhir/write/write.ts'
+import { appendEntries, changeChart } from '../../institution/chart-writes.ts'
 import { enrol } from '../../institution/enrolment.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/chart-log.ts'
+import { COARSE_CLASSES } from '../../primitives/calls/labels.ts'
+import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -178,6 +182,36 @@ await t.test('a chart of bundles', LONG, (t) =>
     }
   }),
 )
+
+await t.test('an input beyond the size of one import is stored in several', LONG, async (t) => {
+  const patient = await newPatient()
+  const { subject } = patient
+  const tags = range(2000).map(() => client.random.bytes(16))
+  const record = idInChart(subject, client.random.bytes(16))
+  const content = new Uint8Array(1)
+  // Each version takes a pack of its own, of 42 kB.
+  const entries = range(50).map((n) => ({
+    record,
+    version: n + 1,
+    class: COARSE_CLASSES[0],
+    confidentiality: 'V',
+    tags,
+    descriptor: content,
+    content,
+  }))
+  await changeChart(hospital, subject, (chart) =>
+    appendEntries(hospital, chart, {
+      kinds: [],
+      entries: entries.slice(chart.byId(record).packed.length),
+      onStored() {},
+    }),
+  )
+  const { head, chart } = await getChartLog(hospital.client, subject)
+  t.same([head.bytes > 2_000_000, historyOf(chart, record).length], [true, 50])
+  t.equal(await catchUpIndex(hospital.client, subject), false, 'all of it is indexed')
+  await create(patient)
+  t.equal(await checkReadBack(t, patient), 0)
+})
 
 /** Holds the chart's lock until all writes wait for it. */
 async function together(t, { id }, start) {
