@@ -42,11 +42,12 @@ export class NodeRequests implements RequestVerifier {
     if (publicKey === undefined || account === undefined || isShut || !isActiveSignKey(account, request.signer, BigInt(executor.tip.height + 1))) {
       return refuse('RPC_UNAUTHENTICATED', 'the signer is no active key of an account in good standing')
     }
+    // Before the wait, because later blocks make the layer stale.
+    const caller = { account: toHex(request.account), kind: actingKind(reader, request.account, account, clock.nowMs()), member: account.member }
     const message = requestSigningBytes(rules.chain, method, params, request)
     const [valid] = await verifier.verifyBatch([{ publicKey, message, signature: request.signature }])
     if (valid !== true) refuse('RPC_UNAUTHENTICATED', 'the signature of the request does not verify')
     if (CLOSED_TO_LIMITED.has(method) && LIMITED_KINDS.some((kind) => kind === account.kind)) refuse('RPC_FORBIDDEN', 'a coin account or an anonymous account cannot do that')
-    const caller = { account: toHex(request.account), kind: actingKind(reader, request.account, account, clock.nowMs()), member: account.member }
     // Only after the signature was found valid, so that garbage takes no room; until the request is too old anyway.
     this.#nonces.use(caller, toHex(request.nonce), clock.nowMs(), clock.nowMs() + 2 * REQUEST_TOLERANCE_MS)
     return caller
