@@ -265,13 +265,13 @@ await t.test('the trail names the reader and counts what was read', async (t) =>
   await cluster.catchUp()
 
   const visits = (await stele('audit', ...asAna)).split('\n\n')
-  t.equal(visits.length, 4, "Dr Rao's three requests for treatment are one visit")
-  for (const part of [SENTENCE, '3 requests since', toHex(whole.request).slice(0, 12)])
-    t.match(visits[2], part)
+  t.equal(visits.length, 5)
+  t.match(visits[2], /read 1 condition for treatment, and listed 70 more\.\n +2 requests since/)
+  t.match(visits[4], SENTENCE, 'a request with other details is another visit')
   const alone = await listWholeVisits(patient.client, { limit: 2 })
   t.match(alone, { entries: { length: 2 }, next: Number })
   const rest = await listWholeVisits(patient.client, { limit: 1, atHeight: alone.next })
-  t.same([rest.entries.length, rest.next], [4, undefined], 'a page does not end within a visit')
+  t.match(rest, { entries: { length: 3 }, next: Number }, 'a page does not end within a visit')
 
   const text = await stele('audit', ...asAna, '--each')
   t.same(
