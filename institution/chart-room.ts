@@ -5,6 +5,7 @@ import { packLabelsOf, type EntryInput } from '../client/packs/plan-packs.ts'
 import { toHex } from '../primitives/bytes.ts'
 import { CHART_LIMITS } from '../primitives/calls/charts.ts'
 import { packLabels, type LabelKind } from '../primitives/calls/pack-labels.ts'
+import { VOLUME_LIMITS } from '../primitives/calls/volumes.ts'
 import { encode } from '../primitives/codec.ts'
 import { SteleError } from '../primitives/error.ts'
 import { AUTHORITY_PROTOCOL } from '../primitives/protocol.ts'
@@ -82,6 +83,22 @@ export async function divideImports<P extends Pack>(
     }
   })
   return imports
+}
+
+/** Whether the chart will have an index, to which the last transaction adds only some of the packs. */
+export async function leavesBacklog(
+  client: Client,
+  { head }: ChartLog,
+  packs: readonly Pack[],
+  kinds: readonly LabelKind[],
+): Promise<boolean> {
+  if (packs.length <= 2) return false
+  let { bytes } = head
+  for (const pack of packs) {
+    bytes += labelBytesOf(client, pack, kinds) + spareBytesOf(pack)
+    if (bytes > VOLUME_LIMITS.undividedBytes) return !(await hasChartLimit(client))
+  }
+  return false
 }
 
 export const UPGRADE_ADVICE = 'the limit ends when the members vote with `stele member upgrade`'

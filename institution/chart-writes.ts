@@ -11,9 +11,14 @@ import { buildTransaction } from '../client/transaction.ts'
 import { equalBytes, toHex } from '../primitives/bytes.ts'
 import type { CallArgs, CallName } from '../primitives/calls/index.ts'
 import type { LabelKind } from '../primitives/calls/pack-labels.ts'
-import { VOLUME_LIMITS } from '../primitives/calls/volumes.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
-import { chartFull, divideImports, hasChartLimit, requireRoom, surelyFit } from './chart-room.ts'
+import {
+  chartFull,
+  divideImports,
+  hasChartLimit,
+  leavesBacklog,
+  requireRoom,
+} from './chart-room.ts'
 import type { StoredRecord } from './record-import.ts'
 import { IMPORT_DEFAULTS, retry } from './retry.ts'
 import {
@@ -126,6 +131,7 @@ export async function appendEntries<Entry extends EntryInput>(
   const packs = divideEntries(all) as Entry[][]
   await requireRoom(client, chart.log, packs, kinds)
   const attempt = <T>(step: () => Promise<T>): Promise<T> => retry(client, step)
+  const needsCatchUp = await leavesBacklog(client, chart.log, packs, kinds)
   let done = 0
   let { revision } = head
   for (const plan of await divideImports(client, packs, kinds)) {
@@ -151,10 +157,7 @@ export async function appendEntries<Entry extends EntryInput>(
     })
     done += entries.length
     revision += plan.length
-    // The last pack's transaction indexes only a part of a large import.
-    const mayLag =
-      plan.length > 2 && !surelyFit(packs.length, VOLUME_LIMITS.undividedBytes - head.bytes)
-    if (mayLag && !(await hasChartLimit(client))) await attempt(() => catchUpIndex(client, subject))
+    if (needsCatchUp) await attempt(() => catchUpIndex(client, subject))
   }
 }
 

@@ -8,7 +8,7 @@ const TABLE = join(ROOT, 'test/times.tsv')
 const HEADING = 'seconds\tprocessor seconds\tfile'
 /** Assumed for a file without a row, so that it starts early. */
 const UNKNOWN_SECONDS = 120
-const HANG_SECONDS_MIN = 600
+const HANG_SECONDS_MIN = process.env['STELE_TEST_TIER'] === 'full' ? 14_400 : 600
 const HANG_FACTOR = 4
 
 export const timesFileOf = (tier) => join(ROOT, `.tap/times-${tier}.tsv`)
