@@ -44,7 +44,8 @@ export class Checks {
     for (const result of [...included, ...results.filter(({ isDropped }) => isDropped)]) {
       this.#code(result)
       const { call, code } = result
-      const { id, args, events, signKey } = result
+      const { id, events, signKey } = result
+      const args = call === 'access.requestVolume' ? result.args.request : result.args
       const sent = { call, ...plain({ id, by: result.by.id, args, events, signKey }) }
       if (call.startsWith('access.'))
         this.#request(result, sent, results.length === 1 && proposal.cost)
@@ -99,8 +100,23 @@ export class Checks {
     }
     const isTooDear = result.code === 'TX_COST_TOO_HIGH' && facts.protocol >= AUTHORITY_PROTOCOL
     if (result.code !== 'OK' && !isTooDear) return
+    // A walk is not judged if one of its requests fails.
+    const isLost = isTooDear && result.call === 'access.requestVolume'
+    demand(!isLost, 'denial', () => `${result.by.name} asked for a volume that fits no block`)
     const missing = owed(facts, sent, permit)
     demand(!missing, 'denial', () => `${result.by.name} did not get ${missing} (${result.code})`)
+  }
+
+  /** The volumes that a node names must together open what a request for the whole chart must. */
+  walk(by, args, results) {
+    if (results.some(({ code, events }) => code !== 'OK' || events.opened.more)) return
+    const { facts } = this.#scene
+    const sent = { call: 'access.requestChart', ...plain({ by: by.id, args }), events: {} }
+    const versions = results.flatMap(
+      ({ events }) => opened(facts, { ...sent, events: plain(events) }).versions,
+    )
+    const missing = owed(facts, sent, { versions })
+    demand(!missing, 'denial', () => `${by.name} found no volume with ${missing}`)
   }
 
   /** What a holder asks before it releases a share of a key. */

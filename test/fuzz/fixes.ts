@@ -7,7 +7,7 @@ export const FIXES = {
   'cost-limit': {
     bug: 'Requests run past the cost limit, and dropped ones count for nothing.',
     check: 'work',
-    seed: 190,
+    seed: 214,
     edits: [
       {
         file: 'contracts/runtime/cost.ts',

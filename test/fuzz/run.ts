@@ -13,6 +13,7 @@ import { isCall, MOVES, THEMES } from './moves/index.ts'
 import { opening } from './moves/payments.ts'
 import { reading } from './moves/reading.ts'
 import { ISSUER, ISSUER_KEYS } from './moves/search.ts'
+import { volumes } from './moves/volumes.ts'
 import { DAY, HOUR, MINUTE, Scene } from './scene.ts'
 
 const STEPS_PER_THEME = 60
@@ -84,8 +85,10 @@ export function planOf(seed) {
   const d = new Draw(`plan ${seed}`)
   const chosen = THEMES.filter(([, share]) => d.chance(share)).map(([moves]) => moves)
   const themes = chosen.length > 0 ? chosen : [d.of(...THEMES)[0]]
-  // It takes no draw, so that the seeds in fixes.ts keep their plans.
+  // These take no draw, so that the seeds in fixes.ts keep their plans.
   if (seed % 5 === 1) themes.push(compacting)
+  const isDivided = seed % 3 === 0
+  if (isDivided) themes.push(volumes)
   const choices = (moves) =>
     Object.entries(moves).map(([name, { weight = 1 }]) => ({
       name,
@@ -102,6 +105,7 @@ export function planOf(seed) {
     const several = d.chance(0.05) ? times(2 + d.below(4), one).filter(isCall) : []
     return several.length > 0 ? several : [one()]
   })
+  if (isDivided) steps[0] = ['tiny volumes']
   const protocol = d.chance(0.25) ? 2 : NEWEST_PROTOCOL
   if (protocol === 2) {
     // Another proposal may be in the way of the first attempt.

@@ -53,7 +53,7 @@ function changed(facts, { call, by, member, args: { subject } }, isOpenToPatient
   const isAllowed = isCustodian || (isOpenToPatient && by === subject)
   demand(isAllowed, 'authority', () => `${call} changed a chart that the caller does not keep`)
   const chart = chartOf(facts, subject)
-  if (call !== 'charts.registerPack' && !call.endsWith('Compaction')) chart.pending = []
+  if (!/registerPack|advanceIndex|Compaction/.test(call)) chart.pending = []
   return chart
 }
 
@@ -191,6 +191,10 @@ export const CHART_EFFECTS = {
       if (newest?.isPacked && !newest.sections[0].isInternal)
         newest.sections.fill(labelsAt(sent.args.labels, at))
     })
+  },
+  'charts.advanceIndex'(facts, sent) {
+    changed(facts, sent, true)
+    demand(sent.args.volumeBytes === null, 'authority', () => 'volumes were resized in production')
   },
   'charts.withdraw': withdraw,
   'charts.reopen': reopen,

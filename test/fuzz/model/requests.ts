@@ -16,7 +16,7 @@ function describe({ record, number, sections: [labels], state }, { purpose, capa
 /** A request for one record names no capacity. It follows from the purpose and the state. */
 function askedOf(facts, { call, by: requester, args, events }) {
   if (call === 'access.requestHit') return { ...events.decision, capacity: events.opened.capacity }
-  if (call === 'access.requestChart')
+  if (call === 'access.requestChart' || call === 'access.requestVolume')
     return { ...args, requester, sections: args.part === 'body' ? [0, 1] : [0] }
   const { subject, purpose, record } = args
   const asked = { ...args, requester, isFormatOne: record.slice(32) !== subject.slice(0, 32) }
@@ -55,6 +55,8 @@ function selected(chart, { call, args, events }) {
     if (!versions.every(({ isPlain }) => isPlain)) return []
     return versions.filter(({ number }) => number === (args.version || versions.length))
   }
+  // The model does not know where a volume ends. It judges a whole walk.
+  if (call === 'access.requestVolume') return []
   const { classes, keys, changedAfter, after } = args.selection
   if (changedAfter > 0n || after !== null || events.opened?.more) return []
   const named = new Set(keys)

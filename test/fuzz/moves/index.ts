@@ -12,6 +12,7 @@ import { claims, coin } from './payments.ts'
 import { reading } from './reading.ts'
 import { datasets, trials } from './research.ts'
 import { credentials, search } from './search.ts'
+import { volumes } from './volumes.ts'
 
 /** Each theme with the share of the runs that have it. The dear ones are rarer. */
 export const THEMES = [
@@ -37,6 +38,12 @@ export const THEMES = [
   [limits, 0.1],
 ]
 
-export const MOVES = Object.assign({}, reading, compacting, ...THEMES.map(([moves]) => moves))
+export const MOVES = Object.assign(
+  {},
+  reading,
+  compacting,
+  volumes,
+  ...THEMES.map(([moves]) => moves),
+)
 
 export const isCall = (name) => /^\w+\.\w+$/.test(name)
