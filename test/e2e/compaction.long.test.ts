@@ -1,5 +1,5 @@
 // Compaction on four node processes and a custodian. The search of the disks has every real key.
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
@@ -10,6 +10,7 @@ import { dealings } from '../../contracts/charts/tables.ts'
 import { compact } from '../../custodian/compaction/compact.ts'
 import { Compactor } from '../../custodian/compaction/compactor.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
+import { itemsOf, textOf } from '../../custodian/labels/items.ts'
 import { CustodianKeys, masterKeyOf } from '../../custodian/master-key.ts'
 import { keysToDeal } from '../../custodian/proven-keys.ts'
 import { findEntries } from '../../custodian/read-entries.ts'
@@ -17,6 +18,10 @@ import { CustodianDoorClient } from '../../custodian/socket-client.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { systemRandom as random } from '../../host/system.ts'
+import { withImportPlan } from '../../institution/fhir-import-plan.ts'
+import { importChart } from '../../institution/fhir-import.ts'
+import { IMPORTER } from '../../institution/record-lookup.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { loadConfig } from '../../node/config/config.ts'
@@ -30,11 +35,13 @@ import { shareStoreKey } from '../../privacy/packs/share-messages.ts'
 import { ShareStore } from '../../vault/shares/share-store.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
+import { shortFolder } from '../helpers/custodian-door.ts'
 import { eventually, startProcesses } from '../helpers/dev.ts'
 
 t.setTimeout(590_000)
 
-const start = (directory, count) => startProcesses(directory, count, { permitMsMax: 20_000 })
+const folder = join(shortFolder(t), 'network')
+const start = (_directory, count) => startProcesses(folder, count, { permitMsMax: 20_000 })
 const { cluster, institutions, enrol } = await startChartNetwork(t, 4, start)
 const [hospital] = institutions
 const { signal } = new AbortController()
@@ -240,8 +247,63 @@ t.test('after the delay, the compacted pack alone is repaired, read and erased',
   t.same(await eventually(atCustodian, ({ length }) => length < 2), [
     toHex(idInChart(full.subject, three[2].key)),
   ])
+})
 
+t.test('a recovery brings back the keys and labels of a compacted chart of volumes', async (t) => {
+  const route = { subject: (await enrol(1, 'patient')).id, tagKey: random.bytes(32) }
+  const { subject } = route
+  await door.keepRelation(subject, route.tagKey)
+  const [file, labeller] = [join(dirname(path), 'write.ndjson'), createLabeller()]
+  const write = (from, length, status = 'final') => {
+    const common = { resourceType: 'Observation', status, subject: { reference: 'Patient/1' } }
+    const lines = Array.from({ length }, (_, i) => JSON.stringify({ ...common, id: `${from + i}` }))
+    writeFileSync(file, lines.join('\n'))
+    return withImportPlan([file], { labeller }, (plan) =>
+      importChart({ client: hospital, door, member: 1 }, route, plan.allResources(), {
+        source: IMPORTER,
+      }),
+    )
+  }
+  for (let from = 0; from < 640; from += 64) await write(from, 64)
+  const args = { subject, volumeBytes: 4096 }
+  await sdk.sendAndWait(hospital, { contract: 'charts', call: 'advanceIndex', args })
+  const { entries } = (await sdk.getChartLog(hospital, subject)).chart
+  await eventually(
+    () => proven((reader) => reader.get(moves, entries[0].pack.pack)),
+    (move) => move !== undefined,
+  )
+  const { pack } = await proven((reader) => reader.get(moves, entries[0].pack.pack))
+  await eventually(
+    () => proven((reader) => reader.get(compactions, pack)),
+    ({ state }) => ['active', 'final'].includes(state),
+  )
+  await write(0, 1, 'amended')
   await killCustodian()
+
+  const knowledge = async () => {
+    const keys = new CustodianKeys({ directory: config.dataDir }, masterKey)
+    const { chart } = await sdk.getChartLog(hospital, subject)
+    const logged = [...new Set(chart.entries.map((entry) => entry.pack))]
+    const held = await Promise.all(logged.map((each) => keys.packs.get(each.pack)))
+    return {
+      keys: held.flatMap((each) =>
+        each.entries.map(({ slot, key, note }) => `${slot} ${toHex(key)} ${toHex(note)}`),
+      ),
+      labels: itemsOf(await keys.patients.labels.all(subject))
+        .map(textOf)
+        .sort(),
+    }
+  }
+  const before = await knowledge()
+  t.same([before.labels.length, before.keys.length], [640, 642], 'one correction and one backup')
+  rmSync(config.dataDir, { recursive: true })
+  const governance = ['--governance', join(dirname(path), 'governance.json')]
+  const { stdout } = await line.run('custody', 'recover', '--config', path, ...governance, '--json')
+  t.match(JSON.parse(stdout), { state: 'complete' })
+  t.same(await knowledge(), before)
+})
+
+t.test("a node's data verifies", async (t) => {
   await cluster.stop()
   const genesis = readGenesis(cluster.genesis)
   t.same((await verifyData({ dataDir: disks[0].dataDir, genesis, threads: 0 })).findings, [])
