@@ -2,15 +2,16 @@
  * A memo holds what the custodian remembers of one resource, sealed into the descriptor of its
  * entry. So it is stored, compacted and erased with the entry (docs/reference/spec/packs.md#label-memos).
  */
-import { createHmac } from 'node:crypto'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { concatBytes, toHex } from '../../primitives/bytes.ts'
 import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
+import { hmacSha256 } from '../../primitives/hmac.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'
 import { fromJson, toJson, type Item, type ItemJson } from './items.ts'
 
 const [OPENING, CLOSING] = [Buffer.from(',"labelMemo":"'), Buffer.from('"}')]
+const KEY_DOMAIN = Buffer.from('stele/label-memo/v1\0')
 const SALT_BYTES = 12
 /** The length is rounded up to this, because a reader of descriptors sees it. */
 const STEP_BYTES = 64
@@ -31,12 +32,7 @@ const dictionaryOf = (record: Uint8Array, members: Uint8Array): Buffer =>
 
 /** The note is part of the body, so the tag key alone opens no memo. */
 const keyOf = (tagKey: Uint8Array, salt: Uint8Array, { record, note }: MemoEntry): Uint8Array =>
-  createHmac('sha256', tagKey)
-    .update('stele/label-memo/v1\0')
-    .update(salt)
-    .update(record)
-    .update(note ?? '')
-    .digest()
+  hmacSha256(tagKey, KEY_DOMAIN, salt, record, note ?? new Uint8Array(0))
 
 /** The entry's descriptor with a memo. Undefined if that does not fit. */
 export function withMemo(
