@@ -8,6 +8,7 @@ import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { custodianMember, hasChart, isChartClosed } from '../charts/read.ts'
 import { heads, recoveries } from '../charts/tables.ts'
+import { isErased } from '../charts/volumes/entries.ts'
 import { accounts } from '../identity/accounts.ts'
 import type { Account } from '../identity/accounts.ts'
 import { takesPart } from '../membership/members.ts'
@@ -103,8 +104,7 @@ export function decideUse(
   const judgement = judgementFor(sources, use, { requester, subject }, only)
   if (!('on' in judgement) || judgement.overall.ground === undefined)
     return { overall: judgement.overall, policyVersion: judgement.policyVersion }
-  const exists =
-    use.capacity === 'recovery' ? ({ state }: ChartEntry) => state !== 'erased' : isRecord
+  const exists = use.capacity === 'recovery' ? (entry: ChartEntry) => !isErased(entry) : isRecord
   const verdictOn = (entry: ChartEntry): Verdict => {
     if (!exists(entry)) return NOT_FOUND
     const newest = newestOf(entry)

@@ -35,6 +35,8 @@ import type { Ground, Verdict } from './verdict.ts'
 /** What a permit for packed entries says. */
 export interface Grant extends Pick<OpenedEvent, 'bases' | 'recipients' | 'packs' | 'more'> {
   readonly untilMs: bigint
+  /** In the order of `packs` and their slots. After a compaction that is not the order of the log. */
+  readonly entries: readonly ChartEntry[]
 }
 
 /** A permit names section 0 alone for descriptors, and section 1 for bodies. */
@@ -103,14 +105,33 @@ function recipientsOf(sources: UseSources, { subject, subjectId }: Authority): U
   return [...detailsRecipients(sources, subject), ...representatives].slice(0, RECIPIENTS_MAX)
 }
 
+interface Placed extends Place {
+  readonly name: string
+  readonly entry: ChartEntry
+  readonly ground: Ground
+}
+
 interface Page {
   /** The entries by the pack that stores them. */
-  readonly groups: readonly Place[][]
+  readonly groups: readonly Placed[][]
   readonly grounds: readonly Ground[]
   readonly more: boolean
 }
 
 const loggedPlace = ({ pack: { pack, root }, slot }: ChartEntry): Place => ({ pack, root, slot })
+
+const byPack = (places: readonly Placed[]): Placed[][] => [
+  ...groupBy(places, ({ name }) => name).values(),
+]
+
+/**
+ * Readers go on after the last slot listed. Compaction shuffles, so the last entry stands alone. A
+ * page with no room for that item ends with the first entry of its last pack.
+ */
+function withLastApart(places: readonly Placed[]): Placed[] {
+  const last = byPack(places)[PAGE_LIMITS.packsMax - 1]?.[0] ?? places.at(-1)!
+  return [...places.slice(0, places.indexOf(last)), { ...last, name: '' }]
+}
 
 function firstPage(
   { reader, protocol }: UseSources,
@@ -119,7 +140,7 @@ function firstPage(
 ): Page {
   const isIndexed = protocol >= VOLUMES_PROTOCOL
   const placeOf = isIndexed ? placeFinder(reader) : loggedPlace
-  const places: (Place & { readonly name: string })[] = []
+  const places: Placed[] = []
   const [names, grounds] = [new Set<string>(), new Set<Ground>()]
   let [position, name, bytes, hasMoved, more] = [-1, '', 0, false, false]
   for (const entry of entries) {
@@ -130,20 +151,18 @@ function firstPage(
       position = entry.position
       name = bytesToText(place.pack)
       bytes += isIndexed ? sizeOf({ kind: 'pack', value: entry.pack }) : 0
-      const isMoved: boolean = hasMoved || !equalBytes(place.pack, entry.pack.pack)
-      const items = names.add(name).size + Number(isMoved)
-      if (items > PAGE_LIMITS.packsMax || bytes > VOLUME_LIMITS.pageBytes) break
-      hasMoved = isMoved
+      if (names.add(name).size > PAGE_LIMITS.packsMax || bytes > VOLUME_LIMITS.pageBytes) break
+      hasMoved ||= !equalBytes(place.pack, entry.pack.pack)
     }
     if (!grounds.has(ground) && grounds.size === PAGE_LIMITS.basesMax) break
     grounds.add(ground)
-    places.push({ pack: place.pack, root: place.root, slot: place.slot, name })
+    places.push({ pack: place.pack, root: place.root, slot: place.slot, name, entry, ground })
     more = false
   }
-  // Readers go on after the last slot listed. Compaction shuffles, so the last entry stands alone.
-  const last = more && hasMoved ? [[places.pop()!]] : []
-  const groups = [...groupBy(places, (each) => each.name).values(), ...last]
-  return { groups, grounds: [...grounds], more }
+  const listed = more && hasMoved ? withLastApart(places) : places
+  const groups = byPack(listed)
+  for (const group of groups) group.sort((a, b) => a.slot - b.slot)
+  return { groups, grounds: [...new Set(listed.map(({ ground }) => ground))], more }
 }
 
 /** The permit for the first page of `entries`, all of which `authority` opens. */
@@ -157,12 +176,13 @@ export function grantOf(
   const packs = page.groups.map((places): OpenedPack => {
     const { pack, root } = places[0]!
     const dealing = dealingHash(sources.reader.get(dealings, pack)!.current)
-    return { pack, root, dealing, slots: places.map(({ slot }) => slot).sort((a, b) => a - b) }
+    return { pack, root, dealing, slots: places.map(({ slot }) => slot) }
   })
   return {
     bases: grounds.map(({ id }) => id),
     recipients: recipientsOf(sources, authority),
     packs,
+    entries: page.groups.flat().map(({ entry }) => entry),
     more: page.more,
     untilMs: permitEnd(sources, grounds),
   }

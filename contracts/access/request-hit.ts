@@ -34,11 +34,10 @@ export const requestHit = call({
     if (disclosure === undefined) return refuse('HIT_CLOSED')
     const { authority } = disclosure
     const grant = grantOf(sources, authority, disclosure.entries)
-    const count = grant.packs.reduce((sum, { slots }) => sum + slots.length, 0)
-    const entries = disclosure.entries.slice(0, count)
-    return pass({ search, subject: hits.subject, authority, grant, entries })
+    return pass({ search, subject: hits.subject, authority, grant })
   },
-  apply(context, args, { search, subject, authority, grant, entries }) {
+  apply(context, args, { search, subject, authority, grant }) {
+    const { entries } = grant
     const request = context.transactionId
     const capacity = capacityShown(
       search.kind === 'emergency' ? 'emergency' : 'self',

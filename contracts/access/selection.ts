@@ -7,7 +7,7 @@ import { originsOf } from '../charts/placement.ts'
 import { readChart } from '../charts/read.ts'
 import { heads } from '../charts/tables.ts'
 import { ChartIndex } from '../charts/volumes/chart-index.ts'
-import { inChartOrder, IndexedEntries } from '../charts/volumes/entries.ts'
+import { inChartOrder, IndexedEntries, type Filter } from '../charts/volumes/entries.ts'
 import { Volumes } from '../charts/volumes/volumes.ts'
 import type { Reader } from '../runtime/table.ts'
 import type { Authority } from './authority.ts'
@@ -17,8 +17,8 @@ import type { Verdict } from './verdict.ts'
 type Asked = Pick<ChartRequest, 'subject' | 'capacity' | 'selection'>
 
 interface Candidates {
-  /** In the order of the chart, from a position on. */
-  from(position: number): Iterable<ChartEntry>
+  /** Those that pass, in the order of the chart, from a position on. */
+  from(position: number, passes: Filter): Iterable<ChartEntry>
   at(place: Cursor): ChartEntry | undefined
 }
 
@@ -31,24 +31,24 @@ function candidatesOf(
     if ((reader.get(heads, subject)?.bytes ?? 0) > VOLUME_LIMITS.wholeChartBytes) return undefined
     const { entries } = readChart(reader, subject)
     return {
-      from: () => entries,
+      from: (_, passes) => passing(entries, passes),
       at: ({ position, slot }) => entries.find((e) => e.position === position && e.slot === slot),
     }
   }
   const chart = new IndexedEntries(new ChartIndex(reader, subject))
-  const from = (start: number): Iterable<ChartEntry> => {
+  const from = (start: number, passes: Filter): Iterable<ChartEntry> => {
     if (volume === undefined) {
       const isLeft = ({ position }: ChartEntry): boolean => position >= start
       const named = chart
         .named(keys)
         .flatMap((each) => (capacity === 'recovery' ? each.history : [each.newest]).filter(isLeft))
-      return inChartOrder(named)
+      return inChartOrder(named, passes)
     }
     const all = new Volumes(chart.index)
     const number = all.numberOf(volume)
     if (number === undefined) return []
     const [first, end] = all.rangeOf(number)
-    return chart.inRows(Math.max(first, start), end)
+    return passing(chart.inRows(Math.max(first, start), end), passes)
   }
   return { from, at: ({ position, slot }) => chart.inSlot(position, slot) }
 }
@@ -93,5 +93,5 @@ export function selectEntries(
   const cursor = cursorOf(reader, authority, asked, candidates)
   if (cursor === undefined) return []
   const isPermitted = entryFilter(authority, asked, asked.selection, cursor, counts)
-  return passing(candidates.from(cursor?.position ?? 0), isPermitted)
+  return candidates.from(cursor?.position ?? 0, isPermitted)
 }

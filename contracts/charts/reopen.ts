@@ -40,10 +40,12 @@ function markedAmong(
   return [...distinct.values()].flatMap((record) => {
     if (context.get(marks, record)?.state !== 'withdrawn') return []
     if (!equalBytes(context.get(records, record)!.subject, index.subject)) return []
-    const { list, withdrawnBelow } = index.closingsOf(record)
-    const left = list.filter(({ id }) => !undone.has(bytesToText(id)))
-    const opens = withdrawnBelow === 0 && left.every(({ isErasure }) => isErasure)
-    return opens ? [{ record, erasure: left[0]?.id }] : []
+    let erasure: Uint8Array | undefined
+    for (const { id, isErasure } of index.closingsAbove(record, index.closingsOf(record), -1)) {
+      if (isErasure) erasure = id
+      else if (!undone.has(bytesToText(id))) return []
+    }
+    return [{ record, erasure }]
   })
 }
 

@@ -19,7 +19,7 @@ import { charts } from './contract.ts'
 import { reopen } from './reopen.ts'
 import { completeErasure, decideErasure } from './settle-erasure.ts'
 import { announced, closedCharts, subjectAlarmCounts } from './tables.ts'
-import { advanceIndex, indexing } from './volumes/calls.ts'
+import { advanceIndex, indexing, indexingSettled } from './volumes/calls.ts'
 
 const firstRegisterPack = charts.calls['registerPack'] as Call<RegisterPackArgs, unknown>
 
@@ -86,11 +86,11 @@ export const chartsV2 = defineContract({
     registerPack: indexing('pack', registerPack),
     relabel: indexing('relabel', relabel),
     withdraw: indexing('withdrawal', withdraw),
-    reopen,
+    reopen: indexing('withdrawal', reopen),
     erase: indexing('erasure', erase),
     eraseAll,
-    completeErasure,
-    decideErasure,
+    completeErasure: indexingSettled(completeErasure),
+    decideErasure: indexingSettled(decideErasure),
     ...compactionCalls,
     setAuditors,
   },

@@ -44,7 +44,7 @@ export const PERMISSIONS = {
   access: {
     'guardians.approvalHeights': 'read',
     'charts.progress': 'read', 'charts.newestVersions': 'read', 'charts.olderVersions': 'read', 'charts.newLabels': 'read', 'charts.closings': 'read',
-    'charts.closingRows': 'read', 'charts.undoHeights': 'read', 'charts.volumes': 'read', 'charts.volumeNumbers': 'read',
+    'charts.closingRows': 'read', 'charts.undoHeights': 'read', 'charts.olderClosings': 'read', 'charts.volumes': 'read', 'charts.volumeNumbers': 'read',
     'charts.closedCharts': 'read',
     ...CONSENT_READS, 'emergency.emergencies': 'read', 'emergency.newest': 'read', 'guardians.families': 'read', 'guardians.petitions': 'read',
     'charts.packs': 'read', 'charts.moves': 'read', 'charts.compactions': 'read', 'charts.origins': 'read',
@@ -56,7 +56,7 @@ export const PERMISSIONS = {
     'identity.keyHandovers': 'read', 'charts.announced': 'write', 'charts.announcedQueue': 'write', 'charts.announcedList': 'write', 'charts.closedCharts': 'write',
     'charts.compactions': 'write', 'charts.origins': 'write', 'charts.moves': 'write', 'charts.compactionQueues': 'write', 'charts.compactionList': 'write',
     'charts.progress': 'write', 'charts.newestVersions': 'write', 'charts.olderVersions': 'write', 'charts.newLabels': 'write', 'charts.closings': 'write',
-    'charts.closingRows': 'write', 'charts.undoHeights': 'write', 'charts.volumes': 'write', 'charts.volumeNumbers': 'write',
+    'charts.closingRows': 'write', 'charts.undoHeights': 'write', 'charts.olderClosings': 'write', 'charts.volumes': 'write', 'charts.volumeNumbers': 'write',
     'charts.alarmCounts': 'write', 'charts.subjectAlarmCounts': 'write', 'charts.redealCounts': 'write', 'charts.redeals': 'write',
     ...CONSENT_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'records.records': 'read',
     'charts.heads': 'write', 'charts.rows': 'write', 'charts.packs': 'write', 'charts.dealings': 'write', 'charts.marks': 'write', 'charts.prefixes': 'write',

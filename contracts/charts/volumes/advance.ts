@@ -13,7 +13,7 @@ import { ChartIndex, NO_PROGRESS, type Slice } from './chart-index.ts'
 import { lastPassing } from './entries.ts'
 import { closingRows, closings, HAS_CLOSINGS, newestVersions, newLabels } from './tables.ts'
 import { olderVersions, progress, RELABELLED, undoHeights } from './tables.ts'
-import { volumeNumbers, volumes } from './tables.ts'
+import { CLOSINGS_MAX, olderClosings, volumeNumbers, volumes } from './tables.ts'
 import { isDivided, sizeOf, tagCountOf, Volumes } from './volumes.ts'
 
 /** In cost units, at most. `call` is enough for any one row. */
@@ -22,6 +22,8 @@ const WORK = { call: 2_700_000, row: 3_000, entry: 2_400, closed: 6_000, tag: 18
 const OWN_WORK = 800_000
 /** What a call that looks up records spends on them, besides reading the backlog. */
 const LOOKUP_WORK = 800_000
+/** Enough for the largest erasure, and so little that no backlog can make its completion fail. */
+const SETTLEMENT_WORK = 1_600_000
 
 function workOf({ change }: ChartRow): number {
   const base = WORK.row + sizeOf(change)
@@ -37,8 +39,8 @@ const bytesIn = (some: readonly ChartRow[]): number =>
 export const backlogBytes = (reader: Reader, subject: Uint8Array): number =>
   (reader.get(heads, subject)?.bytes ?? 0) - (reader.get(progress, subject)?.bytes ?? 0)
 
-/** The kind of row that the call appends. `advanceIndex` appends none. */
-type Kind = ChartRow['change']['kind'] | undefined
+/** The kind of row that the call appends, or the end of an erasure's wait. `advanceIndex` has none. */
+type Kind = ChartRow['change']['kind'] | 'settlement' | undefined
 
 /** The rows that a call has room to index. One that has read the backlog has less room. */
 function nextRows(reader: CheckContext, subject: Uint8Array, kind: Kind): ChartRow[] {
@@ -46,7 +48,8 @@ function nextRows(reader: CheckContext, subject: Uint8Array, kind: Kind): ChartR
     kind === 'pack'
       ? (reader.get(subjectAlarmCounts, subject) ?? 0) > 0
       : kind === 'withdrawal' || kind === 'erasure'
-  const room = Math.min(WORK.call, reader.block.parameters.blockCostMax - OWN_WORK)
+  const most = kind === 'settlement' ? SETTLEMENT_WORK : WORK.call
+  const room = Math.min(most, reader.block.parameters.blockCostMax - OWN_WORK)
   let left = room - (hasLookedUp ? LOOKUP_WORK + backlogBytes(reader, subject) : 0)
   const end = reader.get(heads, subject)?.revision ?? 0
   const taken: ChartRow[] = []
@@ -104,8 +107,17 @@ function putVersions(writer: Writer, index: ChartIndex): Set<number> {
 
 function putClosings(writer: Writer, index: ChartIndex): void {
   const { subject, backlog } = index
-  for (const { record } of backlog.closed.values())
-    writer.put(closings, [subject, record], index.closingsOf(record))
+  for (const { record } of backlog.closed.values()) {
+    const all = index.closingsOf(record)
+    let { olderCount } = all
+    for (const older of all.list.slice(0, -CLOSINGS_MAX))
+      writer.put(olderClosings, [subject, record, olderCount++], older)
+    writer.put(closings, [subject, record], {
+      ...all,
+      olderCount,
+      list: all.list.slice(-CLOSINGS_MAX),
+    })
+  }
   for (const { id } of backlog.closingRows.values())
     writer.put(closingRows, [subject, id], index.positionOf(id)!)
   for (const { id, height } of backlog.undone.values())

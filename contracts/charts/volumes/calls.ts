@@ -5,7 +5,7 @@ import { VOLUME_LIMITS } from '../../../primitives/calls/volumes.ts'
 import { call, pass, type Call } from '../../runtime/contract.ts'
 import { refuse } from '../codes.ts'
 import { mayErase } from '../corrections.ts'
-import { recoveryDelay } from '../tables.ts'
+import { announced, recoveryDelay } from '../tables.ts'
 import { advance, backlogBytes } from './advance.ts'
 import { NO_PROGRESS } from './chart-index.ts'
 import { progress } from './tables.ts'
@@ -21,6 +21,18 @@ export function indexing(
     apply(context, args, prepared) {
       appending.apply(context, args, prepared)
       advance(context, (args as { readonly subject: Uint8Array }).subject, kind)
+    },
+  }
+}
+
+/** The same for a call that ends the wait of `args.erasure`. No limit on the backlog stops those. */
+export function indexingSettled(settling: Call<unknown, unknown>): Call<unknown, unknown> {
+  return {
+    ...settling,
+    apply(context, args, prepared) {
+      settling.apply(context, args, prepared)
+      const { erasure } = args as { readonly erasure: Uint8Array }
+      advance(context, context.get(announced, erasure)!.subject, 'settlement')
     },
   }
 }

@@ -15,8 +15,8 @@ import { readRows } from '../read.ts'
 import { heads, rows } from '../tables.ts'
 import { Backlog, closedBy, isCopy, type Mention } from './backlog.ts'
 import { closingRows, closings, newestVersions, progress, undoHeights } from './tables.ts'
-import { CLOSINGS_MAX, HAS_CLOSINGS, RELABELLED } from './tables.ts'
-import type { Closings, Progress, VersionRow } from './tables.ts'
+import { HAS_CLOSINGS, olderClosings, RELABELLED } from './tables.ts'
+import type { Closing, Closings, Progress, VersionRow } from './tables.ts'
 
 export const NO_PROGRESS: Progress = {
   position: 0,
@@ -30,7 +30,7 @@ export const NO_PROGRESS: Progress = {
   reopenedAt: 0n,
 }
 
-export const NO_CLOSINGS: Closings = { erasedBelow: 0, withdrawnBelow: 0, reopenedAt: 0n, list: [] }
+export const NO_CLOSINGS: Closings = { erasedBelow: 0, olderCount: 0, reopenedAt: 0n, list: [] }
 
 export interface Version {
   readonly row: VersionRow
@@ -109,7 +109,7 @@ export class ChartIndex {
     const stored = mayBeIndexed ? this.#stored?.get(closings, this.subject, record) : undefined
     const positions = this.backlog.closed.get(bytesToText(record))?.positions
     if (stored === undefined && positions === undefined) return NO_CLOSINGS
-    let { erasedBelow, withdrawnBelow, reopenedAt, list } = stored ?? NO_CLOSINGS
+    let { erasedBelow, reopenedAt, list } = stored ?? NO_CLOSINGS
     const isInForce = ({ id }: { readonly id: Uint8Array }): boolean => {
       const height = this.undoHeightOf(id)
       if (height !== undefined && height > reopenedAt) reopenedAt = height
@@ -125,10 +125,25 @@ export class ChartIndex {
       } else if (list.at(-1)?.position !== position && isInForce({ id })) {
         const isErasure = announcedBy(row) !== undefined
         list.push({ id, position, reason: change.value.reason, isErasure })
-        if (list.length > CLOSINGS_MAX) withdrawnBelow = list.shift()!.position
       }
     }
-    return { erasedBelow, withdrawnBelow, reopenedAt, list }
+    return { erasedBelow, olderCount: stored?.olderCount ?? 0, reopenedAt, list }
+  }
+
+  /** The closings in force above a position, newest first. Older ones are read only when reached. */
+  *closingsAbove(
+    record: Uint8Array,
+    { list, olderCount }: Closings,
+    position: number,
+  ): Generator<Closing> {
+    for (let at = olderCount + list.length - 1; at >= 0; at--) {
+      const closing =
+        at < olderCount
+          ? this.reader.get(olderClosings, this.subject, record, at)!
+          : list[at - olderCount]!
+      if (closing.position <= position) return
+      if (this.undoHeightOf(closing.id) === undefined) yield closing
+    }
   }
 
   /** The announced erasure that names the record and waits. */

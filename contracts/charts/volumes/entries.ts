@@ -6,7 +6,8 @@ import type { Labelled } from '../../../primitives/calls/directive-matcher.ts'
 import { firstHalf, idInChart, type PackLabels } from '../../../primitives/calls/pack-labels.ts'
 import { memoize } from '../../../primitives/memoize.ts'
 import { NO_CLOSINGS, type ChartIndex, type Version } from './chart-index.ts'
-import { HAS_CLOSINGS, newLabels, olderVersions, RELABELLED, type Closings } from './tables.ts'
+import { HAS_CLOSINGS, newLabels, olderVersions, RELABELLED } from './tables.ts'
+import type { Closing, Closings } from './tables.ts'
 
 /** The highest number from `low` to `high` that passes. `low` is taken to pass. */
 export function lastPassing(low: number, high: number, passes: (n: number) => boolean): number {
@@ -71,12 +72,20 @@ export class IndexedEntries {
   }
 }
 
-/** Sorts by position and slot. It reads a row only when its turn has come. */
-export function* inChartOrder(entries: readonly ChartEntry[]): Generator<ChartEntry> {
+export type Filter = (entry: ChartEntry) => boolean
+
+/** Sorts by position and slot. It reads a row only when its turn has come and an entry passes. */
+export function* inChartOrder(
+  entries: readonly ChartEntry[],
+  passes: Filter = () => true,
+): Generator<ChartEntry> {
   const sorted = entries.toSorted((a, b) => a.position - b.position)
   for (let from = 0, to = 0; from < sorted.length; from = to) {
     while (sorted[to]?.position === sorted[from]!.position) to++
-    yield* sorted.slice(from, to).sort((a, b) => a.slot - b.slot)
+    yield* sorted
+      .slice(from, to)
+      .filter(passes)
+      .sort((a, b) => a.slot - b.slot)
   }
 }
 
@@ -147,6 +156,10 @@ export class IndexedRecord {
   }
 }
 
+/** Cheaper than `state` for a record that was withdrawn many times. */
+export const isErased = (entry: ChartEntry): boolean =>
+  entry instanceof IndexedEntry ? entry.isErased : entry.state === 'erased'
+
 const later = (a: bigint, b: bigint): bigint => (a > b ? a : b)
 
 /** It is made from its version or its position, and looks up the other. */
@@ -204,22 +217,36 @@ class IndexedEntry implements ChartEntry {
     return later(height, later(record.closings.reopenedAt, record.chart.index.backlog.reopenedAt))
   }
 
-  get state(): ChartEntry['state'] {
+  get isErased(): boolean {
     const { chart, closings } = this.#record
-    if (chart.index.isErased || this.position < closings.erasedBelow) return 'erased'
-    return this.position < closings.withdrawnBelow || this.reason ? 'withdrawn' : 'live'
+    return chart.index.isErased || this.position < closings.erasedBelow
+  }
+
+  get state(): ChartEntry['state'] {
+    if (this.isErased) return 'erased'
+    const [closing] = this.#closings
+    return closing === undefined && !this.#isChartClosed ? 'live' : 'withdrawn'
   }
 
   get reason(): WithdrawalReason | undefined {
-    const { chart, closings } = this.#record
-    const own = closings.list.find(({ position }) => position > this.position)?.reason
-    return own ?? (chart.index.backlog.closedBy === null ? undefined : 'deleted-at-source')
+    const own = [...this.#closings].at(-1)?.reason
+    return own ?? (this.#isChartClosed ? 'deleted-at-source' : undefined)
   }
 
   get history(): ChartEntry[] {
     const { chart, newest } = this.#record
     if (chart.hasWholeHistories) return this.#record.history
     return this === newest ? [this] : [this, newest]
+  }
+
+  get #isChartClosed(): boolean {
+    return this.#record.chart.index.backlog.closedBy !== null
+  }
+
+  get #closings(): Iterable<Closing> {
+    const { chart, closings } = this.#record
+    if (closings === NO_CLOSINGS) return []
+    return chart.index.closingsAbove(this.#record.id, closings, this.position)
   }
 
   get #place(): number {

@@ -47,16 +47,17 @@ const labelsRow = struct({
   tags: array(tag, { max: PACK_LIMITS.tagsMax }),
 })
 
-/** Of one record's withdrawals in force, an undo reaches this many. Older versions stay closed. */
+/** A record's row lists this many closings. Earlier ones move to `olderClosings`. */
 export const CLOSINGS_MAX = 8
 
 const closing = struct({ id, position: u32, reason: withdrawalReason, isErasure: boolean })
 export type Closing = Infer<typeof closing>
 
 const closingsRow = struct({
-  /** Versions below these positions are erased, and withdrawn for good. */
+  /** Versions below this position are erased. */
   erasedBelow: u32,
-  withdrawnBelow: u32,
+  /** How many withdrawals come before the list. */
+  olderCount: u32,
   reopenedAt: u64,
   /** Withdrawals and the erasure that waits, oldest first. Some may have been undone since. */
   list: array(closing, { max: CLOSINGS_MAX }),
@@ -84,3 +85,5 @@ export const undoHeights = table('undoHeights', 31, [idPart, idPart], u64)
 export const volumes = table('volumes', 32, [idPart, u32Part], volumeRow)
 /** (subject, volume id) → its number. */
 export const volumeNumbers = table('volumeNumbers', 33, [idPart, idPart], u32)
+/** (subject, record, number from 0) → a withdrawal for which the record's list has no room. */
+export const olderClosings = table('olderClosings', 34, [idPart, idPart, u32Part], closing)
