@@ -1,9 +1,8 @@
 /** Keeps a hung holder from delaying every write by a whole timeout. */
 
-/** How long to wait beyond a quorum: for any node, and for one that was left behind last time. */
-const PATIENCE_MS = { usual: 2_000, straggler: 100 } as const
-
 export class Stragglers {
+  /** How long to wait beyond a quorum: for any node, and for one that was left behind last time. */
+  readonly patienceMs = { usual: 2_000, straggler: 100 }
   readonly #nodes = new Set<number>()
 
   has(node: number): boolean {
@@ -35,7 +34,7 @@ export class Stragglers {
         else this.#nodes.delete(node)
         if (typeof answer === 'object') answers.set(node, answer)
         if (isOver || open.size === 0 || answers.size < quorum) return
-        const { usual, straggler } = PATIENCE_MS
+        const { usual, straggler } = this.patienceMs
         clearTimeout(timer)
         timer = setTimeout(
           finish,

@@ -22,6 +22,17 @@ await Promise.all(patients.map((patient) => grant(patient, doctor)))
 const written = new Map([...patients, stranger].map((patient) => [patient, []]))
 const refuse = (code) => Promise.reject(new SteleError({ code, message: 'refused by the test' }))
 
+// A holder that is left behind costs further calls, so a pause of this process must not look like one.
+const LONG_MS = 120_000
+const { stragglers } = own.charts.network
+const { usual: usualMs } = stragglers.patienceMs
+stragglers.patienceMs.usual = LONG_MS
+const { sync } = own.parts.network
+const timed = sync.request.bind(sync)
+const request = (node, method, body, options) =>
+  timed(node, method, body, { ...options, timeoutMs: LONG_MS })
+sync.request = request
+
 /** A client with a group of its own, which lists its calls. `instead` may answer them. */
 function watched(instead = () => {}, base = institutions[0]) {
   const [node] = base.transport.nodes()
@@ -69,10 +80,8 @@ const distinct = (stored, field) => [...new Set(stored.map((each) => String(each
 
 /** Lists what the institution's node asks of holders. `instead` may answer for them. */
 function watchPeers(t, instead = () => {}) {
-  const { sync } = own.parts.network
-  const request = sync.request.bind(sync)
   const asked = []
-  t.teardown(() => void delete sync.request)
+  t.teardown(() => void (sync.request = request))
   sync.request = (node, method, ...rest) => {
     const send = (name = method) => request(node, name, ...rest)
     if (!['stage', 'shares', 'vault'].includes(method)) return send()
@@ -161,11 +170,13 @@ t.test('writes pass a hung holder, which takes shares again once it answers', as
   await write(client, patients[0])
   const woken = Promise.withResolvers()
   const asked = watchPeers(t, (_, send, node) => node === 4 && woken.promise.then(() => send()))
+  stragglers.patienceMs.usual = usualMs
   const stored = [...(await writeAll(client)), ...(await writeAll(client))]
+  stragglers.patienceMs.usual = LONG_MS
   t.same([distinct(stored, 'holders'), distinct(stored, 'copies')], [['1,2,3'], ['1,2,3']])
   t.equal(asked.filter((each) => each === 'stage 4').length, 1)
   woken.resolve()
-  await until(() => !own.charts.network.stragglers.has(last.id))
+  await until(() => !stragglers.has(last.id))
   t.same((await write(client, patients[0])).holders, [1, 2, 3, 4])
 })
 
