@@ -38,14 +38,6 @@ export function readRecords(
   }
 }
 
-/** The entries of the rows `from` to before `to`, as they are now. */
-export const readRange = (
-  reader: Reader,
-  subject: Uint8Array,
-  from: number,
-  to: number,
-): ChartEntry[] => [...readEntries(reader, subject).inRows(from, to)]
-
 /** The keys that an undo opens. An announcement may take two rows. */
 function reopenedBy(index: ChartIndex, row: ChartRow): Uint8Array[] {
   return (undoneBy(row) ?? []).flatMap((id) => {

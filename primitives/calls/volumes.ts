@@ -1,5 +1,5 @@
 /** The request for one volume of a large chart (docs/reference/spec/volumes.md). */
-import { fixedBytes, struct, type Infer } from '../codec.ts'
+import { fixedBytes, struct } from '../codec.ts'
 import { chartRequest } from './chart-requests.ts'
 
 /** In bytes of a chart's log. */
@@ -17,4 +17,3 @@ export const VOLUME_LIMITS = {
 
 /** A volume that the chart does not have is empty. */
 export const volumeRequest = struct({ request: chartRequest, volume: fixedBytes(32) })
-export type VolumeRequest = Infer<typeof volumeRequest>

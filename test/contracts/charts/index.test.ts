@@ -1,7 +1,7 @@
 // The index of a chart says what folding its log says, and keeps the cost of every call flat.
 import assert from 'node:assert/strict'
 import t from 'tap'
-import { readRange, readRecords } from '../../../contracts/charts/excerpt.ts'
+import { readEntries, readRecords } from '../../../contracts/charts/excerpt.ts'
 import { readChart } from '../../../contracts/charts/read.ts'
 import { heads, recoveryDelay } from '../../../contracts/charts/tables.ts'
 import { backlogBytes } from '../../../contracts/charts/volumes/advance.ts'
@@ -39,7 +39,8 @@ function compare(world, why) {
   const keys = folded.entries.map(({ key }) => key)
   const named = readRecords(reader, subject, keys)
   const whole = (chart) => [chart.isClosed, chart.lastErasure, [...chart.waiting.keys()].sort()]
-  assert.deepEqual(readRange(reader, subject, 0, world.revision).map(factsOf), expected, why)
+  const inRows = [...readEntries(reader, subject).inRows(0, world.revision)]
+  assert.deepEqual(inRows.map(factsOf), expected, why)
   assert.deepEqual(named.entries.map(factsOf), expected, why)
   assert.deepEqual(whole(named), whole(folded), why)
 }
