@@ -1,5 +1,5 @@
 /** Writes a chart as a FHIR R4 Bundle. The resources are spliced in, so their bytes do not change. */
-import { toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
+import { joinBytes, toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { clientError } from '../errors.ts'
 import { documentOf } from './document.ts'
@@ -49,7 +49,7 @@ export function chartBundle(chart: {
   /** That of break-glass. It becomes the text of a tag. */
   readonly caution?: string
 }): Uint8Array {
-  return join([...bundlePieces(chart)])
+  return joinBytes([...bundlePieces(chart)])
 }
 
 /** `chartBundle` piece by piece. It takes each resource's `bytes` twice, and keeps none. */
@@ -130,7 +130,7 @@ function urlsOf(
 
 /** A UUID of version 8 (RFC 9562), the same in every reading. */
 function ownUrl({ record, section }: ChartResource): string {
-  const hex = toHex(sha256(join([record, u32Bytes(section)])))
+  const hex = toHex(sha256(joinBytes([record, u32Bytes(section)])))
   return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*$/, 'urn:uuid:$1-$2-8$3-8$4-$5')
 }
 
@@ -143,15 +143,4 @@ function extensionsOf({ source, record, version }: ChartResource): object[] {
     },
     { url: CHART_URLS.record, valueString: `${toHex(record)}/${version}` },
   ]
-}
-
-/** `concatBytes` for more parts than a call can take as arguments. */
-function join(parts: readonly Uint8Array[]): Uint8Array {
-  const all = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const part of parts) {
-    all.set(part, at)
-    at += part.length
-  }
-  return all
 }

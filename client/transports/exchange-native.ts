@@ -5,8 +5,9 @@
 import http from 'node:http'
 import https from 'node:https'
 import type { SecureContext } from 'node:tls'
+import { joinBytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { exchange as overFetch, joinPieces, tooLarge } from './exchange.ts'
+import { exchange as overFetch, tooLarge } from './exchange.ts'
 import type { HttpAnswer, HttpRequest } from './exchange.ts'
 
 /** All that a `fetch` from `connectionOptions` adds to a request. It lists it under `SETTINGS`. */
@@ -86,11 +87,7 @@ function sendOnce(
         response.destroy()
       })
       response.on('end', () =>
-        resolve(
-          status >= 300 && status < 400
-            ? 'redirected'
-            : { status, body: joinPieces(pieces, length) },
-        ),
+        resolve(status >= 300 && status < 400 ? 'redirected' : { status, body: joinBytes(pieces) }),
       )
     })
     sent.end(body)

@@ -1,4 +1,5 @@
 /** One HTTP request and its answer, over `fetch`. Under Node, exchange-native.ts stands in. */
+import { joinBytes } from '../../primitives/bytes.ts'
 import { clientError } from '../errors.ts'
 
 export interface HttpRequest {
@@ -41,16 +42,5 @@ export async function exchange(
     }
     pieces.push(read.value)
   }
-  return { status, body: joinPieces(pieces, length) }
-}
-
-/** There may be more pieces than a function can take as arguments. */
-export function joinPieces(pieces: readonly Uint8Array[], length: number): Uint8Array {
-  const joined = new Uint8Array(length)
-  let at = 0
-  for (const piece of pieces) {
-    joined.set(piece, at)
-    at += piece.length
-  }
-  return joined
+  return { status, body: joinBytes(pieces) }
 }
