@@ -2,24 +2,24 @@
  * Rows and entries in a form that takes little memory. A `Uint8Array` costs about 200 bytes however
  * short it is, and a pack has one for each tag and key. So a pack stays encoded until it is read.
  */
-import { LRUCache } from 'lru-cache'
 import { invariant } from '../../primitives/assert.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { chartRow } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry, ChartRow, PackChange } from '../../primitives/calls/chart-log.ts'
 import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
+import { SizedCache } from './sized-cache.ts'
 
-/** The packs that were read last, up to 1 MB of their encodings. */
-const decoded = new LRUCache<Uint8Array, PackChange>({
-  maxSize: 1_000_000,
-  sizeCalculation: (_, encoded) => encoded.length,
-  memoMethod(encoded) {
-    const { change } = decode(chartRow, encoded)
-    invariant(change.kind === 'pack', 'only packs stay encoded')
-    return change.value
-  },
-})
+/** The packs that were decoded last, up to 1 MB of their encodings. */
+const decoded = new SizedCache<Uint8Array, PackChange>(1_000_000)
+
+function packIn(encoded: Uint8Array): PackChange {
+  const known = decoded.get(encoded)
+  if (known !== undefined) return known
+  const { change } = decode(chartRow, encoded)
+  invariant(change.kind === 'pack', 'only packs stay encoded')
+  return decoded.set(encoded, change.value, encoded.length)
+}
 
 function textToBytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length)
@@ -37,16 +37,16 @@ class CompactLabels implements PackLabels {
   }
 
   get kinds() {
-    return decoded.memo(this.#row).labels.kinds
+    return packIn(this.#row).labels.kinds
   }
   get tags() {
-    return decoded.memo(this.#row).labels.tags
+    return packIn(this.#row).labels.tags
   }
   get keys() {
-    return decoded.memo(this.#row).labels.keys
+    return packIn(this.#row).labels.keys
   }
   get indexes() {
-    return decoded.memo(this.#row).labels.indexes
+    return packIn(this.#row).labels.indexes
   }
 }
 
@@ -67,20 +67,20 @@ class CompactPack implements PackChange {
     return textToBytes(this.#import)
   }
   get root() {
-    return decoded.memo(this.#row).root
+    return packIn(this.#row).root
   }
   get slots() {
-    return decoded.memo(this.#row).slots
+    return packIn(this.#row).slots
   }
   get originals() {
-    return decoded.memo(this.#row).originals
+    return packIn(this.#row).originals
   }
 }
 
 export function compactRow(encoded: Uint8Array): ChartRow {
   const row = decode(chartRow, encoded)
   if (row.change.kind !== 'pack') return row
-  decoded.set(encoded, row.change.value)
+  decoded.set(encoded, row.change.value, encoded.length)
   return { ...row, change: { kind: 'pack', value: new CompactPack(encoded, row.change.value) } }
 }
 

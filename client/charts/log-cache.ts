@@ -1,5 +1,4 @@
 /** Keeps the logs of the charts that a client works on, and fetches only their new rows. */
-import { LRUCache } from 'lru-cache'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { startFold } from '../../primitives/calls/chart-log.ts'
 import type { ChartFold, ChartRow } from '../../primitives/calls/chart-log.ts'
@@ -9,6 +8,7 @@ import { bytesOf } from '../hex.ts'
 import { compactEntry, compactRow } from './compact-rows.ts'
 import { fetchRows } from './log-pages.ts'
 import type { FetchedRows } from './log-pages.ts'
+import { SizedCache } from './sized-cache.ts'
 
 /** Bytes of memory, as estimated from the sizes below. */
 const CACHE_BYTES = 256 * 1024 * 1024
@@ -67,7 +67,7 @@ class FollowedLog {
   }
 }
 
-const caches = new WeakMap<Client, LRUCache<string, FollowedLog>>()
+const caches = new WeakMap<Client, SizedCache<string, FollowedLog>>()
 
 const sizeOf = ({ head, rows, chart }: ChartLog): number =>
   BYTES_PER.log + head.bytes + rows.length * BYTES_PER.row + chart.entries.length * BYTES_PER.entry
@@ -84,14 +84,11 @@ export async function followChartLog(
   subject: Uint8Array,
   signed: SignedOptions = {},
 ): Promise<ChartLog> {
-  const cache = caches.get(client) ?? new LRUCache({ maxSize: CACHE_BYTES })
+  const cache = caches.get(client) ?? new SizedCache<string, FollowedLog>(CACHE_BYTES)
   caches.set(client, cache)
   const name = bytesToText(subject)
-  const followed = cache.get(name) ?? new FollowedLog(subject)
-  if (!cache.has(name)) cache.set(name, followed, { size: BYTES_PER.log })
+  const followed = cache.get(name) ?? cache.set(name, new FollowedLog(subject), BYTES_PER.log)
   const log = await followed.update((from) => fetchRows(client, subject, from, signed))
-  // The cache takes a new size only with a new value.
-  cache.delete(name)
-  cache.set(name, followed, { size: Math.min(sizeOf(log), COUNTED_BYTES_MAX) })
+  cache.set(name, followed, Math.min(sizeOf(log), COUNTED_BYTES_MAX))
   return log
 }

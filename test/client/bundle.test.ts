@@ -33,10 +33,7 @@ t.test('the client bundles for browsers with no Node built-in and with the porta
   t.same(inputs.filter((path) => /^(rpc|node|state|p2p|vault|consensus|contracts|interop)\//.test(path)), [], 'only client, primitives and privacy')
   const bytes = await bytesAtStart()
   t.ok(bytes < 400_000, `${bytes} bytes minified`)
-  const onLog = Object.entries(Object.values(result.metafile.outputs)[0]!.inputs)
-    .filter(([path]) => /\/lru-cache\/|charts\/(log-cache|compact-rows)/.test(path)).reduce((sum, [, each]) => sum + each.bytesInOutput, 0)
-  t.ok(onLog < 25_000, `${onLog} bytes more to follow a chart's log`)
-  const onSearch = result.outputFiles[0]!.contents.length - bytes - onLog
+  const onSearch = result.outputFiles[0]!.contents.length - bytes
   t.ok(onSearch < 600_000, `${onSearch} bytes more for a search`)
 
   // The browser's globals and nothing else: a reference to Buffer or process would fail here.

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
+import { SizedCache } from '../../client/charts/sized-cache.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { newestTagged } from '../../institution/log-index.ts'
 import { listRows } from '../../node/api/chart-rows.ts'
@@ -156,4 +157,14 @@ t.test('a long log is fetched once, and never in part', async (t) => {
     [50, 51],
     'an earlier plan keeps its revision',
   )
+})
+
+t.test('the cache keeps what was set last, within its size', async (t) => {
+  const cache = new SizedCache(10)
+  const keptAfter = (key, size) => {
+    cache.set(key, key, size)
+    return ['a', 'b', 'c'].map((each) => cache.get(each)).join('')
+  }
+  t.same([keptAfter('a', 4), keptAfter('b', 4), keptAfter('a', 6)], ['a', 'ab', 'ab'])
+  t.same([keptAfter('c', 1), keptAfter('b', 11), keptAfter('b', 10)], ['ac', '', 'b'])
 })
