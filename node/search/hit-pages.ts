@@ -61,8 +61,12 @@ async function firstPermitted(
     await pause()
     const part = judge({ ...match, items: sorted.slice(at, at + ITEMS_AT_ONCE) })
     if (part === 'patient') return part
-    authority = part?.authority ?? authority
-    for (const entry of part?.entries ?? []) entries.set(bytesToText(entry.key), entry)
+    if (part === undefined) continue
+    authority = part.authority
+    // The rights may have narrowed during the pause.
+    for (const [name, entry] of entries)
+      if (authority.groundFor(entry) === undefined) entries.delete(name)
+    for (const entry of part.entries) entries.set(bytesToText(entry.key), entry)
   }
   return authority && { authority, entries: [...inChartOrder([...entries.values()])] }
 }

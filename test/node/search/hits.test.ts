@@ -83,6 +83,31 @@ t.test('pages hold permitted, current hits, and one decision opens each handle',
   }
 })
 
+t.test('a consent that ends during a pause takes its hits off the page', async (t) => {
+  const world = new SearchWorld()
+  const entries = Array.from({ length: 300 }, (_, i) => ({
+    name: `lab ${i}`,
+    confidentiality: i % 2 ? 'R' : 'N',
+  }))
+  world.store(entries)
+  world.grant()
+  const wider = world.grant({ confidentialityMax: 'R' })
+  const event = world.search()
+  const sources = sourcesAt({ get: (...args) => world.reader.get(...args) }, world.timeMs)
+  const permit = { ...event, open: openSearchOf(sources, event.requester, event.search) }
+  const items = entries.map(({ name }) => ({
+    key: world.recordId(name).subarray(0, 16),
+    version: 1,
+  }))
+  const matchesOf = async () => [{ subject: world.patient.account, items, flagged: false }]
+  let pauses = 0
+  const pause = async () => void (++pauses === 2 && t.equal(world.revoke(wider), 'OK'))
+  const page = () => pageOf(sources, permit, { limit: 140 }, matchesOf, pause)
+  const during = await page()
+  t.ok(during.next)
+  t.same(during, await page())
+})
+
 t.test('a cursor serves only its requester and its query', async (t) => {
   const world = new SearchWorld()
   const sources = () => sourcesAt(world.reader, world.timeMs)
