@@ -1,5 +1,6 @@
 /** Groups the decisions of an audit trail into visits. One reading of a chart can take many. */
 import { bytesToText, toHex } from '../../primitives/bytes.ts'
+import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import type { DescribedEntry } from '../actions/describe-audit.ts'
 import { listAudit } from '../actions/list-audit.ts'
 import type { AuditEntry } from '../actions/list-audit.ts'
@@ -62,23 +63,32 @@ function partition<T extends AuditEntry>(entries: readonly T[]): T[][] {
 /** Counts what these decisions opened and `seen` lacks, and adds it to `seen`. */
 function tally(decisions: readonly DescribedEntry[], seen: Set<string>): Visit['listed'] {
   const isNew = (name: string): boolean => seen.size < seen.add(name).size
-  const isNewVersion = ({ record, version }: Pick<AuditRecord, 'record' | 'version'>): boolean =>
-    isNew(`${bytesToText(record)} ${version}`)
-  const records: AuditRecord[] = []
+  const nameOf = ({ record, version }: Pick<AuditRecord, 'record' | 'version'>): string =>
+    `${bytesToText(record)} ${version}`
+  const records = new Map<string, AuditRecord>()
   let count = 0
   for (const each of decisions) {
-    const fresh = each.records.filter(isNewVersion)
-    records.push(...fresh)
-    if (each.records.length > 0) count += fresh.length + each.count! - each.records.length
+    for (const record of each.records) {
+      const name = nameOf(record)
+      const known = records.get(name)
+      // A later read, of another section or after a relabelling, must not hide a higher level.
+      if (
+        known
+          ? !isWithinConfidentiality(record.confidentiality, known.confidentiality)
+          : isNew(name)
+      )
+        records.set(name, record)
+    }
+    if (each.records.length > 0) count += each.count! - each.records.length
     else if (each.opened === undefined)
-      count += Number(each.count === 1 && isNewVersion(each.decision))
+      count += Number(each.count === 1 && isNew(nameOf(each.decision)))
     else {
       // Without the chart's log, only the slots tell records apart.
       for (const { pack, slots } of each.opened.packs)
         count += slots.filter((slot) => isNew(`${bytesToText(pack)}/${slot}`)).length
     }
   }
-  return { count, records }
+  return { count: count + records.size, records: [...records.values()] }
 }
 
 /**

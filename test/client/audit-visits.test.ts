@@ -59,6 +59,13 @@ t.test('a visit counts each record once, and tells read from listed', async (t) 
   t.match(textOf([entries[0], entry(1, [], { bundle: undefined })]), 'allowed, not final')
 })
 
+t.test('a record keeps the highest level at which the visit read it', async (t) => {
+  const entries = [...'NRN'].map((confidentiality, at) =>
+    entry(2 - at, [1], { records: [{ record: id(1), version: 1, confidentiality }] }),
+  )
+  t.match(groupVisits(entries), [{ count: 1, records: [{ confidentiality: 'R' }] }])
+})
+
 t.test('no decision and no record is hidden', async (t) => {
   const one = fc.tuple(
     fc.nat(90),
