@@ -270,6 +270,10 @@ await t.test('across patients, only those on the page are disclosed', LONG, asyn
     values(page),
   )
   t.same([values(page).length, page.json.total], [1, undefined])
+  t.match(await visitor(nextOf(page), { 'x-purpose-of-use': 'ETREAT' }), {
+    status: 400,
+    text: /repeat the search/,
+  })
   t.same((await pagesOf(search)).flatMap(values).sort(), [0, 1, 2])
   t.same((await pagesOf(`${search}&status=amended`)).flatMap(values), [1])
   const sorted = await visitor(`${search}&_sort=-date`)

@@ -33,6 +33,9 @@ function refusalOfSearch(error: unknown): unknown {
       return new Refusal(429, 'GATEWAY_RATE_LIMITED', "today's search budget is spent")
     case 'CLIENT_SEARCH_TOO_LARGE':
       return tooCostly('the search has too many codes for the size of the indexes')
+    case 'SEARCH_CURSOR_INVALID':
+    case 'RPC_CURSOR_INVALID':
+      return badRequest('_cursor is too old, or for another purpose; repeat the search')
     case 'SEARCH_TERM_INVALID':
       return badRequest((error as Error).message)
     default:
