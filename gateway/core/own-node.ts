@@ -24,16 +24,21 @@ export class OwnNode {
   async ask<T>(call: (node: Client, options: SignedOptions) => Promise<T>): Promise<T | undefined> {
     if (this.#client === undefined || performance.now() < this.#pausedUntilMs) return undefined
     const { signal, logger } = this.#context
+    // After a pause, one call tries the node, and the others do not wait for its timeout.
+    if (this.#pausedUntilMs > 0) this.#pausedUntilMs = Infinity
+    let pausedUntilMs = 0
     try {
       return await call(this.#client, { signal, timeoutMs: TIMEOUT_MS, retries: 1 })
     } catch (error) {
       if (signal.aborted || !(error instanceof SteleError)) throw error
       const { code, retryable } = error
       if (code === 'RELEASE_REFUSED' && !retryable) throw error
-      this.#pausedUntilMs = performance.now() + PAUSE_MS
+      pausedUntilMs = performance.now() + PAUSE_MS
       const level = code === 'RPC_METHOD_UNKNOWN' ? 'debug' : 'warn'
       logger[level]({ code }, "the institution's node did not answer, so reads use no cache")
       return undefined
+    } finally {
+      this.#pausedUntilMs = pausedUntilMs
     }
   }
 }
