@@ -2,13 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { authorityFor } from '../../contracts/access/authority.ts'
 import type { Authority, ChartUse, UseSources } from '../../contracts/access/authority.ts'
-import { liveConsents } from '../../contracts/consent/basis.ts'
-import { coversUse } from '../../contracts/consent/coverage.ts'
-import { liveDirectives } from '../../contracts/consent/directives.ts'
-import { personFacts } from '../../contracts/consent/person-facts.ts'
-import { lendersIn, personRowOf } from '../../contracts/identity/persons.ts'
-import { consents } from '../../contracts/consent/tables.ts'
-import { readAccount, recordCount } from '../../contracts/index.ts'
+import { recordCount } from '../../contracts/index.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
@@ -18,6 +12,7 @@ import { revisionOf } from '../charts/chart-walk.ts'
 import { permittedOlderRecords } from '../charts/older-records.ts'
 import type { PermitParts } from '../charts/permits.ts'
 import { PermittedSet } from '../charts/permitted-set.ts'
+import { RightsWatch } from '../charts/rights-watch.ts'
 import { presentSources } from './chart-reader.ts'
 import { requireCharts } from './chart.ts'
 import { Turns } from './turns.ts'
@@ -65,19 +60,25 @@ export class ChartFeed {
   ): AsyncGenerator<ChartChange> {
     const present = (): UseSources => presentSources(this.#parts)
     const subject = toHex(use.subject)
-    const seen = { cursor: after, stamp: '', counts: '', height: -1, older: '' }
+    const seen = { cursor: after, counts: '', height: -1, older: '' }
     const authority = (): Authority => requireAuthority(present(), use)
     const pause = (): Promise<void> => this.#steps.next().then(() => signal.throwIfAborted())
     let packed = new PermittedSet(use)
+    let rights: RightsWatch | undefined
     for (let round = 0; !signal.aborted; round++) {
       const sources = present()
-      const { reader } = sources
-      const { height } = this.#parts.world
-      const stamp = `${authority().policyVersion} ${stampOf(sources, use)}`
+      requireAuthority(sources, use)
+      const { reader, timeMs } = sources
+      const { world } = this.#parts
+      const { height } = world
+      const hasNewRights = rights?.holds(world.view(), timeMs) !== true
+      if (hasNewRights) {
+        rights = RightsWatch.start(world.view(), use, timeMs)
+        packed = new PermittedSet(use)
+      }
       const counts = `${revisionOf(reader, use.subject)} ${recordCount(reader, use.subject)}`
-      const isChanged = stamp !== seen.stamp || counts !== seen.counts
-      if (stamp !== seen.stamp) packed = new PermittedSet(use)
-      Object.assign(seen, { stamp, counts })
+      const isChanged = hasNewRights || counts !== seen.counts
+      seen.counts = counts
       await packed.advance(reader, authority, pause)
       if (isChanged || (round % OLDER_EVERY_ROUNDS === 0 && height !== seen.height)) {
         seen.height = height
@@ -103,35 +104,4 @@ function requireAuthority(sources: UseSources, use: ChartUse): Authority {
     code: 'CHART_NOT_PERMITTED',
     message: 'no current consent lets the caller read this chart',
   })
-}
-
-/** While this stays the same, so does the verdict on each unchanged entry. */
-function stampOf(sources: UseSources, use: ChartUse): string {
-  const { reader, timeMs } = sources
-  const { subject, requester } = use
-  const lenders = lendersIn(reader, personRowOf(sources, requester))
-  const inForce = liveConsents(
-    reader,
-    subject,
-    requester,
-    readAccount(reader, requester)!.member,
-    lenders,
-  )
-    .filter(({ terms }) => coversUse(terms, { ...use, timeMs }))
-    .map(({ id }) => `${toHex(id)}/${reader.get(consents, id)!.version}`)
-  const live = liveDirectives(reader, subject)
-  const directives = live.map(
-    ({ id, version, terms }) =>
-      `${toHex(id)}/${version}/${terms.rules.map(({ from, until }) => from <= timeMs && timeMs < until).join()}`,
-  )
-  // An exception may name a role, a specialty or a group.
-  const own = personFacts(sources, requester, live)
-  const facts = [own, ...(own.others ?? [])].flatMap(({ role, specialty, groups }) => [
-    role,
-    specialty,
-    ...groups.map(toHex),
-  ])
-  const links = (own.others ?? []).map(({ account, lends }) => `${toHex(account)}/${lends}`)
-  const unmatched = own.isUnmatched === true ? ['unmatched'] : []
-  return [...inForce, ...directives, ...facts, ...links, ...unmatched].join()
 }

@@ -4,15 +4,14 @@ import { authorityFor, type ChartUse } from '../../contracts/access/authority.ts
 import { partOf } from '../../contracts/access/chart-decision.ts'
 import { readEntries } from '../../contracts/charts/excerpt.ts'
 import { originsOf } from '../../contracts/charts/placement.ts'
-import { readRows } from '../../contracts/charts/read.ts'
-import { heads } from '../../contracts/charts/tables.ts'
-import type { Reader } from '../../contracts/index.ts'
-import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
-import { recordIdOf, type ChartRow } from '../../primitives/calls/chart-log.ts'
+import { recordCount, type Reader } from '../../contracts/index.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { VisitPort, VisitQuestion } from '../../rpc/methods/visit.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { VisitRows, VisitState, VisitVersions } from '../../rpc/shapes/visit.ts'
+import { isOneImport, revisionOf, rowAt } from '../charts/chart-walk.ts'
 import { permittedOlderRecords } from '../charts/older-records.ts'
 import { finalPermit, releaseRefused, type PermitParts } from '../charts/permits.ts'
 import { VisitWatch } from '../charts/visit-watch.ts'
@@ -48,8 +47,13 @@ export class NodeVisits implements VisitPort {
     const [requester, subject] = [fromHex(question.reader), fromHex(question.subject)]
     const use = { ...READING, requester, subject, purpose: question.purpose, readerKey: ANY_KEY }
     const [present, pause] = [() => presentSources(parts), () => this.#turns.next()]
+    // The time of a denial must not count the chart's records.
+    const listsOlder =
+      question.older === true &&
+      recordCount(present().reader, subject) > 0 &&
+      typeof authorityFor(present(), use) !== 'string'
     // First, so that a record that is repacked meanwhile is in one of the two lists.
-    const older = question.older ? await permittedOlderRecords(present, use, pause) : []
+    const older = listsOlder ? await permittedOlderRecords(present, use, pause) : []
     const name = nameOf(use)
     const watch =
       this.#current(name) ?? VisitWatch.start(parts.world.view(), use, BigInt(parts.clock.nowMs()))
@@ -127,20 +131,16 @@ export class NodeVisits implements VisitPort {
   }
 }
 
-const isOneImport = ({ change: a }: ChartRow, { change: b }: ChartRow): boolean =>
-  a.kind === 'pack' && b.kind === 'pack' && equalBytes(a.value.import, b.value.import)
-
 /** By position in the log. A pack becomes visible with the last pack of its import. */
 function visibleTimes(reader: Reader, subject: Uint8Array): (position: number) => number {
-  const revision = reader.get(heads, subject)?.revision ?? 0
-  const rowAt = (at: number): ChartRow => readRows(reader, subject, at, at + 1)[0]!
+  const revision = revisionOf(reader, subject)
   const times = new Map<number, number>()
   return (position) => {
     if (times.has(position)) return times.get(position)!
-    const first = rowAt(position)
+    const first = rowAt(reader, subject, position)
     let last = position
-    while (last + 1 < revision && isOneImport(first, rowAt(last + 1))) last++
-    const timeMs = Number(rowAt(last).timeMs)
+    while (last + 1 < revision && isOneImport(first, rowAt(reader, subject, last + 1))) last++
+    const timeMs = Number(rowAt(reader, subject, last).timeMs)
     for (let at = position; at <= last; at++) times.set(at, timeMs)
     return timeMs
   }

@@ -25,7 +25,8 @@ export const revisionOf = (reader: Reader, subject: Uint8Array): number =>
 export const rowAt = (reader: Reader, subject: Uint8Array, position: number): ChartRow =>
   readRows(reader, subject, position, position + 1)[0]!
 
-function keysOf(row: ChartRow): readonly Uint8Array[] {
+/** Empty for a row that does not name its records: an undo, or an erasure of everything. */
+export function keysOf(row: ChartRow): readonly Uint8Array[] {
   const { change } = row
   if (change.kind === 'pack') return change.value.labels.keys
   if (change.kind === 'relabel') return change.value.keys
@@ -64,7 +65,7 @@ export async function* changedKeys(
   }
 }
 
-const isOneImport = ({ change: a }: ChartRow, { change: b }: ChartRow): boolean =>
+export const isOneImport = ({ change: a }: ChartRow, { change: b }: ChartRow): boolean =>
   a.kind === 'pack' && b.kind === 'pack' && equalBytes(a.value.import, b.value.import)
 
 /** The position of the first row that took effect above a height. An import does so with its last pack. */

@@ -1,13 +1,18 @@
 // What a gateway keeps of a visit equals what a new decision would open, within its memory limit.
 import fc from 'fast-check'
 import t from 'tap'
+import { OwnNode } from '../../gateway/core/own-node.ts'
 import { Listing } from '../../gateway/fhir/read/listing.ts'
 import { visitName, Visits } from '../../gateway/fhir/read/visits.ts'
+import { ChartFeed } from '../../node/api/chart-feed.ts'
+import { NodeVisits } from '../../node/api/visits.ts'
 import { VisitWatch } from '../../node/charts/visit-watch.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { ROLES } from '../../primitives/calls/index.ts'
+import { SteleError } from '../../primitives/error.ts'
 import { ChartWorld } from '../helpers/chart-world.ts'
+import { sectionOf } from '../helpers/contract-world.ts'
 import { enactIn } from '../helpers/policy.ts'
 
 const MIB = 2 ** 20
@@ -112,6 +117,65 @@ t.test('a new policy ends a watch, and so does a minute if the policy uses the t
   enactIn(world, `@id("timed") ${rule}`)
   const watch = watchIn(world)
   t.same([holds(earlier, 0n), holds(watch, 0n), holds(watch, 60_000n)], [false, true, false])
+})
+
+const partsOf = (world, view = () => world.state) => ({
+  clock: { nowMs: () => Number(world.timeMs) },
+  executor: { tip: { height: Number(world.height) } },
+  world: { view, height: Number(world.height) },
+  config: { node: 2 },
+  rules: { members: { voters: [{ node: 2, member: 2 }] } },
+})
+
+t.test("a chart's feed drops the records that a policy closes by the clock", async (t) => {
+  const world = new ChartWorld()
+  world.grant({ confidentialityMax: 'R' })
+  world.store(['a', { name: 'b', confidentiality: 'R' }])
+  const end = new Date(Number(world.timeMs) + 600_000).toISOString()
+  const condition = `resource.level == Level::"N" || context.time < datetime("${end}")`
+  enactIn(world, `@id("timed") permit (principal, action, resource) when { ${condition} };`)
+  const caller = { account: toHex(world.doctor.account) }
+  const topic = { subject: toHex(world.patient.account), caller, action: 'read', purpose: 'TREAT' }
+  const open = () => new ChartFeed(partsOf(world)).open(topic, null, new AbortController().signal)
+  const cursorOf = async (feed) => (await feed.next()).value.cursor
+  const feed = open()
+  await cursorOf(feed)
+  world.timeMs += 1_200_000n
+  world.store(['c'])
+  t.equal(await cursorOf(feed), await cursorOf(open()))
+})
+
+t.test("the work for a denied reader does not count the chart's format 1 records", async (t) => {
+  const world = new ChartWorld()
+  const subject = world.patient.account
+  let reads = 0
+  const parts = partsOf(world, () => ({ get: (key) => (reads++, world.state.get(key)) }))
+  const asked = { reader: toHex(world.doctor.account), subject: toHex(subject), purpose: 'TREAT' }
+  const addAndCheck = async () => {
+    const args = world.registration(subject, world.fresh(), [sectionOf('d'), sectionOf('b')])
+    world.call(world.hospital, 'records', 'register', args)
+    reads = 0
+    const caller = { kind: 'institution', member: 2 }
+    const { older } = await new NodeVisits({ parts }).check({ ...asked, older: true }, caller)
+    return { listed: older.length, reads }
+  }
+  t.same(await addAndCheck(), await addAndCheck())
+  world.grant()
+  t.equal((await addAndCheck()).listed, 3)
+})
+
+t.test('after a failure, only one request at a time waits for the own node', async (t) => {
+  const clock = { ms: 0 }
+  t.capture(performance, 'now', () => clock.ms)
+  const transport = { name: 'own', nodes: () => [transport] }
+  const context = { rpc: 'own', signal: new AbortController().signal, logger: { warn() {} } }
+  const node = new OwnNode({ ...context, institution: { client: { transport } } })
+  const askTwice = () => Promise.all([1, 2].map((n) => node.ask(async () => n)))
+  await node.ask(() => Promise.reject(new SteleError({ code: 'NO_LEADER', message: 'cut off' })))
+  t.same(await askTwice(), [undefined, undefined])
+  clock.ms += 60_000
+  t.same(await askTwice(), [1, undefined])
+  t.same(await askTwice(), [1, 2])
 })
 
 t.test('only a current answer for the same visit reaches what was kept', async (t) => {

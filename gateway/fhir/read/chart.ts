@@ -153,7 +153,9 @@ export class Chart {
     const state = await this.#context
       .service(OwnNode)
       .ask((node, options) => node.callSigned('visit_check', params, options))
-    return { visit: this.#visits?.resume(this.#name, state), older: state?.older }
+    const visit = this.#visits?.resume(this.#name, state)
+    // Without a visit, a consent may begin between this answer and the decision.
+    return { visit, older: state?.visit ? state.older : undefined }
   }
 
   /** Nothing reaches the cache but through the node's answer to this request. */

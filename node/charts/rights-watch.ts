@@ -1,0 +1,68 @@
+/** Tells when one reader's rights to one chart may have changed. */
+import { authorityFor, type ChartUse } from '../../contracts/access/authority.ts'
+import { heads } from '../../contracts/charts/tables.ts'
+import { readerOf, sourcesAt, type Reader } from '../../contracts/index.ts'
+import { compile } from '../../contracts/policy/compiled.ts'
+import { policyInForce } from '../../contracts/policy/in-force.ts'
+import type { StateView } from '../../contracts/runtime/ports.ts'
+import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
+import { NO_END } from '../../primitives/calls/directives.ts'
+
+const MINUTE_MS = 60_000n
+
+/**
+ * The rights are a function of the rows that deciding reads, and of the clock. So they are the same
+ * while those rows are, and until the first time that one of them names.
+ */
+export class RightsWatch {
+  /** An estimate of its memory. */
+  bytes = 0
+  readonly #rows = new Map<string, readonly [key: Uint8Array, value: Uint8Array | undefined]>()
+  #untilMs: bigint = NO_END
+
+  /** Undefined if a request would be denied. */
+  static start(view: StateView, use: ChartUse, nowMs: bigint): RightsWatch | undefined {
+    const watch = new RightsWatch()
+    const sources = sourcesAt(watch.#recorder(view, nowMs), nowMs)
+    const authority = authorityFor(sources, use)
+    if (typeof authority === 'string') return undefined
+    const { reader, parameters } = sources
+    const asksPolicy = authority.policyVersion !== null
+    // A policy sees the time in whole minutes.
+    if (asksPolicy && compile(policyInForce(reader, parameters).policy).uses('time'))
+      watch.#noteTimes(nowMs - (nowMs % MINUTE_MS) + MINUTE_MS, nowMs)
+    return watch
+  }
+
+  /** The chart's head changes with every write, so the caller must check it for an erasure. */
+  holds(view: StateView, nowMs: bigint): boolean {
+    for (const [key, was] of this.#rows.values()) {
+      const now = view.get(key)
+      if (now !== was && !(now && was && equalBytes(now, was))) return false
+    }
+    return nowMs < this.#untilMs
+  }
+
+  #recorder(view: StateView, nowMs: bigint): Reader {
+    const plain = readerOf(view)
+    return {
+      get: (table, ...parts) => {
+        const [key, value] = [table.keyOf(...parts), plain.get(table, ...parts)]
+        const name = bytesToText(key)
+        if (table.id === heads.id || this.#rows.has(name)) return value
+        const bytes = view.get(key)
+        this.#rows.set(name, [key, bytes])
+        this.bytes += 400 + 4 * (bytes?.length ?? 0)
+        this.#noteTimes(value, nowMs)
+        return value
+      },
+    }
+  }
+
+  /** Takes every 64-bit number for a time. One that is none can only end the watch early. */
+  #noteTimes(value: unknown, nowMs: bigint): void {
+    if (typeof value === 'bigint' && value > nowMs && value < this.#untilMs) this.#untilMs = value
+    if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return
+    for (const each of Object.values(value)) this.#noteTimes(each, nowMs)
+  }
+}
