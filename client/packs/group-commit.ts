@@ -25,6 +25,8 @@ const LIMITS = {
   runningMax: 4,
   waitingMax: 32,
 } as const
+/** A round costs as much as two packs in it, so under load fewer rounds finish more writes. */
+const GATHER_MS = 100
 /** The JSON around one share. */
 const SHARE_OVERHEAD_BYTES = 32
 /** After this, a node that did not know the methods is asked again. */
@@ -60,8 +62,9 @@ export class GroupCommit {
     const holders = this.#holders ?? (await this.#findHolders(signal))
     return callers.map(() => holders)
   })
-  readonly #staging = new Rounds<Offer, Staged | undefined>(LIMITS, (offers, signal) =>
-    this.#stageAll(offers, signal),
+  readonly #staging = new Rounds<Offer, Staged | undefined>(
+    { ...LIMITS, gatherMs: GATHER_MS },
+    (offers, signal) => this.#stageAll(offers, signal),
   )
   readonly #committing = new Rounds<Transaction, number | undefined>(
     LIMITS,

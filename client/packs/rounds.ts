@@ -8,6 +8,8 @@ export interface RoundLimits {
   /** A round holds up the next for at most this long, while fewer than `runningMax` run. */
   readonly patienceMs: number
   readonly runningMax: number
+  /** After a shared round, the next gathers items for as long as that took, but at most this long. */
+  readonly gatherMs?: number
   /** The queue holds the items and bytes of this many full rounds. */
   readonly waitingMax: number
 }
@@ -92,7 +94,8 @@ export class Rounds<T, R> {
       if (this.#awaited === round) this.#awaited = undefined
       this.#advance()
     }
-    const timer = setTimeout(makeWay, this.#limits.patienceMs)
+    const { patienceMs, gatherMs = 0 } = this.#limits
+    const [timer, startMs] = [setTimeout(makeWay, patienceMs), performance.now()]
     this.#awaited = round
     this.#running++
     try {
@@ -106,7 +109,11 @@ export class Rounds<T, R> {
     } finally {
       clearTimeout(timer)
       this.#running--
-      makeWay()
+      if (gatherMs === 0 || round.length === 1) makeWay()
+      else {
+        setTimeout(makeWay, Math.min(gatherMs, performance.now() - startMs))
+        this.#advance()
+      }
     }
   }
 }

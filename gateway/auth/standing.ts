@@ -3,6 +3,7 @@ import { LRUCache } from 'lru-cache'
 import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
 import { addToGroup } from '../../client/actions/staff-groups.ts'
 import { groupReference } from '../../client/directives/choices.ts'
+import { Rounds } from '../../client/packs/rounds.ts'
 import { accounts, attributes } from '../../contracts/identity/accounts.ts'
 import { groups } from '../../contracts/identity/groups.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
@@ -27,8 +28,17 @@ interface Proven {
   readonly values: readonly (string | null)[]
 }
 
-class ProvenStandings {
-  readonly byAccount = new LRUCache<string, Proven>({ max: 10_000 })
+/** The number of open requests bounds the queue. */
+const SHARING = {
+  itemsMax: Infinity,
+  bytesMax: Infinity,
+  waitingMax: Infinity,
+  runningMax: Infinity,
+  patienceMs: 250,
+} as const
+
+class Standings {
+  readonly byAccount = new LRUCache<string, Rounds<null, Standing>>({ max: 10_000 })
 }
 
 const keysOf = (account: Uint8Array, member: number): Uint8Array[] => [
@@ -39,25 +49,33 @@ const keysOf = (account: Uint8Array, member: number): Uint8Array[] => [
 ]
 
 /**
- * Includes every block that was committed before the call. The rows are proven again only if they
- * have changed. Throws if the ledger cannot be asked.
+ * Includes every block that was committed before the call: concurrent calls share only a question
+ * that is asked after all of them. Throws if the ledger cannot be asked.
  */
-export async function readStanding(
-  context: GatewayContext,
-  account: Uint8Array,
-): Promise<Standing> {
-  const { byAccount } = context.service(ProvenStandings)
-  const known = byAccount.get(toHex(account))
-  if (known !== undefined) {
-    const keys = keysOf(account, context.institution.member).map((key) => toHex(key))
+export function readStanding(context: GatewayContext, account: Uint8Array): Promise<Standing> {
+  const { byAccount } = context.service(Standings)
+  const rounds = byAccount.get(toHex(account)) ?? roundsOf(context, account)
+  byAccount.set(toHex(account), rounds)
+  return rounds.join(null, 0)
+}
+
+/** The rows are proven again only if they have changed. */
+function roundsOf(context: GatewayContext, account: Uint8Array): Rounds<null, Standing> {
+  const keys = keysOf(account, context.institution.member).map((key) => toHex(key))
+  const stillHolds = async ({ values }: Proven): Promise<boolean> => {
     const now = await context
       .service(OwnNode)
       .ask((node, options) => node.callSigned('visit_rows', { keys }, options))
-    if (known.values.every((value, at) => value === now?.values[at])) return known.standing
+    return values.every((value, at) => value === now?.values[at])
   }
-  const proven = await proveStanding(context, account)
-  byAccount.set(toHex(account), proven)
-  return proven.standing
+  let last: Proven | undefined
+  return new Rounds(SHARING, async (callers) => {
+    const known = last
+    const proven =
+      known && (await stillHolds(known)) ? known : await proveStanding(context, account)
+    last = proven
+    return callers.map(() => proven.standing)
+  })
 }
 
 async function proveStanding(

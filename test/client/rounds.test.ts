@@ -64,3 +64,20 @@ t.test('a hung round is overtaken, and its failure is its own', async (t) => {
   sent[1].end()
   t.equal(await next, -2)
 })
+
+t.test('only after a shared round does the next one wait for more items', async (t) => {
+  const { sent, rounds } = held({ gatherMs: 5 })
+  const ended = async (at) => {
+    await poll(async () => sent[at], { until: Boolean, pauseMs: 1 })
+    sent[at].end()
+  }
+  await Promise.all([rounds.join(1, 1), rounds.join(2, 1), ended(0)])
+  const third = rounds.join(3, 1)
+  await Promise.resolve()
+  t.equal(sent.length, 1)
+  await Promise.all([third, ended(1)])
+  const fourth = rounds.join(4, 1)
+  await Promise.resolve()
+  t.equal(sent.length, 3)
+  await Promise.all([fourth, ended(2)])
+})
