@@ -1,5 +1,5 @@
 import { invariant } from './assert.ts'
-import { borrowJoined } from './bytes.ts'
+import { borrowJoined, utf8Bytes } from './bytes.ts'
 import { sha256 } from './hash.ts'
 
 const BLOCK_BYTES = 64
@@ -16,3 +16,7 @@ export function hmacSha256(key: Uint8Array, ...parts: readonly Uint8Array[]): Ui
   const inner = sha256(borrowJoined(padded(key, 0x36), ...parts))
   return sha256(borrowJoined(padded(key, 0x5c), inner))
 }
+
+/** HKDF-SHA256 (RFC 5869) with an output of 32 bytes. */
+export const hkdfSha256 = (secret: Uint8Array, salt: Uint8Array, info: string): Uint8Array =>
+  hmacSha256(hmacSha256(salt, secret), utf8Bytes(`${info}\x01`))

@@ -3,9 +3,10 @@
  * AES-256-GCM, on libsodium and OpenSSL. Web Crypto spends most of its time importing keys and
  * switching threads. seal.ts checks the lengths of all inputs.
  */
-import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto'
+import { createCipheriv, createDecipheriv, createSecretKey, randomBytes } from 'node:crypto'
 import sodium from 'sodium-native'
 import { concatBytes } from '../primitives/bytes.ts'
+import { hmacSha256 as hmac } from '../primitives/hmac.ts'
 import { GCM_NONCE_BYTES, GCM_TAG_BYTES } from './web-crypto.ts'
 
 const KEY_BYTES = 32
@@ -15,10 +16,6 @@ const EMPTY = new Uint8Array(0)
 /** §4: the labelled HKDF functions of one suite. No output here is longer than one hash. */
 function labelled(suite: string) {
   const named = (label: string): Buffer => Buffer.from(`HPKE-v1${suite}${label}`, 'latin1')
-  const hmac = (key: Uint8Array, ...parts: Uint8Array[]): Uint8Array =>
-    createHmac('sha256', key)
-      .update(concatBytes(...parts))
-      .digest()
   return {
     extract: (salt: Uint8Array, label: string, ikm: Uint8Array) => hmac(salt, named(label), ikm),
     expand: (prk: Uint8Array, label: string, info: Uint8Array, length: number) =>
@@ -79,7 +76,8 @@ export async function sealBase(
   const shared = sharedSecret(ephemeral, publicKey, concatBytes(enc, publicKey))
   if (shared === undefined) return undefined
   const { key, nonce } = aes256Keys(shared, info)
-  const cipher = createCipheriv('aes-256-gcm', key, nonce)
+  // Node takes a key object several times faster than it takes bytes.
+  const cipher = createCipheriv('aes-256-gcm', createSecretKey(key), nonce)
   return concatBytes(enc, cipher.update(plaintext), cipher.final(), cipher.getAuthTag())
 }
 
@@ -93,7 +91,9 @@ export async function openBase(
   const shared = sharedSecret(secretKey, enc, concatBytes(enc, publicKeyOf(secretKey)))
   if (shared === undefined) return undefined
   const { key, nonce } = aes256Keys(shared, info)
-  const decipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: GCM_TAG_BYTES })
+  const decipher = createDecipheriv('aes-256-gcm', createSecretKey(key), nonce, {
+    authTagLength: GCM_TAG_BYTES,
+  })
   decipher.setAuthTag(sealed.subarray(-GCM_TAG_BYTES))
   const plaintext = decipher.update(sealed.subarray(KEY_BYTES, -GCM_TAG_BYTES))
   try {

@@ -39,7 +39,10 @@ export async function withRetries<T>(policy: RetryPolicy, random: Pick<Random, '
  */
 export async function bounded<T>(work: (signal: AbortSignal) => Promise<T>, timeoutMs: number, signal: AbortSignal | undefined, { node, metaMessages }: { readonly node: string; readonly metaMessages: readonly string[] }): Promise<T> {
   signal?.throwIfAborted()
-  const timeout = AbortSignal.timeout(timeoutMs)
+  // `AbortSignal.timeout` cannot be cancelled, and would build an error for every finished request.
+  const expiry = new AbortController()
+  const timeout = expiry.signal
+  const timer = setTimeout(() => expiry.abort(new DOMException('timed out', 'TimeoutError')), timeoutMs)
   try {
     return await work(signal === undefined ? timeout : AbortSignal.any([signal, timeout]))
   } catch (error) {
@@ -48,5 +51,7 @@ export async function bounded<T>(work: (signal: AbortSignal) => Promise<T>, time
     if (timeout.aborted) throw clientError('CLIENT_TIMED_OUT', { retryable: true, details: { node, timeoutMs }, metaMessages, cause: error })
     const system = errorCode(error instanceof Error ? error.cause : undefined)
     throw clientError('CLIENT_UNREACHABLE', { retryable: true, details: { node, ...(system !== undefined && { system }) }, metaMessages, cause: error })
+  } finally {
+    clearTimeout(timer)
   }
 }

@@ -59,11 +59,15 @@ function sendOnce(
   agent: http.Agent,
   settings: Settings,
 ): Promise<HttpAnswer | 'stale' | 'redirected'> {
+  signal.throwIfAborted()
   const { headers, body } = content()
-  const options = { method, agent, signal, headers: { ...headers, ...settings.headers } }
+  const options = { method, agent, headers: { ...headers, ...settings.headers } }
   return new Promise((resolve, reject) => {
     const fail = (cause: Error): void => reject(new Error('the request failed', { cause }))
     const sent = (agent === plainAgent ? http : https).request(url, options)
+    // The option `signal` watches the whole stream, which costs more than this does.
+    const abort = (): void => void sent.destroy(new Error('aborted', { cause: signal.reason }))
+    signal.addEventListener('abort', abort)
     let isAnswered = false
     sent.on('error', (error) => {
       const isClosed = ['ECONNRESET', 'EPIPE'].includes(errorCode(error) ?? '')
@@ -72,6 +76,7 @@ function sendOnce(
     })
     // An unrequested switch of protocols closes the request with neither an answer nor an error.
     sent.on('close', () => {
+      signal.removeEventListener('abort', abort)
       if (!isAnswered) fail(new Error('the connection closed without an answer'))
     })
     sent.on('response', (response) => {

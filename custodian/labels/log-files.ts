@@ -2,7 +2,7 @@
  * One encrypted, append-only file for each account (docs/reference/spec/packs.md#label-logs).
  * The caller runs one operation at a time for each account.
  */
-import { createHmac, randomBytes } from 'node:crypto'
+import { createHmac, createSecretKey, randomBytes, type KeyObject } from 'node:crypto'
 import {
   appendFileSync,
   closeSync,
@@ -30,12 +30,12 @@ const datasync = promisify(fdatasync)
 export class LogFiles {
   readonly #files: string
   readonly #temporary: string
-  readonly #masterKey: Uint8Array
+  readonly #masterKey: KeyObject
 
   constructor(directory: string, masterKey: Uint8Array) {
     this.#files = join(directory, 'files')
     this.#temporary = join(directory, 'temporary')
-    this.#masterKey = masterKey
+    this.#masterKey = createSecretKey(masterKey)
   }
 
   /** Finishes the destructions that a crash interrupted. */

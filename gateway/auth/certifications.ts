@@ -5,7 +5,7 @@
  * row. The gateway therefore puts a keyed mark into the last minutes of each end date. A row without
  * that mark is an administrator's, and so is the absence of a row that was there before.
  */
-import { createHmac } from 'node:crypto'
+import { hmacSha256 } from '../../primitives/hmac.ts'
 import { LICENCES, ROLES, type Role } from '../../primitives/calls/attributes.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 
@@ -95,6 +95,6 @@ export function planCertifications(
 /** The one marked time in the range that holds `timeMs`. */
 function marked(key: Uint8Array, fact: Fact, value: number, timeMs: number): number {
   const startMs = timeMs - (timeMs % MARK_RANGE_MS)
-  const mac = createHmac('sha256', key).update(`${fact} ${value} ${startMs}`).digest()
+  const mac = Buffer.from(hmacSha256(key, Buffer.from(`${fact} ${value} ${startMs}`)))
   return startMs + (mac.readUInt32BE() % MARK_RANGE_MS)
 }

@@ -1,11 +1,11 @@
 /** What every part of the gateway shares: the institution, its stores, and background work. */
-import { hkdfSync } from 'node:crypto'
 import { join } from 'node:path'
 import type { Account } from '../../client/account.ts'
 import { createClient, type Client } from '../../client/create-client.ts'
 import { repeat } from '../../host/repeat.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { errorCode } from '../../primitives/error.ts'
+import { hkdfSha256 } from '../../primitives/hmac.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 import type { GatewayConfig } from '../config/config.ts'
@@ -28,7 +28,7 @@ const failureFields = (task: string, error: unknown): { task: string; code: stri
 })
 
 export const deriveSecret = (masterKey: Uint8Array, label: string): Uint8Array =>
-  new Uint8Array(hkdfSync('sha256', masterKey, 'stele/gateway/v1', label, 32))
+  hkdfSha256(masterKey, Buffer.from('stele/gateway/v1'), label)
 
 export class GatewayContext {
   readonly config: GatewayConfig

@@ -2,9 +2,11 @@
 
 type Numbers = Int32Array | Float64Array
 
-/** A growing list of numbers, kept in blocks so that growing copies nothing. */
+/** A growing list of numbers, kept in blocks so that growing copies little. */
 export class Column {
   static readonly #BLOCK = 4096
+  /** Most inputs are one resource, so the first block starts this small. */
+  static readonly #FIRST = 8
   readonly #kind: new (length: number) => Numbers
   readonly #blocks: Numbers[] = []
   length = 0
@@ -14,7 +16,13 @@ export class Column {
   }
 
   push(value: number): void {
-    if (this.length % Column.#BLOCK === 0) this.#blocks.push(new this.#kind(Column.#BLOCK))
+    if (this.length % Column.#BLOCK === 0)
+      this.#blocks.push(new this.#kind(this.length === 0 ? Column.#FIRST : Column.#BLOCK))
+    if (this.length === Column.#FIRST) {
+      const grown = new this.#kind(Column.#BLOCK)
+      grown.set(this.#blocks[0]!)
+      this.#blocks[0] = grown
+    }
     this.set(this.length++, value)
   }
 

@@ -1,7 +1,7 @@
-import { createHmac } from 'node:crypto'
+import { createHmac, hkdfSync } from 'node:crypto'
 import fc from 'fast-check'
 import t from 'tap'
-import { hmacSha256 } from '../../primitives/hmac.ts'
+import { hkdfSha256, hmacSha256 } from '../../primitives/hmac.ts'
 
 t.test("hmacSha256 equals Node's HMAC", async (t) => {
   const bytes = (maxLength) => fc.uint8Array({ maxLength, size: 'max' })
@@ -11,6 +11,20 @@ t.test("hmacSha256 equals Node's HMAC", async (t) => {
       .update(b)
       .digest()
       .equals(hmacSha256(key, a, b)),
+  )
+  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 100 }))
+})
+
+t.test("hkdfSha256 equals Node's HKDF", async (t) => {
+  const bytes = fc.uint8Array({ maxLength: 64, size: 'max' })
+  const property = fc.property(
+    bytes,
+    bytes,
+    fc.string({ unit: 'grapheme' }),
+    (secret, salt, info) =>
+      Buffer.from(hkdfSync('sha256', secret, salt, info, 32)).equals(
+        hkdfSha256(secret, salt, info),
+      ),
   )
   t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 100 }))
 })

@@ -1,9 +1,10 @@
-import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto'
+import { createCipheriv, createDecipheriv, createSecretKey, randomBytes, type KeyObject } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { concatBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { concatBytes, equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { bytes, decode, encode, struct } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { hkdfSha256, hmacSha256 } from '../../primitives/hmac.ts'
 import { replaceFile, syncDirectory } from '../../host/durable-file.ts'
 import { diskError, fileExists, isMissing, namesIn, withFile, writeFully } from './disk.ts'
 import { KeyedLock } from './keyed-lock.ts'
@@ -131,7 +132,7 @@ export class EncryptedFiles {
   }
 
   #mac(purpose: 'check' | 'name', id: Uint8Array): Uint8Array {
-    return new Uint8Array(createHmac('sha256', this.#masterKey).update(`stele/key-store/${purpose}/v1\0`).update(id).digest())
+    return hmacSha256(this.#masterKey, utf8Bytes(`stele/key-store/${purpose}/v1\0`), id)
   }
 
   #pathOf(id: Uint8Array): string {
@@ -144,7 +145,7 @@ export class EncryptedFiles {
 
   #temporaryPath(): string { return join(this.#directory, 'temporary', String(++this.#temporary)) }
 
-  #keyOf(salt: Uint8Array): Uint8Array { return new Uint8Array(hkdfSync('sha256', this.#masterKey, salt, 'stele/key-store/file/v1', 32)) }
+  #keyOf(salt: Uint8Array): KeyObject { return createSecretKey(hkdfSha256(this.#masterKey, salt, 'stele/key-store/file/v1')) }
 
   #encrypt(id: Uint8Array, value: Uint8Array): Uint8Array {
     const salt = new Uint8Array(randomBytes(SALT_BYTES))
