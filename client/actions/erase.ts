@@ -8,6 +8,7 @@ import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { poll } from '../../primitives/retry.ts'
 import { followChartLog } from '../charts/log-cache.ts'
+import { fetchRows } from '../charts/log-pages.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { resultOf } from '../failed-call.ts'
@@ -147,7 +148,8 @@ async function erase(
   send: () => Promise<unknown>,
 ): Promise<Erased> {
   // Without the vote, this explains more than the refusal of an unknown contract would.
-  await listErasures(client, { ...options, subject })
+  // It asks for no row, so that a long log does not delay the erasure.
+  await fetchRows(client, subject, 0xffff_ffff, options)
   let isNew = true
   try {
     await send()

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
+import { erasePatient } from '../../client/actions/erase.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { SizedCache } from '../../client/charts/sized-cache.ts'
@@ -65,6 +66,21 @@ function ledger() {
   }
   return { node, client }
 }
+
+t.test('an erasure is signed before any row is fetched', async (t) => {
+  const { node, client } = ledger()
+  node.rows.push(rowOf(packOf([1], 1), 1))
+  // The transaction is the first thing that needs the chain.
+  const signing = {
+    ...client,
+    signer: () => ({ id: subject }),
+    get chain() {
+      throw new Error('signing')
+    },
+  }
+  await t.rejects(erasePatient(signing), { message: 'signing' })
+  t.equal(node.served, 0)
+})
 
 const plain = ({ entries, histories, waiting, isClosed, lastErasure }) => ({
   entries: entries.map((each) => [
