@@ -34,8 +34,8 @@ export async function destroyErased(
   parts: DestroyParts,
   scopes: readonly ProvenErasure[],
 ): Promise<void> {
-  const { keys, state, signal } = parts
-  for (const { subject, all, packs, records } of scopes) {
+  const { keys, state, logger, signal } = parts
+  for (const { subject, all, packs, records, timeMs } of scopes) {
     signal.throwIfAborted()
     // First, so that an import that is still running cannot store anything behind this work.
     if (all) await keys.markErased(subject)
@@ -47,7 +47,10 @@ export async function destroyErased(
         await keys.sections.erase({ subject, record: records[i]!, version })
       }
     }
-    await keys.patients.forgetRecords(subject, records)
+    if (await keys.patients.forgetRecords(subject, records, timeMs)) {
+      const message = 'an erasure deleted a damaged patient file; see stele custody recover'
+      logger.error({ account: toHex(subject) }, message)
+    }
   }
   await destroyLeftOverPacks(parts, scopes)
   await destroyPatients(

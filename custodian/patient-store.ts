@@ -224,14 +224,29 @@ export class PatientStore {
     )
   }
 
-  /** Forgets the names and labels of erased records. A file that does not open is destroyed. */
-  async forgetRecords(account: Uint8Array, records: readonly Uint8Array[]): Promise<void> {
+  /** Forgets the names and labels of erased records. Returns as `dropDamaged` does. */
+  async forgetRecords(
+    account: Uint8Array,
+    records: readonly Uint8Array[],
+    timeMs = Infinity,
+  ): Promise<boolean> {
+    const wasDamaged = await this.dropDamaged(account)
+    await this.labels.forgetRecords(account, records, timeMs)
+    return wasDamaged
+  }
+
+  /** Destroys a file or log that does not open, and leaves it to a recovery. Returns whether it did. */
+  async dropDamaged(account: Uint8Array): Promise<boolean> {
+    let wasDamaged = false
     const destroyIn = (store: EncryptedFiles | LabelStore) => async (error: unknown) => {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      wasDamaged = true
       await store.delete(account)
     }
     await this.#file(account).catch(destroyIn(this.#files))
-    await this.labels.forgetRecords(account, records).catch(destroyIn(this.labels))
+    await this.labels.read(account, () => undefined).catch(destroyIn(this.labels))
+    if (wasDamaged) await this.labels.setPartial(account, true)
+    return wasDamaged
   }
 
   /** Destroys the files of accounts. It reads the whole index, where a crash may have left more. */

@@ -79,7 +79,8 @@ export async function restoreChart(
   if (log.head.erased) return { packs: 0, failed: [], lacksTagKey: false }
   const failed: RestoredChart['failed'][number][] = []
   let packs = 0
-  for (const batch of batchesOf(await packsToOpen(keys, chart))) {
+  const lacksLabels = await beginLabels(parts, log)
+  for (const batch of batchesOf(await packsToOpen(keys, chart, lacksLabels))) {
     const opened: Opened = { entries: new Map(), copies: new Map() }
     const codes = await openPacks(parts, chart, batch, opened)
     // The patient file comes first, because the keys of a pack mark it as read.
@@ -97,15 +98,31 @@ export async function restoreChart(
       packs++
     }
   }
+  if (lacksLabels && failed.length === 0) await keys.patients.labels.setPartial(subject, false)
   if (equalBytes(subject, client.signer().id) && (await keys.tagKey(subject)) === undefined)
     await keys.putTagKey(subject, firstDirectoryKey(client.signer()))
   return { packs, failed, lacksTagKey: (await keys.tagKey(subject)) === undefined }
 }
 
-/** Those that lack keys or, if the chart has a backup and the folder no label log, all. */
-async function packsToOpen(keys: CustodianKeys, chart: Chart): Promise<Pack[]> {
+/** Whether the chart has a backup, and the folder's patient file is missing, damaged or partial. */
+async function beginLabels(
+  { client, keys }: RestoreParts,
+  { chart, rows }: ChartLog,
+): Promise<boolean> {
+  if (copiesOf(chart).length === 0) return false
+  await keys.patients.dropDamaged(chart.subject)
+  // The log is the node's word, and a time in the future would void later erasures.
+  const asOfMs = Math.min(Number(rows[chart.lastErasure]?.timeMs ?? 0), client.nowMs())
+  return keys.patients.labels.beginRecovery(chart.subject, asOfMs)
+}
+
+/** Those that lack keys or, for their memos, all. */
+async function packsToOpen(
+  keys: CustodianKeys,
+  chart: Chart,
+  lacksLabels: boolean,
+): Promise<Pack[]> {
   const kept = chart.entries.filter(({ state }) => state !== 'erased')
-  const lacksLabels = kept.some(isBackupCopy) && !(await keys.patients.labels.has(chart.subject))
   const packs: Pack[] = []
   for (const [{ pack: id }, entries] of groupBy(kept, (entry) => entry.pack)) {
     const held = await keys.packs.getIntact(id)

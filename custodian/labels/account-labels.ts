@@ -19,7 +19,16 @@ export interface Mark {
   readonly copies: readonly string[]
 }
 
+export interface Recovery {
+  readonly kind: 'recovery'
+  /** The chart may hold labels that the log lacks, even in packs whose keys are there. */
+  readonly isPartial: boolean
+  /** The log was built from a chart that had every erasure up to this block time. */
+  readonly asOfMs: number
+}
+
 export type Frame =
+  | Recovery
   | { readonly kind: 'add'; readonly place: Place; readonly items: readonly ItemJson[] }
   | { readonly kind: 'packed'; readonly ids: readonly string[] }
   | {
@@ -55,6 +64,7 @@ export class AccountLabels {
   mark: Mark | undefined
   /** Memos below this position of the chart were forgotten. Null until a backup has fixed it. */
   memosFrom: number | null = 0
+  recovery: Recovery = { kind: 'recovery', isPartial: false, asOfMs: 0 }
 
   /** Returns whether the log needs the item. */
   add(item: Item, place: Place): boolean {
@@ -67,6 +77,10 @@ export class AccountLabels {
   apply(frame: Frame): void {
     if (frame.kind === 'add') {
       for (const json of frame.items) this.add(fromJson(json), frame.place)
+      return
+    }
+    if (frame.kind === 'recovery') {
+      this.recovery = frame
       return
     }
     if (frame.kind === 'epoch') {

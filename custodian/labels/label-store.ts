@@ -68,8 +68,20 @@ export class LabelStore {
     return this.#use(account, async ({ state }) => read(state))
   }
 
-  has(account: Uint8Array): Promise<boolean> {
-    return this.#use(account, async ({ end, earlier }) => end > 0 || earlier.length > 0)
+  /** Whether every memo must be read. `asOfMs` is the time of the chart's last erasure. */
+  beginRecovery(account: Uint8Array, asOfMs: number): Promise<boolean> {
+    return this.#use(account, async (loaded) => {
+      const { graph, recovery } = loaded.state
+      if (graph.size === 0 && (loaded.end === 0 || recovery.isPartial))
+        await this.#note(loaded, { kind: 'recovery', isPartial: true, asOfMs })
+      return loaded.state.recovery.isPartial
+    })
+  }
+
+  setPartial(account: Uint8Array, isPartial: boolean): Promise<void> {
+    return this.#use(account, (loaded) =>
+      this.#note(loaded, { ...loaded.state.recovery, isPartial }),
+    )
   }
 
   all(account: Uint8Array): Promise<RememberedLabels> {
@@ -154,17 +166,26 @@ export class LabelStore {
     })
   }
 
-  /** Rewrites the log, if it knows any of these records. */
-  forgetRecords(account: Uint8Array, records: readonly Uint8Array[]): Promise<void> {
+  /** Rewrites the log, if it knows any of these records, which were erased at `timeMs`. */
+  forgetRecords(
+    account: Uint8Array,
+    records: readonly Uint8Array[],
+    timeMs: number,
+  ): Promise<void> {
     return this.#use(account, async (loaded) => {
-      const { graph, unsaved, copied, memosFrom } = loaded.state
+      const { graph, unsaved, copied, memosFrom, recovery } = loaded.state
+      // What a later recovery brought back belongs to versions that were stored after the erasure.
+      if (timeMs <= recovery.asOfMs) return
       if (records.every((record) => graph.withKey(toHex(firstHalf(record))).length === 0)) return
       await this.#migrate(loaded)
       const rest = itemsOf(withoutRecords(labelsOf([...graph.items()]), records))
       // A verdict that stays may have been in the memo of an erased entry alone.
       const placeOf = (item: Item): Place =>
         !isResource(item) || copied.has(idOf(item)) || unsaved.has(idOf(item)) ? 'copied' : 'packed'
-      await this.#files.replace(account, encoded([newEpoch(memosFrom)], addFrames(rest, placeOf)))
+      await this.#files.replace(
+        account,
+        encoded([newEpoch(memosFrom), recovery], addFrames(rest, placeOf)),
+      )
     })
   }
 
@@ -180,10 +201,10 @@ export class LabelStore {
     return this.#exclusive(account, () => this.#files.delete(account))
   }
 
-  /** Only an epoch is synced. To lose another note costs no more than a backup. */
+  /** To lose a note of where items are costs no more than a backup, so it is not synced. */
   #note(loaded: Loaded, frame: Frame): Promise<void> {
     loaded.state.apply(frame)
-    return this.#append(loaded, [frame], frame.kind === 'epoch')
+    return this.#append(loaded, [frame], frame.kind === 'epoch' || frame.kind === 'recovery')
   }
 
   async #append(loaded: Loaded, frames: Iterable<Frame>, sync: boolean): Promise<void> {

@@ -192,6 +192,33 @@ t.test('an erasure overwrites the old log', async (t) => {
   t.same(logs(), [])
 })
 
+t.test('a lost or damaged log waits for a recovery that reads every memo', async (t) => {
+  const { store, add, logs, restart } = await open(t)
+  const lacksLabels = async () => (await restart()).labels.beginRecovery(subject, 0)
+  t.ok(await lacksLabels())
+  await add(resource(1), resource(2))
+  t.notOk(await store.forgetRecords(subject, [id(1)]))
+  t.ok(await lacksLabels(), 'an interrupted recovery, a write and an erasure do not hide the gap')
+  await store.labels.setPartial(subject, false)
+  t.notOk(await lacksLabels())
+  writeFileSync(logs()[0], readFileSync(logs()[0]).fill(1, 8, 24))
+  t.ok(await (await restart()).forgetRecords(subject, [id(2)]))
+  await add(resource(3))
+  t.ok(await lacksLabels())
+})
+
+t.test('an old erasure spares the recovered labels of a later version', async (t) => {
+  const { store, onDisk } = await open(t)
+  const items = [verdict('Condition/1'), resource(1)]
+  await store.labels.beginRecovery(subject, 1000)
+  await store.labels.add(subject, labelsOf(items), 'packed')
+  await store.forgetRecords(subject, [id(1)], 1000)
+  t.same(await onDisk(), items)
+  await store.labels.beginRecovery(subject, 2000)
+  await store.forgetRecords(subject, [id(1)], 2000)
+  t.same(await onDisk(), [], 'but not what the log had before the recovery')
+})
+
 t.test('the labels of a version 1 file move to the log', async (t) => {
   const directory = shortFolder(t)
   const files = new EncryptedFiles({ directory: join(directory, 'patients') }, MASTER)
