@@ -25,10 +25,13 @@ export interface SegmentDisk {
 }
 
 const writeSome = promisify(write)
+/** A small write only copies into the page cache, which costs less than the thread pool does. */
+const DIRECT_BYTES_MAX = 64 * 1024
 
 export const systemDisk: SegmentDisk = {
   async write(fd, position, bytes) {
-    for (let done = 0; done < bytes.length;)
+    let done = bytes.length > DIRECT_BYTES_MAX ? 0 : writeSync(fd, bytes, 0, bytes.length, position)
+    while (done < bytes.length)
       done += (await writeSome(fd, bytes, done, bytes.length - done, position + done)).bytesWritten
   },
   sync: promisify(fdatasync),
