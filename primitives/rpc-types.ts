@@ -1229,6 +1229,8 @@ export interface RpcVisitState {
   readonly count: number
   /** the changes after `seen`, oldest first */
   readonly changed: readonly string[]
+  /** whether the visit holds and the chart has volumes */
+  readonly divided: boolean
   readonly older: readonly {
     /** record id */
     readonly record: string

@@ -39,9 +39,12 @@ export class AliasLists {
   async read(prefix: string): Promise<AliasList> {
     const { count, newest } = await this.#head(prefix)
     const older = await this.#fullPages(prefix, count)
+    // Looking a built string up in an object would intern it.
+    const recent = new Map(Object.entries(newest))
     return {
-      get: (name) => newest[name] ?? older.get(name),
-      all: () => [...new Map([...older, ...Object.entries(newest)])],
+      get: (name) =>
+        recent.size + older.size === 0 ? undefined : (recent.get(name) ?? older.get(name)),
+      all: () => [...new Map([...older, ...recent])],
     }
   }
 

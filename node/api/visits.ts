@@ -4,6 +4,7 @@ import { authorityFor, type ChartUse } from '../../contracts/access/authority.ts
 import { partOf } from '../../contracts/access/chart-decision.ts'
 import { readEntries } from '../../contracts/charts/excerpt.ts'
 import { originsOf } from '../../contracts/charts/placement.ts'
+import { isDivided } from '../../contracts/charts/volumes/volumes.ts'
 import { recordCount, type Reader } from '../../contracts/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { recordIdOf } from '../../primitives/calls/chart-log.ts'
@@ -62,6 +63,7 @@ export class NodeVisits implements VisitPort {
       visit: watch?.id ?? null,
       count: watch?.changes.length ?? 0,
       changed: watch && watch.id === question.visit ? watch.changes.slice(question.seen) : [],
+      divided: watch !== undefined && isDivided(present().reader, subject),
       older: older.map((each) => ({ ...each, record: toHex(each.record) })),
     }
   }

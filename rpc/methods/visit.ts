@@ -63,7 +63,7 @@ const check = defineMethod({
         visit: VISIT,
         seen: 0,
       },
-      result: { visit: VISIT, count: 1, changed: [SAMPLE.record], older: [] },
+      result: { visit: VISIT, count: 1, changed: [SAMPLE.record], divided: false, older: [] },
     },
   ],
   access: 'signed',

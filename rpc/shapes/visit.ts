@@ -8,6 +8,7 @@ export const visitState = record({
   visit: nullable(hexBytes(16, 'the visit that holds now; null if nothing may be kept')),
   count: Type.Integer({ minimum: 0, description: 'its changes so far; pass it as `seen`' }),
   changed: Type.Array(recordId, { description: 'the changes after `seen`, oldest first' }),
+  divided: Type.Boolean({ description: 'whether the visit holds and the chart has volumes' }),
   older: chartRecords.properties.items,
 })
 export type VisitState = Static<typeof visitState>

@@ -280,6 +280,26 @@ await t.test('across patients, only those on the page are disclosed', LONG, asyn
   t.same([values(sorted), sorted.json.total], [[2], 3])
 })
 
+await t.test('reading the Patient of a chart in volumes opens no other record', LONG, async (t) => {
+  const una = await newPatient()
+  const path = `Patient/${una.id}`
+  const put = (gender, meta) =>
+    write('PUT', path, { resourceType: 'Patient', id: una.id, gender, meta })
+  await put('other')
+  const args = { subject: fromHex(una.id), volumeBytes: 4096 }
+  await sendAndWait(net.institution().client, { contract: 'charts', call: 'advanceIndex', args })
+  const numbers = Array.from({ length: 12 }, (_, n) => n)
+  for (const n of numbers) await una.add(n)
+  await una.grant()
+  for (const _ of [1, 2]) t.equal((await visitor(path)).json.gender, 'other')
+  t.same(await una.decisions(), { bodies: 1, all: 2 }, 'one descriptor and one body')
+  await put('female')
+  t.equal((await visitor(path)).json.gender, 'female')
+  await put('female', RESTRICTED)
+  t.equal((await visitor(path)).status, 404)
+  t.same(values(await visitor(una.search)), [], 'the label of a Patient covers the chart')
+})
+
 await t.test('pages of a large chart hold each record once', LONG, async (t) => {
   const ida = await newPatient()
   const doctor = await write('POST', 'Practitioner', {

@@ -23,7 +23,11 @@ const IDENTIFIERS_WEIGHT = 1000
 /** A record to open. Without a listing, its format and pack are unknown. */
 type Wanted = Pick<Row, 'id' | 'record'> & Partial<Pick<Row, 'format' | 'pack'>>
 
+/** Which of a visit's two listings. */
+type Extent = 'listed' | 'summary'
+
 interface Checked {
+  readonly isDivided: boolean
   readonly visit: Visit | undefined
   readonly older: RpcVisitState['older'] | undefined
 }
@@ -45,6 +49,7 @@ export class Chart {
     sizeCalculation: ({ row, size }) => row.weight + size,
   })
   #checked: Promise<Checked> | undefined
+  #checkedWithOlder: Promise<Checked> | undefined
   #listing: Promise<Listing> | undefined
 
   constructor(context: GatewayContext, caller: Caller, subject: Uint8Array, isVisit: boolean) {
@@ -66,11 +71,18 @@ export class Chart {
    * records are opened whole by the same decisions.
    */
   listing(bodies = 0): Promise<Listing> {
-    return (this.#listing ??= this.#list(bodies))
+    return (this.#listing ??= this.#list('listed', bodies))
   }
 
-  async list(): Promise<readonly Row[]> {
-    return (await this.listing()).rows
+  /** The rows of the permitted ones among these records. */
+  async rowsOf(ids: readonly string[]): Promise<Row[]> {
+    const wanted = ids.map((id) => ({ id, record: fromHex(id) }))
+    const pages = await this.#named(undefined, wanted, 'descriptor')
+    if (pages === undefined) return []
+    const packed = new Listing(pages.flatMap(({ items }) => items.map(({ row }) => row)))
+    const isDone = ids.every((id) => packed.byId.has(id) || !this.#mayBeOlder(id))
+    const { byId } = isDone ? packed : await this.listing()
+    return ids.flatMap((id) => byId.get(id) ?? [])
   }
 
   /** Lasts for the visit, so that later pages need not open the same bodies. */
@@ -104,7 +116,9 @@ export class Chart {
 
   /** Opens the bodies of these types only. */
   async ofTypes(types: readonly string[]): Promise<Served[]> {
-    const served = await collect(this.open((await this.listing()).ofTypes(types)))
+    const some = String(types) === 'Patient' ? await this.#patientsUnlisted() : []
+    const rows = some.length > 0 ? some : (await this.listing()).ofTypes(types)
+    const served = await collect(this.open(rows))
     return withOnePatient(served).filter(({ type }) => types.includes(type))
   }
 
@@ -155,7 +169,11 @@ export class Chart {
       .ask((node, options) => node.callSigned('visit_check', params, options))
     const visit = this.#visits?.resume(this.#name, state)
     // Without a visit, a consent may begin between this answer and the decision.
-    return { visit, older: state?.visit ? state.older : undefined }
+    return {
+      visit,
+      isDivided: state?.divided === true,
+      older: state?.visit ? state.older : undefined,
+    }
   }
 
   /** Nothing reaches the cache but through the node's answer to this request. */
@@ -163,10 +181,21 @@ export class Chart {
     return this.#visits && (await (this.#checked ??= this.#check(false))).visit
   }
 
-  async #list(bodies: number): Promise<Listing> {
-    const { visit, older: told } = await (this.#checked = this.#check(true))
-    const list = () => this.#listPacked(visit, bodies)
-    const packed = await (visit ? visit.lock.run('', list) : list())
+  #checkToList(): Promise<Checked> {
+    return (this.#checked = this.#checkedWithOlder ??= this.#check(true))
+  }
+
+  /** Spares listing all of a large chart. Empty if that is no gain, or finds nothing. */
+  async #patientsUnlisted(): Promise<Row[]> {
+    const { isDivided, visit } = await this.#checkToList()
+    if (!isDivided || this.isListed || visit?.listed) return []
+    return (await this.#list('summary', 0)).ofTypes(['Patient'])
+  }
+
+  async #list(extent: Extent, bodies: number): Promise<Listing> {
+    const { visit, older: told } = await this.#checkToList()
+    const list = () => this.#listPacked(visit, extent, bodies)
+    const packed = await (visit ? visit.lock.run(extent, list) : list())
     if (packed === undefined) return new Listing([])
     const { listing, permit } = packed
     const older = (
@@ -182,9 +211,10 @@ export class Chart {
   /** Undefined for a denial. */
   async #listPacked(
     visit: Visit | undefined,
+    extent: Extent,
     bodies: number,
   ): Promise<{ readonly listing: Listing; readonly permit?: Uint8Array } | undefined> {
-    const { listed, seen: asOf = 0 } = visit ?? {}
+    const [listed, asOf] = [visit?.[extent], visit?.seen ?? 0]
     if (listed?.asOf === asOf) return listed
     const changed = listed && visit!.changedAfter(listed.asOf)
     const partAfter = (entries: number, bytes: number): EntryPart =>
@@ -192,13 +222,17 @@ export class Chart {
     const wanted = changed && [...changed].map((id) => ({ id, record: fromHex(id) }))
     const pages = await (wanted
       ? this.#named(visit, wanted, partAfter(0, 0))
-      : this.#permits.packed(visit?.id, partAfter))
+      : this.#permits.packed(
+          visit?.id,
+          partAfter,
+          extent === 'summary' ? { classes: [extent] } : {},
+        ))
     if (pages === undefined) return undefined
     const unchanged = listed?.listing.rows.filter(({ id }) => !changed!.has(id)) ?? []
     const fetched = pages.flatMap(({ items }) => items.map(({ row }) => row))
     const listing = new Listing([...unchanged, ...fetched])
     if (visit && pages.every(({ keptUntilMs }) => keptUntilMs !== undefined))
-      visit.listed = { listing, asOf }
+      visit[extent] = { listing, asOf }
     this.#keep(visit, asOf, pages)
     return { listing, permit: pages.at(-1)!.request }
   }
@@ -211,7 +245,7 @@ export class Chart {
   ): Promise<Permitted[] | undefined> {
     const pages: (Permitted[] | undefined)[] = []
     await forEachBounded(decisionsFor(wanted), DECISIONS_AT_ONCE, async (records) => {
-      pages.push(await this.#permits.packed(visit?.id, () => part, records))
+      pages.push(await this.#permits.packed(visit?.id, () => part, { records }))
     })
     return pages.every((each) => each !== undefined) ? pages.flat() : undefined
   }
@@ -227,9 +261,7 @@ export class Chart {
     }
     const packed = wanted.filter(({ id, format }) => format !== 1 && !found.get(id))
     if (packed.length > 0) take((await this.#named(visit, packed, 'body')) ?? [])
-    // An id that does not end in the chart's prefix may be that of a format 1 record.
-    const prefix = this.hex.slice(0, 32)
-    const older = wanted.filter(({ id }) => !found.get(id) && !id.endsWith(prefix))
+    const older = wanted.filter(({ id }) => !found.get(id) && this.#mayBeOlder(id))
     await forEachBounded(older, DECISIONS_AT_ONCE, async ({ id, record, format }) => {
       const read = this.#permits.single(visit?.id, record, 0)
       // Only a listed record is known to be permitted, and may be reported as missing.
@@ -237,6 +269,11 @@ export class Chart {
       if (page !== undefined) take([page])
     })
     return [...found.values()].filter((each) => each !== undefined)
+  }
+
+  /** An id that does not end in the chart's prefix may be that of a format 1 record. */
+  #mayBeOlder(id: string): boolean {
+    return !id.endsWith(this.hex.slice(0, 32))
   }
 
   #known(visit: Visit | undefined, id: string): Opened | undefined {

@@ -2,6 +2,7 @@
 import { readPermitted } from '../../../client/actions/read-record.ts'
 import { openedOf, requestAccess } from '../../../client/actions/request-access.ts'
 import { openChartPage, type ChartDecision } from '../../../client/actions/request-chart.ts'
+import type { ChartRequestInput } from '../../../client/actions/request-chart.ts'
 import { listOlderRecords, readOlderRecords } from '../../../client/charts/format-1.ts'
 import type { OlderRecord } from '../../../client/charts/format-1.ts'
 import { decideChart } from '../../../client/packs/decide-chart.ts'
@@ -109,13 +110,13 @@ export class Permits {
   }
 
   /**
-   * The packed records, or those named. Undefined for a denial. `partAfter` gets the number of
+   * The packed records, or those selected. Undefined for a denial. `partAfter` gets the number of
    * entries and bytes so far. The next decision is asked for while earlier ones are opened.
    */
   packed(
     visit: string | undefined,
     partAfter: (entries: number, bytes: number) => EntryPart,
-    records?: readonly Uint8Array[],
+    selection: Pick<ChartRequestInput, 'records' | 'classes'> = {},
   ): Promise<Permitted[] | undefined> {
     return unlessDenied(async () => {
       const pages: Promise<Permitted>[] = []
@@ -128,7 +129,7 @@ export class Permits {
           const part = partAfter(entries, bytes)
           const { decided, deposit } = await decideChart(
             this.#client,
-            { ...this.#asked, part, after, ...(records && { records }) },
+            { ...this.#asked, part, after, ...selection },
             this.#options,
           )
           const page = deposit().then(async () => {

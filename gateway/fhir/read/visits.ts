@@ -35,6 +35,8 @@ export class Visit {
   seen: number
   untilMs = Date.now() + AGE_MS_MAX
   listed: { readonly listing: Listing; readonly asOf: number } | undefined
+  /** At least the records of the class `summary`, which holds the Patient. */
+  summary: Visit['listed']
   readonly #changedAt = new Map<string, number>()
   readonly #bodies = new Map<string, Body>()
   #bodyWeight = 0
@@ -46,7 +48,8 @@ export class Visit {
 
   get weight(): number {
     const own = WEIGHTS.visit + WEIGHTS.change * this.#changedAt.size
-    return own + this.#bodyWeight + (this.listed?.listing.weight ?? 0)
+    const listings = (this.listed?.listing.weight ?? 0) + (this.summary?.listing.weight ?? 0)
+    return own + this.#bodyWeight + listings
   }
 
   /** Answers may arrive in any order. False if this one leaves a gap. */

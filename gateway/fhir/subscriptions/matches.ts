@@ -46,7 +46,7 @@ export async function permittedChanges(
   return changes.sort((a, b) => a.height - b.height)
 }
 
-/** Opens the descriptors, and then only the changed bodies of the criteria's type. */
+/** Opens the changed descriptors, and then only the bodies of the criteria's type. */
 export async function readMatches(
   context: GatewayContext,
   caller: Caller,
@@ -56,13 +56,12 @@ export async function readMatches(
   const reading = new Reading(context, caller)
   const chart = reading.chart(fromHex(subject))
   // A file is stored under any type, has no id, and is served as a DocumentReference.
-  const ofType = (await chart.list()).filter(
+  const ofType = (await chart.rowsOf(records)).filter(
     ({ descriptor: { resourceType, id, fullUrl } }) =>
       resourceType === query.type ||
       (query.type === 'DocumentReference' && (id ?? fullUrl) === undefined),
   )
-  const listed = new Set(ofType.map(({ record }) => toHex(record)))
-  const wanted = records.filter((record) => listed.has(record))
+  const wanted = ofType.map(({ id }) => id)
   if (wanted.length > 0 && query.patientIdentifiers.length > 0) {
     const [patient] = await chart.ofTypes(['Patient'])
     const own = [patient?.json['identifier']].flat()
