@@ -29,7 +29,6 @@ const page = createContext({
   setTimeout,
   clearTimeout,
   Uint8Array,
-  btoa,
 })
 runInContext(outputFiles[0].text, page)
 const stele = runInContext('stele', page)
