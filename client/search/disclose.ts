@@ -12,7 +12,7 @@ import type { DisclosureInput, SearchHandle, SearchOptions } from './types.ts'
 /**
  * `decision.subject` is the account. Undefined if the hit has closed since the nodes gave it, as
  * after a revocation. Handles of the kind `enrolment` are always closed. Throws
- * `CLIENT_SEARCH_OUTDATED` if the decision lists only some of the hits.
+ * `CLIENT_SEARCH_OUTDATED` if the hits no longer fit one decision.
  */
 export async function discloseHandle(
   client: Client,
@@ -27,6 +27,8 @@ export async function discloseHandle(
   const call = { contract: 'access', call: 'requestHit', args } as const
   const receipt = await sendAndWait(client, call, { ...options, until: 'final' }).catch(
     (error: unknown) => {
+      if (resultOf(error) === 'HIT_OUTDATED')
+        throw searchClientError('CLIENT_SEARCH_OUTDATED', { member })
       if (resultOf(error) !== 'HIT_CLOSED') throw error
     },
   )
@@ -34,6 +36,7 @@ export async function discloseHandle(
   const decision = decisionOf(receipt)
   await depositDetails(client, decision, receipt, salt, input, options)
   const opened = openedOf(receipt)!
+  // Protocol 2 opens a part instead of refusing.
   if (opened.more) throw searchClientError('CLIENT_SEARCH_OUTDATED', { member })
   return { request: receipt.id, decision, receipt, readerKeys, opened }
 }

@@ -9,4 +9,5 @@ export const HIT_CODES = {
 
 export const VOLUME_CODES = {
   CHART_IN_VOLUMES: 'the chart is too large for one request; update the SDK, or name records or a volume',
+  HIT_OUTDATED: 'the hits were moved or corrected during the search, and no longer fit one decision; search again',
 } as const

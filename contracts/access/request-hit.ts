@@ -2,16 +2,17 @@
 import { accessCalls } from '../../primitives/calls/access.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import { foundEvent } from '../../primitives/calls/search.ts'
+import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
 import { call, pass, refuserOf, sourcesOf } from '../runtime/contract.ts'
 import { disclosureOf, hitsInHandle, openSearchOf } from '../search/hits.ts'
 import { capacityShown } from './authority.ts'
 import { grantOf } from './chart-decision.ts'
-import { HIT_CODES } from './codes.ts'
+import { HIT_CODES, VOLUME_CODES } from './codes.ts'
 import { emitDecision, emitOpened } from './events.ts'
 import { explain } from './explain.ts'
 import type { Verdict } from './verdict.ts'
 
-const refuse = refuserOf(HIT_CODES)
+const refuse = refuserOf({ ...HIT_CODES, ...VOLUME_CODES })
 
 /** The receipt shows this cost whatever the chart holds. */
 const HIT_COST = 20_000
@@ -34,6 +35,8 @@ export const requestHit = call({
     if (disclosure === undefined) return refuse('HIT_CLOSED')
     const { authority } = disclosure
     const grant = grantOf(sources, authority, disclosure.entries)
+    // A released client would take the first page for all of the hits.
+    if (grant.more && sources.protocol >= VOLUMES_PROTOCOL) return refuse('HIT_OUTDATED')
     return pass({ search, subject: hits.subject, authority, grant })
   },
   apply(context, args, { search, subject, authority, grant }) {

@@ -96,6 +96,22 @@ t.test('the keys of a hit follow its slots after a compaction', async (t) => {
   )
 })
 
+t.test('hits that an undone compaction has scattered are refused, not cut short', async (t) => {
+  const world = new SearchWorld()
+  world.grant()
+  const names = times(PAGE_LIMITS.packsMax + 1, String)
+  for (const name of names) world.store([name])
+  const pack = world.compact([0, 1])
+  const hit = world.handle(world.search(), names)
+  const disclose = () => {
+    const args = { ...hit, readerKey: world.fresh(), detailsHash: world.fresh() }
+    return world.call(world.doctor, 'access', 'requestHit', args).code
+  }
+  t.equal(disclose(), 'OK')
+  t.equal(world.call(world.hospital, 'charts', 'undoCompaction', { pack }).code, 'OK')
+  t.equal(disclose(), 'HIT_OUTDATED')
+})
+
 t.test('what fitted one decision, as a handle does, still fits after a compaction', async (t) => {
   const { world } = scene()
   const names = times(PAGE_LIMITS.packsMax + 2, String)
