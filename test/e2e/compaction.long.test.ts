@@ -37,13 +37,14 @@ import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { eventually, startProcesses } from '../helpers/dev.ts'
+import { watchRemnants } from '../helpers/remnants.ts'
 
 t.setTimeout(590_000)
 
 const folder = join(shortFolder(t), 'network')
 const start = (_directory, count) => startProcesses(folder, count, { permitMsMax: 20_000 })
 const { cluster, institutions, enrol } = await startChartNetwork(t, 4, start)
-const [hospital] = institutions
+let [hospital] = institutions
 const { signal } = new AbortController()
 const passphraseOf = (node) => readFileSync(join(node.folder, 'passphrase'), 'utf8').trim()
 const proven = (work) => remoteState(hospital, 'linearizable').read(work)
@@ -52,8 +53,8 @@ const path = join(cluster.nodes[0].folder, 'custodian.yaml')
 const config = loadCustodianConfig(path)
 const masterKey = await masterKeyOf(config, passphraseOf(cluster.nodes[0]), KEYSTORE_TEST_COST)
 const door = new CustodianDoorClient({ socket: config.socket })
-const startCustodian = () =>
-  startChild('custodian', ['custodian', '--config', path, '--json'], dirname(path))
+const startCustodian = (file = path) =>
+  startChild('custodian', ['custodian', '--config', file, '--json'], dirname(file))
 let custodian = await startCustodian()
 const killCustodian = () => (custodian.process.kill('SIGKILL'), custodian.exited)
 const line = new CommandLine(dirname(path))
@@ -64,7 +65,8 @@ const disks = await Promise.all(
     const { dataDir, keystore } = loadConfig(join(node.folder, 'config.yaml'))
     const { attestation } = await readKeys(keystore, 'node', passphraseOf(node))
     const directory = join(dataDir, 'shares', readdirSync(join(dataDir, 'shares'))[0])
-    return { dataDir, shares: () => new ShareStore({ directory }, shareStoreKey(attestation)) }
+    const shares = () => new ShareStore({ directory }, shareStoreKey(attestation))
+    return { dataDir, shares, watch: () => watchRemnants(directory, node.folder) }
   }),
 )
 
@@ -104,7 +106,7 @@ async function chartOf(count, length) {
         const pack = reader.get(moves, entries[0].pack.pack)?.pack
         return pack ? { pack, ...reader.get(compactions, pack) } : {}
       }),
-    /** Resolves when all four nodes have signed for it. */
+    /** Resolves when all nodes have signed for it. */
     async erase(at) {
       const record = idInChart(subject, entries[at].key)
       left.delete(toHex(record))
@@ -235,7 +237,12 @@ t.test('after the delay, the compacted pack alone is repaired, read and erased',
     ({ current }) => current.number > number,
   )
 
+  const remnants = await Promise.all([
+    ...disks.map(({ watch }) => watch()),
+    watchRemnants(join(config.dataDir, 'packs'), dirname(path)),
+  ])
   await full.erase(1)
+  for (const count of remnants) await eventually(count, ({ gone, left }) => gone > 0 && left === 0)
   await full.readsWhole(t, 1)
   const three = full.entries.slice(0, 3)
   t.same(await copiesOf(...three), [0, 0, 1])
@@ -303,8 +310,53 @@ t.test('a recovery brings back the keys and labels of a compacted chart of volum
   t.same(await knowledge(), before)
 })
 
+t.test('a successor takes over a final compaction, and undoes an open one', async (t) => {
+  const fileOf = (member, name) => join(cluster.nodes[member - 1].folder, name)
+  const stele = async (...args) => {
+    const { code, stdout, stderr } = await line.run(...args, '--json')
+    if (code !== 0) throw new Error(stdout + stderr)
+    return JSON.parse(stdout.trim().split('\n').at(-1))
+  }
+  const govern = (member, ...args) => {
+    const [own, key] = [fileOf(member, 'custodian.yaml'), fileOf(member, 'governance.json')]
+    return stele(...args, '--config', own, '--governance', key)
+  }
+  t.equal(await compact(parts, byHand.subject, [0, 1, 2]), 3)
+  const { proposal } = await govern(2, 'member', 'propose', 'remove', '--member', '1')
+  for (const member of [3, 4]) {
+    await cluster.catchUp()
+    await govern(member, 'member', 'vote', proposal)
+  }
+  await eventually(
+    () => stele('member', 'wait', '--rpc', cluster.nodes[1].rpc),
+    ({ voters }) => voters.length === 3,
+  )
+  await cluster.kill(0)
+  hospital = institutions[1]
+  for (const member of [2, 3, 4]) {
+    await cluster.catchUp()
+    const vote = ['vote-successor', '--departed', '1', '--successor', '2']
+    if ((await govern(member, 'custody', ...vote)).decided) break
+  }
+  await cluster.catchUp()
+  const own = fileOf(2, 'custodian.yaml')
+  await masterKeyOf(loadCustodianConfig(own), passphraseOf(cluster.nodes[1]), KEYSTORE_TEST_COST)
+  const report = await govern(2, 'custody', 'recover')
+  t.match(report, { state: 'complete' })
+
+  custodian = await startCustodian(own)
+  await eventually(byHand.compaction, ({ state }) => state === 'undone')
+  await eventually(
+    () => hospital.callSigned('custody_status', { consistency: 'linearizable' }),
+    ({ groups }) => groups.length > 0 && groups.every(({ holders }) => `${holders}` === '2,3,4'),
+  )
+  await byHand.readsWhole(t, 3)
+  await full.erase(2)
+  await full.readsWhole(t, 1)
+})
+
 t.test("a node's data verifies", async (t) => {
   await cluster.stop()
   const genesis = readGenesis(cluster.genesis)
-  t.same((await verifyData({ dataDir: disks[0].dataDir, genesis, threads: 0 })).findings, [])
+  t.same((await verifyData({ dataDir: disks[1].dataDir, genesis, threads: 0 })).findings, [])
 })
