@@ -44,7 +44,6 @@ export type PackRow = Infer<typeof packRow>
 
 /** `previous` stays, because permits that are still in force name it. */
 const dealingRow = struct({ current: dealing, previous: optional(dealing), timeMs: u64 })
-export type DealingRow = Infer<typeof dealingRow>
 
 const markRow = struct({
   /** Later versions of the record are in packs. */
@@ -52,11 +51,9 @@ const markRow = struct({
   /** Of its versions in format 1. */
   state: oneOf('live', 'withdrawn', 'erased'),
 })
-export type Mark = Infer<typeof markRow>
 
 /** Keys are released to `key` at block times from `from` to before `until`. */
 const recoveryRow = struct({ transaction: id, number: u32, key: id, from: u64, until: u64 })
-export type RecoveryRow = Infer<typeof recoveryRow>
 
 /** subject → the length of its log. */
 export const heads = table('heads', 1, [idPart], chartHead)
