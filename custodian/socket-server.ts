@@ -250,7 +250,7 @@ export class CustodianDoor {
       case 'addLabels':
         return { kind: 'labelsAdded', value: await this.#keys.patients.labels.begin(asked.value) }
       case 'finishLabels': {
-        if (asked.value.indexSoon) this.#indexer?.written()
+        if (asked.value.others !== null) this.#indexer?.written(asked.value.subject, asked.value.indexSoon)
         const inherited = await this.#keys.patients.labels.finish(asked.value)
         return { kind: 'labelsFinished', value: { inherited, isBackedUp: (await this.#backups?.isCurrent(asked.value.subject)) ?? false } }
       }

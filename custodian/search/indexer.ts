@@ -128,9 +128,11 @@ export class Indexer {
     this.#flushWithin(TIMES.overdueMs)
   }
 
-  /** A write is about to be acknowledged, and its writer will not flush. */
-  written(): void {
-    this.#flushWithin(TIMES.gatherMs)
+  /** A write is about to be acknowledged. With `isSoon`, its writer will not flush. */
+  written(subject: Uint8Array, isSoon: boolean): void {
+    // Its keys may have come before a restart, and its commit after the scan.
+    this.packKept(subject, 0)
+    if (isSoon) this.#flushWithin(TIMES.gatherMs)
   }
 
   #flushWithin(ms: number): void {

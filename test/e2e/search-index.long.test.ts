@@ -210,3 +210,19 @@ t.test('a search waits for a write that nobody flushed, also across a crash', as
     t.same(await postings('code', code), ['ben 1'])
   }
 })
+
+t.test(
+  'a write is indexed if the custodian restarts between its keys and its commit',
+  async (t) => {
+    const keepPack = door.keepPack.bind(door)
+    const keeping = t.capture(door, 'keepPack', async (keys) => {
+      keeping.restore()
+      await keepPack(keys)
+      await scene.crashCustodian()
+      await eventually(() => awaitIndex(door), Boolean)
+    })
+    await put(ben, 'between', 'between', { flush: false })
+    await eventually(() => awaitIndex(door), Boolean)
+    t.same(await postings('code', 'between'), ['ben 1'])
+  },
+)
