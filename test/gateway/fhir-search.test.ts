@@ -3,10 +3,12 @@ import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import t from 'tap'
 import { parseFhirJson } from '../../gateway/fhir/json.ts'
+import { Listing } from '../../gateway/fhir/read/listing.ts'
 import { Names, referencesIn, subjectIn } from '../../gateway/fhir/read/references.ts'
 import { servedOf, withOnePatient } from '../../gateway/fhir/read/served.ts'
 import { dateTest, matchesToken, parseToken, splitAt } from '../../gateway/fhir/search/matching.ts'
 import { decides, outlineOf } from '../../gateway/fhir/search/described.ts'
+import { findMatches } from '../../gateway/fhir/search/find.ts'
 import { openCursor, pageOf, sealCursor } from '../../gateway/fhir/search/paging.ts'
 import { parametersOf } from '../../gateway/fhir/search/parameters.ts'
 import { parseQuery } from '../../gateway/fhir/search/query.ts'
@@ -256,4 +258,42 @@ t.test('a descriptor decides a parameter only with the values of the body', asyn
   const rest = some({ code: concept, category: fc.array(concept), issued: day })
   fc.assert(fc.property(rest, effective, agrees), SEED)
   t.same([...decided].sort(), ['code', 'date'])
+})
+
+t.test('a condition on an identifier opens again only what is new or may match', async (t) => {
+  const resourceType = 'Observation'
+  const rowOf = (n, ...values) => {
+    const identifier = values.map((value) => ({ system: 'urn:lab', value }))
+    const body = served(n, { resourceType, identifier })
+    return { n, body, id: body.id, version: 2, descriptor: { resourceType, id: `${n}` } }
+  }
+  // The first two values have the same CRC-32.
+  const rows = [rowOf(1, 'plumless'), rowOf(2, 'buckeroo'), rowOf(3, 'a', 'b'), rowOf(4)]
+  const memos = {}
+  const ask = async (identifier) => {
+    const opened = []
+    const chart = {
+      listing: async () => new Listing(rows),
+      memo: async (name) => (memos[name] ??= new WeakMap()),
+      async *open(wanted) {
+        opened.push(...wanted.map(({ n }) => n))
+        yield wanted.map(({ body }) => body)
+      },
+    }
+    const aliases = { resolve: async () => 'aa'.repeat(32) }
+    const reading = {
+      chart: () => chart,
+      context: { service: () => aliases, config: { fhir: { url: 'http://localhost' } } },
+    }
+    const found = await findMatches(reading, query({ patient: 'p', identifier }), observation)
+    return { found: found.map(({ record }) => record[0]), opened }
+  }
+  t.same(await ask('a'), { found: [3], opened: [1, 2, 3, 4] })
+  t.same(await ask('new'), { found: [], opened: [] })
+  t.same(await ask('new,urn:lab|b'), { found: [3], opened: [3] })
+  t.same(await ask('urn:other|b'), { found: [], opened: [3] })
+  t.same(await ask('buckeroo'), { found: [2], opened: [1, 2] })
+  t.same(await ask('a,urn:lab|'), { found: [1, 2, 3], opened: [1, 2, 3, 4] })
+  rows.push(rowOf(3, 'new'), rowOf(5, 'c'))
+  t.same(await ask('new'), { found: [3], opened: [3, 5] }, 'after a correction and a write')
 })

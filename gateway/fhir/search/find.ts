@@ -1,7 +1,8 @@
 /** Decides where a search must look, reads there, and keeps the resources that match. */
+import { crc32 } from 'node:zlib'
 import { asObject } from '../../../interop/fhir/json.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
-import { fromHex } from '../../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { baseUrlOf } from '../http.ts'
@@ -16,7 +17,7 @@ import { CHARTS_AT_ONCE, DIRECTORY_TYPES, type Reading } from '../read/reading.t
 import type { Served } from '../read/served.ts'
 import { decides, outlineOf, type Comparable } from './described.ts'
 import { patientsWith, recordsWith } from './indexes.ts'
-import { dateTest, matchesToken, unescaped, type Token } from './matching.ts'
+import { dateTest, matchesToken, tokensOf, unescaped, type Token } from './matching.ts'
 import type { TypeParameters } from './parameters.ts'
 import { SEARCH_LIMITS, tokensIn, type Filter, type Query } from './query.ts'
 
@@ -169,6 +170,36 @@ export async function rowTest(
   }
 }
 
+/**
+ * Each conditional write asks for another identifier, which no descriptor states. So the visit keeps
+ * checksums of the identifiers in each body, and a body is parsed again only if one of them fits.
+ */
+async function* openCandidates(
+  chart: Chart,
+  { type, filters }: Query,
+  { valuesOf }: TypeParameters,
+  mayMatch: (row: Row) => boolean,
+): AsyncGenerator<Served[]> {
+  const listing = await chart.listing()
+  const rows = listing.ofTypes([type])
+  const filter = filters.find(({ parameter }) => parameter.name === 'identifier')
+  const tokens = tokensIn('identifier', filter?.values ?? [])
+  if (filter === undefined || tokens.some(({ code }) => code === undefined))
+    return yield* chart.open(rows.filter(mayMatch))
+  const checksum = ({ code }: Token): number => crc32(code!)
+  const wanted = new Set(tokens.map(checksum))
+  const memo = await chart.memo<number[]>('identifiers')
+  const fits = (row: Row): boolean => memo.get(row)?.some((each) => wanted.has(each)) ?? true
+  for await (const batch of chart.open(rows.filter(fits).filter(mayMatch))) {
+    for (const served of batch) {
+      const row = listing.byId.get(toHex(served.record))!
+      if (served.type === type && served.version === row.version)
+        memo.set(row, valuesOf(filter.parameter, served.json).flatMap(tokensOf).map(checksum))
+    }
+    yield batch
+  }
+}
+
 /** In no order, and linked only if a reference had to be compared. */
 export async function findMatches(
   reading: Reading,
@@ -181,8 +212,7 @@ export async function findMatches(
   const lists = [await keepMatches(reading, candidates, query, known)]
   const test = await rowTest(reading, query, known)
   await forEachBounded(charts, CHARTS_AT_ONCE, async (chart) => {
-    const rows = (await chart.listing()).ofTypes([query.type]).filter((row) => test(row) !== null)
-    for await (const batch of chart.open(rows))
+    for await (const batch of openCandidates(chart, query, known, (row) => test(row) !== null))
       lists.push(await keepMatches(reading, batch, query, known))
   })
   return lists.flat()
