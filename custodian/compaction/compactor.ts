@@ -2,11 +2,16 @@
  * Compacts the packs that the node offers, completes its own compactions after their delay, and
  * undoes all others. One loop does all three, so a plan that it finds is never work in progress.
  */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { resultOf } from '../../client/failed-call.ts'
 import { bytesOf } from '../../client/hex.ts'
+import { isSettled } from '../../contracts/charts/placement.ts'
+import { replaceFile } from '../../host/durable-file.ts'
 import { repeat } from '../../host/repeat.ts'
-import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
+import { isMissing } from '../../vault/disk/disk.ts'
 import { unlessBeforeUpgrade } from '../before-upgrade.ts'
 import type { RepairParts } from '../pack-repair.ts'
 import { compact, compactionMac } from './compact.ts'
@@ -18,10 +23,12 @@ const SCHEDULE = { firstMs: 5_000, intervalMs: 5_000, retryMs: 10_000 } as const
 /** The ledger is read this often even if the node reports no change; ms. */
 const REVIEW_MS = 60_000
 
+type Options = Pick<CompactParts, 'member' | 'masterKey'> & { readonly directory: string }
+
 export class Compactor {
-  /** How often it has found an active compaction that it did not make. */
+  /** How often it has found an activated compaction that it did not make. */
   foreign = 0
-  readonly #parts: CompactParts & RepairParts
+  readonly #parts: CompactParts & RepairParts & Options
   readonly #stop = new AbortController()
   /** Enroller → how many of its compactions were looked at. A recovery of the chain outdates it. */
   #checked = { untilMs: 0, counts: new Map<number, number>() }
@@ -29,7 +36,7 @@ export class Compactor {
   #changes = 0
   #running: Promise<void> | undefined
 
-  constructor(options: Pick<CompactParts, 'member' | 'masterKey'>, parts: RepairParts) {
+  constructor(options: Options, parts: RepairParts) {
     this.#parts = { ...options, ...parts, signal: this.#stop.signal }
   }
 
@@ -72,12 +79,28 @@ export class Compactor {
     let nextMs = nowMs + REVIEW_MS
     for (const queue of await queuesOf(client, member, { signal })) {
       const first = Math.max(queue.first, counts.get(queue.enroller) ?? 0)
-      for await (const each of openCompactions(client, { ...queue, first }, { signal }))
-        await this.#undoUnlessOwn(each)
+      await this.#check({ ...queue, first })
       counts.set(queue.enroller, queue.count)
       nextMs = Math.min(nextMs, await this.#completeDue(queue))
     }
     this.#reviewAtMs = nextMs
+  }
+
+  /** A thief may have undone or completed his compaction, so a file counts those that were seen. */
+  async #check(queue: Queue): Promise<void> {
+    const { client, directory, signal } = this.#parts
+    const path = join(directory, `compactions-${queue.enroller}`)
+    const seen = await readFile(path, 'utf8').then(
+      (text) => (/^\d{1,10}\n$/.test(text) ? Number(text) : 0),
+      (error: unknown) => {
+        if (!isMissing(error)) throw error
+        // A new folder or a successor has another master key, and cannot judge settled ones.
+        return undefined
+      },
+    )
+    for await (const each of openCompactions(client, queue, { signal }, seen))
+      await this.#undoUnlessOwn(each)
+    if (seen !== queue.count) await replaceFile(path, `${path}.new`, utf8Bytes(`${queue.count}\n`))
   }
 
   /** Returns when the next one is due. */
@@ -92,19 +115,20 @@ export class Compactor {
     return Infinity
   }
 
-  /** False for an active compaction of its own. */
-  async #undoUnlessOwn({ activation, ...stored }: OpenCompaction): Promise<boolean> {
+  /** False for an activated compaction of its own. */
+  async #undoUnlessOwn(stored: OpenCompaction): Promise<boolean> {
+    const { activation, pack, subject, state } = stored
     const { masterKey, logger } = this.#parts
     if (activation !== null) {
       const mac = compactionMac(masterKey, { ...stored, ...activation })
       if (equalBytes(mac, activation.mac)) return false
       this.foreign++
       logger.error(
-        { pack: toHex(stored.pack) },
-        'records were moved without this custodian, which undoes that; unless it has a new master key or succeeds another, the operator key may be stolen',
+        { pack: toHex(pack), account: toHex(subject), state },
+        'records were moved without this custodian, which undoes that if it is still active; unless it has a new master key or succeeds another, the operator key may be stolen',
       )
     }
-    await this.#settle('undoCompaction', stored.pack)
+    if (!isSettled(stored)) await this.#settle('undoCompaction', pack)
     return true
   }
 

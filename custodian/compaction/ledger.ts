@@ -36,26 +36,26 @@ export function queuesOf(
   return remoteState(client, 'linearizable', options).read((reader) => {
     const length = reader.get(governanceTable)!.nextMember - 1
     return Array.from({ length }, (_, i) => i + 1).flatMap((enroller) => {
-      const isOwn = custodianMember(reader, enroller) === member
-      const queue = isOwn ? reader.get(compactionQueues, enroller) : undefined
-      return queue === undefined ? [] : [{ ...queue, enroller }]
+      if (custodianMember(reader, enroller) !== member) return []
+      return [{ first: 0, count: 0, ...reader.get(compactionQueues, enroller), enroller }]
     })
   })
 }
 
-/** Those that are planned or active, oldest first. */
+/** Those that are planned or active, oldest first. From `allFrom` on, the settled ones too. */
 export async function* openCompactions(
   client: Client,
   { enroller, first, count }: Queue,
   options: SignedOptions = {},
+  allFrom = count,
 ): AsyncGenerator<OpenCompaction> {
-  for (let from = first; from < count; from += BATCH) {
+  for (let from = Math.min(first, allFrom); from < count; from += BATCH) {
     const positions = Array.from({ length: Math.min(BATCH, count - from) }, (_, i) => from + i)
     const state = remoteState(client, 'rising', options)
     const batch = await state.readEach(positions, (reader, position) => {
       const pack = reader.get(compactionList, enroller, position)!
       const row = reader.get(compactions, pack)!
-      if (isSettled(row)) return []
+      if (isSettled(row) && position < allFrom) return []
       const { blob, size } = reader.get(packs, pack)!
       return [{ ...row, pack, blob, size }]
     })

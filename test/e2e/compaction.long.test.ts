@@ -73,7 +73,7 @@ const disks = await Promise.all(
 /** Every key that was made, also those that the custodian has destroyed since. */
 const made = new Map()
 const packs = { getIntact: async (pack) => made.get(toHex(pack)) }
-const parts = { client: hospital, packs, signal, member: 1, masterKey }
+const parts = { client: hospital, packs, signal, member: 1, masterKey, directory: config.dataDir }
 
 /** A patient with `count` packs. The content of each record is its id. */
 async function chartOf(count, length) {
@@ -185,7 +185,11 @@ t.test('an operator lists and undoes, and an erasure covers the undone copy', as
     return toHex(pack) === lost ? { ...held, entries: held.entries.slice(1) } : held
   }
   t.equal(
-    await compact({ ...parts, packs: { getIntact } }, subject, [0, 1, 2]),
+    await compact(
+      { ...parts, packs: { getIntact }, masterKey: random.bytes(32) },
+      subject,
+      [0, 1, 2],
+    ),
     2,
     'a pack that lacks a key stays',
   )
@@ -203,14 +207,18 @@ t.test(
   'a custodian undoes what was left half made, and reports what it did not make',
   async (t) => {
     t.equal(await compact({ ...parts, masterKey: random.bytes(32) }, foreign.subject, [0, 1, 2]), 3)
-    const compactor = new Compactor(parts, {
-      client: hospital,
-      packs,
-      logger,
-      erasuresApplied: async () => {},
-    })
-    await compactor.pass()
-    t.equal(compactor.foreign, 1)
+    const foundAfterStart = async () => {
+      const compactor = new Compactor(parts, {
+        client: hospital,
+        packs,
+        logger,
+        erasuresApplied: async () => {},
+      })
+      await compactor.pass()
+      return compactor.foreign
+    }
+    t.equal(await foundAfterStart(), 2, 'also the one that was undone while it was down')
+    t.equal(await foundAfterStart(), 0)
     for (const chart of [halfMade, foreign]) t.equal((await chart.compaction()).state, 'undone')
     await foreign.readsWhole(t, 3)
   },
@@ -305,9 +313,16 @@ t.test('a recovery brings back the keys and labels of a compacted chart of volum
   t.same([before.labels.length, before.keys.length], [640, 642], 'one correction and one backup')
   rmSync(config.dataDir, { recursive: true })
   const governance = ['--governance', join(dirname(path), 'governance.json')]
-  const { stdout } = await line.run('custody', 'recover', '--config', path, ...governance, '--json')
-  t.match(JSON.parse(stdout), { state: 'complete' })
-  t.same(await knowledge(), before)
+  const recover = ['custody', 'recover', '--config', path, ...governance, '--json']
+  const recovers = async (what) => {
+    t.match(JSON.parse((await line.run(...recover)).stdout), { state: 'complete' })
+    t.same(await knowledge(), before, what)
+  }
+  await recovers('a lost folder')
+  const logs = join(config.dataDir, 'labels', 'files')
+  for (const log of readdirSync(logs).map((name) => join(logs, name)))
+    writeFileSync(log, readFileSync(log).fill(1, 8, 24))
+  await recovers('a damaged label log')
 })
 
 t.test('a successor takes over a final compaction, and undoes an open one', async (t) => {
