@@ -1,19 +1,20 @@
-// Installs the released commit from the repository's history, with its own dependencies.
+// Installs a released commit from the repository's history, with its own dependencies.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { installed, run } from '../outside/cache.ts'
-import { RELEASE, THIS_CHECKOUT } from './release.ts'
+import { RELEASE, THIS_CHECKOUT, type Release } from './release.ts'
 
 export const RELEASE_ABSENT = `the git history does not have ${RELEASE}: fetch all of it`
 
+/** A history that has the oldest release has the later ones too. */
 export const hasRelease = (): boolean =>
   spawnSync('git', ['-C', THIS_CHECKOUT, 'cat-file', '-e', `${RELEASE}^{commit}`]).status === 0
 
 /** Returns the folder of the checkout. */
-export function installRelease(): Promise<string> {
-  return installed(`stele-${RELEASE}`, RELEASE, async (folder) => {
+export function installRelease(release: Release = RELEASE): Promise<string> {
+  return installed(`stele-${release}`, release, async (folder) => {
     const archive = join(folder, 'release.tar')
-    await run('git', ['-C', THIS_CHECKOUT, 'archive', '-o', archive, RELEASE])
+    await run('git', ['-C', THIS_CHECKOUT, 'archive', '-o', archive, release])
     await run('tar', ['-xf', archive, '-C', folder])
     const flags = ['--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund']
     await run('npm', ['ci', '--prefix', folder, ...flags])

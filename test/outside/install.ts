@@ -1,4 +1,5 @@
 // Installs the tools of the interop tier ahead of its tests, and prints where they are.
+import { RELEASES } from '../compat/release.ts'
 import { hasRelease, installRelease } from '../compat/released.ts'
 import { deployTool } from './deploy-tools.ts'
 import { installHapi } from './hapi.ts'
@@ -10,6 +11,6 @@ const folders = await Promise.all([
   pythonWithClients(),
   installPrometheus(),
   deployTool('helm'),
-  ...(hasRelease() ? [installRelease()] : []),
+  ...(hasRelease() ? RELEASES.map((release) => installRelease(release)) : []),
 ])
 console.log(folders.join('\n'))
