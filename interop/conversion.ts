@@ -1,4 +1,5 @@
-/** What every converter from another clinical format to FHIR R4 returns. */
+/** What every converter from another clinical format to FHIR R4 returns, and how large it may be. */
+import { SteleError } from '../primitives/error.ts'
 
 export interface Conversion {
   /** A FHIR collection Bundle of one patient, as JSON. */
@@ -6,4 +7,20 @@ export interface Conversion {
   /** Names of the segments, fields or sections that were not mapped, with counts; never values. */
   readonly unmapped: readonly string[]
   readonly warnings: readonly string[]
+}
+
+/** Counts characters that a conversion makes, and throws once there are too many. */
+export type Spend = (length: number) => void
+
+const MIB = 1024 * 1024
+
+/** One long value may be copied into many resources, so limits on the input do not bound the output. */
+export function createBudget(inputBytes: number, code: string): Spend {
+  const outputLengthMax = Math.min(8 * MIB + 64 * inputBytes, 128 * MIB)
+  let spent = 0
+  return (length) => {
+    if ((spent += length) <= outputLengthMax) return
+    const message = 'the input converts to more FHIR than the limit for its size'
+    throw new SteleError({ code, message, details: { outputLengthMax } })
+  }
 }

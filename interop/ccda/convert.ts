@@ -1,12 +1,13 @@
 /** Converts a C-CDA document to a FHIR R4 Bundle that also holds the original. */
 import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
-import type { Conversion } from '../conversion.ts'
+import { createBudget, type Conversion } from '../conversion.ts'
 import { encounter } from './care.ts'
 import { concept, identifiers, isEmpty } from './datatypes.ts'
+import { checkLimit } from './limits.ts'
 import { Output, type Fields } from './output.ts'
 import { addAuthors, addOrganization, addPractitioner, patientOf } from './parties.ts'
-import { Narrative, resource, withLabels, type Scope } from './scope.ts'
+import { Narrative, resource, STATEMENT, withLabels, type Scope } from './scope.ts'
 import { mapSections, markingsIn } from './sections.ts'
 import { dateTime, periodOf, zoneOf } from './time.ts'
 import { all, attribute, descendants, first, parseXml, textOf, type Element } from './xml.ts'
@@ -27,7 +28,9 @@ export function convertCcda(bytes: Uint8Array): Conversion {
     const message = 'the root element is not a ClinicalDocument in the namespace urn:hl7-org:v3'
     throw new SteleError({ code: 'CCDA_MALFORMED', message })
   }
-  const output = new Output()
+  const statements = descendants(document).filter(({ name }) => STATEMENT.test(name))
+  checkLimit('statementCountMax', statements.length)
+  const output = new Output(createBudget(bytes.length, 'CCDA_TOO_LARGE'))
   const header = withLabels(
     {
       output,

@@ -28,10 +28,9 @@ export function hl7Concept(system: string, code: string | undefined): Concept | 
   return code === undefined ? undefined : { coding: [{ system: HL7 + system, code }] }
 }
 
-/** The code and its translations. Undefined if there is neither a code nor a text. */
-export function concept(scope: Scope, element: Element | undefined): Concept | undefined {
-  if (element === undefined) return undefined
-  const coding = [element, ...all(element, 'translation')].flatMap(({ attributes }) => {
+export function codingsOf(element: Element | undefined): Coding[] {
+  if (element === undefined) return []
+  return [element, ...all(element, 'translation')].flatMap(({ attributes }) => {
     const { code, codeSystem, displayName, nullFlavor } = attributes
     if (code === undefined || (nullFlavor !== undefined && nullFlavor !== 'OTH')) return []
     const system = systemOf(codeSystem)
@@ -39,6 +38,12 @@ export function concept(scope: Scope, element: Element | undefined): Concept | u
     const display = system?.startsWith(HL7) ? undefined : displayName
     return [{ system, code: code.replace(/\s+/g, ' '), display }]
   })
+}
+
+/** The code and its translations. Undefined if there is neither a code nor a text. */
+export function concept(scope: Scope, element: Element | undefined): Concept | undefined {
+  if (element === undefined) return undefined
+  const coding = codingsOf(element)
   const text =
     scope.narrative.text(first(element, 'originalText')) ?? element.attributes['displayName']
   return coding.length === 0 && text === undefined ? undefined : { coding, text }

@@ -5,6 +5,7 @@ export const CCDA_LIMITS = {
   documentBytesMax: 32 * 1024 * 1024,
   depthMax: 128,
   elementCountMax: 1_000_000,
+  statementCountMax: 100_000,
   resourceCountMax: 50_000,
   /** Many entries may quote the same narrative, so the output can outgrow the input. */
   textLengthMax: 32 * 1024 * 1024,

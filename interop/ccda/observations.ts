@@ -1,6 +1,8 @@
 /** Maps observations and their values, result panels and blood pressures. */
+import { sha256Hex } from '../../primitives/hash.ts'
 import {
   bounds,
+  codingsOf,
   concept,
   conceptOrText,
   concepts,
@@ -115,6 +117,7 @@ function categoryOf(
   scope: Scope,
   observation: Element,
   code: Concept | undefined,
+  isImaging = scope.parent?.isImaging,
 ): string | undefined {
   if (hasTemplate(observation, '22.4.27')) return 'vital-signs'
   if (VITAL_SIGNS.some((codes) => hasCode(code, ...codes))) return 'vital-signs'
@@ -124,16 +127,18 @@ function categoryOf(
   if (!hasTemplate(observation, '22.4.2') && scope.section !== '30954-2') {
     return lookUp(SECTION_CATEGORIES, scope.section)
   }
-  // The Results section holds radiology too, which CPT numbers from 70000.
-  const isImaging = concept(scope, first(scope.parent, 'code'))?.coding?.some(
-    (each) => each.system?.endsWith('/cpt') && /^7\d{4}$/.test(each.code),
-  )
   return isImaging ? 'imaging' : 'laboratory'
 }
 
+/** The Results section holds radiology too, which CPT numbers from 70000. */
+export function hasImagingCode(statement: Element): boolean {
+  return codingsOf(first(statement, 'code')).some(
+    (each) => each.system?.endsWith('/cpt') && /^7\d{4}$/.test(each.code),
+  )
+}
+
 function timeOf(scope: Scope, observation: Element): Element | undefined {
-  const own = first(observation, 'effectiveTime')
-  return own ?? (scope.parent?.name === 'organizer' ? first(scope.parent, 'effectiveTime') : own)
+  return first(observation, 'effectiveTime') ?? scope.parent?.effectiveTime
 }
 
 export function observation(scope: Scope, element: Element): Fields | undefined {
@@ -184,7 +189,8 @@ export function joinBloodPressures(resources: readonly Fields[]): Fields[] {
     const { meta, identifier, status, subject, performer, note, bodySite, method, ...rest } = each
     const { resourceType, category: _, effectiveDateTime, effectivePeriod, ...component } = rest
     const shared = { meta, status, subject, effectiveDateTime, effectivePeriod, bodySite, method }
-    const keyOf = (missing: number): string => JSON.stringify([missing, shared])
+    const digest = sha256Hex(Buffer.from(JSON.stringify(shared)))
+    const keyOf = (missing: number): string => `${missing}${digest}`
     let panel = waiting.get(keyOf(half))?.shift()
     if (panel === undefined) {
       panel = {
@@ -209,7 +215,7 @@ export function joinBloodPressures(resources: readonly Fields[]): Fields[] {
 
 export function report(scope: Scope, organizer: Element, result: Reference[]): Fields {
   const time = first(organizer, 'effectiveTime') ?? first(organizer, 'component/*/effectiveTime')
-  const isImaging = categoryOf({ ...scope, parent: organizer }, organizer, undefined) === 'imaging'
+  const isImaging = categoryOf(scope, organizer, undefined, hasImagingCode(organizer)) === 'imaging'
   return resource(scope, 'DiagnosticReport', {
     identifier: identifiers(organizer),
     status: statusIn(scope, organizer, STATUSES) ?? 'unknown',

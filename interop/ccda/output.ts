@@ -1,6 +1,6 @@
 /** Collects the resources of one document, names each by its content, and counts what is left out. */
 import { sha256Hex } from '../../primitives/hash.ts'
-import type { Conversion } from '../conversion.ts'
+import type { Conversion, Spend } from '../conversion.ts'
 import { checkLimit } from './limits.ts'
 
 /** FHIR JSON under construction. Undefined and empty members are removed at the end. */
@@ -29,10 +29,15 @@ export class Output {
   readonly #repeats = new Map<string, number>()
   readonly #unmapped = new Map<string, number>()
   readonly #warnings = new Map<string, number>()
+  readonly spend: Spend
+
+  constructor(spend: Spend) {
+    this.spend = spend
+  }
 
   /** Adds a resource, unless an equal one is there. `salt` tells equal resources apart. */
   addOnce(resource: Fields, salt = ''): Reference {
-    const { resourceType, ...fields } = prune(resource) as Fields
+    const { resourceType, ...fields } = prune(resource, this.spend) as Fields
     const id = uuidOf(salt + JSON.stringify([resourceType, fields]))
     const fullUrl = `urn:uuid:${id}`
     const entry = { fullUrl, resource: { resourceType, id, ...fields } }
@@ -83,15 +88,16 @@ function uuidOf(text: string): string {
 }
 
 /** FHIR allows no empty string, list or object. */
-export function prune(value: unknown): unknown {
+export function prune(value: unknown, spend?: Spend): unknown {
+  if (typeof value === 'string') spend?.(value.length)
   if (value === '') return undefined
   if (typeof value !== 'object' || value === null || isRawJSON(value)) return value
   if (Array.isArray(value)) {
-    const items = value.map(prune).filter((item) => item !== undefined)
+    const items = value.map((item) => prune(item, spend)).filter((item) => item !== undefined)
     return items.length > 0 ? items : undefined
   }
   const members = Object.entries(value)
-    .map(([name, member]) => [name, prune(member)])
+    .map(([name, member]) => [name, prune(member, spend)])
     .filter(([, member]) => member !== undefined)
   return members.length > 0 ? Object.fromEntries(members) : undefined
 }

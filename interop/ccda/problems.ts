@@ -17,11 +17,11 @@ import {
   hasTemplate,
   isNegated,
   isNullified,
+  isWithin,
   lookUp,
   notesOf,
   resource,
   statementsIn,
-  statusOf,
   take,
   type Scope,
 } from './scope.ts'
@@ -80,8 +80,8 @@ function refuted(value: Concept, words: string): Concept {
 function impliedStatus(scope: Scope, observation: Element): string | undefined {
   const { value, nullFlavor } = first(observation, 'effectiveTime/high')?.attributes ?? {}
   if (value !== undefined) return 'resolved'
-  const isConcern = hasTemplate(scope.parent, '22.4.3', '22.4.30', '22.4.132', '1.27')
-  const concern = isConcern ? lookUp(CONCERN_STATUSES, statusOf(scope.parent)) : undefined
+  const isConcern = isWithin(scope, '22.4.3', '22.4.30', '22.4.132', '1.27')
+  const concern = isConcern ? lookUp(CONCERN_STATUSES, scope.parent?.status) : undefined
   // Many systems write an unknown end for every open problem.
   return nullFlavor === 'UNK' && concern === 'inactive' ? 'resolved' : concern
 }
@@ -97,7 +97,7 @@ export function condition(scope: Scope, observation: Element): Fields | undefine
   const isRefuted = isAbsent && !isNone
   const isError = isNullified(scope, observation)
   const { start, end } = periodOf(scope, first(observation, 'effectiveTime'))
-  const isListed = hasTemplate(scope.parent, '22.4.3', '1.27') || scope.section === '11450-4'
+  const isListed = isWithin(scope, '22.4.3', '1.27') || scope.section === '11450-4'
   const status =
     codeIn(PROBLEM_STATUSES, takeValues(scope, observation, '22.4.6', '1.50')) ??
     impliedStatus(scope, observation)
@@ -177,21 +177,26 @@ export function allergy(scope: Scope, observation: Element): Fields | undefined 
 }
 
 function allergyDetails(scope: Scope, observation: Element): Fields {
-  const severityOf = (element: Element): Concept[] => takeValues(scope, element, '22.4.8', '1.55')
-  let overall: Concept[] | undefined
+  const severityOf = (element: Element): Fields | undefined => {
+    const values = takeValues(scope, element, '22.4.8', '1.55')
+    const severity = codeIn(SEVERITIES, values)
+    // FHIR has no code for "mild to moderate" or "fatal".
+    return (
+      values[0] && (severity ? { severity } : { description: `Severity: ${nameOf(values[0])}` })
+    )
+  }
+  let overall: Fields | undefined
   return {
     criticality: codeIn(CRITICALITIES, takeValues(scope, observation, '22.4.145')),
     onsetDateTime: periodOf(scope, first(observation, 'effectiveTime')).start,
     reaction: take(scope, observation, '22.4.9', '1.54').map((reaction) => {
-      const own = severityOf(reaction)
-      const severities = own.length > 0 ? own : (overall ??= severityOf(observation))
-      const severity = codeIn(SEVERITIES, severities)
+      const { severity, description } =
+        severityOf(reaction) ?? (overall ??= severityOf(observation) ?? {})
       return {
         manifestation: [
           conceptOrText(scope, first(reaction, 'value'), first(reaction, 'text')) ?? UNKNOWN,
         ],
-        // FHIR has no code for "mild to moderate" or "fatal".
-        description: !severity && severities[0] ? `Severity: ${nameOf(severities[0])}` : undefined,
+        description,
         onset: periodOf(scope, first(reaction, 'effectiveTime')).start,
         severity,
       }

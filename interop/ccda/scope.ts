@@ -9,6 +9,17 @@ export interface Label {
   readonly code: string
 }
 
+/** What its members need to know of a statement. It is read once, however many they are. */
+export interface Parent {
+  readonly templates: ReadonlySet<string>
+  readonly status: string | undefined
+  readonly isGroup: boolean
+  readonly isImaging: boolean
+  /** Only an organizer passes its time on. */
+  readonly effectiveTime: Element | undefined
+  readonly authorTime: Element | undefined
+}
+
 export interface Scope {
   readonly output: Output
   readonly narrative: Narrative
@@ -21,7 +32,7 @@ export interface Scope {
   /** The code of the nearest section. */
   readonly section?: string | undefined
   /** The act or organizer around the statement. */
-  readonly parent?: Element
+  readonly parent?: Parent
 }
 
 /** FHIR's limit on a string. */
@@ -45,7 +56,9 @@ export class Narrative {
   text(element: Element | undefined): string | undefined {
     if (element?.attributes['representation'] === 'B64') return undefined
     const target = this.#byId.get(attribute(element, 'reference', 'value')?.replace(/^#/, '') ?? '')
-    if (target !== undefined && !this.#texts.has(target)) this.#texts.set(target, textOf(target))
+    if (target !== undefined && !this.#texts.has(target)) {
+      this.#texts.set(target, textOf(target, this.#output.spend))
+    }
     const text = textOf(element) ?? (target && this.#texts.get(target))
     if (text === undefined) return undefined
     checkLimit('textLengthMax', (this.#length += text.length))
@@ -91,7 +104,11 @@ export function hasTemplate(element: Element | undefined, ...templates: string[]
   return templatesOf(element).some((template) => templates.includes(template))
 }
 
-const STATEMENT =
+export function isWithin({ parent }: Scope, ...templates: string[]): boolean {
+  return templates.some((template) => parent?.templates.has(template))
+}
+
+export const STATEMENT =
   /^(?:act|encounter|observation(?:Media)?|organizer|procedure|substanceAdministration|supply)$/
 
 /** The clinical statements directly in a section, an organizer or another statement. */
@@ -129,7 +146,7 @@ export function statusOf(element: Element | undefined): string | undefined {
 
 /** The statement, or the act or organizer around it, was withdrawn as an error. */
 export function isNullified(scope: Scope, element: Element): boolean {
-  return statusOf(element) === 'nullified' || statusOf(scope.parent) === 'nullified'
+  return statusOf(element) === 'nullified' || scope.parent?.status === 'nullified'
 }
 
 export function statusIn(

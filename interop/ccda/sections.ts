@@ -1,7 +1,7 @@
 /** Walks the sections of a document, picks the mapping of each entry, and reports the rest. */
 import { device, encounter, goal, procedure, serviceRequest } from './care.ts'
 import { immunization, medication } from './medications.ts'
-import { joinBloodPressures, observation, report } from './observations.ts'
+import { hasImagingCode, joinBloodPressures, observation, report } from './observations.ts'
 import type { Fields, Reference } from './output.ts'
 import { allergy, condition, familyHistory } from './problems.ts'
 import {
@@ -11,8 +11,10 @@ import {
   isNullified,
   lookUp,
   statementsIn,
+  statusOf,
   templatesOf,
   withLabels,
+  type Parent,
   type Scope,
 } from './scope.ts'
 import { all, attribute, descendants, first, textOf, type Element } from './xml.ts'
@@ -85,7 +87,7 @@ function mappingOf(scope: Scope, statement: Element): Mapping | undefined {
   if (is('22.4.4', '1.28')) return condition
   if (templatesOf(statement).length > 0) return observation
   // Inside another observation, it qualifies that one, as a unit or a method does.
-  if (scope.parent !== undefined && !isGroup(scope.parent)) return undefined
+  if (scope.parent !== undefined && !scope.parent.isGroup) return undefined
   return lookUp(OBSERVATIONS_BY_SECTION, scope.section) ?? observation
 }
 
@@ -95,6 +97,17 @@ function isGroup(statement: Element): boolean {
   const isBareConcern =
     templatesOf(statement).length === 0 && attribute(statement, 'code', 'code') === 'CONC'
   return isBareConcern || hasTemplate(statement, ...WRAPPERS)
+}
+
+function asParent(statement: Element): Parent {
+  return {
+    templates: new Set(templatesOf(statement)),
+    status: statusOf(statement),
+    isGroup: isGroup(statement),
+    isImaging: hasImagingCode(statement),
+    effectiveTime: statement.name === 'organizer' ? first(statement, 'effectiveTime') : undefined,
+    authorTime: first(statement, 'author/time'),
+  }
 }
 
 /** Only a well-formed code or OID is quoted, since the report must hold no free text. */
@@ -191,9 +204,10 @@ class Walker {
         .filter(isNegated)
         .flatMap(({ content }) => content),
     )
+    const inner = { ...scope, parent: asParent(parent) }
     return statementsIn(parent).flatMap((each) => {
       if (scope.used.has(each)) return []
-      if (!denied.has(each)) return this.#statement({ ...scope, parent }, each)
+      if (!denied.has(each)) return this.#statement(inner, each)
       skip(scope, each)
       return []
     })

@@ -75,5 +75,5 @@ export function timeChoice(scope: Scope, name: string, element: Element | undefi
 
 /** When the statement was written down. */
 export function authoredAt(scope: Scope, element: Element): string | undefined {
-  return dateTime(scope, first(element, 'author/time') ?? first(scope.parent, 'author/time'))
+  return dateTime(scope, first(element, 'author/time') ?? scope.parent?.authorTime)
 }

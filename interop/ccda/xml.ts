@@ -2,6 +2,7 @@
 import { SaxesParser, type SaxesTagNS } from 'saxes'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
+import type { Spend } from '../conversion.ts'
 import { encodingOf } from '../fhir/text.ts'
 import { checkLimit } from './limits.ts'
 
@@ -79,7 +80,7 @@ export function children(element: Element | undefined): Element[] {
   return element?.content.filter((child) => typeof child !== 'string') ?? []
 }
 
-/** Each member of a panel looks at its parent, which without an index takes quadratic time. */
+/** Each member of a panel looks at the panel's time, which without an index takes quadratic time. */
 const indexes = new WeakMap<Element, Map<string, Element[]>>()
 
 function childrenNamed(element: Element, name: string): Element[] {
@@ -102,7 +103,8 @@ export function all(element: Element | undefined, path: string): Element[] {
 }
 
 export function first(element: Element | undefined, path: string): Element | undefined {
-  return all(element, path)[0]
+  if (element === undefined || /[/*]/.test(path)) return all(element, path)[0]
+  return childrenNamed(element, path)[0]
 }
 
 export function attribute(
@@ -124,7 +126,7 @@ export function descendants(element: Element, found: Element[] = []): Element[] 
 const INLINE = new Set(['content', 'sub', 'sup', 'linkHtml'])
 
 /** The text that a reader sees, on one line. Undefined if there is none. */
-export function textOf(element: Element | undefined): string | undefined {
+export function textOf(element: Element | undefined, spend?: Spend): string | undefined {
   const parts: string[] = []
   const collect = (node: Element | string): void => {
     if (typeof node === 'string') return void parts.push(node)
@@ -135,5 +137,7 @@ export function textOf(element: Element | undefined): string | undefined {
     parts.push(gap)
   }
   element?.content.forEach(collect)
-  return parts.join('').replace(/\s+/g, ' ').trim() || undefined
+  const text = parts.join('')
+  spend?.(text.length + parts.length)
+  return text.replace(/\s+/g, ' ').trim() || undefined
 }

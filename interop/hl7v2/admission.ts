@@ -34,10 +34,9 @@ export function mapAdmission(chart: Chart): void {
   if (
     pv1 !== undefined &&
     pv1.get(2) !== 'N' &&
-    pv1
-      .values()
+    Array.from(pv1.values(), (one) => one.text())
       .slice(1)
-      .some((one) => one.text())
+      .some(Boolean)
   ) {
     chart.encounter = chart.add('Encounter', [visitKey], encounter(chart, pv1))
   }

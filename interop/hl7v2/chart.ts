@@ -1,6 +1,7 @@
 /** Collects the resources of one patient in one message, and gives each a lasting id. */
 import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
+import type { Spend } from '../conversion.ts'
 import { securityLabels } from './confidentiality.ts'
 import { identifier, identifierKey, type Identifier } from './datatypes.ts'
 import { toJson, type Element } from './json.ts'
@@ -22,11 +23,11 @@ export class Chart {
   /** Every resource so far, apart from the Patient. */
   readonly added: Reference[] = []
   readonly warnings: Set<string>
+  readonly spend: Spend
   encounter: Element | undefined
   readonly #scope: string
   readonly #labels: ReturnType<typeof securityLabels>
   readonly #entries: string[] = []
-  #length = 0
   readonly #keyCounts = new Map<string, number>()
 
   /** Throws `HL7_NO_PATIENT`. */
@@ -36,11 +37,12 @@ export class Chart {
     this.pid = named(segments, 'PID')[0]!
     this.event = event || (named(segments, 'EVN')[0]?.get(1) ?? '')
     this.facility = facilityOf(message)
+    this.spend = message.spend
     this.digest = sha256Hex(Buffer.from(segments.map(({ source }) => source).join('\r')))
     this.warnings = new Set(message.warnings)
     this.times = new Times(segments[0]!, (text) => this.warnings.add(text))
     const sender = [sendingApplication, sendingFacility].map((parts) => parts.find(Boolean))
-    this.#scope = JSON.stringify([sender, patientKey(this.pid, this.facility)])
+    this.#scope = JSON.stringify([sender, patientKey(this.pid, this)])
     this.#labels = securityLabels(segments)
     this.subject = { reference: `urn:uuid:${this.#id('Patient')}` }
   }
@@ -57,9 +59,10 @@ export class Chart {
     labels: readonly Element[] = [],
   ): Reference {
     const name = JSON.stringify([type, key])
-    const count = (this.#keyCounts.get(name) ?? 0) + 1
-    this.#keyCounts.set(name, count)
-    const id = this.#id(`${name}${count}`)
+    const firstId = this.#id(`${name}1`)
+    const count = (this.#keyCounts.get(firstId) ?? 0) + 1
+    this.#keyCounts.set(firstId, count)
+    const id = count === 1 ? firstId : this.#id(`${name}${count}`)
     this.#push(type, id, resource, [...this.#labels.message, ...labels])
     this.added.push({ reference: `urn:uuid:${id}` })
     return this.added.at(-1)!
@@ -73,30 +76,31 @@ export class Chart {
   #push(resourceType: string, id: string, body: Element, security: readonly Element[]): void {
     // With the message's time, a late or repeated message cannot replace a newer version.
     const meta = { lastUpdated: this.times.sent, security }
-    const entry = toJson({
-      fullUrl: `urn:uuid:${id}`,
-      resource: { resourceType, id, meta, ...body },
-    })!
-    checkLimit('bundleBytesMax', (this.#length += entry.length))
-    this.#entries.push(entry)
+    const resource = { resourceType, id, meta, ...body }
+    this.#entries.push(toJson({ fullUrl: `urn:uuid:${id}`, resource }, this.spend)!)
   }
 
   /** A UUID with the layout of version 5, from SHA-256. */
   #id(name: string): string {
+    this.spend(this.#scope.length + name.length)
     const hex = sha256Hex(Buffer.from(this.#scope + name))
     return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-5$3-8$4-$5')
   }
 }
 
 export function facilityOf({ header }: Message): string {
-  return [...header.sendingFacility, ...header.sendingApplication].find(Boolean) ?? 'unknown'
+  const name = [...header.sendingFacility, ...header.sendingApplication].find(Boolean) ?? 'unknown'
+  checkLimit('facilityLengthMax', name.length)
+  return name
 }
+
+type Sender = Pick<Chart, 'facility' | 'spend'>
 
 /** Distinct identifiers from the fields of a PID or MRG segment, medical record numbers first. */
 export function patientIdentifiers(
   segment: Segment,
   fields: readonly number[],
-  facility: string,
+  { facility, spend }: Sender,
 ): Identifier[] {
   const found = fields.flatMap((field, at) => {
     const values = segment.all(field)
@@ -105,12 +109,13 @@ export function patientIdentifiers(
       .toSorted((a, b) => isRecordNumber(b) - isRecordNumber(a))
       .flatMap((cx) => identifier(cx, facility, at === 0 ? 'MR' : `other-${at}`) ?? [])
   })
+  for (const { system } of found) spend(system.length)
   return [...new Map(found.map((each) => [identifierKey(each), each])).values()]
 }
 
 /** Throws `HL7_NO_PATIENT`. */
-export function patientKey(pid: Segment | undefined, facility: string): string {
-  const key = pid && identifierKey(patientIdentifiers(pid, [3, 2, 4], facility)[0])
+export function patientKey(pid: Segment | undefined, sender: Sender): string {
+  const key = pid && identifierKey(patientIdentifiers(pid, [3, 2, 4], sender)[0])
   if (key !== undefined) return key
   const message = `the HL7 v2 message has no ${pid ? 'patient identifier in PID-3' : 'PID segment'}`
   throw new SteleError({ code: 'HL7_NO_PATIENT', message })

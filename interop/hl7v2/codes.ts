@@ -1,6 +1,6 @@
 /** Turns coded values (CE, CWE) into FHIR concepts, and names their code systems. */
 import { table, type Element } from './json.ts'
-import type { Value } from './message.ts'
+import { MESSAGE_LIMITS, type Value } from './message.ts'
 
 export const TERMINOLOGY = 'http://terminology.hl7.org/CodeSystem'
 export const LOINC = 'http://loinc.org'
@@ -54,6 +54,8 @@ export function localUri(...names: readonly string[]): string {
 
 /** The URI of an OID, a UUID or a URL. */
 export function universalUri(id: string): string | undefined {
+  // Millions of arcs would overflow the stack of the next pattern.
+  if (id.length > MESSAGE_LIMITS.fieldLengthMax) return undefined
   if (/^[0-2](?:\.(?:0|[1-9]\d*)){3,}$/.test(id)) return `urn:oid:${id}`
   if (/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(id)) return `urn:uuid:${id.toLowerCase()}`
   if (id.startsWith('urn:oid:')) return universalUri(id.slice(8, 200))

@@ -26,6 +26,8 @@ const MAPPINGS: ReadonlyMap<string, (chart: Chart) => void> = new Map([
 ])
 /** These describe the message, not its patient. */
 const ENVELOPE: ReadonlySet<string> = new Set(['MSH', 'SFT', 'UAC', 'EVN', 'ARV'])
+/** Each of several patients gets a copy. */
+const ENVELOPE_LENGTH_MAX = 16 * 1024
 const EMPTY_BUNDLE = Buffer.from('{"resourceType":"Bundle","type":"collection"}')
 
 /** Converts one message, framed or not. Throws `HL7_MALFORMED`, `HL7_NO_PATIENT`, `HL7_TOO_LARGE`. */
@@ -36,16 +38,16 @@ export function convertMessage(input: Uint8Array): ConvertedMessage {
   if (second !== undefined) throw malformed('one message was expected, but there are several')
   const message = parseMessage(source.bytes)
   const { header, segments, charset } = message
-  const facility = facilityOf(message)
+  const sender = { facility: facilityOf(message), spend: message.spend }
   const [head, ...groups] = cutBefore(segments, ({ name }) => name === 'PID')
-  const byPatient = groupBy(groups.length > 0 ? groups : [[]], ([pid]) => patientKey(pid, facility))
+  const byPatient = groupBy(groups.length > 0 ? groups : [[]], ([pid]) => patientKey(pid, sender))
   if (byPatient.size === 1) {
     return { header, conversions: [convertPatient(message, segments, source.bytes, charset)] }
   }
   checkLimit('patientCountMax', byPatient.size)
   // No chart may hold another patient's data, so each gets its own part as the original.
   const envelope = head.filter(({ name }) => ENVELOPE.has(name))
-  if (envelope.some(({ source }) => source.length > 8192) || envelope.length > 100) {
+  if (envelope.reduce((sum, { source }) => sum + source.length, 0) > ENVELOPE_LENGTH_MAX) {
     throw malformed('the segments before the first of several patients are too long')
   }
   const dropped =

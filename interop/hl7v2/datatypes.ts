@@ -9,6 +9,9 @@ export type Identifier = {
   readonly value: string
 }
 
+/** The first three components of a coded unit. */
+export type Unit = (component: 1 | 2 | 3) => string
+
 const nameUse = table({ official: 'L', usual: 'D', maiden: 'M', nickname: 'N', anonymous: 'S' })
 const addressUse = table({ home: 'H', work: 'B O', temp: 'C', old: 'BA', billing: 'BI' })
 const phoneUse = table({ home: 'PRN ORN', work: 'WPN', mobile: 'PRS' })
@@ -90,7 +93,7 @@ export function telecom(xtn: Value, use: string): Element | undefined {
 }
 
 /** The unit gets a system only if the sender says that it is UCUM. */
-export function quantity(number: string, unit: Value, comparator?: string): Element | undefined {
+export function quantity(number: string, unit: Unit, comparator?: string): Element | undefined {
   const value = Decimal.parse(number)
   if (value === undefined) return undefined
   const isUcum = unit(3).toUpperCase() === 'UCUM' && /^\S+$/.test(unit(1))

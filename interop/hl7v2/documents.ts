@@ -87,14 +87,16 @@ export function addOriginal(
 function clinicalCodes({ segments }: Chart): Element[] {
   const found = new Map<string, Element>()
   for (const segment of segments) {
-    const method = ['DG1', 'PR1'].includes(segment.name) ? segment.values()[1]?.(1) : undefined
-    segment.values().forEach((value, position) => {
+    const [, method] = ['DG1', 'PR1'].includes(segment.name) ? segment.values() : []
+    let position = 0
+    for (const value of segment.values()) {
       for (const at of [1, 4, 10]) {
-        const system = clinicalSystem(value(at + 2) || (position === 2 && method) || '')
+        const system = clinicalSystem(value(at + 2) || (position === 2 && method?.(1)) || '')
         const code = system && value(at).replace(/\s+/g, ' ')
         if (code) found.set(`${system}|${code}`, { coding: [{ system, code }] })
       }
-    })
+      position++
+    }
   }
   return [...found.values()]
 }

@@ -74,7 +74,7 @@ export function createUnescape(delimiters: Delimiters, charset: string): (text: 
   const body = String.raw`[FSRETHNP]|X(?:[\dA-Fa-f]{2}){1,999}|\.(?:br|sp|ce|fi|nf|in|ti|sk) ?[+-]?\d{0,3}`
   const pattern = new RegExp(`\\${escape}(${body})\\${escape}`, 'g')
   const decoder = new TextDecoder(charset)
-  const replace = (_: string, code: string): string => {
+  const replace = (code: string): string => {
     if (Object.hasOwn(ESCAPED, code)) return delimiters[ESCAPED[code as keyof typeof ESCAPED]]
     if (code.startsWith('X')) {
       const bytes = Buffer.from(code.slice(1), 'hex')
@@ -86,7 +86,17 @@ export function createUnescape(delimiters: Delimiters, charset: string): (text: 
     if (code === 'P') return '#'
     return code.startsWith('.sk') ? ' ' : ''
   }
-  return (text) => (text.includes(escape) ? text.replace(pattern, replace) : text)
+  // `text.replace` would hold every match at once, in many times the memory of the text.
+  return (text) => {
+    if (!text.includes(escape)) return text
+    const pieces: string[] = []
+    let [done, from] = ['', 0]
+    for (let match; (match = pattern.exec(text)) !== null; from = pattern.lastIndex) {
+      pieces.push(text.slice(from, match.index), replace(match[1]!))
+      if (pieces.length >= 4096) done += pieces.splice(0).join('')
+    }
+    return done + pieces.join('') + text.slice(from)
+  }
 }
 
 /** Escapes text for a message with the standard delimiters. */

@@ -1,4 +1,5 @@
 /** Writes FHIR JSON: without empty values, and with the digits of each decimal as they were sent. */
+import type { Spend } from '../conversion.ts'
 
 export type Element = Readonly<Record<string, unknown>>
 
@@ -20,16 +21,21 @@ export class Decimal {
 }
 
 /** Undefined if nothing is left of the value. */
-export function toJson(value: unknown): string | undefined {
+export function toJson(value: unknown, spend?: Spend): string | undefined {
   if (value instanceof Decimal) return value.text
   if (typeof value === 'string' && value.trim() === '') return undefined
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value)
+  if (typeof value !== 'object' || value === null) {
+    const json: string | undefined = JSON.stringify(value)
+    spend?.(json?.length ?? 0)
+    return json
+  }
   if (Array.isArray(value)) {
-    const items = value.flatMap((item) => toJson(item) ?? [])
+    const items = value.flatMap((item) => toJson(item, spend) ?? [])
     return items.length === 0 ? undefined : `[${items.join(',')}]`
   }
   const members = Object.entries(value).flatMap(([key, member]) => {
-    const json = toJson(member)
+    const json = toJson(member, spend)
+    if (json !== undefined) spend?.(key.length)
     return json === undefined ? [] : `"${key}":${json}`
   })
   return members.length === 0 ? undefined : `{${members.join(',')}}`

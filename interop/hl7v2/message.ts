@@ -1,6 +1,7 @@
 /** Parses one message into segments that give unescaped values and remember which were read. */
 import { Hl7Context, Hl7Message, type Hl7Segment } from '@medplum/core'
 import { SteleError } from '../../primitives/error.ts'
+import { createBudget, type Spend } from '../conversion.ts'
 import { readHeader, type Header } from './ack.ts'
 import { charsetOf, createUnescape, delimitersOf } from './encoding.ts'
 import { malformed } from './split.ts'
@@ -14,7 +15,8 @@ export const MESSAGE_LIMITS = {
   fieldLengthMax: 16 * 1024,
   /** Of an OBX-5 that is not text. */
   repetitionCountMax: 1000,
-  bundleBytesMax: 128 * 1024 * 1024,
+  /** Of the sender's name, which goes into every identifier that has no authority. */
+  facilityLengthMax: 1024,
 } as const
 
 /** One repetition of a field. Positions count from 1; an absent or null (`""`) part is empty. */
@@ -29,6 +31,8 @@ export interface Message {
   readonly segments: readonly Segment[]
   readonly charset: string
   readonly warnings: readonly string[]
+  /** Shared by all patients of the message. */
+  readonly spend: Spend
 }
 
 interface Syntax {
@@ -54,8 +58,8 @@ export class Segment {
     this.#syntax = syntax
   }
 
-  /** The repetitions of a field, empty ones included. */
-  lines(field: number): Value[] {
+  /** The repetitions of a field, empty ones included. Each is made on demand, to save memory. */
+  lines(field: number): Iterable<Value> {
     if (!this.#read.has(field) && !['OBX-5', 'NTE-3'].includes(`${this.name}-${field}`)) {
       checkLimit('fieldLengthMax', this.#parsed.getField(field)?.toString().length ?? 0)
     }
@@ -64,11 +68,11 @@ export class Segment {
   }
 
   all(field: number): Value[] {
-    return this.lines(field).filter(isFilled)
+    return [...this.lines(field)].filter(isFilled)
   }
 
   first(field: number): Value {
-    return this.all(field)[0] ?? this.#value([])
+    return firstFilled(this.lines(field)) ?? this.#value([])
   }
 
   get(field: number, component = 1): string {
@@ -76,8 +80,8 @@ export class Segment {
   }
 
   /** Every value of the segment. This does not count as reading them. */
-  values(): Value[] {
-    return this.#parsed.fields.flatMap((_, field) => (field === 0 ? [] : this.#peek(field)))
+  *values(): Generator<Value> {
+    for (let field = 1; field < this.#parsed.fields.length; field++) yield* this.#peek(field)
   }
 
   /** The filled fields that no mapping read, or the segment's name if it read none. */
@@ -85,14 +89,14 @@ export class Segment {
     if (this.#read.size === 0) return [this.name]
     // Field 1 is a sequence number.
     return this.#parsed.fields.flatMap((_, field) =>
-      field > 1 && !this.#read.has(field) && this.#peek(field).some(isFilled)
+      field > 1 && !this.#read.has(field) && firstFilled(this.#peek(field))
         ? `${this.name}-${field}`
         : [],
     )
   }
 
-  #peek(field: number): Value[] {
-    return (this.#parsed.getField(field)?.components ?? []).map((parts) => this.#value(parts))
+  *#peek(field: number): Generator<Value> {
+    for (const parts of this.#parsed.getField(field)?.components ?? []) yield this.#value(parts)
   }
 
   #value(parts: readonly string[]): Value {
@@ -101,13 +105,18 @@ export class Segment {
       text.trim() === '""' ? '' : unescape(text).replace(CONTROL_CHARACTERS, ' ')
     const read = (at = 1, sub = 1): string => {
       const part = parts[at - 1] ?? ''
-      return clean((subcomponent === '' ? [part] : part.split(subcomponent))[sub - 1]).trim()
+      return clean((subcomponent === '' ? [part] : part.split(subcomponent, sub))[sub - 1]).trim()
     }
     return Object.assign(read, { text: () => clean(parts.join(component)).trimEnd() })
   }
 }
 
-function isFilled(value: Value): boolean {
+function firstFilled(values: Iterable<Value>): Value | undefined {
+  for (const value of values) if (isFilled(value)) return value
+  return undefined
+}
+
+export function isFilled(value: Value): boolean {
   return /[^\s^&]/.test(value.text())
 }
 
@@ -146,7 +155,8 @@ export function parseMessage(bytes: Uint8Array): Message {
   const syntax = { component, subcomponent, unescape: createUnescape(delimiters, charset) }
   const { segments: parsed } = new Hl7Message([...lines], context)
   const segments = parsed.map((segment, at) => new Segment(lines[at]!, segment, syntax))
-  return { header, segments, charset, warnings: [...warnings] }
+  const spend = createBudget(bytes.length, 'HL7_TOO_LARGE')
+  return { header, segments, charset, warnings: [...warnings], spend }
 }
 
 export function checkLimit(name: keyof typeof MESSAGE_LIMITS, count: number): void {

@@ -1,9 +1,9 @@
 /** Turns OBX-5 into a FHIR value or an attachment, and OBX-7 into a reference range. */
 import type { Chart } from './chart.ts'
 import { concept } from './codes.ts'
-import { quantity } from './datatypes.ts'
+import { quantity, type Unit } from './datatypes.ts'
 import { table, type Element } from './json.ts'
-import { checkLimit, type Segment, type Value } from './message.ts'
+import { checkLimit, isFilled, type Segment, type Value } from './message.ts'
 
 export const TEXT_TYPES: ReadonlySet<string> = new Set(['ST', 'TX', 'FT', ''])
 const CODED_TYPES: ReadonlySet<string> = new Set(['CE', 'CWE', 'CNE', 'CF', 'ID', 'IS'])
@@ -30,28 +30,33 @@ export function valueType(obx: Segment): string {
 
 /** The repetitions of a text field are its lines. */
 export function textOf(segment: Segment, field: number): string {
-  return segment
-    .lines(field)
-    .map((line) => line.text())
-    .join('\n')
+  return Array.from(segment.lines(field), (line) => line.text()).join('\n')
 }
 
 /** One `value[x]` for each repetition. A value that does not fit its type is kept as text. */
 export function valuesOf(chart: Chart, obx: Segment): Element[] {
   const type = valueType(obx)
-  if (obx.all(5).length === 0) return []
+  if (!isFilled(obx.first(5))) return []
   if (TEXT_TYPES.has(type)) return [{ valueString: textOf(obx, 5).trim() }]
-  checkLimit('repetitionCountMax', obx.all(5).length)
-  return obx.all(5).map((value) => {
-    const typed = typedValue(chart, type, value, obx.first(6))
+  const unit = [1, 2, 3].map((at) => obx.get(6, at))
+  return repetitionsOf(obx).map((value) => {
+    const typed = typedValue(chart, type, value, (at) => unit[at - 1]!)
     if (typed !== undefined && Object.values(typed)[0] !== undefined) return typed
     chart.warnings.add('an OBX-5 has no FHIR value of its type and was kept as text')
     const text = type === 'SN' ? [1, 2, 3, 4].map((at) => value(at)).join('') : value.text()
-    return { valueString: `${text} ${obx.get(6)}`.trim() }
+    return { valueString: `${text} ${unit[0]}`.trim() }
   })
 }
 
-function typedValue(chart: Chart, type: string, value: Value, unit: Value): Element | undefined {
+function repetitionsOf(obx: Segment): Value[] {
+  const values: Value[] = []
+  for (const value of obx.lines(5)) {
+    if (isFilled(value)) checkLimit('repetitionCountMax', values.push(value))
+  }
+  return values
+}
+
+function typedValue(chart: Chart, type: string, value: Value, unit: Unit): Element | undefined {
   const time = (at: number): string | undefined => chart.times.convert(value(at), 'OBX-5')
   if (CODED_TYPES.has(type)) return { valueCodeableConcept: concept(value) }
   if (['DT', 'DTM', 'TS'].includes(type)) return { valueDateTime: time(1) }
@@ -70,7 +75,7 @@ function typedValue(chart: Chart, type: string, value: Value, unit: Value): Elem
   return type === 'SN' ? structuredNumber(value, unit) : undefined
 }
 
-function structuredNumber(sn: Value, unit: Value): Element | undefined {
+function structuredNumber(sn: Value, unit: Unit): Element | undefined {
   const [comparator, first, separator, second] = [sn(1).replace(/^=$/, ''), sn(2), sn(3), sn(4)]
   if (!/^(?:[<>]=?)?$/.test(comparator)) return undefined
   if (separator + second === '') return { valueQuantity: quantity(first, unit, comparator) }
@@ -80,7 +85,7 @@ function structuredNumber(sn: Value, unit: Value): Element | undefined {
   return { valueRatio: { numerator, denominator } }
 }
 
-function range(from: string, to: string, unit: Value): Element | undefined {
+function range(from: string, to: string, unit: Unit): Element | undefined {
   const [low, high] = [quantity(from, unit), quantity(to, unit)]
   return low && high && Number(from) <= Number(to) ? { valueRange: { low, high } } : undefined
 }
@@ -101,9 +106,8 @@ export function referenceRange(obx: Segment): Element {
 export function attachmentsOf(chart: Chart, obx: Segment): Element[] {
   const type = valueType(obx)
   if (type !== 'ED' && type !== 'RP') return []
-  checkLimit('repetitionCountMax', obx.all(5).length)
   const title = obx.get(3, 2)
-  return obx.all(5).flatMap((value): Element[] => {
+  return repetitionsOf(obx).flatMap((value): Element[] => {
     const subtype = value(type === 'ED' ? 3 : 4).replace(/^.*\//, '')
     const contentType = mediaType(subtype) ?? mediaType(value(2)) ?? 'application/octet-stream'
     const data = type === 'ED' ? decodeData(value(4), value(5)) : undefined

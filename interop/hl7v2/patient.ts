@@ -10,11 +10,11 @@ const gender = table({ male: 'M MALE', female: 'F FEMALE', other: 'O A X', unkno
 const MERGES = /^A(?:18|30|34|36|39|40|46|47|48)$/
 
 export function addPatient(chart: Chart): void {
-  const { pid, facility, times, segments } = chart
-  const current = patientIdentifiers(pid, [3, 2, 4], facility)
+  const { pid, times, segments } = chart
+  const current = patientIdentifiers(pid, [3, 2, 4], chart)
   const currentKeys = new Set(current.map(identifierKey))
   const former = (MERGES.test(chart.event) ? named(segments, 'MRG') : [])
-    .flatMap((mrg) => patientIdentifiers(mrg, [1, 4, 2], facility))
+    .flatMap((mrg) => patientIdentifiers(mrg, [1, 4, 2], chart))
     .filter((each) => !currentKeys.has(identifierKey(each)))
   const [diedAt, hasDied] = [times.dateTime(pid, 29), yesOrNo(pid.get(30))]
   const [isMultiple, birthOrder] = [yesOrNo(pid.get(24)), pid.get(25)]

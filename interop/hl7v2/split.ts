@@ -17,11 +17,13 @@ const HEADER = /^(?:MSH|FHS|BHS)([^\w\s])[^\w\s]{2,5}(?:\1|[\r\n]|$)/
 // oxlint-disable-next-line no-control-regex -- these bytes frame messages
 const LINE_END = /\r\n?|\n|\x1c|(?=(?:\x0b|\xef\xbb\xbf)?MSH\|\^~\\&#?\|)|$/g
 
+const MESSAGE_COUNT_MAX = 1_000_000
+
 export function looksLikeHl7v2(head: Uint8Array): boolean {
   return HEADER.test(toBytes(head.subarray(0, 4096)).toString('latin1').replace(PADDING, ''))
 }
 
-/** Throws `HL7_MALFORMED` for text outside a message, or a batch whose count is wrong. */
+/** Throws `HL7_TOO_LARGE`, or `HL7_MALFORMED` for text outside a message or a wrong batch count. */
 export function splitMessages(input: Uint8Array): SourceMessage[] {
   const bytes = toBytes(input)
   const found: { start: number; end: number; line: number }[] = []
@@ -29,7 +31,11 @@ export function splitMessages(input: Uint8Array): SourceMessage[] {
   for (const { text, start, line } of linesOf(bytes.toString('latin1'))) {
     const end = start + text.length
     if (/^MSH[^\w\s]/.test(text)) {
-      found.push({ start, end, line })
+      if (found.push({ start, end, line }) > MESSAGE_COUNT_MAX) {
+        const message = 'the input has more HL7 v2 messages than the limit; split it'
+        const details = { messageCountMax: MESSAGE_COUNT_MAX }
+        throw new SteleError({ code: 'HL7_TOO_LARGE', message, details })
+      }
       isOpen = true
     } else if (/^(?:FHS|BHS|BTS|FTS)(?:[^\w\s]|$)/.test(text)) {
       const [count, read] = [/^BTS\W(\d+)/.exec(text)?.[1], found.length - batchStart]
