@@ -46,7 +46,11 @@ export class TableDecoder {
     } catch {
       const lossy = new TextDecoder(this.encoding).decode(bytes)
       // The chunk may begin in the middle of a character.
-      throw this.refuse(`the file is not ${this.encoding} throughout`, lossy, /(?<!^\ufffd*)\ufffd/)
+      throw this.refuse(
+        `the file is not ${this.encoding} throughout`,
+        lossy,
+        /(?<=[^\ufffd])\ufffd/,
+      )
     }
     if (text.includes('\0')) {
       const rule = 'a table is CSV text or an .xlsx workbook; is this a binary file?'

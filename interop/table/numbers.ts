@@ -20,6 +20,8 @@ export interface NumberRules {
 
 /** The anonymization kernel computes exactly with this many digits. */
 const DIGITS_MAX = 15
+/** A longer text is no number: it could round to Infinity, and trimming its zeros is quadratic. */
+const LENGTH_MAX = 128
 const PLAIN = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/
 
 const grammar = (mark: string, group: string): RegExp =>
@@ -31,6 +33,7 @@ const GRAMMARS = { point: grammar('.', ','), comma: grammar(',', '.') }
 
 /** The number without exponent or grouping and with a decimal point, if the text is one. */
 export function parseNumber(text: string, mark: DecimalMark): string | undefined {
+  if (text.length > LENGTH_MAX) return undefined
   if (mark === 'point' && PLAIN.test(text)) return text
   const match = GRAMMARS[mark].exec(text.normalize('NFKC').replace(/^[−–]/, '-'))
   if (match === null) return undefined

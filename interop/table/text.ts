@@ -1,6 +1,9 @@
 /** Blanks, letter case and missing-value markers in cells and column names. */
 
 const UNUSUAL = /[^\x21-\x7e ]|^ | $/
+/** Normalizing a run of accents is quadratic, so a grapheme joiner (U+034F) cuts it after 30. */
+const ACCENT = String.raw`[[\p{M}\uff9e\uff9f]--\u034f]`
+const ACCENT_RUN = new RegExp(`${ACCENT}{30}(?=${ACCENT})`, 'gv')
 
 /** The cell in composed Unicode form, with plain spaces and without blanks at its ends. */
 export function cleanText(cell: string): string {
@@ -8,6 +11,7 @@ export function cleanText(cell: string): string {
   return cell
     .replaceAll(/[\u200b\u2060\ufeff]/g, '')
     .replaceAll(/[\u00a0\u2000-\u200a\u202f]/g, ' ')
+    .replaceAll(ACCENT_RUN, '$&\u034f')
     .trim()
     .normalize('NFC')
 }

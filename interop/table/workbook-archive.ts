@@ -8,8 +8,10 @@ export const WORKBOOK_LIMITS = {
   bytesMax: 64 * 1024 * 1024,
   unpackedBytesMax: 256 * 1024 * 1024,
   partsMax: 10_000,
+  sheetsMax: 1000,
   rowsMax: 1_048_576,
   cellsMax: 20_000_000,
+  textLengthMax: 1_000_000_000,
 } as const
 
 /** Deflate expands about a thousandfold at most, so one step unpacks at most 16 MiB. */
@@ -30,6 +32,10 @@ export function checkedWorkbook(bytes: Uint8Array): Uint8Array {
   // The library knows only one spelling of the 1904 date system.
   const book = parts.get('xl/workbook.xml')?.toString() ?? ''
   parts.set('xl/workbook.xml', Buffer.from(book.replace('date1904="true"', 'date1904="1"')))
+  const { sheetsMax } = WORKBOOK_LIMITS
+  if (book.split(/[<:]sheet\s/, sheetsMax + 2).length > sheetsMax + 1) {
+    throw workbookTooLarge(`${sheetsMax} sheets`)
+  }
   let cells = 0
   for (const [name, part] of parts) {
     if (!part.includes('sheetData')) continue
@@ -92,23 +98,41 @@ function unpack(bytes: Uint8Array, names: Set<string>): Map<string, Buffer> {
   return parts
 }
 
+const ATTRIBUTE = /\s+([^\s<>="']+)\s*=\s*(?:"([^"<]*)"|'([^'<]*)')/y
+const TAG_END = /\s*(\/?)>/y
+
+/** The attribute `r` of the tag whose name ends at `from`. */
+function addressAt(xml: string, from: number): { address: string; isEmpty: boolean } {
+  let address: string | undefined
+  ATTRIBUTE.lastIndex = TAG_END.lastIndex = from
+  for (let match; (match = ATTRIBUTE.exec(xml)) !== null; TAG_END.lastIndex = ATTRIBUTE.lastIndex) {
+    if (match[1] === 'xmlns:r' || !/(?:^|:)r$/.test(match[1]!)) continue
+    if (address !== undefined) throw new Error('a row or cell has two addresses')
+    address = match[2] ?? match[3]
+  }
+  const end = TAG_END.exec(xml)
+  if (end === null) throw new Error('the tag of a row or cell is malformed')
+  return { address: address ?? '', isEmpty: end[1] === '/' }
+}
+
 /** The library fills the rectangle up to the last value, however few cells the sheet has. */
 function areaOf(xml: string): number {
-  const addresses = /\sr\s*=\s*["']([^"'<>\d]*)([^"'<>]*)["'](?:[^<>]{0,200}?(\/)>)?/g
-  let [rows, columns] = [0, 0]
-  for (const [, letters, digits, isEmpty] of xml.matchAll(addresses)) {
-    if (letters!.includes('&') || digits!.includes('&')) throw new Error('an escaped cell address')
-    if (letters !== '' && !/^[A-Z]+$/.test(letters!)) continue
-    const row = Number(digits)
+  let [row, rows, columns] = [0, 0, 0]
+  for (const { 0: start, 1: name, index } of xml.matchAll(/<(?:[^\s<>:/]*:)?(row|c)(?=[\s/>])/g)) {
+    const { address, isEmpty } = addressAt(xml, index + start.length)
+    const [, letters, digits] = /^([A-Z]*)(\d*)$/.exec(address) ?? []
+    if (letters === undefined) throw new Error('an address is malformed')
+    row = Math.max(name === 'row' ? row + 1 : row, Number(digits))
     if (row > WORKBOOK_LIMITS.rowsMax) throw workbookTooLarge(`${WORKBOOK_LIMITS.rowsMax} rows`)
-    if (isEmpty === '/' || letters === '' || Number.isNaN(row)) continue
+    if (isEmpty || name === 'row') continue
     let column = 0
-    for (const letter of letters!) column = column * 26 + letter.charCodeAt(0) - 64
+    for (const letter of letters) column = column * 26 + letter.charCodeAt(0) - 64
     if (column > CSV_LIMITS.columnsMax) throw workbookTooLarge(`${CSV_LIMITS.columnsMax} columns`)
-    rows = Math.max(rows, row)
+    rows = row
     columns = Math.max(columns, column)
   }
-  return rows * columns
+  // It also makes the empty rows below that, but drops them, so they count for less.
+  return Math.max(rows * columns, row / 4)
 }
 
 /** By style number, the formats that only add zeros, such as `00000` and `0.00`. */

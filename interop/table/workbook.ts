@@ -45,9 +45,8 @@ async function parseSheets(bytes: Uint8Array, { decimal }: RecordOptions): Promi
     return decimal === 'comma' ? text.replace('.', ',') : text
   }
   try {
-    return await readSheets(new Blob([checkedWorkbook(bytes) as Uint8Array<ArrayBuffer>]), {
-      parseNumber,
-    })
+    const blob = new Blob([checkedWorkbook(bytes) as Uint8Array<ArrayBuffer>])
+    return checkedSheets(await readSheets(blob, { parseNumber }))
   } catch (cause) {
     if (cause instanceof SteleError) throw cause
     throw new SteleError({
@@ -57,6 +56,23 @@ async function parseSheets(bytes: Uint8Array, { decimal }: RecordOptions): Promi
       cause,
     })
   }
+}
+
+/** Sheets can share their data and cells their text, which the size of the file does not show. */
+function checkedSheets(found: readonly (Partial<Sheet> & Pick<Sheet, 'sheet'>)[]): Sheet[] {
+  // A sheet that is only a chart has no data.
+  const sheets = found.map(({ sheet, data = [] }) => ({ sheet, data }))
+  if (new Set(sheets.map(({ data }) => data)).size < sheets.length) {
+    throw new Error('two sheets have the same part')
+  }
+  let length = 0
+  for (const { data } of sheets) {
+    for (const row of data)
+      for (const cell of row) if (typeof cell === 'string') length += cell.length
+  }
+  const { textLengthMax } = WORKBOOK_LIMITS
+  if (length > textLengthMax) throw workbookTooLarge(`${textLengthMax} characters`)
+  return sheets
 }
 
 /** The named sheet, or else the only one that has the requested columns. */
