@@ -19,6 +19,8 @@ const CLOSE_OBJECT = 0x7d
 /** Also between values, where files with byte order marks were concatenated. */
 const BYTE_ORDER_MARK: readonly number[] = [0xef, 0xbb, 0xbf]
 const HEAD_BYTES = 4096
+/** Commas and opening brackets in one object. Parsed, `{},` takes twenty times its size. */
+const ITEM_COUNT_MAX = 25_000_000
 
 /** Throws `FHIR_NOT_JSON`, `FHIR_NOT_A_BUNDLE` or `FHIR_TOO_LARGE`, with the file and line. */
 export async function* readValues(
@@ -71,6 +73,7 @@ class Splitter {
   /** The current object, as far as earlier chunks held it. */
   #parts: Uint8Array[] = []
   #partBytes = 0
+  #itemCount = 0
   #index = 0
   #line = 1
   #startLine = 1
@@ -99,6 +102,10 @@ class Splitter {
       if (this.#partBytes > bundleBytesMax) {
         const message = 'a bundle or resource is larger than the limit; export it as NDJSON'
         throw this.#refuse('FHIR_TOO_LARGE', message, { bundleBytesMax })
+      }
+      if (this.#itemCount > ITEM_COUNT_MAX) {
+        const message = 'a bundle or resource has more values than the limit; export it as NDJSON'
+        throw this.#refuse('FHIR_TOO_LARGE', message, { itemCountMax: ITEM_COUNT_MAX })
       }
       at = end
       if (this.#depth === 0) yield this.#take()
@@ -151,11 +158,13 @@ class Splitter {
         else if (byte === NEWLINE) throw this.#broken(this.#line)
       } else if (byte > SPACE) {
         if (byte === QUOTE) inString = true
+        else if (byte === COMMA) this.#itemCount++
         else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) {
           // An NDJSON line that was cut short must not swallow the rest of the file.
           if (last !== COLON && last !== COMMA && last !== OPEN_ARRAY) {
             throw this.#broken(depth === 1 ? this.#startLine : this.#line)
           }
+          this.#itemCount++
           if (++depth > depthMax) {
             const message = 'the JSON nests deeper than the limit'
             throw this.#refuse('FHIR_TOO_LARGE', message, { depthMax })
@@ -177,6 +186,7 @@ class Splitter {
     const bytes = this.#parts.length === 1 ? this.#parts[0]! : Buffer.concat(this.#parts)
     this.#parts = []
     this.#partBytes = 0
+    this.#itemCount = 0
     const text = this.#decode(bytes, place)
     return { ...place, text, json: parseJson(text, place), index: this.#index++ }
   }
