@@ -5,6 +5,7 @@ import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { labelListOf } from '../../institution/label-list.ts'
 import type { ImportPlan } from '../../interop/fhir/plan.ts'
 import { createLabeller, type Labeller } from '../../interop/labels/labeller.ts'
+import { loadValidator } from '../../interop/validation/validate.ts'
 import { CONFIDENTIALITIES, type Confidentiality } from '../../primitives/calls/labels.ts'
 import { say } from './output.ts'
 
@@ -67,5 +68,9 @@ export async function withPlan<T>(
     say(`${count} resources read`)
     next = count + PROGRESS_STEP
   }
-  return withImportPlan(paths, { labeller, isPreview, onProgress }, use)
+  return withImportPlan(
+    paths,
+    { labeller, validator: await loadValidator(), isPreview, onProgress },
+    use,
+  )
 }

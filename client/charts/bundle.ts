@@ -13,7 +13,7 @@ export const CHART_URLS = {
   tag: 'urn:stele:chart',
 } as const
 
-const FHIR_ID = /^[A-Za-z0-9.-]{1,64}$/
+const FHIR_ID = /^[A-Za-z0-9.-]{1,255}$/
 const ABSOLUTE = /^(?:urn:(?:uuid|oid):|https?:\/\/)\S+$/
 const REFERENCE = /"reference"\s*:\s*"((?:urn:uuid:|https?:)[^"\s]{1,2048})"/g
 

@@ -3,8 +3,11 @@
 /** An account id or a record id in hex. */
 export const isLedgerId = (id: string): boolean => /^[0-9a-f]{64}$/.test(id)
 
-/** FHIR's grammar allows `.` and `..`, but in a URL they would name another path. */
-export const isFhirId = (id: string): boolean => /^(?!\.\.?$)[A-Za-z0-9.-]{1,64}$/.test(id)
+/**
+ * FHIR's grammar allows `.` and `..`, but in a URL they would name another path. It allows only 64
+ * characters, but Epic sends more.
+ */
+export const isFhirId = (id: string): boolean => /^(?!\.\.?$)[A-Za-z0-9.-]{1,255}$/.test(id)
 
 /** The first 16 bytes of the account, in hex. */
 export const prefixOf = (type: string, id: string): string =>

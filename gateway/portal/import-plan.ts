@@ -8,6 +8,7 @@ import { identityOf } from '../../institution/import-routing.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
 import { planImport, type ImportPlan, type PlannedPatient } from '../../interop/fhir/plan.ts'
+import { loadValidator } from '../../interop/validation/validate.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { labellerOf } from '../core/labeller.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
@@ -41,7 +42,7 @@ export async function withUploadPlan<T>(
   }
   const spool = new ScratchStore()
   try {
-    const options = { labeller: labellerOf(context), spool }
+    const options = { labeller: labellerOf(context), validator: await loadValidator(), spool }
     const plan = await planImport([{ name, inFolder: false, open }], options).catch(
       (error: unknown) => {
         const isOfFile = error instanceof SteleError && error.code !== 'OUTPUT_UNWRITABLE'

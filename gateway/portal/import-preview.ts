@@ -86,7 +86,7 @@ function summaryOf(
     closed,
     causes: [...causes.values()].sort((a, b) => b.count - a.count).slice(0, LISTED),
     warnings: [
-      ...tally.warnings(),
+      ...tally.warnings({ isGrouped: true }),
       ...[...unjudged].map(([kind, count]) => `records with an ${kind}: ${count}`),
     ],
   }

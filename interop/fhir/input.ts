@@ -20,6 +20,8 @@ export interface InputFile {
 export interface InputOptions {
   readonly warn: Warn
   readonly limits?: BundleLimits
+  /** See `unpack`. */
+  readonly keepsInvalid?: boolean
 }
 
 /** A file with such a name must be readable, even in a folder. */
@@ -40,7 +42,7 @@ export async function* readResources(
  */
 export async function* readBatches(
   files: readonly InputFile[],
-  { warn, limits = BUNDLE_LIMITS }: InputOptions,
+  { warn, limits = BUNDLE_LIMITS, keepsInvalid = false }: InputOptions,
 ): AsyncGenerator<RawResource[]> {
   const counts = new Map<string, number>()
   const manifests = new Map<string, unknown>()
@@ -64,7 +66,7 @@ export async function* readBatches(
         // In a file that starts with something else, resources would be lost without a word.
         if (!isFhir && value.index > 0) throw notFhir(file)
         isFhir = true
-        const unpacked = unpack(value, watch, limits)
+        const unpacked = unpack(value, watch, limits, { keepsInvalid })
         const batch = value.isConverted
           ? unpacked.map((each) => ({ ...each, isConverted: true }))
           : unpacked

@@ -1,9 +1,11 @@
 /** The plan of an import: its patients, and each resource with its owner, name and final verdict. */
 import type { Labeller } from '../labels/labeller.ts'
 import { topicsOf, type Verdict } from '../labels/verdict.ts'
+import type { Validator } from '../validation/validate.ts'
 import type { FhirResource } from './bundle.ts'
 import { PATIENT_LABEL } from './citations.ts'
 import type { Description } from './describe.ts'
+import { screen } from './imperfect.ts'
 import { readBatches, type InputFile } from './input.ts'
 import { commonCodings, joinCodings } from './medication.ts'
 import type { Naming } from './names.ts'
@@ -27,7 +29,7 @@ import {
   unpackLevel,
   type Level,
 } from './spread.ts'
-import { WarningList, type ImportWarning, type Warn } from './warnings.ts'
+import { WarningList, type ImportWarning, type Warn, type WarningGroup } from './warnings.ts'
 
 export type { PlannedPatient } from './patients.ts'
 
@@ -60,6 +62,8 @@ export interface PlannedResource extends FhirResource, Naming, ResourceSummary {
 export interface PlanOptions {
   readonly labeller: Labeller
   readonly spool: Spool
+  /** With it, invalid resources are reported, and one that cannot be read does not stop the rest. */
+  readonly validator?: Validator | undefined
   /** Keep only what `summaries` needs; the plan then gives no resources. */
   readonly isPreview?: boolean | undefined
   /** Nothing goes into charts, so a bundle may hold several patients, and two may share an id. */
@@ -85,8 +89,9 @@ export async function planImport(
     options.onWarning?.(warning)
   }
   const planner = new Planner({ ...options, warn })
-  for await (const batch of readBatches(files, { warn })) {
-    planner.add(batch)
+  const { validator } = options
+  for await (const batch of readBatches(files, { warn, keepsInvalid: validator !== undefined })) {
+    planner.add(validator ? screen(batch, validator, warn) : batch)
     options.onProgress?.(planner.count)
   }
   const decisions = planner.finish()
@@ -101,6 +106,7 @@ export async function planImport(
 export class ImportPlan {
   readonly patients: readonly PlannedPatient[]
   readonly warnings: readonly ImportWarning[]
+  readonly warningGroups: readonly WarningGroup[]
   readonly #decisions: Decisions
   readonly #labeller: Labeller
   /** Chains the rows of each owner, in order. */
@@ -140,10 +146,11 @@ export class ImportPlan {
       for (const row of this.#rowsOf(owner)) {
         const head = store.head(row)
         const message = `${nameOf(head)} ${reason}, so it goes into no chart`
-        warnings.add({ kind: 'left-out', message, ...placeOf(head) })
+        warnings.add({ kind: 'left-out', message, rule: reason, ...placeOf(head) })
       }
     }
     this.warnings = warnings.list()
+    this.warningGroups = warnings.groups()
   }
 
   /** The number of all resources. */

@@ -73,7 +73,7 @@ export interface Decisions {
   readonly patientsOf: (row: number) => number[]
   /** The rows whose key may be this one; compare it, since only its hash is indexed. */
   readonly rowsWithKey: (key: string) => Iterable<number>
-  /** Rows that repeat an earlier row exactly, as 1. */
+  /** Rows that repeat an earlier row exactly, or are left out, as 1. */
   readonly repeats: Uint8Array
   /** Rows that await a Binary which the import does not hold, as 1. */
   readonly lacksBinary: Uint8Array
@@ -98,6 +98,7 @@ export class Planner {
   readonly #bundles: { readonly start: number; readonly end: number }[] = []
   readonly #awaiting: number[] = []
   readonly #labelled: number[] = []
+  readonly #leftOut = new Set<number>()
   /** The rows of each resource that has several versions, under its last row. */
   readonly #versions = new Map<number, number[]>()
   #valueCount = 0
@@ -153,7 +154,9 @@ export class Planner {
       owners,
       patientsOf,
       rowsWithKey: (key) => this.#byKey.values(hashText(key)),
-      repeats: new Uint8Array(this.count).map((_, row) => Number(firstCopies[row] !== row)),
+      repeats: new Uint8Array(this.count).map((_, row) =>
+        Number(firstCopies[row] !== row || this.#leftOut.has(row)),
+      ),
       lacksBinary,
       versions: [...this.#versions.values()].map((rows) => this.#newestFirst(rows)),
       refusal: this.#refusal ?? this.#nothingToRoute(owners),
@@ -218,6 +221,7 @@ export class Planner {
     this.#byKey.add(hashText(key), row)
     this.#firstMentions.push(mentions[0] ?? noMention(type))
     if (mentions.length > 1) this.#laterMentions.set(row, mentions.slice(1))
+    if (raw.isLeftOut === true) this.#leftOut.add(row)
     if (awaited.length > 0) this.#awaiting.push(row)
     if (isClosed(senderLevel)) this.#labelled.push(row)
   }
@@ -281,6 +285,7 @@ export class Planner {
     const { warn } = this.#options
     let [repeatCount, firstRepeat] = [0, 0]
     const firstCopies = owners.map((owner, row) => {
+      if (this.#leftOut.has(row)) return row
       const name = combineHashes(this.#names.get(row), owner)
       const contentOf = (at: number): number => combineHashes(name, this.#contents.get(at))
       const earlier = byName.newest(name)

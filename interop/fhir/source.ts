@@ -56,6 +56,8 @@ export interface RawResource extends Place {
   readonly bundle?: SourceBundle
   /** A converter made it and its id, so the same id in a later bundle is an update. */
   readonly isConverted?: boolean
+  /** It is not stored, but its level still passes to what cites it. */
+  readonly isLeftOut?: boolean
 }
 
 /** One top-level JSON value: a whole file, an NDJSON line or an item of an array. */
@@ -120,9 +122,15 @@ function lineBreaks(text: string, end: number): number {
 /**
  * The resources of one value, in order. Entries that hold nothing to store become warnings.
  * Throws `FHIR_NOT_A_BUNDLE`, `FHIR_BAD_ENTRY`, `FHIR_NOT_R4`, `FHIR_NOT_JSON` or `FHIR_TOO_LARGE`.
+ * With `keepsInvalid`, an entry without a type, or an R5 entry of a document, is the caller's to judge.
  * Source: HL7 FHIR R4 (4.0.1) §2.36 Bundle.
  */
-export function unpack(value: SourceValue, warn: Warn, limits: BundleLimits): RawResource[] {
+export function unpack(
+  value: SourceValue,
+  warn: Warn,
+  limits: BundleLimits,
+  { keepsInvalid = false } = {},
+): RawResource[] {
   const { text } = value
   const place = placeOf(value)
   const found: RawResource[] = []
@@ -130,9 +138,9 @@ export function unpack(value: SourceValue, warn: Warn, limits: BundleLimits): Ra
     new SteleError({ code, message, details: { ...place, ...details } })
 
   const take = (json: JsonObject, span: Span, around: Envelope): void => {
-    const resourceType = json['resourceType'] as string
+    const resourceType = isResource(json) ? (json['resourceType'] as string) : ''
     const element = r5Element(resourceType, json)
-    if (element !== undefined) {
+    if (element !== undefined && !(keepsInvalid && around.bundle?.type === 'document')) {
       const message = 'the file is FHIR R5; export it as FHIR R4'
       throw refuse('FHIR_NOT_R4', message, { entry: around.entry, element })
     }
@@ -167,13 +175,22 @@ export function unpack(value: SourceValue, warn: Warn, limits: BundleLimits): Ra
   }
 
   const takeEntry = (item: unknown, span: Span, around: Envelope): void => {
-    const bad = (rule: string): SteleError =>
-      refuse('FHIR_BAD_ENTRY', 'an entry of the bundle cannot be stored', {
-        entry: around.entry,
+    const bad = (rule: string): void => {
+      const { entry } = around
+      if (!keepsInvalid)
+        throw refuse('FHIR_BAD_ENTRY', 'an entry of the bundle cannot be stored', { entry, rule })
+      warn({
+        kind: 'left-out',
+        message: `entry ${entry} was left out: ${rule}`,
         rule,
+        entry,
+        ...place,
       })
+    }
     const entry = asObject(item)
-    if (entry === undefined) throw bad('an entry must be an object')
+    if (entry === undefined) return bad('an entry must be an object')
+    if (keepsInvalid && isResource(entry) && !('resource' in entry))
+      return take(entry, span, around)
     const resourceSpan = objectSpans(text, span).get('resource')
     const fullUrl = asText(entry['fullUrl'])
     const request = readRequest(entry['request'])
@@ -186,7 +203,7 @@ export function unpack(value: SourceValue, warn: Warn, limits: BundleLimits): Ra
       return warn({ kind: 'deleted', message, reference, entry: around.entry, ...place })
     }
     if (resourceSpan === undefined) {
-      if (request === undefined && status === undefined) throw bad('an entry must have a resource')
+      if (request === undefined && status === undefined) return bad('an entry must have a resource')
       const failed = Number(status) >= 400
       const message = failed
         ? `entry ${around.entry} is a request that failed with status ${status}; data may be missing`
@@ -199,8 +216,9 @@ export function unpack(value: SourceValue, warn: Warn, limits: BundleLimits): Ra
       })
     }
     const json = asObject(entry['resource'])
-    if (json === undefined) throw bad('resource must be an object')
-    if (!isResource(json)) throw bad('resourceType must be the name of a FHIR type')
+    if (json === undefined) return bad('resource must be an object')
+    if (!isResource(json) && !keepsInvalid)
+      return bad('resourceType must be the name of a FHIR type')
     if (request?.method === 'PATCH') {
       const message = `entry ${around.entry} is a PATCH, which was not applied; export the whole resource`
       return warn({ kind: 'no-resource', message, entry: around.entry, ...place })
@@ -212,13 +230,15 @@ export function unpack(value: SourceValue, warn: Warn, limits: BundleLimits): Ra
     })
   }
 
-  if (!isResource(value.json)) {
+  const json = asObject(value.json)
+  // The first value tells whether the file is FHIR at all.
+  if (json === undefined || !((keepsInvalid && value.index > 0) || isResource(json))) {
     const rule = 'resourceType must be the name of a FHIR type'
     throw refuse('FHIR_NOT_A_BUNDLE', 'the JSON is not a FHIR resource or bundle', { rule })
   }
-  const isBundle = value.json['resourceType'] === 'Bundle'
+  const isBundle = json['resourceType'] === 'Bundle'
   const span = isBundle ? wholeSpan(text) : { start: 0, end: text.length }
-  take(value.json, span, { entry: value.index })
+  take(json, span, { entry: value.index })
   return found
 }
 

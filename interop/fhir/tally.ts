@@ -2,7 +2,7 @@
 import { compareConfidentiality } from '../labels/verdict.ts'
 import type { Confidentiality, Reason, Unjudged } from '../labels/verdict.ts'
 import type { ImportPlan, ResourceSummary } from './plan.ts'
-import { warningText } from './warnings.ts'
+import { groupLines, warningText } from './warnings.ts'
 
 const UNKNOWN_LABELS_MAX = 20
 
@@ -34,9 +34,10 @@ export class ImportTally {
     }
   }
 
-  warnings(): string[] {
+  warnings({ isGrouped = false } = {}): string[] {
+    const { warnings, warningGroups } = this.#plan
     return [
-      ...this.#plan.warnings.map(warningText),
+      ...(isGrouped ? warningGroups.flatMap(groupLines) : warnings.map(warningText)),
       ...[...this.#unknownLabels].map(
         (label) => `the security label ${label} is unknown; give its meaning with --label-list`,
       ),

@@ -3,13 +3,7 @@ import { closeSync, openSync, readSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { getDataDir } from '@medplum/definitions'
-import type {
-  CodeSystem,
-  CodeSystemConcept,
-  Resource,
-  StructureDefinition,
-  ValueSet,
-} from '@medplum/fhirtypes'
+import type { CodeSystemConcept, Resource, StructureDefinition, ValueSet } from '@medplum/fhirtypes'
 
 /** The codes of a value set, by code system. */
 export type Codes = ReadonlyMap<string, ReadonlySet<string>>
@@ -28,14 +22,20 @@ export async function indexStructures(
 ): Promise<Map<string, () => StructureDefinition>> {
   const bytes = await readFile(pathOf(file))
   const readers = new Map<string, () => StructureDefinition>()
-  for (let start = bytes.indexOf(ENTRY_START); start >= 0;) {
-    const next = bytes.indexOf(ENTRY_START, start + 1)
-    const end = bytes.lastIndexOf('}', next >= 0 ? next : bytes.lastIndexOf(']')) + 1
+  for (const [start, end] of entrySpans(bytes)) {
     const name = STRUCTURE.exec(bytes.toString('utf8', start, start + 200))?.[1]
     if (name !== undefined) readers.set(name, entryReader(pathOf(file), start, end))
-    start = next
   }
   return readers
+}
+
+/** Each entry of a Bundle, without its opening brace. */
+function* entrySpans(bytes: Buffer): Generator<[start: number, end: number]> {
+  for (let start = bytes.indexOf(ENTRY_START); start >= 0;) {
+    const next = bytes.indexOf(ENTRY_START, start + 1)
+    yield [start, bytes.lastIndexOf('}', next >= 0 ? next : bytes.lastIndexOf(']')) + 1]
+    start = next
+  }
 }
 
 function entryReader(path: string, start: number, end: number): () => StructureDefinition {
@@ -53,36 +53,43 @@ function entryReader(path: string, start: number, end: number): () => StructureD
 
 /** The value sets whose codes can be listed, by URL. MIME types and UCUM, for example, cannot. */
 export async function readValueSets(): Promise<Map<string, Codes>> {
-  const resources: Resource[] = []
+  const systems = new Map<string | undefined, string[]>()
+  const composed: [string, ValueSet['compose']][] = []
   for (const file of ['valuesets.json', 'v3-codesystems.json']) {
-    const text = await readFile(pathOf(file), 'utf8')
-    const bundle = JSON.parse(text) as { entry: { resource: Resource }[] }
-    resources.push(...bundle.entry.map((entry) => entry.resource))
-  }
-  const systems = new Map<string | undefined, CodeSystem>()
-  for (const resource of resources) {
-    if (resource.resourceType !== 'CodeSystem' || resource.content !== 'complete') continue
-    systems.set(resource.url, resource)
+    const bytes = await readFile(pathOf(file))
+    // One entry at a time, because a whole file takes more heap than a large import.
+    for (const span of entrySpans(bytes)) {
+      const { resource } = JSON.parse(`{${bytes.toString('utf8', ...span)}`) as {
+        resource: Resource
+      }
+      if (resource.resourceType === 'ValueSet' && resource.url !== undefined)
+        composed.push([resource.url, resource.compose])
+      if (
+        resource.resourceType === 'CodeSystem' &&
+        resource.content === 'complete' &&
+        resource.concept
+      )
+        systems.set(resource.url, codesOf(resource.concept))
+    }
   }
   const valueSets = new Map<string, Codes>()
-  for (const resource of resources) {
-    if (resource.resourceType !== 'ValueSet' || resource.url === undefined) continue
-    const codes = expand(resource, systems)
-    if (codes !== undefined) valueSets.set(resource.url, codes)
+  for (const [url, compose] of composed) {
+    const codes = expand(compose, systems)
+    if (codes !== undefined) valueSets.set(url, codes)
   }
   return valueSets
 }
 
 function expand(
-  { compose }: ValueSet,
-  systems: ReadonlyMap<string | undefined, CodeSystem>,
+  compose: ValueSet['compose'],
+  systems: ReadonlyMap<string | undefined, readonly string[]>,
 ): Codes | undefined {
   if (compose === undefined || compose.exclude !== undefined) return undefined
   const codes = new Map<string, Set<string>>()
   for (const { system, concept, filter, valueSet } of compose.include) {
-    const concepts = concept ?? systems.get(system)?.concept
+    const concepts = concept ? codesOf(concept) : systems.get(system)
     if (system === undefined || concepts === undefined || filter || valueSet) return undefined
-    codes.set(system, new Set([...(codes.get(system) ?? []), ...codesOf(concepts)]))
+    codes.set(system, new Set([...(codes.get(system) ?? []), ...concepts]))
   }
   return codes
 }

@@ -8,9 +8,10 @@ export type { Issue }
 export interface Validator {
   /**
    * The issues of parsed JSON, with at most 100 errors. A resource is valid if none is an error.
-   * The resources in a Bundle are checked too.
+   * The resources in a Bundle are checked too. `takesLongIds` allows a resource id of up to 255
+   * characters, because Epic's are longer than the 64 of R4.
    */
-  validate(resource: unknown): Issue[]
+  validate(resource: unknown, options?: { readonly takesLongIds: boolean }): Issue[]
 }
 
 let loading: Promise<Validator> | undefined
@@ -31,8 +32,8 @@ async function load(): Promise<Validator> {
   ])
   const definitions = await Definitions.load()
   return {
-    validate(resource) {
-      const walk = new Walk(definitions)
+    validate(resource, options) {
+      const walk = new Walk(definitions, options?.takesLongIds)
       walk.resource(resource)
       return walk.issues
     },

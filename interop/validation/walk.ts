@@ -21,6 +21,7 @@ export const DEPTH_MAX = 64
 export const ERRORS_MAX = 100
 /** A costly invariant is skipped, with a warning, on an element with more values than this. */
 const COSTLY_VALUES_MAX = 2000
+const LONG_ID = /^[A-Za-z0-9.-]{65,255}$/
 
 /** What the references of a resource can point to. */
 interface Scope {
@@ -37,11 +38,13 @@ interface Scope {
 export class Walk {
   readonly issues: Issue[] = []
   readonly #definitions: Definitions
+  readonly #takesLongIds: boolean
   #errors = 0
   #values = 0
   #depth = 0
 
-  constructor(definitions: Definitions) {
+  constructor(definitions: Definitions, takesLongIds = false) {
+    this.#takesLongIds = takesLongIds
     this.#definitions = definitions
   }
 
@@ -148,6 +151,8 @@ export class Walk {
     if (field.type === 'Resource') {
       return this.resource(value, path, scope, field.element === 'contained')
     }
+    const isId = field.element === 'id' && typeof value === 'string'
+    if (isId && this.#takesLongIds && LONG_ID.test(value)) return
     const errors = this.#errors
     const primitive = PRIMITIVES.get(field.type)
     if (primitive === undefined) this.#element(value, field.type, path, scope, field)
@@ -158,7 +163,7 @@ export class Walk {
         scope.used.add(value === '#' ? scope.resource['id'] : value.slice(1))
       }
     } else if (typeof value === 'string' && field.type === 'xhtml') {
-      for (const [, id] of value.matchAll(/=["']#([\w.-]{1,64})["']/g)) scope.used.add(id)
+      for (const [, id] of value.matchAll(/=["']#([\w.-]{1,255})["']/g)) scope.used.add(id)
     }
     if (this.#errors > errors) return
     this.#error('code-invalid', path, bindingFault(value, field))

@@ -29,6 +29,7 @@ t.test('the summary names patients, counts, reasons, unjudged parts and warnings
   t.match(stdout, /^Procedure\/rx +V +hiv +follows Condition\/dx$/m)
   t.match(stdout, /^Could not be judged: 1\n.*\nDocumentReference\/scan +R +attachment/m)
   t.match(stdout, /^warning: chart.json: .*"next" link/m)
+  t.match(stdout, /^Warnings by kind: more-pages 1, invalid 3$/m)
   t.notOk(stdout.includes('\u001b'), 'a name cannot steer the terminal')
 })
 
@@ -51,6 +52,7 @@ t.test('--json lists every resource of standard input, under the options given',
     ],
   })
   t.same(JSON.parse(stdout).warnings, [])
+  t.match(JSON.parse(stdout).warningGroups, [{ kind: 'invalid', count: 3 }])
 })
 
 t.test('--confidentiality is a minimum, and --all lists each closed resource', async (t) => {

@@ -460,6 +460,92 @@ await t.test('bulk import, converted messages and conflicts', LONG, async (t) =>
   t.match(diagnosis(await ingest()), /^stored 0 /)
 })
 
+await t.test('long ids and invalid resources', LONG, async (t) => {
+  const [own, visit] = [0, 1].map(() => `e${randomBytes(60).toString('hex')}.3`)
+  const me = `Patient/${own}`
+  t.equal((await send('PUT', me, patient({ id: own }))).status, 201)
+  const first = observation(me, { id: visit })
+  t.same(statuses(await send('POST', '', bundle([post(first)]))), [201])
+  const odd = observation(me, { id: visit, status: 'done' })
+  t.equal((await send('POST', '', bundle([post(observation(me)), post(odd)]))).status, 422)
+  t.equal((await send('GET', `Observation?patient=${own}`)).json.entry.length, 1, 'all or nothing')
+
+  const id = randomUUID()
+  const text = { status: 'generated', div: '<div><script>1</script>' }
+  const person = patient({ id, text })
+  const lines = [
+    person,
+    odd,
+    { ...odd, id: 'not_an_id', subject: me },
+    observation(`Patient/${id}`, { status: 'done' }),
+    observation(`Patient/${id}`, { meta: 'V' }),
+    condition(`Patient/${id}`, { resourceType: 'condition', id }),
+    procedure(`Patient/${id}`, `Condition/${id}`),
+    observation(undefined, { subject: { ref: me }, performer: [{ reference: `Patient/${id}` }] }),
+  ]
+  const body = lines.map((each) => JSON.stringify(each)).join('\n')
+  const report = await send('POST', '$import', body, { 'content-type': 'application/fhir+ndjson' })
+  t.same(
+    report.json.parameter.slice(0, 4).map(({ valueInteger }) => valueInteger),
+    [7, 0, 0, 1],
+  )
+  t.match(report.text, /line 8: it does not tell.*Observation.status[^"]*1 more like it/)
+  const [account] = await accountsWith(person.identifier)
+  t.same((await versionsIn(toHex(account))).map(levelOf).sort(), ['N', 'N', 'R', 'V', 'V'])
+  t.match((await send('GET', `Patient/${id}`)).json.text.div, '&lt;script&gt;')
+  t.has((await send('GET', `Observation/${visit}`)).json, odd)
+})
+
+await t.test('documents', LONG, async (t) => {
+  const subject = { reference: 'Patient/1' }
+  const documentOf = (person, resources, more = {}) => {
+    const head = {
+      resourceType: 'Composition',
+      status: 'final',
+      type: { text: 'Summary' },
+      subject,
+      date: '2024-03-09',
+      author: [subject],
+      title: 'Summary',
+      ...more,
+    }
+    return bundle(
+      [head, { ...person, id: '1' }, ...resources].map((resource) => ({ resource })),
+      'document',
+    )
+  }
+  const levelsOf = async ({ identifier }) =>
+    (await versionsIn(toHex((await accountsWith(identifier))[0]))).map(levelOf).sort().join('')
+  const [one, two, stranger] = [patient(), patient(), await newPatient()]
+  const summary = documentOf(one, [
+    observation('Patient/1', { issued: 'noon' }),
+    observation(stranger.me),
+    observation('Patient/1', { resourceType: undefined }),
+    { resourceType: 'Consent', patient: subject },
+  ])
+  t.match(
+    diagnosis(await send('POST', '', summary)),
+    /^stored 5 .*\nentry 3 was not stored.*\nentry 2 .*issued.*\nentry 4 .*original.*\nentry 5 .*Consent/,
+  )
+  for (const path of ['Bundle', '$ingest'])
+    t.match(diagnosis(await send('POST', path, summary)), /^stored 0 /)
+  await send('POST', '', documentOf(two, [observation('Patient/1')], { confidentiality: 'V' }))
+  const wrong = documentOf({ ...one, birthDate: '1950-01-01' }, [observation('Patient/1')])
+  t.equal((await send('POST', '', wrong)).status, 409)
+  t.equal((await send('POST', '', documentOf(one, [two]))).status, 422)
+  t.same(await Promise.all([one, two, stranger.made].map(levelsOf)), ['NNNNR', 'VVV', 'N'])
+})
+
+const ips = corpusPath('ips')
+await t.test('public patient summaries', { ...LONG, skip: !ips && CORPUS_ABSENT }, async (t) => {
+  for (const name of readdirSync(ips).filter((each) => each.endsWith('.json'))) {
+    const bytes = readFileSync(join(ips, name))
+    const { entry } = JSON.parse(new TextDecoder().decode(bytes))
+    const said = diagnosis(await send('POST', '', bytes))
+    t.match(said, `stored ${entry.length} new versions`, name)
+  }
+})
+
 await t.test("the institution's own label list closes what it names", LONG, async (t) => {
   const list = { words: [{ words: ['Rowan ward'], topic: 'mental-health', level: 'V' }] }
   writeFileSync(join(net.folderOf(1), 'labels.json'), JSON.stringify(list))

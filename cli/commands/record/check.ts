@@ -136,6 +136,7 @@ function* jsonParts(plan: ImportPlan, refused?: number): Generator<string> {
     yield (index === 0 ? '' : ',') + JSON.stringify(json)
   }
   yield refused === undefined ? ']' : `],"refused":${refused}`
+  yield `,"warningGroups":${JSON.stringify(plan.warningGroups)}`
   yield `,"warnings":${JSON.stringify(summary.warnings())}}\n`
 }
 

@@ -33,7 +33,9 @@ export class ImportSummary extends ImportTally {
   text({ withLists = true }: { readonly withLists?: boolean } = {}): string {
     const patients = new Sample(['PATIENT', 'NAME', 'BORN', 'IDENTIFIER', 'RESOURCES'])
     for (const patient of this.#plan.patients) patients.add(() => this.#patientRow(patient))
-    const warnings = this.warnings().map((warning) => [`warning: ${warning}`])
+    const kinds = this.#plan.warningGroups.map(({ kind, count }) => `${kind} ${count}`)
+    const warnings = this.warnings({ isGrouped: true }).map((warning) => [`warning: ${warning}`])
+    if (kinds.length > 0) warnings.unshift([`Warnings by kind: ${kinds.join(', ')}`])
     const list = (sample: Sample, title: string): string => (withLists ? sample.text(title) : '')
     return [
       list(patients, 'Patients'),

@@ -168,5 +168,6 @@ function resultJson(
     })),
     stillOpen: stillOpen.map((open) => ({ ...open, subject: toHex(open.subject) })),
     warnings: [...planWarnings, ...warnings],
+    warningGroups: plan.warningGroups,
   }
 }

@@ -1,26 +1,27 @@
 /** `POST $import`: stores an NDJSON body patient by patient, and reports the lines refused. */
-import { createHash } from 'node:crypto'
 import type { Readable } from 'node:stream'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { ScratchStore } from '../../../host/scratch-store.ts'
 import { flushIndex } from '../../../institution/flush-index.ts'
+import { faultWarning } from '../../../interop/fhir/imperfect.ts'
 import { asText } from '../../../interop/fhir/json.ts'
+import { WarningList } from '../../../interop/fhir/warnings.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, tooLarge, type Refusal } from '../../core/refusal.ts'
 import { authenticate, outcomeOf, outcomeOfRefusal, sendFhir, type OutcomeIssue } from '../http.ts'
-import { parseBody } from './body.ts'
-import { ENTRIES_MAX } from './bundle.ts'
+import { isFhirId } from '../ids.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { groupLines, readLines, type Line } from './import-lines.ts'
 import { divideLines } from './import-parts.ts'
+import { importedWrite, uuidFrom, type Imported } from './imported.ts'
 import { asRefusal } from './refusals.ts'
-import { warningOf } from './responses.ts'
+import { groupedWarnings, warningOf, writeWarning } from './responses.ts'
 import { BODY_BYTES_MAX, IMPORT_BYTES_MAX } from './routes.ts'
 import { transact } from './transact.ts'
-import { mayWriteSomething, writeOf, type Write } from './write.ts'
+import { ENTRIES_MAX, mayWriteSomething, writeOf } from './write.ts'
 
 const LIMITS = { bytesMax: IMPORT_BYTES_MAX, lineBytesMax: BODY_BYTES_MAX, linesMax: 1_000_000 }
 const PART_LIMITS = { linesMax: ENTRIES_MAX, bytesMax: BODY_BYTES_MAX }
@@ -71,7 +72,7 @@ class BulkImport {
   /** By line number. A line that goes to several patients counts once, and a refusal wins. */
   readonly #outcomes = new Map<number, 'created' | 'updated' | 'unchanged' | 'refused'>()
   readonly #errors: OutcomeIssue[] = []
-  readonly #warnings: OutcomeIssue[] = []
+  readonly #warnings = new WarningList()
   #enrolled = 0
 
   constructor(context: GatewayContext, caller: Caller, scratch: ScratchStore) {
@@ -99,26 +100,27 @@ class BulkImport {
   async #storePart(lines: readonly Line[]): Promise<void> {
     this.#context.signal.throwIfAborted()
     await this.#caller.recheck()
-    const writes: Write[] = []
-    for (const line of lines) writes.push(await this.#writeOf(line))
+    const imported: Imported[] = []
+    for (const line of lines) imported.push(await this.#writeOf(line))
+    const writes = imported.map(({ write }) => write)
     const options = { isAtomic: false, isImport: true }
     const written = await transact(this.#context, this.#caller, writes, options)
-    writes.forEach((write, at) => {
+    imported.forEach(({ write, fault }, at) => {
       const { number } = lines[at]!
       if (write.enrolled?.isNew === true) this.#enrolled++
       if (write.refusal !== undefined) return this.refuse(number, write.refusal)
       const { status, isChanged, warnings } = written.get(write)!
-      if (!this.#outcomes.has(number))
-        this.#outcomes.set(number, status === 201 ? 'created' : isChanged ? 'updated' : 'unchanged')
-      for (const each of this.#warnings.length < ISSUES_MAX ? warnings : [])
-        this.#warnings.push(warningOf(`line ${number}: ${each}`))
+      if (this.#outcomes.has(number)) return
+      this.#outcomes.set(number, status === 201 ? 'created' : isChanged ? 'updated' : 'unchanged')
+      if (fault !== undefined) this.#warnings.add(faultWarning(`line ${number}: it`, fault))
+      for (const each of warnings) this.#warnings.add(writeWarning(`line ${number}`, each))
     })
   }
 
   report(warnings: readonly string[]): object {
     const counts = { created: 0, updated: 0, unchanged: 0, refused: 0, enrolled: this.#enrolled }
     for (const outcome of this.#outcomes.values()) counts[outcome]++
-    const issues = [...this.#errors, ...warnings.map(warningOf), ...this.#warnings]
+    const issues = [...this.#errors, ...warnings.map(warningOf), ...groupedWarnings(this.#warnings)]
     const parameter = [
       ...Object.entries(counts).map(([name, valueInteger]) => ({ name, valueInteger })),
       ...(issues.length === 0 ? [] : [{ name: 'outcome', resource: outcomeOf(issues) }]),
@@ -126,20 +128,14 @@ class BulkImport {
     return { resourceType: 'Parameters', parameter }
   }
 
-  async #writeOf({ position, length, name }: Line): Promise<Write> {
+  async #writeOf({ position, length }: Line): Promise<Imported> {
     const bytes = this.#scratch.read(position, length)
-    const { json, plain } = parseBody(bytes)
-    const request =
-      name === undefined
-        ? { method: 'POST', url: asText(json['resourceType']) ?? '', fullUrl: urnOf(bytes) }
-        : { method: 'PUT', url: name }
-    return writeOf(this.#caller, request, json, (await loadValidator()).validate(plain))
+    return importedWrite(bytes, await loadValidator(), (type, resource) => {
+      const id = asText(resource['id']) ?? ''
+      const request = isFhirId(id)
+        ? { method: 'PUT', url: `${type}/${id}` }
+        : { method: 'POST', url: type, fullUrl: `urn:uuid:${uuidFrom(bytes)}` }
+      return writeOf(this.#caller, request, resource, [])
+    })
   }
 }
-
-/** A line without an id is known by its content, so that a repeated import stores nothing new. */
-const urnOf = (bytes: Uint8Array): string =>
-  createHash('sha256')
-    .update(bytes)
-    .digest('hex')
-    .replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, 'urn:uuid:$1-$2-$3-$4-$5')

@@ -9,13 +9,13 @@ import { badRequest, forbidden, Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate, baseUrlOf, outcomeOfRefusal, sendFhir } from '../http.ts'
 import { answerGet } from '../interactions/interactions.ts'
 import { parseBody } from './body.ts'
+import { isDocument, storeDocument } from './document.ts'
 import { etagOf, locationOf, outcomeOfWritten, preferenceOf } from './responses.ts'
 import { representationOf, type Preference } from './responses.ts'
 import type { Written } from './results.ts'
 import { transact } from './transact.ts'
-import { invalid, writeOf, type Write } from './write.ts'
+import { ENTRIES_MAX, invalid, writeOf, type Write } from './write.ts'
 
-export const ENTRIES_MAX = 20_000
 /** Each costs an access decision. */
 const READS_MAX = 100
 const REFUSALS_SHOWN_MAX = 100
@@ -33,9 +33,15 @@ export async function writeBundle(
 ): Promise<FastifyReply> {
   const caller = await authenticate(context, request)
   const { json: bundle, plain } = parseBody(request.body as Uint8Array | undefined)
+  if (isDocument(plain))
+    return sendFhir(
+      reply,
+      200,
+      await storeDocument(context, caller, request.body as Uint8Array, plain),
+    )
   const { type } = bundle
   if (bundle['resourceType'] !== 'Bundle' || (type !== 'transaction' && type !== 'batch'))
-    throw badRequest('the base URL takes a Bundle of type transaction or batch')
+    throw badRequest('the base URL takes a Bundle of type document, transaction or batch')
   const isAtomic = type === 'transaction'
   const steps = await stepsOf(bundle, plain, caller, `${baseUrlOf(context)}/`)
   const security = valuesAt(plain, 'meta.security')
@@ -67,12 +73,13 @@ async function stepsOf(
   const entries = asList(bundle['entry'])
   if (entries.length > ENTRIES_MAX) throw tooLarge(`a bundle has at most ${ENTRIES_MAX} entries`)
   const validator = await loadValidator()
+  const validate = (json: unknown): Issue[] => validator.validate(json, { takesLongIds: true })
   const isBatch = bundle['type'] === 'batch'
   const plainEntries = asList(plain['entry']).map(asObject)
   // In a batch, an invalid resource fails only its own entry.
   const envelopes = plainEntries.map((entry) => entry && { ...entry, resource: undefined })
   const hasList = isBatch && Array.isArray(plain['entry'])
-  const refusal = invalid(validator.validate(hasList ? { ...plain, entry: envelopes } : plain))
+  const refusal = invalid(validate(hasList ? { ...plain, entry: envelopes } : plain))
   if (refusal !== undefined) throw refusal
 
   const steps = entries.map((item, at): Step => {
@@ -81,7 +88,7 @@ async function stepsOf(
     const relative = url?.startsWith(base) ? url.slice(base.length) : (url ?? '')
     if (method === 'GET' || method === 'HEAD') return relative
     const given = plainEntries[at]!['resource']
-    const issues: Issue[] = isBatch && given !== undefined ? validator.validate(given) : []
+    const issues: Issue[] = isBatch && given !== undefined ? validate(given) : []
     const asked = { method: method!, url: relative, ifMatch, ifNoneExist, fullUrl: asText(fullUrl) }
     return writeOf(caller, asked, asObject(resource), issues)
   })

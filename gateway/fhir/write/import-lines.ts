@@ -97,6 +97,7 @@ function describe(
   const named =
     asText(subject?.['reference']) ??
     (subject && JSON.stringify(subject['identifier'])) ??
+    asText(json['subject'] ?? json['patient']) ??
     references.find(saysPatient)
   const patient =
     type === 'Patient'

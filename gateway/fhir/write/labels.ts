@@ -63,6 +63,7 @@ function named({ former: _former, ...planned }: PlannedResource, draft: Draft): 
   const senderNames = [
     ...(id === undefined || (isLedgerId(id) && !write.isUpdate) ? [] : [`${write.type}/${id}`]),
     ...referenceNames(write.fullUrl),
+    ...referenceNames(write.standsFor),
   ]
   const { citedAs } = planned
   return {

@@ -20,7 +20,7 @@ export interface ReferenceParts {
   readonly warn: (write: Write, message: string) => void
 }
 
-const LITERAL = /^([A-Z][A-Za-z]+)\/([A-Za-z0-9.-]{1,64})(\/_history\/[^/]+)?$/
+const LITERAL = /^([A-Z][A-Za-z]+)\/([A-Za-z0-9.-]{1,255})(\/_history\/[^/]+)?$/
 
 export async function resolveReferences(
   from: Target,

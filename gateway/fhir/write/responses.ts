@@ -1,4 +1,5 @@
 /** The parts of a response to a write, for HTTP headers and bundle entries alike. */
+import { groupLines, type ImportWarning, type WarningList } from '../../../interop/fhir/warnings.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { outcomeOf, type OutcomeIssue } from '../http.ts'
@@ -21,6 +22,16 @@ export const warningOf = (diagnostics: string): OutcomeIssue => ({
   severity: 'warning',
   code: 'informational',
   diagnostics,
+})
+
+export const groupedWarnings = (warnings: WarningList): OutcomeIssue[] =>
+  warnings.groups().flatMap(groupLines).map(warningOf)
+
+/** Those that differ only in the reference that they quote are counted together. */
+export const writeWarning = (place: string, message: string): ImportWarning => ({
+  kind: 'write',
+  message: `${place}: ${message}`,
+  rule: message.replace(/[/?:]\S+/g, ''),
 })
 
 export function outcomeOfWritten(written: Written): object {

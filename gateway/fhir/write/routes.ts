@@ -35,8 +35,8 @@ const NDJSON: Accepted = {
   takesGzip: true,
 }
 const CONVERTED: Accepted = {
-  types: /hl7|cda|^(?:text|application)\/xml$|^text\/plain$/,
-  wanted: 'HL7 v2 as x-application/hl7-v2+er7, or C-CDA as application/xml',
+  types: /hl7|cda|^(?:text|application)\/xml$|^text\/plain$|^application\/(?:fhir\+)?json$/,
+  wanted: 'HL7 v2 as x-application/hl7-v2+er7, C-CDA as application/xml, or a FHIR document',
   bytesMax: BODY_BYTES_MAX,
 }
 

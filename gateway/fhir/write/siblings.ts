@@ -44,6 +44,7 @@ export class Siblings {
         add(`urn:uuid:${id}`, write)
       }
       add(write.fullUrl && localName(write.fullUrl), write)
+      add(write.standsFor, write)
       add(write.condition && `${write.type}?${write.condition}`, write)
       for (const name of identifierNames(write)) add(name, write)
     }

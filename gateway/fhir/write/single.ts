@@ -4,6 +4,7 @@ import { loadValidator } from '../../../interop/validation/validate.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { authenticate, baseUrlOf, sendFhir } from '../http.ts'
 import { parseBody } from './body.ts'
+import { isDocument, storeDocument } from './document.ts'
 import { etagOf, locationOf, outcomeOfWritten } from './responses.ts'
 import { preferenceOf, representationOf } from './responses.ts'
 import { transact } from './transact.ts'
@@ -23,7 +24,14 @@ export async function writeOne(
     ifMatch: headers['if-match'],
     ifNoneExist: headers['if-none-exist']?.toString(),
   }
-  const write = writeOf(caller, asked, json, (await loadValidator()).validate(plain))
+  if (method === 'POST' && /^Bundle\/?(?:\?|$)/.test(asked.url) && isDocument(plain))
+    return sendFhir(
+      reply,
+      200,
+      await storeDocument(context, caller, request.body as Uint8Array, plain),
+    )
+  const issues = (await loadValidator()).validate(plain, { takesLongIds: true })
+  const write = writeOf(caller, asked, json, issues)
   const written = await transact(context, caller, [write], { isAtomic: true })
   if (write.refusal !== undefined) throw write.refusal
 

@@ -8,6 +8,7 @@ import { findOrEnrolPatient } from '../../../institution/unclaimed.ts'
 import { looksLikeCcda } from '../../../interop/ccda/detect.ts'
 import { planImport } from '../../../interop/fhir/plan.ts'
 import { memorySpool } from '../../../interop/fhir/resource-store.ts'
+import { groupLines, WarningList } from '../../../interop/fhir/warnings.ts'
 import { looksLikeHl7v2 } from '../../../interop/hl7v2/split.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
@@ -15,7 +16,9 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { authenticate, outcomeOf, sendFhir } from '../http.ts'
 import { labellerOf } from '../../core/labeller.ts'
+import { parseBody } from './body.ts'
 import { authorshipOf } from './commit.ts'
+import { isDocument, storeDocument } from './document.ts'
 import { chartLock, enrolmentLocks, withLocks } from './locks.ts'
 import { checkIdentity } from './mismatches.ts'
 import { asRefusal, noPatient } from './refusals.ts'
@@ -55,11 +58,11 @@ async function store(
   const open = async function* (): AsyncGenerator<Uint8Array> {
     yield bytes
   }
-  const warnings: string[] = []
+  const warnings = new WarningList()
   const plan = await planImport([{ name: 'the message', inFolder: false, open }], {
     labeller: labellerOf(context),
     spool: memorySpool(),
-    onWarning: ({ message }) => warnings.push(message),
+    onWarning: ({ kind, message }) => warnings.add({ kind, message }),
   })
   for (const { resourceType } of plan.summaries()) requireScope(caller, resourceType, 'c')
   const patient = plan.requireOnePatient()
@@ -75,7 +78,7 @@ async function store(
   const { refused } = await locks.run(chartLock(toHex(account)), () =>
     importFhir(withAnswers(institution), plan, { ...options, by: authorshipOf(caller) }),
   )
-  return { account, stored, refused, warnings }
+  return { account, stored, refused, warnings: warnings.groups().flatMap(groupLines) }
 }
 
 /** `POST $ingest`. */
@@ -88,8 +91,12 @@ export async function ingest(
   const body = (request.body ?? new Uint8Array(0)) as Uint8Array
   // The importer would also take FHIR, which must go through validation instead.
   const head = body.subarray(0, 16 * 1024)
-  if (!looksLikeHl7v2(head) && !looksLikeCcda(head))
-    throw badRequest('the body is neither an HL7 v2 message nor a C-CDA document')
+  if (!looksLikeHl7v2(head) && !looksLikeCcda(head)) {
+    const json = /^\s*\{/.test(new TextDecoder().decode(head)) ? parseBody(body).plain : {}
+    if (isDocument(json))
+      return sendFhir(reply, 200, await storeDocument(context, caller, body, json))
+    throw badRequest('the body is neither an HL7 v2 message nor a C-CDA or FHIR document')
+  }
   const { account, stored, refused, warnings } = await storeConverted(context, caller, body)
   const diagnostics = `stored ${stored} new versions for Patient/${toHex(account)}`
   const leftOut = `the patient has forbidden the collection of ${refused} resources`

@@ -15,6 +15,7 @@ import { chartLock, withLocks } from './locks.ts'
 import { Lookups } from './lookups.ts'
 import { enrol, findPatient, identityOf, type PatientTarget } from './patients.ts'
 import { Preparation, type PrepareParts } from './prepare.ts'
+import { noPatient } from './refusals.ts'
 import { resultsOf, type Written } from './results.ts'
 import { Siblings } from './siblings.ts'
 import { refusing, type Write } from './write.ts'
@@ -26,6 +27,8 @@ export interface TransactOptions {
   readonly security?: readonly unknown[]
   /** For a bulk import, which takes ids in the server's format as the sender's. */
   readonly isImport?: boolean
+  /** The Patient of a document. Nothing is stored without it, or in another patient's chart. */
+  readonly patient?: Write
 }
 
 /**
@@ -71,7 +74,7 @@ class Run {
     for (;;) {
       const open = this.#writes.filter(({ refusal }) => refusal === undefined)
       const isStopped = this.#options.isAtomic && open.length < this.#writes.length
-      if (isStopped || open.length === 0) return new Map()
+      if (isStopped || this.#options.patient?.refusal || open.length === 0) return new Map()
       const written = await this.#attempt(open)
       if (written !== undefined) return written
     }
@@ -101,6 +104,11 @@ class Run {
       isUnlabelled: ({ type, resource }) =>
         isBundleOpen && labeller.judge(type, resource).confidentiality === 'U',
     })
+    const only = this.#options.patient && patients.get(this.#options.patient)!.account
+    for (const { write, homes } of only === undefined ? [] : homed) {
+      if ([...homes].some((home) => home !== only && home !== directory))
+        write.refusal ??= noPatient('it is about another patient than the document')
+    }
     if (!isClean()) return undefined
 
     const by = authorshipOf(this.#caller)

@@ -8,6 +8,8 @@ import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
 import { isFhirId, isLedgerId } from '../ids.ts'
 import { asRefusal, notDeleted } from './refusals.ts'
 
+export const ENTRIES_MAX = 20_000
+
 export interface Write {
   readonly resource: JsonObject
   readonly type: string
@@ -18,6 +20,10 @@ export interface Write {
   readonly condition?: string | undefined
   readonly ifMatch?: number | undefined
   readonly fullUrl?: string | undefined
+  /** Stands in for the UUID of a `fullUrl`. */
+  readonly uuid?: string | undefined
+  /** Of an original: the `Type/id` of its content, by which others cite it. */
+  standsFor?: string
   /** Set once it is known that this write will not be stored. */
   refusal?: Refusal | undefined
   /** Its id is an older alias of somebody else, and becomes an alias of the caller's own. */
@@ -37,7 +43,7 @@ export interface WriteRequest {
 
 const NOT_CREATED: Readonly<Record<string, string>> = {
   AuditEvent: 'the ledger writes the audit trail; an AuditEvent cannot be created',
-  Bundle: 'a Bundle is not stored; post a transaction or batch to the base URL',
+  Bundle: 'a Bundle is not stored; post a document, transaction or batch to the base URL',
   Consent:
     'a stored Consent would look like a consent on the ledger but have no effect; ' +
     'only the patient can consent, in the portal or with `stele consent`',
@@ -46,15 +52,16 @@ const NOT_CREATED: Readonly<Record<string, string>> = {
   Subscription: 'a Subscription is not a record; post it on its own to /Subscription',
 }
 
+export const isWritable = (type: string): boolean => !Object.hasOwn(NOT_CREATED, type)
+
 export const mayWriteSomething = ({ scopes }: Caller): boolean =>
   RESOURCE_TYPES.some(
-    (type) =>
-      !Object.hasOwn(NOT_CREATED, type) && (scopes.allows(type, 'c') || scopes.allows(type, 'u')),
+    (type) => isWritable(type) && (scopes.allows(type, 'c') || scopes.allows(type, 'u')),
   )
 
 /** The UUID of an entry's `urn:uuid:`, which lasts when the bundle is sent again. */
-export const uuidOf = ({ fullUrl = '' }: Write): string | undefined =>
-  UUID_URN.test(fullUrl) ? fullUrl.slice('urn:uuid:'.length).toLowerCase() : undefined
+export const uuidOf = ({ uuid, fullUrl = '' }: Write): string | undefined =>
+  uuid ?? (UUID_URN.test(fullUrl) ? fullUrl.slice('urn:uuid:'.length).toLowerCase() : undefined)
 
 /** Never throws for a bad request: the write then has its `refusal`. `issues` are the validator's. */
 export function writeOf(
@@ -103,7 +110,7 @@ function readTarget(
     throw badRequest('an update needs an id or search parameters in its URL')
   if (id !== undefined && !isFhirId(id))
     throw badRequest(
-      'an id has 1 to 64 letters, digits, hyphens and full stops, and is not . or ..',
+      'an id has 1 to 255 letters, digits, hyphens and full stops, and is not . or ..',
     )
   // A resource that was read by its alias carries the server's id.
   const own = asText(resource['id'])
