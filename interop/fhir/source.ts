@@ -68,6 +68,9 @@ export interface SourceValue extends Place {
   readonly index: number
 }
 
+/** Every entry and inner bundle inherits the security labels of a bundle. */
+const LABEL_COUNT_MAX = 256
+
 const TYPE_NAME = /^[A-Z][A-Za-z]{1,63}$/
 /** Unknown types pass, but a "BUNDLE" or "PATIENT" would escape the checks of its type. */
 const TYPE_BY_LOWER_CASE = new Map([...RESOURCE_TYPES].map((type) => [type.toLowerCase(), type]))
@@ -168,6 +171,10 @@ export function unpack(
     }
     const type = asText(json['type'])
     const security = [...(outer?.security ?? []), ...valuesAt(json, 'meta.security')]
+    if (security.length > LABEL_COUNT_MAX) {
+      const message = 'the bundle has more security labels than the limit'
+      throw refuse('FHIR_TOO_LARGE', message, { labelCountMax: LABEL_COUNT_MAX })
+    }
     const bundle = { ...(type !== undefined && { type }), security }
     const list = objectSpans(text, span).get('entry')
     const spans = list === undefined ? [] : arraySpans(text, list)
@@ -260,7 +267,9 @@ function readRequest(value: unknown): EntryRequest | undefined {
 /** Gives the codes of the issues and not their text, which may be about a patient. */
 function outcomeWarning(outcome: JsonObject, place: Place): Parameters<Warn>[0] {
   const issues = asList(outcome['issue']).map(asObject)
-  const failed = issues.some((issue) => ['error', 'fatal'].includes(String(issue?.['severity'])))
+  const failed = issues.some((issue) =>
+    ['error', 'fatal'].includes(asText(issue?.['severity']) ?? ''),
+  )
   const codes = [...new Set(issues.flatMap((issue) => asText(issue?.['code']) ?? []))]
   const what = `an OperationOutcome (${codes.slice(0, 3).join(', ') || 'no code'})`
   return failed

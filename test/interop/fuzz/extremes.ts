@@ -4,6 +4,7 @@ import { unzipSync, zipSync } from 'fflate'
 import { ccda, problem, result, section, template } from '../../helpers/ccda.ts'
 import { message, msh, obx, segment } from '../../helpers/hl7v2.ts'
 import { workbook } from '../../helpers/workbook.ts'
+import { bundleOf } from './formats.ts'
 
 type Extreme = readonly [name: string, outcome: string, input: () => string | Uint8Array]
 
@@ -113,6 +114,21 @@ const documents: Extreme[] = [
 ]
 
 const json: Extreme[] = [
+  [
+    'an object as the severity of an issue',
+    'read',
+    () => '{"resourceType":"OperationOutcome","issue":[{"severity":{"toString":0}}]}',
+  ],
+  [
+    'many labels around many bundles',
+    'FHIR_TOO_LARGE',
+    () =>
+      JSON.stringify(
+        bundleOf(Array(3000).fill(bundleOf([{ resourceType: 'Basic' }])), {
+          meta: { security: Array(30_000).fill('R') },
+        }),
+      ),
+  ],
   [
     'endless empty objects',
     'FHIR_TOO_LARGE',
