@@ -128,6 +128,31 @@ async function chartOf(count, length) {
   }
 }
 
+/** A chart of 640 Observations in small packs and tiny volumes. */
+async function importedChart() {
+  const { id: subject, client, tags } = await enrol(1, 'patient')
+  const terms = { purposes: ['HRESCH'], actions: ['export'], classes: ['research'], days: 2 }
+  await sdk.grantConsent(client, { grantee: { member: 1 }, ...terms }, tags)
+  const route = { subject, tagKey: random.bytes(32) }
+  await door.keepRelation(subject, route.tagKey)
+  const [file, labeller] = [join(dirname(path), 'write.ndjson'), createLabeller()]
+  const write = (from, length, status = 'final') => {
+    const common = { resourceType: 'Observation', status, subject: { reference: 'Patient/1' } }
+    common.code = { coding: [{ system: 'urn:example', code: `from${from}` }] }
+    const lines = Array.from({ length }, (_, i) => JSON.stringify({ ...common, id: `${from + i}` }))
+    writeFileSync(file, lines.join('\n'))
+    return withImportPlan([file], { labeller }, (plan) =>
+      importChart({ client: hospital, door, member: 1 }, route, plan.allResources(), {
+        source: IMPORTER,
+      }),
+    )
+  }
+  for (let from = 0; from < 640; from += 64) await write(from, 64)
+  const args = { subject, volumeBytes: 4096 }
+  await sdk.sendAndWait(hospital, { contract: 'charts', call: 'advanceIndex', args })
+  return { subject, write }
+}
+
 const keyOf = ({ pack, slot }) =>
   made.get(toHex(pack.pack)).entries.find((each) => each.slot === slot).key
 
@@ -154,6 +179,7 @@ async function copiesOf(...entries) {
 
 const [halfMade, foreign, byHand] = await Promise.all([1, 2, 3].map(() => chartOf(3, 2)))
 const full = await chartOf(8, 64)
+let imported
 
 t.test('the custodian compacts by itself, and an erasure takes both copies', async (t) => {
   await eventually(full.compaction, ({ state }) => state === 'active')
@@ -239,6 +265,8 @@ t.test('after the delay, the compacted pack alone is repaired, read and erased',
     args: { dealings: [{ pack, dealing }] },
   })
   custodian = await startCustodian()
+  // For the next tests, so that both delays pass together.
+  imported = await importedChart()
   await eventually(full.compaction, ({ state }) => state === 'final')
   await eventually(
     () => proven((reader) => reader.get(dealings, pack)),
@@ -264,34 +292,20 @@ t.test('after the delay, the compacted pack alone is repaired, read and erased',
   ])
 })
 
+t.test('a study reads a compacted chart of volumes', async (t) => {
+  const [{ pack }] = (await sdk.getChartLog(hospital, imported.subject)).chart.entries
+  const stateOf = (reader) => reader.get(compactions, reader.get(moves, pack.pack).pack).state
+  await eventually(async () => (await proven(stateOf)) === 'final', Boolean)
+  const has = (name) => ({ name, kind: 'presence', codes: [`urn:example|${name}`] })
+  const columns = [{ name: 'sex', kind: 'sex' }, ...['from0', 'from576', 'absent'].map(has)]
+  const study = JSON.stringify({ name: 'a', title: 'A', description: 'A', sites: [1], columns })
+  const asked = { study, request: null, since: null, until: '2100-01-01' }
+  const { unreadable, cohort } = await door.studyRows({ ...asked, accounts: [imported.subject] })
+  t.same([unreadable, cohort[0].row.slice(1)], [0, ['yes', 'yes', 'no']])
+})
+
 t.test('a recovery brings back the keys and labels of a compacted chart of volumes', async (t) => {
-  const route = { subject: (await enrol(1, 'patient')).id, tagKey: random.bytes(32) }
-  const { subject } = route
-  await door.keepRelation(subject, route.tagKey)
-  const [file, labeller] = [join(dirname(path), 'write.ndjson'), createLabeller()]
-  const write = (from, length, status = 'final') => {
-    const common = { resourceType: 'Observation', status, subject: { reference: 'Patient/1' } }
-    const lines = Array.from({ length }, (_, i) => JSON.stringify({ ...common, id: `${from + i}` }))
-    writeFileSync(file, lines.join('\n'))
-    return withImportPlan([file], { labeller }, (plan) =>
-      importChart({ client: hospital, door, member: 1 }, route, plan.allResources(), {
-        source: IMPORTER,
-      }),
-    )
-  }
-  for (let from = 0; from < 640; from += 64) await write(from, 64)
-  const args = { subject, volumeBytes: 4096 }
-  await sdk.sendAndWait(hospital, { contract: 'charts', call: 'advanceIndex', args })
-  const { entries } = (await sdk.getChartLog(hospital, subject)).chart
-  await eventually(
-    () => proven((reader) => reader.get(moves, entries[0].pack.pack)),
-    (move) => move !== undefined,
-  )
-  const { pack } = await proven((reader) => reader.get(moves, entries[0].pack.pack))
-  await eventually(
-    () => proven((reader) => reader.get(compactions, pack)),
-    ({ state }) => ['active', 'final'].includes(state),
-  )
+  const { subject, write } = imported
   await write(0, 1, 'amended')
   await killCustodian()
 

@@ -1,9 +1,9 @@
 // A chart takes any number of writes at a constant cost, and writes that wait share a commit.
 import t from 'tap'
-import { getChartLog, grantConsent, sendAndWait } from '../../client/actions/index.ts'
-import { createClient, withTransport } from '../../client/create-client.ts'
+import { getChartLog, setDirective } from '../../client/actions/all.ts'
+import { withTransport } from '../../client/create-client.ts'
+import { compileDirective } from '../../client/directives/choices.ts'
 import { catchUpIndex } from '../../client/packs/chart-index.ts'
-import { createWallet } from '../../client/wallet.ts'
 import { Scopes } from '../../gateway/auth/scopes.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
@@ -12,15 +12,14 @@ import { chartLock } from '../../gateway/fhir/write/locks.ts'
 import { transact } from '../../gateway/fhir/write/transact.ts'
 import { writeOf } from '../../gateway/fhir/write/write.ts'
 import { appendEntries, changeChart } from '../../institution/chart-writes.ts'
-import { enrol } from '../../institution/enrolment.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { fromHex } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/chart-log.ts'
 import { COARSE_CLASSES } from '../../primitives/calls/labels.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
-import { ed25519KeyId } from '../../primitives/signature.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { enrolPatient, observationsAt } from '../helpers/gateway-patient.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 
@@ -36,34 +35,10 @@ const hospital = net.institution(1)
 const range = (length) => Array.from({ length }, (_, n) => n)
 
 /** `written` holds the value of each acknowledged Observation, by its id. */
-async function newPatient() {
-  const wallet = createWallet({ chain: net.chain.id })
-  wallet.addRelation(1)
-  const { signer, sealKeys } = wallet.keys(0)
-  const { account: subject } = await enrol(hospital, 'patient', {
-    signKey: ed25519KeyId(signer.publicKey),
-    sealKey: sealKeys.publicKey,
-    tagKey: wallet.relations[0].tagKey,
-  })
-  wallet.setAccount(0, subject)
-  const client = createClient({
-    chain: net.chain,
-    transport: net.transport,
-    account: wallet.account(0),
-  })
-  await grantConsent(
-    client,
-    { grantee: { member: 2 }, purposes: ['TREAT'], days: 2 },
-    wallet.tags(0),
-  )
-  const id = toHex(subject)
-  await send('PUT', `Patient/${id}`, { resourceType: 'Patient', id })
-  if (SIZE.volumeBytes !== null) {
-    const args = { subject, volumeBytes: SIZE.volumeBytes }
-    await sendAndWait(hospital.client, { contract: 'charts', call: 'advanceIndex', args })
-  }
-  return { id, subject, written: new Map() }
-}
+const newPatient = async () => ({
+  ...(await enrolPatient(net, 1, SIZE.volumeBytes)),
+  written: new Map(),
+})
 
 let serial = 0
 const observation = ({ id }, more) => ({
@@ -75,8 +50,8 @@ const observation = ({ id }, more) => ({
   ...more,
 })
 
-async function send(method, path, body, member = 1) {
-  const { status, json, text } = await net.fhir(member, method, path, body)
+async function send(method, path, body) {
+  const { status, json, text } = await net.fhir(1, method, path, body)
   if (status >= 300) throw new Error(`${status} ${text}`)
   return json
 }
@@ -88,13 +63,8 @@ async function create(patient) {
 
 /** Reads at another hospital. Returns how many Observations were never acknowledged. */
 async function checkReadBack(t, { id, written }) {
-  const found = []
-  for (let path = `Patient/${id}/$everything?_count=10000`; path !== undefined;) {
-    const { entry, link } = await send('GET', path, undefined, 2)
-    for (const { resource } of entry)
-      if (resource.resourceType === 'Observation') found.push([resource.id, resource.valueInteger])
-    path = link?.find(({ relation }) => relation === 'next')?.url
-  }
+  const read = await observationsAt(net, 2, `Patient/${id}/$everything?_count=10000`)
+  const found = read.map((each) => [each.id, each.valueInteger])
   const byId = new Map(found)
   t.equal([...written].filter(([key, value]) => byId.get(key) !== value).length, 0, 'none is lost')
   t.equal(new Set(byId.values()).size, found.length, 'none is doubled')
@@ -254,6 +224,26 @@ await t.test('writes that wait share a pack, and each keeps its own outcome', LO
       .map(({ status, retryable }) => [status, retryable]),
     [[429, true]],
   )
+})
+
+await t.test('a write that the ledger refuses does not fail its group', LONG, async (t) => {
+  const patient = await newPatient()
+  const code = { system: 'urn:example:lifetime', code: 'forbidden' }
+  const rule = { effect: 'deny', actions: ['collect'], codes: [code] }
+  const keepPack = hospital.door.keepPack.bind(hospital.door)
+  const sizes = []
+  // The directive comes after the gateway's checks, and before its transaction.
+  t.capture(hospital.door, 'keepPack', async (keys) => {
+    if (sizes.push(keys.entries.length) === 1)
+      await setDirective(patient.client, compileDirective(rule, patient.tags, Date.now()))
+    return keepPack(keys)
+  })
+  const resources = [{}, { code: { coding: [code] } }, {}].map((more) => observation(patient, more))
+  const results = await together(t, patient, () => resources.map((each) => writeHere(each)))
+  t.equal(sizes[0], 3, 'they began as one pack')
+  t.match(results, [{ status: 201 }, { status: 403, code: 'COLLECTION_REFUSED' }, { status: 201 }])
+  for (const at of [0, 2]) patient.written.set(results[at].id, resources[at].valueInteger)
+  t.equal(await checkReadBack(t, patient), 0)
 })
 
 await t.test('requests that arrive together enrol each person once', LONG, async (t) => {

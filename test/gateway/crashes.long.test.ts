@@ -1,0 +1,271 @@
+// Kills a hospital's processes during grouped writes and compactions, and then checks every write.
+// The seed fixes the writes and the delays of the kills, though not the machine's timing.
+import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
+import { readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import t from 'tap'
+import { startCustodian } from '../../cli/demo/start-custodian.ts'
+import { startNode } from '../../cli/devnet/dev-network.ts'
+import { allReady } from '../../cli/devnet/ready.ts'
+import { getChartLog, grantConsent } from '../../client/actions/index.ts'
+import * as tables from '../../contracts/charts/compaction-tables.ts'
+import { progress } from '../../contracts/charts/volumes/tables.ts'
+import { loadCustodianConfig } from '../../custodian/config.ts'
+import { itemsOf, textOf } from '../../custodian/labels/items.ts'
+import { CustodianKeys, openMasterKey } from '../../custodian/master-key.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { LOAD_LIMITS } from '../../gateway/fhir/write/load.ts'
+import { awaitIndex } from '../../institution/flush-index.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { isBackupCopy } from '../../primitives/calls/chart-log.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
+import { eventually } from '../helpers/dev.ts'
+import { enrolPatient, observationsAt } from '../helpers/gateway-patient.ts'
+import { SeededRandom } from '../helpers/raft-random.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { bySize } from '../helpers/size.ts'
+
+const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
+const RANDOM_KILLS = bySize({ usual: 0, full: 20 })
+const LONG = { timeout: bySize({ usual: 600_000, full: 3_600_000 }) }
+/** The other files of the group leave this hospital little to compact or recover. */
+const MEMBER = 3
+const WRITERS = 16
+const SYSTEM = 'urn:example:crashes'
+
+t.setTimeout(0)
+const net = await startSampleNetwork(t)
+const { network } = net
+const { client, door } = net.institution(MEMBER)
+const folder = net.folderOf(MEMBER)
+const range = (length) => Array.from({ length }, (_, n) => n)
+const proven = (work) => remoteState(client, 'linearizable').read(work)
+const [choices, faults] = [new SeededRandom(SEED), new SeededRandom(SEED)]
+const patients = await Promise.all(range(3).map(() => enrolPatient(net, MEMBER, 4096)))
+
+const kill = (child) => (child.process.kill('SIGKILL'), child.exited)
+const custodian = () => network.custodians[MEMBER - 1]
+
+async function crashNode(id) {
+  const { child, name } = network.nodes[id - 1]
+  await kill(child)
+  network.nodes[id - 1] = await startNode(id, name, network.directory, undefined, true)
+}
+
+const CRASHES = {
+  gateway: () => net.restartGateway(MEMBER),
+  node: () => crashNode(MEMBER),
+  holder: () => crashNode(faults.pick([1, 2, 4])),
+  async custodian() {
+    await kill(custodian())
+    network.custodians[MEMBER - 1] = await startCustodian(folder)
+  },
+}
+
+/** What was acknowledged, as `lineOf` gives it. */
+const written = []
+const lineOf = ({ subject, valueInteger, meta }) =>
+  `${subject.reference} value ${valueInteger} version ${meta?.versionId ?? 1}`
+
+let serial = 0
+const observation = ({ id }, code = 'pulse') => ({
+  resourceType: 'Observation',
+  status: 'final',
+  code: { coding: [{ system: SYSTEM, code }] },
+  subject: { reference: `Patient/${id}` },
+  valueInteger: serial++,
+})
+
+/** Repeats a request after a lost answer, a 429 or a 503. Any other refusal fails the test. */
+async function send(method, path, body, givesUp = () => false) {
+  for (; ; await sleep(200)) {
+    const answer = await net.fhir(MEMBER, method, path, body).catch((error) => {
+      if (!/^(ECONN|EPIPE|UND_ERR_)/.test(error.cause?.code)) throw error
+    })
+    if (answer === undefined) continue
+    if (answer.status < 300) return true
+    assert.ok([429, 503].includes(answer.status), answer.text)
+    assert.match(answer.headers.get('retry-after'), /^[1-9]\d*$/)
+    if (givesUp(answer)) return false
+  }
+}
+
+async function put(resource, givesUp) {
+  const id = `crashes-${resource.valueInteger}`
+  const isStored = await send('PUT', `Observation/${id}`, { ...resource, id }, givesUp)
+  if (isStored) written.push(lineOf(resource))
+  return isStored
+}
+
+async function transact(resources) {
+  const request = { method: 'POST', url: 'Observation' }
+  const entry = resources.map((resource) => {
+    return { fullUrl: `urn:uuid:${randomUUID()}`, resource, request }
+  })
+  await send('POST', '', { resourceType: 'Bundle', type: 'transaction', entry })
+  written.push(...resources.map(lineOf))
+}
+
+/** Kills these processes at `moment`. Resolves when each interrupted write is acknowledged. */
+async function crashWhileWriting(names, moment) {
+  const over = new AbortController()
+  const write = async (writer) => {
+    while (!over.signal.aborted) {
+      if (writer === 0) await transact(patients.map((each) => observation(each)))
+      else await put(observation(choices.pick(patients)))
+    }
+  }
+  const crash = async () => {
+    await moment().finally(() => over.abort())
+    await Promise.all(names.map((name) => CRASHES[name]()))
+  }
+  await Promise.all([crash(), ...range(WRITERS).map(write)])
+  assert.ok(await allReady(network.nodes, LONG.timeout))
+}
+
+async function amongWrites() {
+  const count = written.length + 2 * WRITERS
+  await eventually(async () => written.length >= count, Boolean)
+  await sleep(faults.below(100))
+}
+
+const countIn = (reader) => reader.get(tables.compactionQueues, MEMBER)?.count ?? 0
+const compactions = () =>
+  proven((reader) =>
+    range(countIn(reader)).map((at) =>
+      reader.get(tables.compactions, reader.get(tables.compactionList, MEMBER, at)),
+    ),
+  )
+const withoutPlans = () =>
+  eventually(compactions, (all) => all.every(({ state }) => state !== 'planned'))
+
+/** Small packs with enough entries for a compaction. */
+async function fill(patient) {
+  for (const _ of range(8)) await transact(range(64).map(() => observation(patient)))
+}
+
+async function crashInCompaction(names, delayMs = 0) {
+  const before = await proven(countIn)
+  const isPlanned = async () => (await remoteState(client).read(countIn)) > before
+  const moment = () => eventually(isPlanned, Boolean).then(() => sleep(delayMs))
+  await Promise.all([fill(faults.pick(patients)), crashWhileWriting(names, moment)])
+}
+
+await put(observation(patients[0], 'first'))
+
+await t.test('overload is refused while the admitted writes still wait', LONG, async (t) => {
+  const isOverload = ({ text }) => text.includes('too many writes')
+  custodian().process.kill('SIGSTOP')
+  const flood = range(LOAD_LIMITS.requests + 1).map(() => put(observation(patients[0]), isOverload))
+  t.equal(await Promise.race(flood).finally(() => custodian().process.kill('SIGCONT')), false)
+  t.ok((await Promise.all(flood)).includes(true))
+})
+
+await t.test(`writes and compactions go on after kill -9 (seed ${SEED})`, LONG, async (t) => {
+  await crashWhileWriting(['gateway', 'holder'], amongWrites)
+  // A kill may come too late to leave a compaction half made.
+  do await crashInCompaction(['custodian', 'node'])
+  while (!(await withoutPlans()).some(({ state }) => state === 'undone'))
+
+  for (const _ of range(RANDOM_KILLS)) {
+    const names = [...new Set(range(2).map(() => faults.pick(Object.keys(CRASHES))))]
+    t.comment(`killing: ${names}`)
+    if (faults.chance(0.3)) await crashInCompaction(names, faults.below(200))
+    else await crashWhileWriting(names, amongWrites)
+  }
+
+  const { length } = await compactions()
+  await fill(patients[0])
+  const isMade = ({ subject, activation }) => activation && toHex(subject) === patients[0].id
+  await eventually(compactions, (all) => all.slice(length).some(isMade))
+  const undone = (await withoutPlans()).filter(({ state }) => state === 'undone')
+  t.notOk(
+    undone.some(({ activation }) => activation),
+    'only half-made ones were undone',
+  )
+  for (const { subject } of patients)
+    t.ok((await proven((reader) => reader.get(progress, subject))).volumes > 1, 'several volumes')
+  t.comment(`${written.length} writes; ${(await compactions()).map(({ state }) => state)}`)
+})
+
+await t.test('another hospital reads and finds each acknowledged write once', LONG, async (t) => {
+  const linesAt = async (path) => (await observationsAt(net, 2, path)).map(lineOf)
+  const charts = await Promise.all(patients.map(({ id }) => linesAt(`Patient/${id}/$everything`)))
+  t.same(charts.flat().sort(), written.sort())
+  await eventually(() => awaitIndex(door), Boolean)
+  const found = await linesAt(`Observation?code=${SYSTEM}|pulse,${SYSTEM}|first&_count=1000`)
+  t.same(found.sort(), written)
+})
+
+await t.test(
+  'a study reads compacted charts from the first volume to the last',
+  LONG,
+  async (t) => {
+    const terms = { purposes: ['HRESCH'], actions: ['export'], classes: ['research'], days: 2 }
+    const grantee = { member: MEMBER }
+    await Promise.all([
+      put(observation(patients[0], 'last')),
+      ...patients.map((each) => grantConsent(each.client, { grantee, ...terms }, each.tags)),
+    ])
+    const has = (name) => ({ name, kind: 'presence', codes: [`${SYSTEM}|${name}`] })
+    const columns = [{ name: 'sex', kind: 'sex' }, ...['first', 'pulse', 'last'].map(has)]
+    const about = { name: 'pulse', title: 'Pulse', description: 'Pulse', sites: [MEMBER] }
+    const asked = {
+      study: JSON.stringify({ ...about, columns }),
+      request: null,
+      since: null,
+      until: '2100-01-01',
+      accounts: patients.map(({ subject }) => subject),
+    }
+    const { unreadable, cohort } = await eventually(
+      () => door.studyRows(asked),
+      ({ consenting }) => consenting === patients.length,
+    )
+    t.equal(unreadable, 0)
+    const rows = cohort.map(({ row }) => `${row.slice(1)}`)
+    t.same(rows.sort(), ['no,yes,no', 'no,yes,no', 'yes,yes,yes'])
+  },
+)
+
+await t.test('the custodian recovers right after acknowledged writes', LONG, async (t) => {
+  const path = join(folder, 'custodian.yaml')
+  const { keystore, passphraseFile, dataDir } = loadCustodianConfig(path)
+  const masterKey = await openMasterKey(keystore, readFileSync(passphraseFile, 'utf8').trim())
+  const knowledgeOf = async ({ subject }) => {
+    const store = new CustodianKeys({ directory: dataDir }, masterKey)
+    const { entries } = (await getChartLog(client, subject)).chart
+    const keys = []
+    const records = entries.filter((entry) => !isBackupCopy(entry))
+    for (const [{ pack }, logged] of Map.groupBy(records, (entry) => entry.pack)) {
+      const held = (await store.packs.get(pack)).entries
+      assert.equal(held.length, logged.length, 'each entry has its key')
+      keys.push(...held.map(({ slot, key, note }) => `${slot} ${toHex(key)} ${toHex(note)}`))
+    }
+    const { identity, labels } = await store.patients.read(subject)
+    const tagKey = await store.tagKey(subject)
+    return { keys, tagKey, identity, labels: itemsOf(labels).map(textOf).sort() }
+  }
+
+  const { id } = patients[1]
+  const identifier = [{ system: SYSTEM, value: 'latest' }]
+  const system = 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality'
+  const meta = { security: [{ system, code: 'R' }] }
+  await Promise.all([
+    send('PUT', `Patient/${id}`, { resourceType: 'Patient', id, identifier }),
+    ...range(8).map(() => put({ ...observation(patients[2]), meta })),
+  ])
+  await kill(custodian())
+  const before = await Promise.all(patients.map(knowledgeOf))
+  t.match(JSON.stringify(before[1].identity), /latest/i)
+  t.match(before[2].labels.join(), '"R"')
+  rmSync(dataDir, { recursive: true })
+
+  const line = new CommandLine(folder)
+  t.teardown(() => line.stop())
+  const governance = ['--governance', join(folder, 'governance.json')]
+  const run = await line.run('custody', 'recover', '--config', path, ...governance, '--json')
+  t.match(JSON.parse(run.stdout), { state: 'complete' })
+  assert.deepEqual(await Promise.all(patients.map(knowledgeOf)), before)
+})
