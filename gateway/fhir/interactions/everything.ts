@@ -8,6 +8,7 @@ import type { FhirJson } from '../json.ts'
 import { entryOf, MATCH, PageRequest } from '../search/bundle.ts'
 import { judgeBodies, openPage, type RowHit } from '../search/hits.ts'
 import { parseWantedRange } from '../search/matching.ts'
+import type { SortKey } from '../search/paging.ts'
 import { SERVED_TYPES } from '../search/parameters.ts'
 import { allowOnly, parseCount } from '../search/query.ts'
 import type { Chart } from '../read/chart.ts'
@@ -136,6 +137,20 @@ export function everythingOf(
   return collect(streamEverything(reading, subject, options))
 }
 
+/**
+ * Ids are random, so a page in their order opens every pack of a large chart. There, records that
+ * were stored together stay together. The first page chooses, and the cursor's length tells the rest.
+ */
+function inPageOrder(hits: readonly RowHit[], after: SortKey | undefined): readonly RowHit[] {
+  const isByTime = after === undefined ? hits.length > PAGE_LIMITS.entriesMax : after.length > 2
+  if (!isByTime) return hits
+  return hits.map(({ key, chart, row }) => ({
+    key: [key[0]!, row.timeMs ?? 0, row.id],
+    chart,
+    row,
+  }))
+}
+
 export async function everything(
   reading: Reading,
   id: string,
@@ -158,7 +173,7 @@ export async function everything(
     ? undefined
     : await select(reading, subject, options, { count, isFirstPage: after === undefined })
   if (selection === undefined) throw notFound()
-  const { hits } = selection
+  const hits = inPageOrder(selection.hits, after)
   const own = await openPage(hits, [], count, after)
   let [page, next] = [await selection.finish(own.page), own.next]
   const cited = next === undefined || selection.isSmall ? await selection.cited() : undefined
