@@ -319,6 +319,20 @@ await t.test('pages of a large chart hold each record once', LONG, async (t) => 
   const latest = `Observation?patient=${ida.id}&_sort=-date&_count=10`
   t.same(values(await visitor(latest)), numbers.slice(-10).reverse())
   t.equal((await ida.decisions()).bodies, 1)
+  const filtered = `${latest}&status=amended`
+  const first = await visitor(filtered)
+  const pair = [first, await visitor(nextOf(first))]
+  t.same(
+    pair.flatMap(values),
+    numbers
+      .filter((n) => n % 2)
+      .slice(-20)
+      .reverse(),
+  )
+  t.equal(first.json.total, undefined, 'a filter on bodies stops when its page is full')
+  const none = await visitor(`${latest}&status=cancelled`)
+  t.same([values(none), nextOf(none)], [[], undefined])
+  t.equal((await visitor(`${filtered}&_total=accurate`)).json.total, RECORDS / 2)
   const readWhole = async () => {
     const pages = await pagesOf(`Patient/${ida.id}/$everything?_count=${RECORDS / 2}`)
     const all = pages.flatMap(resources)

@@ -3,10 +3,11 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import { requireScope } from '../../auth/caller.ts'
 import type { FhirJson } from '../json.ts'
 import type { Chart } from '../read/chart.ts'
+import type { Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { entryOf, INCLUDE, MATCH, PageRequest, subsetOf } from './bundle.ts'
-import { decides, type Comparable } from './described.ts'
+import { decides, outlineOf, type Comparable } from './described.ts'
 import { keepMatches, placesOf, rowTest, type Places } from './find.ts'
 import { judgeBodies, openPage, type Hit, type Page } from './hits.ts'
 import { hitPages, openHits, recordsWith } from './indexes.ts'
@@ -19,6 +20,8 @@ import { parseQuery, type Query, type SortRule } from './query.ts'
 const KEY_CHARACTERS_MAX = 200
 /** One request looks at so many pages of the index for a match. */
 const INDEX_PAGES_MAX = 10
+/** So many bodies of a chart are opened for the sake of `total`, unless the caller asks for it. */
+const JUDGED_MAX = 2048
 
 /** Without rules, the newest clinical date comes first. */
 export function orderOf(
@@ -84,6 +87,7 @@ interface Search {
   readonly known: TypeParameters
   readonly order: Order<Comparable>
   readonly after: SortKey | undefined
+  readonly needsTotal: boolean
 }
 
 type Found = Page & { readonly total: number | undefined }
@@ -99,8 +103,11 @@ async function keysOf(
   return new Map(matches.map((each) => [each, order.keyOf(each)]))
 }
 
-/** Opens only the bodies whose descriptors do not decide, and those once in a visit. */
-async function hitsIn(search: Search, chart: Chart): Promise<Hit[]> {
+/**
+ * Opens only the bodies whose descriptors do not decide, and those once in a visit. Of very many, it
+ * opens only enough for the page, and then does not have `all` hits.
+ */
+async function hitsIn(search: Search, chart: Chart): Promise<{ hits: Hit[]; all: boolean }> {
   const { reading, query, known, order, after } = search
   const rows = (await chart.listing()).ofTypes([query.type])
   const rules = [...query.filters, ...query.sort]
@@ -114,17 +121,39 @@ async function hitsIn(search: Search, chart: Chart): Promise<Hit[]> {
   )
   const keys = await chart.memo<SortKey | null>(name, isVolatile && after === undefined)
   const test = await rowTest(reading, query, known)
+  const isOrdered = (outline: Comparable): boolean =>
+    query.sort.every(({ parameter }) => decides(outline, parameter, known))
   for (const row of rows) {
     const outline = keys.has(row) ? undefined : test(row)
     if (outline === null) keys.set(row, null)
-    else if (outline && query.sort.every(({ parameter }) => decides(outline, parameter, known)))
-      keys.set(row, order.keyOf(outline))
+    else if (outline && isOrdered(outline)) keys.set(row, order.keyOf(outline))
   }
-  await judgeBodies(chart, rows, keys, async (batch) => {
-    const found = await keysOf(search, batch)
-    return (served) => found.get(served) ?? null
-  })
-  return rows.filter((row) => keys.get(row)).map((row) => ({ key: keys.get(row)!, chart, row }))
+  const judge = (some: readonly Row[]): Promise<void> =>
+    judgeBodies(chart, some, keys, async (batch) => {
+      const found = await keysOf(search, batch)
+      return (served) => found.get(served) ?? null
+    })
+  const all = search.needsTotal || rows.filter((row) => !keys.has(row)).length <= JUDGED_MAX
+  if (all) await judge(rows)
+  else {
+    const placeOf = (row: Row): SortKey | undefined => {
+      const outline = outlineOf(row)
+      return outline && isOrdered(outline) ? order.keyOf(outline) : undefined
+    }
+    const open = rows.filter((row) => keys.get(row) !== null)
+    const places = new Map(open.map((row) => [row, keys.get(row) ?? placeOf(row)]))
+    await judge(open.filter((row) => !places.get(row)))
+    const placed = open.filter((row) => places.get(row))
+    const byPlace = { ...order, keyOf: (row: Row) => places.get(row)! }
+    // One match beyond the page shows that there is a next page.
+    for (let size = 2 * (query.count + 1); ; size *= 4) {
+      const { page, next } = pageOf(placed, byPlace, size, after)
+      await judge(page)
+      if (next === undefined || page.filter((row) => keys.get(row)).length > query.count) break
+    }
+  }
+  const matches = rows.filter((row) => keys.get(row))
+  return { hits: matches.map((row) => ({ key: keys.get(row)!, chart, row })), all }
 }
 
 async function sortedPage(search: Search, places: Places): Promise<Found> {
@@ -134,12 +163,16 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
     : places.served
   const keys = await keysOf(search, candidates ?? [])
   let hits: Hit[] = [...keys].map(([served, key]) => ({ key, served }))
+  let isCounted = true
   await forEachBounded(places.charts ?? [], CHARTS_AT_ONCE, async (chart) => {
-    hits = (await hitsIn(search, chart)).concat(hits)
+    const found = await hitsIn(search, chart)
+    hits = found.hits.concat(hits)
+    isCounted &&= found.all
   })
   const { page, next } = await openPage(hits, order.descending, query.count, after)
+  const total = isCounted ? hits.length : undefined
   // A record may have been corrected since its descriptor was read.
-  return { page: await keepMatches(reading, page, query, known), next, total: hits.length }
+  return { page: await keepMatches(reading, page, query, known), next, total }
 }
 
 /** The pages follow the index. The position is the index's cursor. */
@@ -169,10 +202,10 @@ export async function searchset(
   const known = await parametersOf(type)
   const query = parseQuery(type, request.params, known)
   const order = orderOf(query.sort, known.valuesOf)
-  const search = { reading, query, known, order, after: request.after }
+  const needsTotal = query.count === 0 || request.params.get('_total') === 'accurate'
+  const search = { reading, query, known, order, after: request.after, needsTotal }
   const places = await placesOf(reading, query, known, false)
-  const needsEveryHit =
-    query.sort.length > 0 || query.count === 0 || request.params.get('_total') === 'accurate'
+  const needsEveryHit = query.sort.length > 0 || needsTotal
   // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
   const { page, next, total } =
     places.codes && !needsEveryHit && (request.after?.length ?? 1) === 1
