@@ -16,7 +16,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
-import { enrolmentLocks, withLocks } from '../fhir/write/locks.ts'
+import { enrolmentLocks, withLocks } from '../core/locks.ts'
 import { asRefusal, matchPatients, withUploadPlan } from './import-plan.ts'
 
 /** The errors that the file or the chosen account causes. */

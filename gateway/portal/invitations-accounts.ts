@@ -16,7 +16,7 @@ import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { closedAmong } from '../core/ledger.ts'
 import { Refusal } from '../core/refusal.ts'
-import { enrolmentLocks, withLocks } from '../fhir/write/locks.ts'
+import { enrolmentLocks, withLocks } from '../core/locks.ts'
 
 export type PublicKeys = Readonly<Record<'signKey' | 'sealKey', Uint8Array>>
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { ContentSpool } from '../../cli/support/content-spool.ts'
+import { ContentSpool } from '../../cli/commands/chart/content-spool.ts'
 import { chartBundle } from '../../client/charts/bundle.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 

@@ -12,7 +12,7 @@ import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OpenChart, SOURCE } from './chart.ts'
 import { Journal, type ChartChange } from './journal.ts'
-import { chartLock } from './locks.ts'
+import { chartLock } from '../../core/locks.ts'
 
 const CHARTS_AT_ONCE = 4
 

@@ -10,7 +10,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { OpenCharts } from './chart.ts'
 import { store, type Change, type Versions } from './commit.ts'
-import { chartLock } from './locks.ts'
+import { chartLock } from '../../core/locks.ts'
 import type { Preparation } from './prepare.ts'
 import { asRefusal, notCollected } from './refusals.ts'
 

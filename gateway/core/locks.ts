@@ -1,7 +1,7 @@
 /** Holds several of the gateway's locks at once. */
-import { identifierKey, identityTerms, sourceIdKey } from '../../../custodian/patient-identity.ts'
-import type { PatientIdentity } from '../../../custodian/patient-identity.ts'
-import type { KeyedLock } from '../../../vault/disk/keyed-lock.ts'
+import { identifierKey, identityTerms, sourceIdKey } from '../../custodian/patient-identity.ts'
+import type { PatientIdentity } from '../../custodian/patient-identity.ts'
+import type { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 
 export const chartLock = (account: string): string => `chart ${account}`
 

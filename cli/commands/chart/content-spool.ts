@@ -3,8 +3,8 @@ import { createCipheriv, randomBytes, randomUUID } from 'node:crypto'
 import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ChartResource } from '../../client/charts/types.ts'
-import { invariant } from '../../primitives/assert.ts'
+import type { ChartResource } from '../../../client/charts/types.ts'
+import { invariant } from '../../../primitives/assert.ts'
 
 export class ContentSpool {
   readonly #key = randomBytes(32)
