@@ -194,7 +194,7 @@ t.test('cli/support/ holds only what two commands use, and imports no command', 
   const usedBy = (...files) =>
     unshared([...paths, helper], [...links, ...files.flatMap((from) => link(from, helper))])
   t.ok(usedBy('cli/commands/drug/drug.ts', 'cli/commands/drug/packs.ts').includes(helper))
-  t.notOk(usedBy('cli/commands/drug/drug.ts', 'cli/commands/chart.ts').includes(helper))
+  t.notOk(usedBy('cli/commands/drug/drug.ts', 'cli/commands/chart/chart.ts').includes(helper))
   // architecture.test.ts applies this to every import.
-  t.notOk(mayImport(helper, 'cli/commands/chart.ts', true))
+  t.notOk(mayImport(helper, 'cli/commands/chart/chart.ts', true))
 })
