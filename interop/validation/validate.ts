@@ -1,7 +1,7 @@
 // Validates resources against base FHIR R4. Profiles, and the definitions of extensions, are not
 // checked. The definitions and the FHIRPath engine are Medplum's. Its validator is not used: it
 // ignores required bindings, accepts times without a zone, and recurses without a limit.
-import type { Issue } from './walk.ts'
+import type { Issue } from './issue.ts'
 
 export type { Issue }
 

@@ -1,19 +1,10 @@
 // Walks one resource along its definition and collects the issues.
 import type { Definitions, Field, Shape } from './definitions.ts'
 import type { Invariant } from './invariants.ts'
+import type { Issue } from './issue.ts'
 import { PRIMITIVES } from './primitives.ts'
 import { bindingFault, namedType, targetFault, typesBy } from './targets.ts'
 import { isObject, objectsOf, type JsonObject } from './values.ts'
-
-export interface Issue {
-  readonly severity: 'error' | 'warning'
-  /** A code of http://hl7.org/fhir/issue-type. */
-  readonly code: string
-  /** The element, such as `Patient.name[0].given`. */
-  readonly expression: string
-  /** Names the element and the rule. It never quotes a value, which may be personal data. */
-  readonly message: string
-}
 
 /** Elements inside elements. The limit also bounds this walk's recursion. */
 export const DEPTH_MAX = 64
