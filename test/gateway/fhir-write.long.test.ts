@@ -533,6 +533,9 @@ await t.test('documents', LONG, async (t) => {
   const wrong = documentOf({ ...one, birthDate: '1950-01-01' }, [observation('Patient/1')])
   t.equal((await send('POST', '', wrong)).status, 409)
   t.equal((await send('POST', '', documentOf(one, [two]))).status, 422)
+  const unread = { resourceType: 'composition', subject: {}, confidentiality: 'V' }
+  const closed = await send('POST', '', documentOf(one, [observation('Patient/1')], unread))
+  t.match(diagnosis(closed), /Composition or Bundle cannot be read/)
   t.same(await Promise.all([one, two, stranger.made].map(levelsOf)), ['NNNNR', 'VVV', 'N'])
 })
 

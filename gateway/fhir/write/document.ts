@@ -103,7 +103,9 @@ async function entriesOf(
     const lasts = !taken.has(fullUrl) && (UUID_URN.test(fullUrl) || /^https?:/.test(fullUrl))
     taken.add(fullUrl)
     const name = lasts ? fullUrl : `${digest} ${entries.length}`
-    const uuid = UUID_URN.test(name) ? undefined : uuidFrom(Buffer.from(name))
+    // Two senders may both call their server localhost.
+    const scoped = lasts ? JSON.stringify([caller.grant.profile.id, name]) : name
+    const uuid = UUID_URN.test(name) ? undefined : uuidFrom(Buffer.from(scoped))
     const toWrite = (url: string, resource: JsonObject): Write => ({
       ...writeOf(caller, { method: 'POST', url, fullUrl: fullUrl || undefined }, resource, []),
       uuid,

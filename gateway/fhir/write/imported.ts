@@ -57,12 +57,14 @@ export async function importedWrite(
   const kept = fault.kind === 'original' ? originalOf({ json, bytes }) : json
   const resource = own === undefined || own.kind === 'invalid' ? kept : restricted(kept)
   const write = toWrite(asText(resource['resourceType']) ?? '', resource)
-  if (fault.kind === 'left-out')
-    write.refusal = noPatient(`it does not tell clearly which patient it is about: ${fault.rule}`)
-  if (fault.kind === 'original') {
-    write.standsFor = `${typeOf(json) ?? type}/${asText(json['id']) ?? ''}`
+  // Any other refusal would let a document go in without this entry's labels.
+  if (fault.kind === 'left-out') delete write.refusal
+  if (fault.kind === 'left-out' || fault.kind === 'original')
     await refusing([write], () => requireDispensable(json, fault, {}))
-  }
+  if (fault.kind === 'left-out')
+    write.refusal ??= noPatient(`it does not tell clearly which patient it is about: ${fault.rule}`)
+  if (fault.kind === 'original')
+    write.standsFor = `${typeOf(json) ?? type}/${asText(json['id']) ?? ''}`
   return { write, fault }
 }
 
