@@ -12,6 +12,7 @@ import { Cleanup } from './cleanup.ts'
 import { etcdVersion } from './etcd.ts'
 import { EtcdFigures } from './etcd-figures.ts'
 import { ETCD_VALUE_BYTES } from './etcd-client.ts'
+import { measureFeed } from './feed.ts'
 import { measureFhir } from './fhir.ts'
 import { MEASURE } from './figures.ts'
 import type { Bench } from './figures.ts'
@@ -63,6 +64,10 @@ async function run({ figures, quick, sizes, fhir, etcd: wanted }: Options, clean
     rows.push(...await measureGateway(sizes, cleanup, say))
     await cleanup.run()
   }
+  if (figures.includes('feed')) {
+    rows.push(...await measureFeed(sizes, cleanup, say))
+    await cleanup.run()
+  }
   if (figures.includes('fhir')) {
     rows.push(...await measureFhir({ sizes, fhir }, cleanup, say))
     await cleanup.run()
@@ -79,7 +84,7 @@ async function run({ figures, quick, sizes, fhir, etcd: wanted }: Options, clean
     say('recall')
     rows.push(...measureRecall(sizes))
   }
-  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'fhir' && name !== 'capacity' && name !== 'recall' && name !== 'presentation')
+  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'feed' && name !== 'fhir' && name !== 'capacity' && name !== 'recall' && name !== 'presentation')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
   const version = wanted ? etcdVersion() : undefined
   let etcd: EtcdFigures | undefined
