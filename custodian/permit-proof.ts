@@ -6,6 +6,7 @@ import { consents, pairKey, pairs } from '../contracts/consent/tables.ts'
 import { liveLists } from '../contracts/consent/directives.ts'
 import { activations } from '../contracts/membership/tables.ts'
 import { accounts } from '../contracts/identity/accounts.ts'
+import { merges } from '../contracts/identity/merges/tables.ts'
 import { records, sections } from '../contracts/records/tables.ts'
 import { remoteState } from '../datasets/remote-state.ts'
 import type { DecisionEvent } from '../primitives/calls/access.ts'
@@ -51,6 +52,7 @@ function keysOf(permit: DecisionEvent): Uint8Array[] {
     ...permit.sections.map((section) => sections.keyOf(record, version, section)),
     heads.keyOf(subject),
     liveLists.keyOf(subject),
+    merges.keyOf(subject),
     activations.keyOf(),
     marks.keyOf(record),
   ]

@@ -30,6 +30,12 @@ const contracts: Rows = {
   'identity.unlink': ['institution', '(refusals stay shared)'],
   'identity.unlink with approval': ['governance'],
   'identity.setSignIn': ['institution'],
+  'identity.merge': ['institution', '(it spreads only refusals)'],
+  'identity.unmerge': ['institution', '(the present refusals stay)'],
+  'identity.answerMerge': ['anyPatient'],
+  'identity.restateRefusals': ['patient'],
+  'identity.releaseRefusals': ['patient'],
+  'identity.releaseRefusals with approval': ['governance', "(of the account's institution)"],
 
   'consent.grant': ['anyPatient'],
   'consent.amend': ['patient'],
@@ -242,6 +248,9 @@ const rpc: Rows = {
   access_releaseCheck: ['member', 'service', '(a custodian of any member)'],
   access_permits: ['member', 'service', "(only its own member's)"],
   alert_list: ['auditor'],
+
+  merge_accounts: [...ANY_SIGNER, '(a reader is told only of accounts that it may open)'],
+  merge_status: CHART_KEEPERS,
 
   chart_changes: CHART_KEEPERS,
   chart_originals: CHART_KEEPERS,

@@ -344,6 +344,8 @@ export interface RpcChartChanges {
   readonly rows: readonly string[]
   /** how many format 1 records the subject has */
   readonly originals: number
+  /** the patient's merged accounts, the survivor first; absent if it is alone */
+  readonly merged?: readonly string[]
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
@@ -918,6 +920,46 @@ export interface RpcMembers {
   readonly asOf: AsOf
 }
 
+export interface RpcMergeEntry {
+  readonly change: 'asked' | 'merged' | 'declined' | 'unmerged' | 'released'
+  /** account id */
+  readonly from: string
+  /** account id */
+  readonly into: string
+  /** transaction id */
+  readonly transaction: string
+  /** block height; 0 is genesis */
+  readonly height: number
+  /** ms since the epoch, UTC */
+  readonly timeMs: number
+}
+
+export interface RpcMergeStatus {
+  /** the patient's merged accounts, the survivor first; absent if it is alone */
+  readonly merged?: readonly string[]
+  /** for `identity.answerMerge` and `identity.releaseRefusals` */
+  readonly revision: number
+  /** the claimed accounts with which a merge waits, and whether this one has agreed */
+  readonly questions: readonly {
+    /** account id */
+    readonly other: string
+    readonly agreed: boolean
+  }[]
+  /** refusals of merged accounts that are not yet signed again for this one */
+  readonly inherited: number
+  /** refusals that an unmerge has left on this account */
+  readonly kept: number
+  /** the length of the whole history */
+  readonly changes: number
+  /** oldest first, at most 500 */
+  readonly history: readonly RpcMergeEntry[]
+}
+
+export interface RpcMergedAccounts {
+  /** the patient's merged accounts, the survivor first; absent if it is alone */
+  readonly merged?: readonly string[]
+}
+
 export interface RpcNoteList {
   readonly items: readonly {
     /** the encoded note, as hex */
@@ -1240,6 +1282,8 @@ export interface RpcVisitState {
     /** the institution that registered it */
     readonly member: number
   }[]
+  /** the patient's merged accounts, the survivor first; absent if it is alone */
+  readonly merged?: readonly string[]
 }
 
 export interface RpcVisitVersions {
@@ -1399,6 +1443,29 @@ export interface SignedMethods {
       readonly consistency?: 'local' | 'linearizable'
     }
     readonly result: RpcReadBackAccounts
+  }
+  /** Lists the accounts that are merged with a patient account. */
+  merge_accounts: {
+    readonly params: {
+      /** account id */
+      readonly subject: string
+      readonly purpose?: 'BIORCH' | 'BTG' | 'CAREMGT' | 'CLINTRCH' | 'CLINTRCHNPC' | 'CLINTRCHPC' | 'CLINTRL' | 'CLMATTCH' | 'COC' | 'COVAUTH' | 'COVERAGE' | 'DISASTER' | 'DONAT' | 'DSRCH' | 'ELIGDTRM' | 'ELIGVER' | 'ENROLLM' | 'ERTREAT' | 'ETREAT' | 'FAMRQT' | 'FRAUD' | 'GOV' | 'HACCRED' | 'HCOMPL' | 'HDECD' | 'HDIRECT' | 'HDM' | 'HLEGAL' | 'HMARKT' | 'HOPERAT' | 'HOUTCOMS' | 'HPAYMT' | 'HPRGRP' | 'HQUALIMP' | 'HRESCH' | 'HSYSADMIN' | 'HTEST' | 'LABELING' | 'MEMADMIN' | 'METAMGT' | 'MILCDM' | 'MILDCRG' | 'PATADMIN' | 'PATRQT' | 'PATSFTY' | 'PERFMSR' | 'POARCH' | 'POPHLTH' | 'PRECLINTRCH' | 'PUBHLTH' | 'PWATRNY' | 'RECORDMGT' | 'REMITADV' | 'SUPNWK' | 'SYSDEV' | 'THREAT' | 'TRAIN' | 'TRANSRCH' | 'TREAT'
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcMergedAccounts
+  }
+  /** Returns the history of an account's merges, and what waits for the patient. */
+  merge_status: {
+    readonly params: {
+      /** account id */
+      readonly subject: string
+      /** where `history` starts */
+      readonly from?: number
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcMergeStatus
   }
   /** Returns a member's signed staff directory, or null if the node has none. */
   directory_get: {
@@ -1883,6 +1950,8 @@ export interface SignedMethods {
       readonly status: 'undivided' | 'found' | 'searching' | 'end'
       /** with `found`, the volume to request; with `searching`, the next `after` */
       readonly volume: string | null
+      /** the patient's merged accounts, the survivor first; absent if it is alone */
+      readonly merged?: readonly string[]
     }
   }
   /** Returns who holds the key shares of all packs, and the recoveries and successors. */

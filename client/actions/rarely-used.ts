@@ -1,6 +1,7 @@
 /** The actions that `on-demand.ts` loads. One module, so that a bundler makes one chunk of them. */
 export * from './alerts.ts'
 export * from './list-searches.ts'
+export * from './merges.ts'
 export * from './policy.ts'
 export * from './erase.ts'
 export * from './publish-directory.ts'

@@ -1,5 +1,6 @@
 /** Words a notice for its reader. It uses nothing that the sender typed. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { mergeSentence } from '../audit/merge-sentence.ts'
 import type { RequesterAt } from '../audit/requesters.ts'
 import { requesterWords } from '../audit/sentence.ts'
 import type { Notice } from './notice.ts'
@@ -102,6 +103,11 @@ function words(notice: Notice, personAt: RequesterAt | undefined, members?: Memb
           : 'Your consents and refusals stay, so check that you know them all.'
       return `your account lost a key. ${consents}${ended('guardians', event.guardians)}${ended('representatives', event.representatives)}`
     }
+    case 'guardians.mergeChanged':
+      return mergeSentence(
+        { ...event, from: toHex(event.from), into: toHex(event.into) },
+        their('institution'),
+      )
     case 'guardians.confirmed':
       return `${patient} reviewed what the account's earlier keys had set up.`
     case 'search.claimed':

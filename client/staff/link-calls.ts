@@ -1,6 +1,7 @@
 /** Sends the calls that link accounts, and signs the governance key's approval of them. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { CallArgs } from '../../primitives/calls/index.ts'
+import type { mergeCalls } from '../../primitives/calls/merges.ts'
 import { linkApproval, type personCalls } from '../../primitives/calls/persons.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Signer } from '../../primitives/signature.ts'
@@ -13,7 +14,7 @@ import { catchUp } from '../proven-rows.ts'
 import { provenPeople } from './people.ts'
 
 /** Throws `UPGRADE_VOTE_MISSING`. */
-export async function sendLinkCall<N extends keyof typeof personCalls>(
+export async function sendLinkCall<N extends keyof typeof personCalls | keyof typeof mergeCalls>(
   client: Client,
   call: N,
   args: CallArgs<'identity', N>,

@@ -16,10 +16,13 @@ import type { Basis } from '../consent/basis.ts'
 import { coversUse } from '../consent/coverage.ts'
 import { directives as directiveRows, liveDirectives } from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
+import { inheritedRefusals, isBinderInDoubt, rulingsOnAnything } from '../consent/inherited.ts'
 import { personFacts } from '../consent/person-facts.ts'
 import { consents } from '../consent/tables.ts'
+import { namesPerson } from '../guardians/oversight.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'
+import { storedMergeRow } from '../identity/merges/tables.ts'
 import { lendersIn, personRowOf } from '../identity/persons.ts'
 import { authorLimit, isAuthorInDoubt } from './authors.ts'
 import { byPreference, entryMatcher } from './entry-matcher.ts'
@@ -78,10 +81,21 @@ export function consentJudge(
   const directives = liveDirectives(reader, use.subject).filter(({ terms }) =>
     isInForce(terms, timeMs),
   )
-  const isOverridden = use.isAnonymous === true || directives.some(({ terms }) => terms.exclusive)
+  const merged = storedMergeRow(sources, use.subject)
+  const inherited = (merged ? inheritedRefusals(sources, use.subject) : []).filter(({ terms }) =>
+    isInForce(terms, timeMs),
+  )
+  const isOverridden =
+    use.isAnonymous === true ||
+    [...directives, ...inherited].some(({ terms }) => terms.exclusive) ||
+    (merged !== undefined && isBinderInDoubt(reader, merged, use.subject))
+  // A representative must not share what an inherited refusal closes to them.
+  const mayPermit = ({ id, author, patient }: ListedDirective): boolean =>
+    mayRestOn(id) && (equalBytes(author, patient) || !namesPerson(sources, inherited, author))
   const judges = [
     grantsJudge(sources, use, mayRestOn),
-    directivesJudge(sources, use, directives, mayRestOn),
+    directivesJudge(sources, use, directives, mayPermit),
+    inheritedJudge(sources, use, inherited),
     isOverridden || !mayRestOn(IMPLICIT_BASIS) ? undefined : implicitJudge(sources, use),
   ].filter((each) => each !== undefined)
   const strongest = (verdicts: readonly Verdict[]): Verdict =>
@@ -130,24 +144,48 @@ function grantsJudge(
   return { overall: verdictOf(grants[0]), on: (items) => verdictOf(match(items)) }
 }
 
+function ruleUse(
+  sources: UseSources,
+  use: ConsentUse,
+  listed: readonly ListedDirective[],
+): RuleUse {
+  const requester = personFacts(sources, use.requester, listed)
+  // An ordinary request must not get around the second step, of which the patient is told.
+  const declared = use.emergency !== undefined && (use.emergency.full || use.scope === 'emergency')
+  return { ...use, timeMs: sources.timeMs, requester, declared }
+}
+
+/** Another account's tags mean nothing here, so its refusal of anything closes everything. */
+function inheritedJudge(
+  sources: UseSources,
+  use: ConsentUse,
+  inherited: readonly ListedDirective[],
+): ConsentJudge | undefined {
+  if (inherited.length === 0) return undefined
+  const rulings = rulingsOnAnything(inherited, ruleUse(sources, use, inherited))
+  for (const [at, ruling] of rulings.entries()) {
+    if (ruling.effect !== 'deny') continue
+    const { id, version } = inherited[at]!
+    const overall: Verdict = { cause: 'refusal', consent: { id, version, rule: ruling.rule } }
+    return { overall, on: () => overall }
+  }
+  return undefined
+}
+
 function directivesJudge(
   sources: UseSources,
   use: ConsentUse,
   directives: readonly ListedDirective[],
-  mayRestOn: (id: Uint8Array) => boolean,
+  mayPermit: (directive: ListedDirective) => boolean,
 ): ConsentJudge | undefined {
   if (directives.length === 0) return undefined
-  const { timeMs } = sources
-  const requester = personFacts(sources, use.requester, directives)
-  // An ordinary request must not get around the second step, of which the patient is told.
-  const declared = use.emergency !== undefined && (use.emergency.full || use.scope === 'emergency')
   const matcher = directiveMatcher(
     directives.map(({ terms }) => terms),
-    { ...use, timeMs, requester, declared },
+    ruleUse(sources, use, directives),
     sources,
   )
   const grounds = directives.map((each) =>
-    mayRestOn(each.id) && !isAuthorInDoubt(sources, each)
+    mayPermit(each) && !isAuthorInDoubt(sources, each)
       ? { id: each.id, until: each.terms.rules[0]!.until }
       : undefined,
   )

@@ -7,11 +7,13 @@ import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { coversUse } from '../consent/coverage.ts'
 import type { ListedDirective } from '../consent/directives.ts'
+import { keptRefusals } from '../consent/inherited.ts'
 import { personFacts } from '../consent/person-facts.ts'
 import { consents, earlierTerms } from '../consent/tables.ts'
 import { refusedAccounts } from '../guardians/oversight.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { readAccount, suspensions } from '../identity/accounts.ts'
+import { bindersIn, merges } from '../identity/merges/tables.ts'
 import { personRowOf } from '../identity/persons.ts'
 import { protocolAt } from '../membership/protocol.ts'
 import type { Reader } from '../runtime/table.ts'
@@ -68,19 +70,27 @@ export function mayBeReleased(reader: Reader, person: SelectedPerson, use: Relea
   const account = readAccount(reader, person.account)
   if (account?.kind !== 'patient' || account.member !== contributor) return false
   if (wasSuspended(reader, person.account, use)) return false
-  const directives = directivesAsOf(reader, person.account, (version) => heldFor(version, readAtHeight, timeMs))
+  const own = directivesAsOf(reader, person.account, (version) => heldFor(version, readAtHeight, timeMs))
+  const directives = [...own, ...mergedThen(reader, person.account, use)]
   const times = use.isPlanned === true ? [timeMs, timeMs + MAKING_MS] : [timeMs]
   const isRefused = (party: Party): boolean => directives.some(({ terms }) => times.some((at) => refusesExport(terms, { party, purpose, level, timeMs: at })))
   const asking = { account: requester, member: requesterMember }
   const couldBeAnyone = use.isForAnyone === true || (directives.length > 0 && readAccount(reader, requester)?.kind === 'anonymous')
   if (isRefused(couldBeAnyone ? {} : asking)) return false
   if (directives.length > 0 && othersOf(reader, directives, use).some((other) => isRefused({ ...asking, account: other }))) return false
-  const cited = directives.find(({ id, version, sinceHeight }) => equalBytes(id, person.consent) && version === person.consentVersion && sinceHeight <= readAtHeight)
+  const cited = own.find(({ id, version, sinceHeight }) => equalBytes(id, person.consent) && version === person.consentVersion && sinceHeight <= readAtHeight)
   const terms = cited === undefined ? termsAt(reader, person, readAtHeight, timeMs) : undefined
   const serves = (party: Party): boolean => (cited === undefined ? terms !== undefined && grantCarries(terms, party, use) : permitsExport(cited.terms, { party, purpose, level, timeMs }))
   if (!serves(asking) && !(serves({ member: contributor }) && !isRefused({ member: contributor }))) return false
   const sinceHeight = (): bigint => (cited ?? reader.get(earlierTerms, person.consent, person.consentVersion) ?? reader.get(consents, person.consent)!).sinceHeight
   return !wasPaused(reader, person.account, sinceHeight, use) && (cited === undefined || mayAuthorExport(reader, cited, directives, use))
+}
+
+/** The directives of merged accounts, which only refuse here. A merge after the author read the consents must not put an honest author in the wrong. */
+function mergedThen(reader: Reader, account: Uint8Array, { readAtHeight, timeMs, isPlanned }: ReleaseUse): ListedDirective[] {
+  const row = reader.get(merges, account)
+  if (row === undefined || (isPlanned !== true && heldFor(row, readAtHeight, timeMs))) return []
+  return [...keptRefusals(reader, row), ...bindersIn(row.group, account).flatMap((other) => directivesAsOf(reader, other, (version) => heldFor(version, readAtHeight, timeMs)))]
 }
 
 function wasSuspended(reader: Reader, account: Uint8Array, { readAtHeight, timeMs }: ReleaseUse): boolean {

@@ -5,6 +5,7 @@ import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { liveDirectives } from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
+import { inheritedRefusals } from '../consent/inherited.ts'
 import { accountsOfPerson, personRowOf } from '../identity/persons.ts'
 import type { Reader } from '../runtime/table.ts'
 import { familyOf, isSuspended, mayRepresent } from './read.ts'
@@ -24,6 +25,16 @@ export function refusedAccounts({ terms }: ListedDirective, timeMs: bigint): Uin
     .flatMap(({ kind, value }) => (kind === 'account' ? [value] : []))
 }
 
+export function namesPerson(
+  sources: FamilySources,
+  refusals: readonly ListedDirective[],
+  account: Uint8Array,
+): boolean {
+  const named = refusals.flatMap((each) => refusedAccounts(each, sources.timeMs))
+  if (named.length === 0) return false
+  return accountsOfPerson(sources, account).some((own) => named.some((id) => equalBytes(id, own)))
+}
+
 export interface Refusals {
   /** Whether any refusal names the account, or another account of the same person. */
   names(account: Uint8Array): boolean
@@ -31,36 +42,33 @@ export interface Refusals {
   patientNames(account: Uint8Array): boolean
   /**
    * Whether the others may decide without the account. The operator key alone can link, so a link
-   * counts here only if the account or the governance key has confirmed it.
+   * counts here only if the account or the governance key has confirmed it. For the same reason, a
+   * merged account's refusal excuses nobody.
    */
   excuses(account: Uint8Array): boolean
 }
 
 export function refusalsOf(sources: FamilySources, subject: Uint8Array): Refusals {
   const directives = liveDirectives(sources.reader, subject)
-  const namedIn = (listed: readonly ListedDirective[]): Uint8Array[] =>
-    listed.flatMap((each) => refusedAccounts(each, sources.timeMs))
-  const testOf =
-    (
-      named: readonly Uint8Array[],
-      ownOf: (account: Uint8Array) => Uint8Array[],
-    ): Refusals['names'] =>
-    (account) =>
-      named.length > 0 && ownOf(account).some((own) => named.some((id) => equalBytes(id, own)))
-  const linked = (account: Uint8Array): Uint8Array[] => accountsOfPerson(sources, account)
+  const all = [...directives, ...inheritedRefusals(sources, subject)]
+  const isPatients = ({ author, patient }: ListedDirective): boolean => equalBytes(author, patient)
   const confirmed = (account: Uint8Array): Uint8Array[] =>
-    linked(account).filter(
+    accountsOfPerson(sources, account).filter(
       (other) =>
         equalBytes(other, account) ||
         personRowOf(sources, other).links.some(
           (link) => link.state === 'confirmed' && equalBytes(link.account, account),
         ),
     )
-  const byPatient = namedIn(directives.filter(({ author }) => equalBytes(author, subject)))
+  const excused = directives
+    .filter(isPatients)
+    .flatMap((each) => refusedAccounts(each, sources.timeMs))
   return {
-    names: testOf(namedIn(directives), linked),
-    patientNames: testOf(byPatient, linked),
-    excuses: testOf(byPatient, confirmed),
+    names: (account) => namesPerson(sources, all, account),
+    patientNames: (account) => namesPerson(sources, all.filter(isPatients), account),
+    excuses: (account) =>
+      excused.length > 0 &&
+      confirmed(account).some((own) => excused.some((id) => equalBytes(id, own))),
   }
 }
 

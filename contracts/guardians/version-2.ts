@@ -7,6 +7,8 @@ import { guardiansCalls, guardiansEvents, petitionState } from '../../primitives
 import type { Family, Petition, PetitionAim } from '../../primitives/calls/guardians.ts'
 import { keyIdToPublicKey } from '../../primitives/signature.ts'
 import { accounts } from '../identity/accounts.ts'
+import { mergeNotices } from '../identity/merges/calls.ts'
+import { awaitAgreement, isClaimed } from '../identity/merges/groups.ts'
 import { call, defineContract, pass, sourcesOf } from '../runtime/contract.ts'
 import type { ApplyContext, CheckContext } from '../runtime/contract.ts'
 import { electorateOf, standingApprovals } from './approvals.ts'
@@ -150,9 +152,11 @@ const complete = call({
   },
   apply(context, { petition: id }, { found, standing }) {
     const { subject, aim } = found
+    const wasClaimed = isClaimed(context, subject)
     if (aim.kind === 'recovery' || aim.kind === 'handover')
       recordKeyChange(context, subject, isSuspended(context, subject) ? 'theft' : aim.kind)
     carryOut(context, id, { found, family: familyOf(context, subject), standing })
+    if (!wasClaimed) awaitAgreement(context, subject)
   },
 })
 
@@ -161,10 +165,12 @@ export const guardiansV2 = defineContract({
   version: 2,
   codes: { ...GUARDIANS_CODES, ...GUARDIANS_V2_CODES },
   calls: { ...guardians.calls, petition, approve, complete, confirm },
-  indexRows: (event, reader) =>
-    event.name === 'keysChanged'
+  indexRows(event, reader) {
+    if (event.name === 'mergeChanged') return mergeNotices(event, reader)
+    return event.name === 'keysChanged'
       ? keyChangeNotices(event, reader)
-      : guardians.indexRows!(event, reader),
+      : guardians.indexRows!(event, reader)
+  },
   proofRights: [
     ...guardians.proofRights!,
     {

@@ -41,3 +41,18 @@ export const READ_BACK_CODES = {
     "the account's keys or approvals have changed since this approval was signed; check the account, and approve it again",
   READ_BACK_SIGNATURE_INVALID: "the approval is not signed with the member's governance key",
 } as const
+
+export const MERGE_CODES = {
+  MERGE_INVALID:
+    'a merge needs two different patient accounts of the calling institution that are not erased, and only a patient answers one',
+  MERGES_TOO_MANY:
+    'at most 32 accounts can be merged, and at most 8 merges of one account can wait for agreement',
+  MERGE_REVISION_STALE:
+    'a merge of the account was undone or declined since this was signed; check it and sign again',
+  KEPT_REFUSALS_TOO_MANY:
+    'an account would keep more than 128 refusals of other accounts; release, revoke or sign some again first',
+  RESTATEMENT_INVALID:
+    "each refusal must be the sender's, and each copy a refusal that a merged account signed itself, both in their newest version",
+  RELEASE_NOT_APPROVED:
+    "only the account itself, or its institution with the governance key's approval, can release these refusals",
+} as const

@@ -3,9 +3,14 @@ export const POLICY_READS = {
   'membership.members': 'read', 'identity.accounts': 'read', 'identity.attributes': 'read', 'identity.persons': 'read', 'identity.withdrawn': 'read', 'policy.current': 'read', 'policy.certified': 'read', 'credentials.requests': 'read',
 } as const
 
+/** The tables that `inheritedRefusals` reads. */
+const MERGE_READS = {
+  'identity.merges': 'read', 'identity.restatements': 'read', 'guardians.keyChanges': 'read', 'consent.directives': 'read', 'consent.earlierDirectives': 'read', 'consent.liveDirectives': 'read',
+} as const
+
 /** The tables that `consentJudge` reads. */
 const CONSENT_READS = {
-  'guardians.keyChanges': 'read',
+  ...MERGE_READS,
   ...POLICY_READS, 'identity.groups': 'read', 'consent.consents': 'read', 'consent.pairs': 'read', 'consent.directives': 'read', 'consent.liveDirectives': 'read',
 } as const
 
@@ -21,6 +26,7 @@ export const COIN_WRITES = {
  */
 export const PERMISSIONS = {
   identity: {
+    ...MERGE_READS, 'identity.merges': 'write', 'identity.mergeHistory': 'write', 'identity.restatements': 'write', 'charts.heads': 'read', 'charts.closedCharts': 'read', 'charts.successors': 'read',
     'guardians.families': 'write', 'guardians.keyChanges': 'write',
     'identity.keyHandovers': 'write',
     'membership.members': 'read', 'identity.accounts': 'write', 'identity.attributes': 'write', 'identity.sequences': 'write', 'identity.suspensions': 'write',
@@ -29,6 +35,7 @@ export const PERMISSIONS = {
     'identity.persons': 'write', 'identity.withdrawn': 'write',
   },
   consent: {
+    ...MERGE_READS,
     'identity.persons': 'read',
     'membership.members': 'read', 'identity.accounts': 'read', 'identity.sequences': 'write',
     'consent.consents': 'write', 'consent.earlier': 'write', 'consent.pairs': 'write', 'consent.tombstones': 'write', 'consent.counts': 'write', 'consent.lists': 'write',
@@ -67,6 +74,7 @@ export const PERMISSIONS = {
     ...POLICY_READS, 'charts.successors': 'read', 'emergency.emergencies': 'write', 'emergency.newest': 'write', 'emergency.unreviewed': 'write', 'emergency.bars': 'write',
   },
   guardians: {
+    ...MERGE_READS, 'identity.merges': 'write', 'identity.mergeHistory': 'write',
     'consent.directives': 'read', 'consent.liveDirectives': 'read', 'guardians.keyChanges': 'write', 'guardians.approvalHeights': 'write',
     'identity.persons': 'read',
     'identity.keyHandovers': 'write',

@@ -106,20 +106,23 @@ function inEmergency(
   subject: Uint8Array,
   account: Account,
 ): Disclosure | undefined {
-  const use = { action: 'read', purpose: 'BTG', implicit: 'deny', scope: 'emergency' } as const
-  const emergency = { full: true, until }
-  const consents = consentJudge(sources, {
-    ...use,
-    subject,
-    requester,
-    emergency,
-    localPurpose: null,
-  })
-  if (consents.overall.cause === 'refusal') return undefined
+  if (refusesBreakGlass(sources, requester, subject)) return undefined
   const overall: Verdict = { cause: 'break-glass', ground: { id, until } }
   const closed = { on: () => NOT_FOUND, verdictOn: () => NOT_FOUND, groundFor: () => undefined }
   return {
     authority: { ...closed, subject: account, subjectId: subject, overall, policyVersion: null },
     entries: [],
   }
+}
+
+/** Whether a refusal closes the whole chart to this requester in an emergency. */
+export function refusesBreakGlass(
+  sources: UseSources,
+  requester: Uint8Array,
+  subject: Uint8Array,
+): boolean {
+  const use = { action: 'read', purpose: 'BTG', implicit: 'deny', scope: 'emergency' } as const
+  const emergency = { full: true, until: sources.timeMs }
+  const asked = { ...use, subject, requester, emergency, localPurpose: null }
+  return consentJudge(sources, asked).overall.cause === 'refusal'
 }

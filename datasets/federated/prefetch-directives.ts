@@ -1,6 +1,7 @@
 /** Fetches many people's directives and changes of keys in a few requests, before each is judged. */
 import { directiveCounts, directiveLists, directives } from '../../contracts/consent/directives.ts'
 import { keyChanges } from '../../contracts/guardians/tables.ts'
+import { merges } from '../../contracts/identity/merges/tables.ts'
 import type { RemoteState } from '../remote-state.ts'
 
 export async function prefetchDirectives(
@@ -8,7 +9,9 @@ export async function prefetchDirectives(
   people: readonly { readonly account: Uint8Array }[],
 ): Promise<void> {
   await state.prefetch(
-    people.flatMap(({ account }) => [directiveCounts.keyOf(account), keyChanges.keyOf(account)]),
+    people.flatMap(({ account }) =>
+      [directiveCounts, keyChanges, merges].map((table) => table.keyOf(account)),
+    ),
   )
   const places = await state.read((reader) =>
     people.flatMap(({ account }) =>

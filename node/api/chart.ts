@@ -33,6 +33,7 @@ import type { ChartAccess, ChartRecords } from '../../rpc/shapes/chart-reader.ts
 import type { GroupStatus, StagedPacks } from '../../rpc/shapes/chart-group.ts'
 import type { ChartService } from '../charts/chart-service.ts'
 import { custodiansOf, listEnd } from '../charts/erasure-state.ts'
+import { mergedField, mergedWith } from '../charts/merged-accounts.ts'
 import { finalPermit, releaseRefused, requireInForce } from '../charts/permits.ts'
 import type { EntryPermit, PermitParts } from '../charts/permits.ts'
 import { dealingOf } from '../charts/share-holder.ts'
@@ -121,6 +122,7 @@ export class NodeChart implements ChartPort {
       head: head === undefined ? null : toHex(encode(chartHead, head)),
       rows: listRows(reader, id, from, isPaged),
       originals: recordCount(reader, id),
+      ...mergedField(id, mergedWith(reader, id)),
       asOf: this.#head.asOf,
     }
   }

@@ -22,6 +22,7 @@ import { NodeEvents } from './events.ts'
 import { NodeFamily } from './family.ts'
 import { Head } from './head.ts'
 import { NodeIndex } from './search-index.ts'
+import { nodeMerges } from './merges.ts'
 import { NodeNotes } from './notes.ts'
 import { NodeNotices } from './notices.ts'
 import { NodeReads } from './reads.ts'
@@ -55,6 +56,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     search: new NodeSearch(node, searches, head),
     chart: new NodeChart(node, charts, head, transactions),
     directory: new NodeDirectory(node, directories),
+    merge: nodeMerges(node),
     visit: new NodeVisits(node),
     volume: new NodeVolumes(node),
     index: new NodeIndex(node, searchKeys),

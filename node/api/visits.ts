@@ -13,6 +13,7 @@ import type { VisitPort, VisitQuestion } from '../../rpc/methods/visit.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { VisitRows, VisitState, VisitVersions } from '../../rpc/shapes/visit.ts'
 import { isOneImport, revisionOf, rowAt } from '../charts/chart-walk.ts'
+import { mergedField, mergedForReader } from '../charts/merged-accounts.ts'
 import { permittedOlderRecords } from '../charts/older-records.ts'
 import { finalPermit, releaseRefused, type PermitParts } from '../charts/permits.ts'
 import { VisitWatch } from '../charts/visit-watch.ts'
@@ -65,6 +66,7 @@ export class NodeVisits implements VisitPort {
       changed: watch && watch.id === question.visit ? watch.changes.slice(question.seen) : [],
       divided: watch !== undefined && isDivided(present().reader, subject),
       older: older.map((each) => ({ ...each, record: toHex(each.record) })),
+      ...mergedField(subject, mergedForReader(present(), use)),
     }
   }
 

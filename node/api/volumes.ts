@@ -7,6 +7,7 @@ import { decode } from '../../primitives/codec.ts'
 import type { NextVolume, VolumePort, VolumeQuery } from '../../rpc/methods/volume.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import { authorityByVolumes, findVolume } from '../charts/find-volume.ts'
+import { mergedField, mergedForReader } from '../charts/merged-accounts.ts'
 import { presentSources } from './chart-reader.ts'
 import type { NodeView } from './node-view.ts'
 import { Turns } from './turns.ts'
@@ -34,14 +35,15 @@ export class NodeVolumes implements VolumePort {
       const next = BigInt(this.#node.parts.world.height + 1)
       return { ...present, protocol: protocolAt(present.reader, next) }
     }
+    const merged = mergedField(asked.subject, mergedForReader(sources(), asked))
     if (after === undefined && authorityByVolumes(sources(), asked) === undefined)
-      return { status: 'undivided', volume: null }
+      return { status: 'undivided', volume: null, ...merged }
     await catchUp()
     const deadline = performance.now() + SEARCH_MS
     for (let last = after; ;) {
       await this.#turns.next()
       const step = findVolume(sources(), asked, last)
-      if (step.status !== 'searching' || performance.now() > deadline) return step
+      if (step.status !== 'searching' || performance.now() > deadline) return { ...step, ...merged }
       last = step.volume!
     }
   }

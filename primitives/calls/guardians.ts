@@ -6,6 +6,7 @@ import { sealKey } from '../seal-key.ts'
 import { BLOCK_DAY_MS } from '../time.ts'
 import { FAMILY_MAX, keysChangedEvent } from './key-changes.ts'
 import { confidentiality } from './labels.ts'
+import { mergeChanged } from './merges.ts'
 
 const MINUTE_MS = 60_000n
 
@@ -152,6 +153,7 @@ export const guardiansEvents = {
   completed: struct(about),
   vetoed: struct({ subject: accountId }),
   keysChanged: keysChangedEvent,
+  mergeChanged,
   confirmed: struct({ subject: accountId }),
 } as const
 

@@ -6,6 +6,7 @@ import { attribute } from './attributes.ts'
 import { readBackCalls, readBackEvents } from './read-back.ts'
 import { personCalls, personEvents } from './persons.ts'
 import { keysChangedEvent } from './key-changes.ts'
+import { mergeCalls, mergeChanged } from './merges.ts'
 
 /** A key of an account: a signing key (algorithm byte ‖ key) or an X25519 key to which others seal. */
 export const accountKey = variant({ sign: keyId, seal: sealKey })
@@ -43,6 +44,7 @@ export const identityCalls = {
   enrollUnclaimed: struct({ sealKey }),
   claim: struct({ account: accountId, signKey: keyId, sealKey }),
   ...personCalls,
+  ...mergeCalls,
 } as const
 
 export const identityEvents = {
@@ -58,4 +60,5 @@ export const identityEvents = {
   ...readBackEvents,
   claimed: struct({ account: accountId }),
   ...personEvents,
+  mergeChanged,
 } as const

@@ -12,6 +12,7 @@ import { custodyMethods, type CustodyPorts } from './custody.ts'
 import { directoryMethods, type DirectoryPorts } from './directory.ts'
 import { familyMethods, type FamilyPorts } from './family.ts'
 import { identityMethods, type IdentityPorts } from './identity.ts'
+import { mergeMethods, type MergePorts } from './merge.ts'
 import { noteMethods, type NotePorts } from './note.ts'
 import { noticeMethods, type NoticePorts } from './notice.ts'
 import { recordMethods, type RecordPorts } from './record.ts'
@@ -28,6 +29,7 @@ export type RpcPorts = { readonly requests: RequestVerifier }
   & TxPorts
   & ChainPorts
   & IdentityPorts
+  & MergePorts
   & DirectoryPorts
   & ConsentPorts
   & NotePorts
@@ -50,6 +52,7 @@ const methods = [
   ...txMethods,
   ...chainMethods,
   ...identityMethods,
+  ...mergeMethods,
   ...directoryMethods,
   ...consentMethods,
   ...noteMethods,

@@ -6,10 +6,12 @@ import { methodDefiner } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'
 import { auth, hash, hexUpTo, nullable, oneOf, record } from '../schema.ts'
 import { callerOf } from '../signed.ts'
+import { mergedAccounts } from '../shapes/merge.ts'
 
 const nextVolume = record({
   status: oneOf(['undivided', 'found', 'searching', 'end']),
   volume: nullable(hash('with `found`, the volume to request; with `searching`, the next `after`')),
+  ...mergedAccounts.properties,
 })
 export type NextVolume = Static<typeof nextVolume>
 

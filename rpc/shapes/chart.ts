@@ -13,6 +13,7 @@ import {
   slug,
   transactionId,
 } from '../schema.ts'
+import { mergedAccounts } from './merge.ts'
 
 /** No pattern: checking megabytes of hex against one would cost more than serving them. */
 const encoded = (description: string) => Type.String({ description: `${description}, as hex` })
@@ -26,6 +27,7 @@ export const chartChanges = record({
   head: nullable(encoded('the encoded head of the chart; null if nothing is stored')),
   rows: Type.Array(encoded('one encoded row of the log')),
   originals: Type.Integer({ minimum: 0, description: 'how many format 1 records the subject has' }),
+  ...mergedAccounts.properties,
   asOf,
 })
 export type ChartChanges = Static<typeof chartChanges>

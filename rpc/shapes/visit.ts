@@ -3,6 +3,7 @@ import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { hexBytes, nullable, record, recordId, timeMs } from '../schema.ts'
 import { chartRecords } from './chart-reader.ts'
+import { mergedAccounts } from './merge.ts'
 
 export const visitState = record({
   visit: nullable(hexBytes(16, 'the visit that holds now; null if nothing may be kept')),
@@ -10,6 +11,7 @@ export const visitState = record({
   changed: Type.Array(recordId, { description: 'the changes after `seen`, oldest first' }),
   divided: Type.Boolean({ description: 'whether the visit holds and the chart has volumes' }),
   older: chartRecords.properties.items,
+  ...mergedAccounts.properties,
 })
 export type VisitState = Static<typeof visitState>
 

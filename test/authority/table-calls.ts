@@ -22,6 +22,7 @@ import { openingId } from '../../primitives/calls/credentials.ts'
 import { orderId } from '../../primitives/calls/drugs.ts'
 import { changeId, yesBallot } from '../../primitives/calls/features.ts'
 import { anonymizationEvents, ROLES } from '../../primitives/calls/index.ts'
+import { releaseApproval } from '../../primitives/calls/merges.ts'
 import { linkApproval } from '../../primitives/calls/persons.ts'
 import { readBackApprovalBytes } from '../../primitives/calls/read-back.ts'
 import { searchedEvent } from '../../primitives/calls/search.ts'
@@ -110,6 +111,34 @@ function* persons(world) {
   const pair = { account: world.doctor.account, other: signIn, approval: null }
   world.must(world.institution(2), 'identity.link', pair)
   yield ['identity.confirmLink', { other: signIn, confirmed: true }]
+}
+
+function* merges(world) {
+  const { patient } = world.callers
+  const double = world.enroll(1, 'patient', 'double')
+  const { account } = patient
+  const pair = { from: double.account, into: account }
+  const invalid = orElse('MERGE_INVALID')
+  yield ['identity.merge', pair, invalid]
+  const answer = { revision: 0, other: double.account, agrees: true }
+  yield ['identity.answerMerge', answer, invalid]
+  world.must(patient, 'identity.answerMerge', answer)
+  world.must(double, 'identity.answerMerge', { ...answer, other: account })
+  const terms = termsOf([ruleOf('deny', { actors: [person(world.staff('unwanted'))] })])
+  const [refusal, copy] = [patient, double].map((by) => {
+    const args = { seq: world.seq, patient: by.account, replaces: null, terms }
+    return { id: world.must(by, 'consent.direct', args), version: 1 }
+  })
+  yield ['identity.restateRefusals', { items: [{ refusal, copy }] }, orElse('RESTATEMENT_INVALID')]
+  yield ['identity.unmerge', pair, invalid]
+  const [release, unapproved] = [{ account, revision: 1 }, orElse('RELEASE_NOT_APPROVED')]
+  yield ['identity.releaseRefusals', { ...release, approval: null }, unapproved]
+  const approved = releaseApproval(world.chain, account, 1)
+  yield [
+    'identity.releaseRefusals with approval',
+    (caller) => ({ ...release, approval: keyOf(caller).sign(approved) }),
+    unapproved,
+  ]
 }
 
 function* consent(world) {
@@ -413,6 +442,7 @@ export function* contractCases(world) {
   for (const part of [
     identity,
     persons,
+    merges,
     consent,
     reading,
     charts,

@@ -108,7 +108,13 @@ async function* family({ callers: { patient, doctor }, consent }) {
 
 async function* charts({ callers: { patient, doctor, auditor } }) {
   const subject = toHex(patient.id)
-  for (const name of ['record_list', 'chart_changes', 'chart_originals'])
+  for (const name of [
+    'record_list',
+    'chart_changes',
+    'chart_originals',
+    'merge_accounts',
+    'merge_status',
+  ])
     yield rpc(name, { subject })
   yield rpc(
     'chart_access',

@@ -31,6 +31,7 @@ const FIELDS = {
   ...{ aim: 'recovery', by: 'guardians', approvals: 1, needed: 2 },
   ...{ claim: id, claimant: 2, answer: 'disputed' },
   ...{ cause: 'theft', guardians: [], representatives: [ben] },
+  ...{ change: 'merged', from: ben, into: ana },
 }
 let height = 0
 

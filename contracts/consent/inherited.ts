@@ -1,0 +1,83 @@
+/** The refusals of other accounts that hold for a merged account (docs/reference/spec/merges.md). */
+import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
+import type { Labelled, Ruling, RuleUse } from '../../primitives/calls/directive-matcher.ts'
+import type { Condition, Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { isSuspended, type FamilySources } from '../guardians/read.ts'
+import { keyChanges } from '../guardians/tables.ts'
+import { bindersIn, restatements, storedMergeRow } from '../identity/merges/tables.ts'
+import type { MergeRow } from '../identity/merges/tables.ts'
+import type { Reader } from '../runtime/table.ts'
+import { directives, earlierDirectives, liveDirectives } from './directives.ts'
+import type { ListedDirective } from './directives.ts'
+
+/** An exclusive directive refuses what the implicit policy would permit. */
+export const isRefusal = ({ active, exclusive, rules }: DirectiveTerms): boolean =>
+  active && (exclusive || rules.some(({ effect }) => effect === 'deny'))
+
+export function liveVersion(
+  reader: Reader,
+  { id, version }: Pick<ListedDirective, 'id' | 'version'>,
+): Directive | undefined {
+  const found = reader.get(directives, id)
+  return found?.state === 'live' && found.version === version ? found : undefined
+}
+
+/** It lapses when either directive changes, and when the account that vouched loses a key. */
+function isRestated(sources: FamilySources, refusal: ListedDirective, at: Uint8Array): boolean {
+  const { reader, timeMs } = sources
+  const found = reader.get(restatements, refusal.id, at)
+  if (found?.item.refusal.version !== refusal.version) return false
+  if (found.height <= (reader.get(keyChanges, refusal.patient)?.height ?? -1n)) return false
+  const copy = liveVersion(reader, found.item.copy)
+  return copy !== undefined && (isInForce(copy.terms, timeMs) || !isInForce(refusal.terms, timeMs))
+}
+
+/** Each as it stood at the unmerge, until it is revoked. */
+export const keptRefusals = (reader: Reader, { kept }: MergeRow): ListedDirective[] =>
+  kept.flatMap(({ id, version }) => {
+    const newest = reader.get(directives, id)!
+    if (newest.state !== 'live') return []
+    return [{ ...(reader.get(earlierDirectives, id, version) ?? newest), id }]
+  })
+
+/** Those that have not ended, and that the patient has not signed again for `subject`. */
+export function inheritedRefusals(sources: FamilySources, subject: Uint8Array): ListedDirective[] {
+  const row = storedMergeRow(sources, subject)
+  if (row === undefined) return []
+  const { reader, timeMs } = sources
+  return bindersIn(row.group, subject)
+    .flatMap((account) => liveDirectives(reader, account))
+    .filter((each) => isRefusal(each.terms) && !isRestated(sources, each, subject))
+    .concat(keptRefusals(reader, row))
+    .filter(({ terms }) => timeMs < terms.rules[0]!.until)
+}
+
+/** Whether a thief may have lifted the refusals of an account that `subject` is merged with. */
+export const isBinderInDoubt = (
+  reader: Reader,
+  { group }: MergeRow,
+  subject: Uint8Array,
+): boolean =>
+  bindersIn(group, subject).some(
+    (id) => isSuspended(reader, id) || (reader.get(keyChanges, id)?.pausedUpTo ?? null) !== null,
+  )
+
+/** An entry without labels may meet this condition, and never certainly does. */
+const UNKNOWN: Condition = { levels: [], classes: [], kinds: ['type'], tags: [], doubtful: [] }
+const UNLABELLED: Labelled = {
+  labels: { kinds: [], tags: [], keys: [], flags: [0], indexes: [[]] },
+  at: 0,
+}
+
+/** For each directive, `deny` if it could refuse this use of any entry at all. */
+export function rulingsOnAnything(listed: readonly Directive[], use: RuleUse): readonly Ruling[] {
+  const blurred = listed.map(({ terms }) => ({
+    ...terms,
+    rules: terms.rules.map((rule) => ({
+      ...rule,
+      labels: rule.labels && UNKNOWN,
+      filters: rule.filters.map(() => UNKNOWN),
+    })),
+  }))
+  return directiveMatcher(blurred, use).rulingsOn(UNLABELLED)
+}
