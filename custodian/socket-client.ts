@@ -7,6 +7,7 @@ import type { RpcRecordVersion } from '../primitives/rpc-types.ts'
 import type { PackKeys } from '../client/packs/deal-keys.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
+import type { HeldAnswer, HeldRequest } from './held-messages.ts'
 import type { PackNotes } from './pack-key-store.ts'
 import type { SectionKeyStore } from '../client/actions/register-record.ts'
 import { LabelGraph } from './labels/graph.ts'
@@ -124,6 +125,12 @@ export class CustodianDoorClient implements SectionKeyStore {
     const answer = await this.#ask({ kind: 'readFact', value }, FACT_TIMEOUT_MS)
     invariant(answer.kind === 'fact', 'the response fits the request')
     return answer.value
+  }
+
+  /** Entries of the gateway's review queue. A custodian of an earlier release opens none. */
+  async readHeld(value: HeldRequest): Promise<HeldAnswer> {
+    const answer = await this.#askIfKnown({ kind: 'readHeld', value })
+    return answer?.kind === 'held' ? answer.value : []
   }
 
   /** What the custodian knows about the person who owns an account. */

@@ -14,6 +14,7 @@ import { factAnswer, factRequest } from './record-proofs/messages.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { Genomes } from './genomics/genomes.ts'
 import { countRequest, genomeCount, genomeStatus } from './genomics/requests.ts'
+import { heldAnswer, heldRequest, type HeldAnswer, type HeldRequest } from './held-messages.ts'
 import { addLabels, finishLabels, labelsAdded, labelsFinished, settleLabels } from './labels/messages.ts'
 import type { CustodianKeys } from './master-key.ts'
 import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
@@ -54,6 +55,7 @@ export const doorRequest = variant({
   backUp: struct({ subject: fixedBytes(32) }),
   studyRows: rowsRequest,
   readFact: factRequest,
+  readHeld: heldRequest,
   index: struct({ command: indexCommand }),
   countGenomes: countRequest,
   genomeStatus: struct({ subject: fixedBytes(32) }),
@@ -67,6 +69,7 @@ export const doorAnswer = variant({
   backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
   studyRows: rowsAnswer,
   fact: factAnswer,
+  held: heldAnswer,
   index: indexStatus,
   genomeCount, genomeStatus,
 })
@@ -83,6 +86,7 @@ interface DoorParts {
   readonly indexer?: Pick<Indexer, 'carryOut' | 'identityChanged' | 'packKept' | 'written'>
   readonly genomes?: Pick<Genomes, 'count' | 'packKept' | 'status'>
   readonly studyRows?: (asked: RowsRequest) => Promise<RowsAnswer>
+  readonly readHeld?: (asked: HeldRequest) => Promise<HeldAnswer>
   readonly readFact?: (asked: FactRequest) => Promise<FactAnswer>
   readonly logger: Logger
 }
@@ -101,11 +105,12 @@ export class CustodianDoor {
   readonly #genomes: DoorParts['genomes']
   readonly #erasuresApplied: DoorParts['erasuresApplied']
   readonly #studyRows: DoorParts['studyRows']
+  readonly #readHeld: DoorParts['readHeld']
   readonly #readFact: DoorParts['readFact']
   readonly #logger: Logger
   #server: Server | undefined
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, readHeld, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -119,6 +124,7 @@ export class CustodianDoor {
     this.#indexer = indexer
     this.#studyRows = studyRows
     this.#readFact = readFact
+    this.#readHeld = readHeld
     this.#logger = logger
   }
 
@@ -195,6 +201,9 @@ export class CustodianDoor {
       case 'readFact':
         invariant(this.#readFact !== undefined, 'a custodian with a ledger reads facts')
         return { kind: 'fact', value: await this.#readFact(asked.value) }
+      case 'readHeld':
+        invariant(this.#readHeld !== undefined, 'a custodian with a ledger reads held messages')
+        return { kind: 'held', value: await this.#readHeld(asked.value) }
       case 'keepKeys':
         await this.#keys.sections.put(asked.value, asked.value.keys.map((entry, section) => ({ section, ...entry, changedMs: asked.value.changedMs })), () => this.#isRegistered(asked.value.record, asked.value.version))
         return { kind: 'kept', value: {} }

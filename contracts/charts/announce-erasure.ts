@@ -2,8 +2,9 @@
  * `erase` and `eraseAll` under protocol 3. The patient's own erasure destroys keys at once. Any
  * other closes the records and is announced; `settle-erasure.ts` ends its wait.
  */
+import { equalBytes } from '../../primitives/bytes.ts'
 import { announcingChanges } from '../../primitives/calls/announcements.ts'
-import { isBackupCopy } from '../../primitives/calls/chart-log.ts'
+import { isBackupCopy, isInternalOf } from '../../primitives/calls/chart-log.ts'
 import { CHART_LIMITS, chartsCalls, chartsEvents } from '../../primitives/calls/charts.ts'
 import type { AnnouncedRow } from '../../primitives/calls/erasures.ts'
 import { BLOCK_DAY_MS } from '../../primitives/time.ts'
@@ -59,7 +60,11 @@ function replacedCopiesEnd(chart: IndexedEntries, named: readonly Named[]): numb
   return last.position > end && last.state === 'live' && isBackupCopy(last) ? end : undefined
 }
 
-/** Counts an erasure that starts or stops waiting, unless it is one of replaced backup copies. */
+/** With one version, so that no other record can be made to look like one. */
+const isHeldMessage = ({ newest, formatOne }: Named): boolean =>
+  formatOne === undefined && newest?.version === 1 && isInternalOf('held', newest)
+
+/** Counts an erasure that starts or stops waiting, unless it is routine. */
 export function countAlarm(context: ApplyContext, row: AnnouncedRow, step: 1 | -1): void {
   if (row.quiet) return
   const { member, subject } = row
@@ -116,7 +121,10 @@ export const erase = call({
     if (typeof appendix === 'string') return refuse(appendix)
     if (named.length === 0) return refuse('ALREADY_DONE')
     if (!fits(appendix, CHART_LIMITS.closingReserveBytes)) return refuse('CHART_FULL')
-    return pass({ appendix, named, isAtOnce, quiet: copiesEnd !== undefined })
+    const isOwnChart =
+      context.caller.kind !== 'patient' && equalBytes(subject, context.caller.account)
+    const quiet = copiesEnd !== undefined || (isOwnChart && named.every(isHeldMessage))
+    return pass({ appendix, named, isAtOnce, quiet })
   },
   apply(context, { subject }, { appendix, named, isAtOnce, quiet }) {
     if (!isAtOnce) return announce(context, subject, named, quiet)

@@ -120,6 +120,12 @@ export const isBackupCopy = (entry: ChartEntry): boolean =>
   isStoredAsInternal(entry) &&
   equalBytes(entry.key.subarray(0, COPY_KEY_PREFIX.length), COPY_KEY_PREFIX)
 
+/** How the entry keys of a held message, and of the decision on it, start. */
+export type QueuePrefix = 'held' | 'seen'
+
+export const isInternalOf = (prefix: QueuePrefix, entry: ChartEntry): boolean =>
+  isStoredAsInternal(entry) && equalBytes(entry.key.subarray(0, prefix.length), utf8Bytes(prefix))
+
 /** Whether a record is a backup copy and nothing else. Each copy is a record with one version. */
 export function isCopyRecord(chart: Chart, record: Uint8Array): boolean {
   const history = historyOf(chart, record)
