@@ -1,13 +1,17 @@
 /** Finds what a patient has forbidden to collect, so that it is left out before anything is kept. */
 import type { Client } from '../client/create-client.ts'
-import { directivesIfAny } from '../client/directives/stored.ts'
+import { collectPages } from '../client/pages.ts'
 import { resolverOf, type Resolver } from '../interop/fhir/facets.ts'
 import type { PlannedResource } from '../interop/fhir/plan.ts'
-import { toHex } from '../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex } from '../primitives/bytes.ts'
 import { directiveMatcher } from '../primitives/calls/directive-matcher.ts'
+import { directiveTerms, type DirectiveTerms } from '../primitives/calls/directives.ts'
 import { encodeFlags, LABEL_KINDS } from '../primitives/calls/pack-labels.ts'
 import type { EntryFlags, LabelKind } from '../primitives/calls/pack-labels.ts'
+import { decode } from '../primitives/codec.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
+import { groupBy } from '../primitives/group-by.ts'
+import { createTagDictionary } from '../privacy/tags.ts'
 import { askOnce, type SharedAnswers } from './answers.ts'
 import { EarlierLabels } from './earlier-labels.ts'
 import type { Institution } from './institution.ts'
@@ -20,22 +24,44 @@ type Labels = Pick<EntryFlags, 'class' | 'confidentiality'> & {
 }
 type Refusal = (labels: Labels, kinds: readonly LabelKind[]) => boolean
 
-/** Decides as the ledger will. Undefined if no directive of the patient names `collect`. */
-async function refusalOf(
-  { client, member }: { readonly client: Client; readonly member: number },
-  patient: Uint8Array,
-): Promise<Refusal | undefined> {
-  const listed = await retry(client, () =>
-    directivesIfAny(client, { patient, consistency: 'linearizable' }),
+interface Asker {
+  readonly client: Client
+  readonly member: number
+}
+
+/** Each rule goes by the tags of `owner`: the patient's account, or one that is merged with it. */
+type Rules = readonly { readonly owner: Uint8Array; readonly isRefused: Refusal }[]
+
+/** A network without directives, or another institution's patient, for whom the ledger will decide. */
+const UNLISTED = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
+
+async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
+  const [{ client }, patient] = [parts, toHex(subject)]
+  let inherited: readonly { patient: string; terms: string }[] = []
+  const own = await retry(client, () =>
+    collectPages(async (page) => {
+      const asked = { ...page, patient, consistency: 'linearizable' } as const
+      const answer = await client.callSigned('consent_directives', asked)
+      inherited = answer.inherited ?? []
+      return answer
+    }),
   ).catch((error: unknown) => {
-    // Another institution's patient: the ledger will decide.
-    if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
+    if (!UNLISTED.includes(errorCode(error) ?? '')) throw error
     return []
   })
-  const directives = listed
-    .flatMap(({ status, terms }) => (status === 'active' ? [terms] : []))
+  const listed = own
+    .flatMap(({ status, terms }) => (status === 'active' ? [{ patient, terms }] : []))
+    .concat(inherited)
+    .map((each) => ({ owner: each.patient, ...decode(directiveTerms, fromHex(each.terms)) }))
     .filter(({ rules }) => rules.some(({ actions }) => actions.includes('collect')))
-  if (directives.length === 0) return undefined
+  return [...groupBy(listed, ({ owner }) => owner)].map(([owner, directives]) => ({
+    owner: fromHex(owner),
+    isRefused: refusalOf(parts, directives),
+  }))
+}
+
+/** Decides as the ledger will. */
+function refusalOf({ client, member }: Asker, directives: readonly DirectiveTerms[]): Refusal {
   const account = client.signer().id
   const matcher = directiveMatcher(directives, {
     timeMs: BigInt(client.nowMs()),
@@ -62,8 +88,7 @@ async function refusalOf(
 export const collectionRule = (
   parts: Pick<Institution, 'client' | 'member'> & SharedAnswers,
   patient: Uint8Array,
-): Promise<Refusal | undefined> =>
-  askOnce(parts, `collection ${toHex(patient)}`, () => refusalOf(parts, patient))
+): Promise<Rules> => askOnce(parts, `collection ${toHex(patient)}`, () => rulesOf(parts, patient))
 
 /** The resources that may be stored in this format. It changes nothing at the custodian. */
 export async function collectable(
@@ -72,19 +97,27 @@ export async function collectable(
   resources: readonly PlannedResource[],
   { format, resolve: outer }: { readonly format: 1 | 2; readonly resolve: Resolver },
 ): Promise<readonly PlannedResource[]> {
-  const isRefused = await collectionRule(parts, scope.subject)
-  if (isRefused === undefined) return resources
-  const tagOf = taggerOf(scope.tags)
-  const labelling = { source: scope.source, tagOf, resolve: resolverAmong(resources, outer) }
+  const rules = await collectionRule(parts, scope.subject)
+  if (rules.length === 0) return resources
+  const resolve = resolverAmong(resources, outer)
   // A resource takes on the topic of what it cites, also in an earlier import.
   const final = await new EarlierLabels(scope, parts).preview(resources)
-  return resources.filter((_, at) => {
-    const resource = final[at]!
-    if (format === 2) return !isRefused(resourceEntry(resource, labelling), LABEL_KINDS)
-    const { resourceType, codes, class: coarse, confidentiality } = resource
-    const tags = typeAndCodes(resourceType, codes).map(tagOf)
-    return !isRefused({ class: coarse, confidentiality, tags }, ['type'])
+  const verdicts = rules.map(async ({ owner, isRefused }) => {
+    // An erased account has no tag key, and then no tag of its refusals matches.
+    const key = equalBytes(owner, scope.subject)
+      ? undefined
+      : await retry(parts.client, () => parts.door.tagKey(owner))
+    const tagOf = taggerOf(key ? createTagDictionary(key) : scope.tags)
+    const labelling = { source: scope.source, tagOf, resolve }
+    return final.map((resource) => {
+      if (format === 2) return isRefused(resourceEntry(resource, labelling), LABEL_KINDS)
+      const { resourceType, codes, class: coarse, confidentiality } = resource
+      const tags = typeAndCodes(resourceType, codes).map(tagOf)
+      return isRefused({ class: coarse, confidentiality, tags }, ['type'])
+    })
   })
+  const refused = await Promise.all(verdicts)
+  return resources.filter((_, at) => !refused.some((each) => each[at]))
 }
 
 /** Resolves references among `resources`, including those that are then left out. */
@@ -95,12 +128,16 @@ export function resolverAmong(resources: readonly PlannedResource[], outer: Reso
 
 /** For one file. `kinds` are the labels that were looked for. Throws `COLLECTION_REFUSED`. */
 export async function requireCollectable(
-  parts: { readonly client: Client; readonly member: number },
+  parts: Asker,
   subject: Uint8Array,
   labels: Labels,
   kinds: readonly LabelKind[],
 ): Promise<void> {
-  if ((await refusalOf(parts, subject))?.(labels, kinds) !== true) return
+  // The file has no tags of a merged account, so it may hold whatever that one refuses.
+  const isForbidden = (await rulesOf(parts, subject)).some(({ owner, isRefused }) =>
+    isRefused(labels, equalBytes(owner, subject) ? kinds : []),
+  )
+  if (!isForbidden) return
   throw new SteleError({
     code: 'COLLECTION_REFUSED',
     message:

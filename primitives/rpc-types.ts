@@ -1554,7 +1554,20 @@ export interface SignedMethods {
       /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
       readonly consistency?: 'local' | 'linearizable'
     }
-    readonly result: Page<RpcDirective>
+    readonly result: {
+      readonly items: readonly RpcDirective[]
+      /** opaque cursor of the next page, from `nextCursor` */
+      readonly nextCursor: string | null
+      /** the committed block whose state the response shows */
+      readonly asOf: AsOf
+      /** for the institution: merged accounts' refusals of collection that hold for this one */
+      readonly inherited?: readonly {
+        /** account id */
+        readonly patient: string
+        /** the rules, in the canonical encoding of `directiveTerms` */
+        readonly terms: string
+      }[]
+    }
   }
   /** Stores a patient's sealed note for the grantee of a consent. */
   note_put: {

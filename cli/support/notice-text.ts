@@ -17,6 +17,8 @@ function advice({ next, kind, event, subject }: DescribedNotice): string | undef
     return `if this is not wanted, have the institution run \`stele erasure undo ${short(event.erasure)}\``
   if (kind === 'guardians.keysChanged' && next === 'check')
     return 'see what the earlier keys set up with `stele wallet review`'
+  if (kind === 'guardians.mergeChanged' && next === 'check')
+    return 'see what this means, and what waits for you, with `stele wallet merges`'
   if (next === 'check') {
     return kind === 'emergency.declared'
       ? 'see what was opened, and why, with `stele audit`'

@@ -1,4 +1,5 @@
 /** Erases records or a whole chart, and tells which members have carried that out. */
+import { isRefusal, type DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { announcedBy, undoneBy } from '../../primitives/calls/announcements.ts'
 import { historyOf, isStoredAsInternal } from '../../primitives/calls/chart-log.ts'
@@ -21,6 +22,7 @@ import { listConsents, revokeConsent } from './consent.ts'
 import { listDirectives } from './directives.ts'
 import { getStateProof } from './get-state-proof.ts'
 import { sendAndWait } from './wait-for-receipt.ts'
+import { getMergeStatus } from './merges.ts'
 
 const POLL_MS = 500
 
@@ -134,11 +136,22 @@ export async function erasePatient(
     .map(({ id }) => fromHex(id))
   // A directive that only refuses stays. One that permits could still carry a data set release.
   const directives = equalBytes(subject, own) ? await listDirectives(client, options) : []
-  for (const { id, status, terms } of directives)
-    if (status === 'active' && hasEffect(terms, 'permit')) revoked.push(id)
+  for (const { id, status, terms } of directives) {
+    if (status !== 'active' || !hasEffect(terms, 'permit')) continue
+    // Its refusals may also protect the records of a merged account.
+    const mayStay = isRefusal(terms) && !mayExport(terms)
+    if (!mayStay || (await getMergeStatus(client, own, options)).changes === 0) revoked.push(id)
+  }
   for (const consent of revoked) await revokeConsent(client, consent, options)
   return { isNew, erasures: erasures.filter(({ all }) => all), revoked }
 }
+
+const mayExport = ({ rules }: DirectiveTerms): boolean =>
+  rules.some(
+    (rule) =>
+      rule.effect === 'permit' &&
+      [rule, rules[0]!].every(({ actions }) => actions.length === 0 || actions.includes('export')),
+  )
 
 /** The call is sent even if the log shows it as done, because the log is only a node's word. */
 async function erase(

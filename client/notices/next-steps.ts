@@ -45,6 +45,8 @@ export function nextSteps(notices: readonly Notice[], nowMs: number): Map<Notice
       equalBytes(keyChange.account, keyChange.subject)
     )
       steps.set(keyChange, 'check')
+    const merge = group.findLast(({ kind }) => kind === 'guardians.mergeChanged')
+    if (merge && equalBytes(merge.account, merge.subject)) steps.set(merge, 'check')
     const reviewed = new Set(
       group.flatMap(({ kind, event, disputed }) =>
         kind === 'emergency.reviewed' && !disputed ? [toHex(event.emergency)] : [],

@@ -1,8 +1,10 @@
 /** Applies a patient's consents to what is stored about the patient, under protocol 2. */
 import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
 import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
+import { conditionsOf } from '../../primitives/calls/directives.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { actorFacts, liveDirectives } from '../consent/directives.ts'
+import { inheritedOnCollection } from '../consent/inherited.ts'
 import { openEmergency } from '../emergency/tables.ts'
 import { policyInForce } from '../policy/in-force.ts'
 import { consentJudge } from './consent-judge.ts'
@@ -38,7 +40,13 @@ export function collectionRefusal(
   institution: Uint8Array,
 ): (item: Labelled) => boolean {
   const { reader, timeMs } = sources
-  const directives = liveDirectives(reader, subject).map(({ terms }) => terms)
+  // Refusing everything would lose the feed. The importer has both tag keys, and applies the others.
+  const inherited = inheritedOnCollection(sources, subject).filter(({ terms }) =>
+    terms.rules
+      .flatMap(conditionsOf)
+      .every(({ tags, doubtful }) => tags.length + doubtful.length === 0),
+  )
+  const directives = [...liveDirectives(reader, subject), ...inherited].map(({ terms }) => terms)
   if (directives.length === 0) return () => false
   const requester = actorFacts(reader, institution, timeMs)
   const use = { action: 'collect', purpose: 'TREAT', localPurpose: null, scope: 'all' } as const

@@ -1,18 +1,14 @@
 /** The refusals of other accounts that hold for a merged account (docs/reference/spec/merges.md). */
 import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
 import type { Labelled, Ruling, RuleUse } from '../../primitives/calls/directive-matcher.ts'
-import type { Condition, Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { isRefusal, type Condition, type Directive } from '../../primitives/calls/directives.ts'
 import { isSuspended, type FamilySources } from '../guardians/read.ts'
 import { keyChanges } from '../guardians/tables.ts'
-import { bindersIn, restatements, storedMergeRow } from '../identity/merges/tables.ts'
+import { bindersIn, memberOf, restatements, storedMergeRow } from '../identity/merges/tables.ts'
 import type { MergeRow } from '../identity/merges/tables.ts'
 import type { Reader } from '../runtime/table.ts'
 import { directives, earlierDirectives, liveDirectives } from './directives.ts'
 import type { ListedDirective } from './directives.ts'
-
-/** An exclusive directive refuses what the implicit policy would permit. */
-export const isRefusal = ({ active, exclusive, rules }: DirectiveTerms): boolean =>
-  active && (exclusive || rules.some(({ effect }) => effect === 'deny'))
 
 export function liveVersion(
   reader: Reader,
@@ -50,6 +46,19 @@ export function inheritedRefusals(sources: FamilySources, subject: Uint8Array): 
     .filter((each) => isRefusal(each.terms) && !isRestated(sources, each, subject))
     .concat(keptRefusals(reader, row))
     .filter(({ terms }) => timeMs < terms.rules[0]!.until)
+}
+
+/** Those that name `collect`. None outlasts an unmerge, because what is not stored is lost. */
+export function inheritedOnCollection(
+  sources: FamilySources,
+  subject: Uint8Array,
+): ListedDirective[] {
+  const group = storedMergeRow(sources, subject)?.group
+  if (group === undefined) return []
+  return inheritedRefusals(sources, subject).filter(
+    ({ patient, terms }) =>
+      memberOf(group, patient) && terms.rules.some(({ actions }) => actions.includes('collect')),
+  )
 }
 
 /** Whether a thief may have lifted the refusals of an account that `subject` is merged with. */

@@ -1,5 +1,6 @@
 /** What an invitation does on the ledger. Every step is safe to repeat. */
-import { certifyAttribute } from '../../client/actions/identity.ts'
+import { certifyAttribute, getAccount } from '../../client/actions/identity.ts'
+import { mergedAccounts } from '../../client/actions/merges.ts'
 import { publishDirectory } from '../../client/actions/publish-directory.ts'
 import { linkAccounts } from '../../client/actions/staff-links.ts'
 import { resultOf } from '../../client/failed-call.ts'
@@ -53,6 +54,14 @@ export async function patientAccount(
   })
   if ((await institution.door.identity(account)).deceased) throw notPatient()
   if ((await closedAmong(context, [toHex(account)])).size > 0) throw notPatient()
+  return nextToClaim(institution, account)
+}
+
+/** A patient who holds one of her merged accounts is invited to the next. */
+async function nextToClaim({ client }: Institution, account: Uint8Array): Promise<Uint8Array> {
+  const { accounts } = await mergedAccounts(client, account)
+  for (const id of accounts.length > 1 ? [account, ...accounts] : [])
+    if ((await getAccount(client, id)).signKeys.length === 0) return id
   return account
 }
 

@@ -30,6 +30,8 @@ import { holdsPermit } from './permits.ts'
 import { readBackAccounts } from './read-back.ts'
 import { Turns } from './turns.ts'
 import type { NodeView } from './node-view.ts'
+import { inheritedOnCollection } from '../../contracts/consent/inherited.ts'
+import { presentSources } from './chart-reader.ts'
 
 type ReadersNode = NodeView<'clock' | 'executor' | 'rules' | 'store' | 'world'>
 
@@ -146,7 +148,10 @@ export class NodeReaders implements IdentityReader, RecordReader {
     }
     if (!maySeeChart(reader, id, caller)) this.#mustSee(patient, caller)
     requireCharts(this.#node.parts)
-    return this.#page(page, reader.get(directiveCounts, id) ?? 0, (from, limit) => Promise.resolve(listDirectives(reader, id, from, limit).map(directiveJson)))
+    const refusals = caller.kind === 'institution' ? inheritedOnCollection(presentSources(this.#node.parts), id) : []
+    const inherited = refusals.map((each) => ({ patient: toHex(each.patient), terms: directiveJson(each).terms }))
+    const listed = await this.#page(page, reader.get(directiveCounts, id) ?? 0, (from, limit) => Promise.resolve(listDirectives(reader, id, from, limit).map(directiveJson)))
+    return { ...listed, ...(inherited.length > 0 && { inherited }) }
   }
 
   /** Versions from + 1 to from + limit. */

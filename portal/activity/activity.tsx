@@ -7,6 +7,7 @@ import { Check } from '../ui/form.tsx'
 import { formatDay, formatTime } from '../ui/format.ts'
 import { Card, Page } from '../ui/page.tsx'
 import { useFeed } from './feed.ts'
+import { MergeHistory } from './merge-history.tsx'
 import { EntryRows, FeedState } from './rows.tsx'
 import type { Entry } from './trail.ts'
 
@@ -27,6 +28,7 @@ export default function Activity(): JSX.Element {
         checked={withOwn}
         onChange={(isOn) => setWithOwn((lastChoice = isOn))}
       />
+      <MergeHistory />
       <FeedState feed={feed}>
         {days.map((day) => (
           <Card key={day} title={day}>

@@ -6,6 +6,7 @@ import type { OwnNotice } from 'stele/portal'
 import type { Network } from '../app/network.ts'
 import { useNetwork, useSession } from '../app/session.ts'
 import { text } from '../text/emergency.ts'
+import { text as mergeText } from '../text/merges.ts'
 import { Button } from '../ui/button.tsx'
 import { formatMoment } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
@@ -47,6 +48,8 @@ function sentenceOf({ kind, event, clinician }: OwnNotice, network: Network): st
       return event.undone ? said.erasureUndone : said.erasureFinal
     case 'guardians.keysChanged':
       return event.cause === 'theft' ? said.keysStolen : said.keysChanged
+    case 'guardians.mergeChanged':
+      return mergeText.changes[event.change]
     case 'guardians.confirmed':
       return said.confirmed
     case 'search.claimed':

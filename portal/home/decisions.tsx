@@ -17,14 +17,20 @@ import { Card, Note } from '../ui/page.tsx'
 
 type Topic = keyof typeof text.notices
 
-const PAGES: Partial<Record<Topic, string>> = { changed: '/sharing', erasure: '/erase' }
+const PAGES: Partial<Record<Topic, string>> = {
+  changed: '/sharing',
+  merged: '/sharing',
+  erasure: '/erase',
+}
 
 /** Nothing settles a notice that a representative changed a consent, so it goes by itself. */
 const CHANGE_SHOWN_MS = 14 * 86_400_000
 
-function topicOf({ kind, next, timeMs }: DescribedNotice, nowMs: number): Topic | undefined {
+function topicOf({ kind, event, next, timeMs }: DescribedNotice, nowMs: number): Topic | undefined {
   if (next === null) return undefined
   if (kind.startsWith('consent.')) return nowMs - timeMs < CHANGE_SHOWN_MS ? 'changed' : undefined
+  if (kind === 'guardians.mergeChanged')
+    return event.change === 'asked' || nowMs - timeMs < CHANGE_SHOWN_MS ? 'merged' : undefined
   if (kind === 'charts.erasureAnnounced') return 'erasure'
   if (kind === 'emergency.declared') return 'emergency'
   if (kind === 'guardians.keysChanged') return 'keys'

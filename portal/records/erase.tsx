@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks'
 import { erasePatient, listErasures, toHex } from 'stele'
 import type { Erasure } from 'stele'
 import { useNetwork, useSession, type OwnAccount, type Session } from '../app/session.ts'
+import { UnheldAccounts } from '../sharing/merges.tsx'
 import { text } from '../text/records.ts'
 import { Button } from '../ui/button.tsx'
 import { List, Row } from '../ui/list.tsx'
@@ -71,6 +72,7 @@ export default function Erase(): JSX.Element {
   }
   return (
     <Page title={text.eraseTitle} lead={text.eraseLead}>
+      <UnheldAccounts />
       <Card title={text.goes}>
         <Points points={text.goesList} />
         <h2>{text.stays}</h2>

@@ -5,6 +5,7 @@ import { eraseRecords, toHex } from 'stele'
 import { useNetwork, useSession } from '../app/session.ts'
 import type { Item } from '../chart/items.ts'
 import { ChartViewer } from '../chart/viewer.tsx'
+import { UnheldAccounts } from '../sharing/merges.tsx'
 import { text as chartText } from '../text/chart.ts'
 import { text } from '../text/records.ts'
 import { Button } from '../ui/button.tsx'
@@ -49,7 +50,7 @@ export default function Records(): JSX.Element {
     load.reload()
   }
   const placesOf = (members: readonly number[]): string =>
-    joinWords(members.map((member) => network.institution(member).name))
+    joinWords([...new Set(members)].map((member) => network.institution(member).name))
   return (
     <>
       <ChartViewer
@@ -77,6 +78,7 @@ export default function Records(): JSX.Element {
             </Note>
           </div>
         )}
+        <UnheldAccounts />
         {chart.erased.length > 0 && <Note>{text.erasedAt(placesOf(chart.erased))}</Note>}
       </ChartViewer>
       {doomed && (

@@ -15,6 +15,7 @@ import { UserError } from '../ui/states.tsx'
 import { savingOf, startWith } from './draft.ts'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
 import { ListState } from './list-state.tsx'
+import { Merges } from './merges.tsx'
 import { namedGroup } from './names.ts'
 import { termsSentences } from './sentences.ts'
 import { usePlaces, useSharer, useSharing } from './sharer.ts'
@@ -42,6 +43,7 @@ export default function SharingScreen(): JSX.Element {
   )
   return (
     <Page title={text.title} lead={text.lead} actions={share}>
+      <Merges onChange={load.reload} />
       <Loaded load={load}>
         {(sharing) => (
           <>

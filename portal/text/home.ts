@@ -9,6 +9,7 @@ export const text = {
     claim: 'A hospital asks if a new patient is you',
     keys: 'An old device was shut out. Check what was set up with it.',
     changed: 'Someone who acts for you changed your sharing',
+    merged: 'A hospital has news about a second file. Check your sharing.',
     erasure: 'Records of yours are about to be erased',
     family: 'Someone you look after needs your help',
   },

@@ -147,6 +147,10 @@ const isConditionValid = (each: Condition): boolean =>
 export const conditionsOf = ({ labels, filters }: Rule): readonly Condition[] =>
   labels === null ? filters : [labels, ...filters]
 
+/** An exclusive directive refuses what the implicit policy would permit. */
+export const isRefusal = ({ active, exclusive, rules }: DirectiveTerms): boolean =>
+  active && (exclusive || rules.some(({ effect }) => effect === 'deny'))
+
 /** The rules that the schema cannot express. */
 export function areRulesValid(rules: readonly Rule[]): boolean {
   const depths: number[] = []

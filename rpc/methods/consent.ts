@@ -14,7 +14,7 @@ import type { Caller, PageOf, PageQuery, ReadBarrier } from '../ports.ts'
 
 export interface ConsentReader {
   list(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Consent> & { readonly seq: string }>
-  directives(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Directive>>
+  directives(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Directive> & { readonly inherited?: { patient: string; terms: string }[] }>
 }
 
 /** What the methods of this namespace need from the node. */
@@ -60,7 +60,10 @@ const consentDirectives = defineMethod({
   name: 'consent_directives',
   summary: 'Lists the directives of a patient account: consents with exceptions, and refusals.',
   params: { patient: accountId, limit: Type.Optional(limit), cursor: Type.Optional(cursor), order: Type.Optional(order), auth, consistency },
-  result: page(directive),
+  result: record({
+    ...page(directive).properties,
+    inherited: Type.Optional(Type.Array(record({ patient: accountId, terms: directive.properties.terms }), { description: "for the institution: merged accounts' refusals of collection that hold for this one" })),
+  }),
   errors: ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', 'RPC_CURSOR_INVALID', 'UPGRADE_VOTE_MISSING', ...FRESHNESS_ERRORS],
   examples: [{
     name: 'a refusal of everything', params: { patient: SAMPLE.patient, auth: SAMPLE.auth },
@@ -74,7 +77,8 @@ const consentDirectives = defineMethod({
   handle: async (ports, params, context) => {
     await fresh(ports, params.consistency, context)
     const key = { method: 'consent_directives', of: params.patient, order: params.order ?? 'newest' }
-    return toPage(key, await ports.consents.directives(params.patient, toPageQuery(key, params), callerOf(context)))
+    const { inherited, ...listed } = await ports.consents.directives(params.patient, toPageQuery(key, params), callerOf(context))
+    return { ...toPage(key, listed), ...(inherited && { inherited }) }
   },
 })
 

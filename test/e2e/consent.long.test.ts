@@ -402,3 +402,62 @@ t.test(
     t.equal(JSON.parse((await forFay('export', refusal.id)).stdout).provision.type, 'deny')
   },
 )
+
+t.test('merged accounts: agreement, collection, signing again, and both trails', async (t) => {
+  const reader = await person('clinician', { name: 'Dr Imre' })
+  const mia = await patientWithChart('mia', { name: 'Mia Roth', at: [hospital, hospital] })
+  const [from, into] = [0, 1].map((relation) => mia.wallet.account(relation).id)
+  const survivor = { id: toHex(into) }
+  const merges = async (by, ...args) => {
+    const { code, stdout, stderr } = await by.attempt('wallet', 'merges', ...args)
+    if (code !== 0) throw new Error(stderr)
+    return stdout
+  }
+  await mia.consent(
+    'grant',
+    '--account',
+    reader.id,
+    '--purpose',
+    'TREAT',
+    '--days',
+    '9',
+    '--confidentiality-max',
+    'V',
+  )
+  await mia.consent('deny', '--relation', '0', '--type', 'Observation')
+  await mia.consent('deny', '--relation', '0', '--collection', '--topic', 'hiv')
+  t.match(await stele.mergeAccounts(hospital.client, { from, into }), { status: 'waiting' })
+  for (const [at, other] of [into, from].entries())
+    await stele.agreeToMerge(mia.client, { other }, { account: mia.wallet.account(at) })
+  t.same(await stele.mergedAccounts(hospital.client, from), {
+    survivor: into,
+    accounts: [into, from],
+  })
+  t.match(await merges(mia), /refusals close all of it/)
+  await run('record', 'put', '--subject', survivor.id, '--fhir', bundle('twice'))
+  const opened = async () => {
+    const asked = { subject: into, purpose: 'TREAT', details: DETAILS }
+    const { resources } = await stele.readChart(reader.client, asked)
+    const own = resources.filter(({ subject }) => toHex(subject) === survivor.id)
+    return own.map(({ descriptor }) => descriptor.id).sort()
+  }
+  t.same((await stele.mergedAccounts(reader.client, from)).accounts, [from])
+  t.notMatch(await merges(mia, '--apply'), /refusals close/)
+  t.same(await opened(), ['psy', 'twice'], 'HIV data was not stored, and results are refused')
+  await mia.consent('deny', '--type', 'Condition')
+  t.same(await opened(), ['twice'], 'a new refusal is signed for both at once')
+
+  const stranger = await person('patient')
+  await stele.mergeAccounts(hospital.client, { from: fromHex(stranger.id), into })
+  t.match(await merges(stranger), /your account too\?/)
+  t.match(await merges(stranger, '--agree', mia.id.slice(0, 12)), /must agree too/)
+  t.notMatch(await merges(mia, '--decline', stranger.id), /your account too\?/)
+  await stele.unmergeAccounts(hospital.client, { from, into })
+  t.match(await merges(mia), /It is not merged/)
+  for (const relation of ['0', '1'])
+    t.match(
+      (await mia.attempt('audit', '--relation', relation)).stdout,
+      /undid the merge[^]*merged account/,
+    )
+  t.match((await mia.attempt('notices')).stdout, /Your institution undid the merge/)
+})

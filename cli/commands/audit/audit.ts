@@ -4,6 +4,8 @@ import { Option } from 'commander'
 import type { Command } from 'commander'
 import { describeAudit, getProof, listAudit } from '../../../client/actions/index.ts'
 import type { DescribedEntry } from '../../../client/actions/index.ts'
+import { listMergeHistory } from '../../../client/actions/merges.ts'
+import { mergeSentence } from '../../../client/audit/merge-sentence.ts'
 import { capacityOf } from '../../../client/audit/capacity.ts'
 import { groupVisits, listWholeVisits } from '../../../client/audit/visits.ts'
 import type { Client } from '../../../client/create-client.ts'
@@ -13,7 +15,7 @@ import { openedEvent } from '../../../primitives/calls/chart-requests.ts'
 import { encode, toJson } from '../../../primitives/codec.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { receiptBundle } from '../../../primitives/receipt.ts'
-import { entryText, gapText, openedEntryText, visitText, warningText } from '../../support/audit-text.ts'
+import { entryText, gapText, openedEntryText, timeText, visitText, warningText } from '../../support/audit-text.ts'
 import { integer, openPerson, personOptions, signingAs } from '../../support/command-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { findRequest, requestPrefix } from '../../support/find-request.ts'
@@ -81,6 +83,7 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
     else if (entries.length === 0) print('no access requests')
     else if (showsVisits(options)) print(groupVisits(entries).map((visit) => visitText(visit, wallet.account(relation).id)).join('\n\n'))
     else print(entries.map(request === undefined ? entryText : openedEntryText).join('\n\n'))
+    if (options.json !== true && request === undefined) await printMerges(signingAs(client, wallet, relation), subject)
     if (entries.length === 0 && subject === undefined && !allHospitals) await hintToAuditor(client)
     const chosen = options.for !== undefined ? ` --for ${toHex(subject!).slice(0, 12)}` : hospital === undefined ? '' : ` --relation ${hospital}`
     if (next !== undefined) say(`there are older entries: see them with --to ${next}${chosen}`)
@@ -90,6 +93,13 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
   if (options.json === true) printJson(json)
   const isOneOfSeveral = !allHospitals && (options.subject ?? options.for) === undefined && wallet.relations.filter(({ account }) => account !== undefined).length > 1
   if (isOneOfSeveral && !isRelationGiven(command)) say('note: this is the trail of your first account only; --all-hospitals shows them all')
+}
+
+async function printMerges(client: Client, subject = client.signer().id): Promise<void> {
+  const history = await attempt(() => listMergeHistory(client, subject), { attempts: 1 })
+  if (history instanceof SteleError) return say(`warning: merges of this account could not be listed (${history.code})`)
+  if (history.length > 0) print('\nMerges:')
+  for (const entry of history.reverse()) print(`${timeText(entry.timeMs)}  ${mergeSentence(entry)}`)
 }
 
 /** The trail is already shown, so a lookup that fails costs only the hint. */

@@ -6,6 +6,7 @@ import { ensureDirective, replaceConsent } from '../../../client/actions/patient
 import type { SavedConsent } from '../../../client/actions/patient-consents.ts'
 import { sendPatientNote } from '../../../client/actions/send-patient-note.ts'
 import { attempt } from '../../../client/charts/own-accounts.ts'
+import { restateRefusals } from '../../../client/directives/restate.ts'
 import type { StoredConsent } from '../../../client/directives/stored.ts'
 import type { Holder } from '../../../client/wallet-holder.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
@@ -121,6 +122,14 @@ async function saveEverywhere(
     outcomes.push(await saveOne(change, failed))
   }
   if (outcomes.every(({ consents }) => consents.length === 0)) throw outcomes[0]!.error
+  const held = changes.map(({ at }) => at)
+  for (const at of held) {
+    const failed = await attempt(() => restateRefusals(patient.person.client, at, held), {})
+    if (failed instanceof SteleError)
+      say(
+        `warning: a merged account may stay closed (${failed.code}); run \`stele wallet merges --apply\``,
+      )
+  }
   const complete = outcomes.every(({ error }) => error === undefined)
   await report(
     patient.person,

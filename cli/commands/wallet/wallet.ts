@@ -13,6 +13,7 @@ import type { NodeOptions, OptionalNodeOptions } from '../../support/command-opt
 import { print, printJson, say, suggest, table } from '../../support/output.ts'
 import { changeWallet, openWallet, saveWallet } from '../../../keystore/wallet-store.ts'
 import { memberNumber } from '../../support/references.ts'
+import { registerMerges } from './merges.ts'
 import { registerName } from './name.ts'
 import { registerRecover } from './recover.ts'
 import { registerReview } from './review.ts'
@@ -75,6 +76,7 @@ Examples:
 Use the second form to check whether someone has added a key to one of your accounts.`)
     .action(show)
   registerName(wallet)
+  registerMerges(wallet)
   registerRecover(wallet)
   registerReview(wallet)
 }

@@ -51,7 +51,10 @@ export interface Sharing {
 }
 
 /** Throws only if no account can be read. It makes no access request. */
-export async function listSharing(sharer: Sharer, signal: AbortSignal): Promise<Sharing> {
+export async function listSharing(
+  sharer: Sharer,
+  signal = new AbortController().signal,
+): Promise<Sharing> {
   const { client } = sharer
   const accounts = accountsOf(sharer)
   const read = async (at: SharerAccount) => {

@@ -9,6 +9,7 @@ import { grantOnce, storeAtEach } from '../../charts/consent-steps.ts'
 import { invalid } from '../../consent-choices.ts'
 import type { Client } from '../../create-client.ts'
 import { asGrant } from '../../directives/amend.ts'
+import { restateRefusals } from '../../directives/restate.ts'
 import { isCurrent, meansTheSame, storedConsents, translated } from '../../directives/stored.ts'
 import type { StoredConsent } from '../../directives/stored.ts'
 import { granteeOf, linkedTo } from '../../directives/targets.ts'
@@ -20,7 +21,7 @@ import type { Grantee, SharingChoices } from './choices.ts'
 import type { SharedTerms } from './list.ts'
 import { isOwnResearchConsent } from './research.ts'
 
-interface Saving {
+export interface Saving {
   /** For the grantee's note. */
   readonly holder: Holder | undefined
   /** Saves the wallet. It is called before anything is sent, so that no tag loses its meaning. */
@@ -104,7 +105,8 @@ async function storeEverywhere(
     if (await hasChart(client, at)) ready.set(at, termsAt(at))
   })
   await saveWallet()
-  const linked = [...ready.keys()].map(({ patient }) => patient)
+  const held = [...ready.keys()]
+  const linked = held.map(({ patient }) => patient)
   const storing = {
     store: async (at: SharerAccount) => {
       const terms = ready.get(at)!
@@ -114,8 +116,9 @@ async function storeEverywhere(
     accounts: linked,
   }
   // One attempt: sending a permit again by itself could undo a revocation from another device.
-  const stored = await storeAtEach(client, [...ready.keys()], storing, { attempts: 1 })
-  return [...stored, ...prepared.filter(({ error }) => error !== undefined)]
+  const stored = await storeAtEach(client, held, storing, { attempts: 1 })
+  const restated = await atEach(held, 3, (at) => restateRefusals(client, at, held))
+  return [...stored, ...[...prepared, ...restated].filter(({ error }) => error !== undefined)]
 }
 
 /** A plain permit is stored as a grant, because an account holds only a few directives. */

@@ -26,7 +26,9 @@ const GROUPS = [
   ['feeds', 'fhir-read', 'visits', 'people', 'callers', 'fhir-write', 'lifetime', 'crashes'].map(
     (name) => `test/gateway/${name}.long.test.ts`,
   ),
-  ['journey', 'join', 'devices', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
+  ['journey', 'join', 'second-file', 'devices', 'staff'].map(
+    (name) => `test/portal/${name}.browser.ts`,
+  ),
   ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
   ['validator', 'hl7v2', 'ccda', 'gateway'].map((name) => `test/outside/${name}.interop.ts`),
 ]

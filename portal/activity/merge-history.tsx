@@ -1,0 +1,37 @@
+/** The merges and unmerges of the patient's accounts, newest first. */
+import type { JSX } from 'preact'
+import { listMergeHistory } from 'stele'
+import { useNetwork, useSession } from '../app/session.ts'
+import { text } from '../text/merges.ts'
+import { formatMoment } from '../ui/format.ts'
+import { List, Row } from '../ui/list.tsx'
+import { useLoad } from '../ui/load.tsx'
+import { Card } from '../ui/page.tsx'
+
+export function MergeHistory(): JSX.Element | null {
+  const [{ institution }, { patientAccounts }] = [useNetwork(), useSession()]
+  const { value = [], error } = useLoad(async () => {
+    const lists = patientAccounts.map(async ({ client, account, member, suspended }) => {
+      const history = suspended ? [] : await listMergeHistory(client, account.id)
+      return history.map((each) => [each.transaction, { ...each, member }] as const)
+    })
+    const distinct = new Map((await Promise.all(lists)).flat())
+    return [...distinct.values()].sort((a, b) => b.height - a.height)
+  }, [patientAccounts])
+  if (error !== undefined) return <p class="muted">{text.unread}</p>
+  if (value.length === 0) return null
+  return (
+    <Card title={text.history}>
+      <List>
+        {value.map(({ transaction, change, timeMs, member }) => (
+          <Row
+            key={transaction}
+            icon="hospital"
+            title={text.changes[change]}
+            detail={`${formatMoment(timeMs)} · ${institution(member).name}`}
+          />
+        ))}
+      </List>
+    </Card>
+  )
+}

@@ -1,0 +1,99 @@
+// Seeded runs of merges, unmerges, claims and directives: no change of links opens a record.
+import fc from 'fast-check'
+import t from 'tap'
+import { authorityFor } from '../../../contracts/access/authority.ts'
+import { readChart } from '../../../contracts/charts/read.ts'
+import { sourcesAt } from '../../../contracts/index.ts'
+import { levels, person, ruleOf, tagged } from '../../helpers/consent-world.ts'
+import { mergeScene } from '../../helpers/merge-scene.ts'
+import { bySize } from '../../helpers/size.ts'
+
+const USES = [{}, { purpose: 'BTG', capacity: 'emergency' }]
+const rule = fc.record({
+  effect: fc.constantFrom('permit', 'deny'),
+  parent: fc.nat(2),
+  who: fc.nat(2),
+  what: fc.nat(2),
+  purposes: fc.constantFrom([], ['TREAT'], ['BTG']),
+})
+const step = fc.record({
+  act: fc.constantFrom(...'merge merge merge unmerge agree decline claim direct direct'.split(' ')),
+  pair: fc.shuffledSubarray([0, 1, 2, 3], { minLength: 2, maxLength: 2 }),
+  rules: fc.array(rule, { minLength: 1, maxLength: 4 }),
+})
+
+/** Returns the faults, and counts the steps that closed something. */
+function play(steps, counts) {
+  const s = mergeScene()
+  const { world } = s
+  const patients = [s.claimed('a'), s.claimed('b'), s.unclaimed('c'), s.unclaimed('d')]
+  const [wallets, agreed] = [new Set('ab'), new Set()]
+  const readers = [world.doctor, world.staff('other')]
+  for (const each of patients) s.declare(each)
+  const uses = readers.flatMap(({ account }) =>
+    USES.map((use) => ({ ...world.requestArgs(use), requester: account })),
+  )
+  const verdicts = () =>
+    patients.flatMap(({ name, account: subject }) =>
+      uses.flatMap((use) => {
+        const authority = authorityFor(sourcesAt(world.reader, world.timeMs), { ...use, subject })
+        return readChart(world.reader, subject).entries.map((entry) => ({
+          name,
+          use,
+          ...authority.verdictOn?.(entry),
+        }))
+      }),
+    )
+  const ruleFor =
+    ({ name }) =>
+    ({ effect, parent, who, what, purposes }, at) =>
+      ruleOf(effect, {
+        parent: at && parent % at,
+        purposes,
+        actors: readers.slice(who, who + 1).map(person),
+        filters: [tagged(name), levels('R')].slice(what, what + 1),
+      })
+  const acts = {
+    merge: (a, b) => s.merge(a, b),
+    unmerge: (a, b) => s.unmerge(a, b),
+    claim: (a) => s.claim(a) && wallets.add(a.name),
+    agree(a, b) {
+      for (const [by, to] of [
+        [a, b],
+        [b, a],
+      ])
+        if (wallets.has(by.name) && s.answer(by, to) === 'OK') agreed.add(by.name + to.name)
+    },
+    decline: (a, b) => wallets.has(a.name) && s.answer(a, b, false),
+    direct: (a, _, rules) => wallets.has(a.name) && s.direct(a, rules.map(ruleFor(a))),
+  }
+  return steps.flatMap(({ act, pair, rules }) => {
+    const [[a, b], before] = [pair.map((at) => patients[at]), verdicts()]
+    acts[act](a, b, rules)
+    const after = verdicts()
+    const othersOf = (name) => [...s.group(patients['abcd'.indexOf(name)]).replace(name, '')]
+    if (act !== 'direct' && after.some(({ ground }, at) => !ground && before[at].ground))
+      counts.closed++
+    const opened = after.filter(
+      ({ name, ground }, at) =>
+        ground && !before[at].ground && (act !== 'direct' || name !== a.name),
+    )
+    const evaded = after.filter(
+      ({ name, use, cause }) =>
+        cause === 'refusal' &&
+        after.some((each) => each.ground && each.use === use && othersOf(name).includes(each.name)),
+    )
+    const forced = [...wallets].filter((name) =>
+      othersOf(name).some((other) => wallets.has(other) && !agreed.has(name + other)),
+    )
+    return [...opened, ...evaded, ...forced]
+  })
+}
+
+t.test('links open nothing, carry every refusal, and need both wallets', async (t) => {
+  const counts = { closed: 0 }
+  const steps = fc.array(step, { minLength: 16, maxLength: 30 })
+  const property = fc.property(steps, (each) => play(each, counts).length === 0)
+  fc.assert(property, { seed: 64, numRuns: bySize({ usual: 30, full: 1000 }) })
+  t.ok(counts.closed > 10, `${counts.closed} merges closed records`)
+})

@@ -1,0 +1,48 @@
+// A patient learns of a merge, takes the other account into her wallet, and signs her choices for it.
+import { randomUUID } from 'node:crypto'
+import t from 'tap'
+import { mergeAccounts, mergedAccounts } from '../../client/index.ts'
+import { createInvitation } from '../../client/portal/index.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { checkScreen, goTo, see, startBrowser } from '../helpers/browser.ts'
+import { addPasskeyDevice, identify, joinWithPasskey, press } from '../helpers/portal-join.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+t.setTimeout(0)
+const BORN = '1977-09-30'
+
+t.test('a second file', { timeout: 600_000 }, async (t) => {
+  const net = await startSampleNetwork(t)
+  const [{ client }, { portal }] = [net.institution(), net.gateway()]
+  const invite = (known) =>
+    createInvitation(
+      client,
+      { member: 1, portal },
+      { kind: 'patient', name: 'Ida Brandt', birthDate: BORN, ...known },
+    )
+  const register = () => invite({ identifier: { system: 'urn:example:mrn', value: randomUUID() } })
+  const [first, second] = [await register(), await register()]
+  const [from, into] = [first, second].map(({ account }) => fromHex(account))
+  const page = await (await startBrowser(t))(portal)
+  await addPasskeyDevice(page)
+  await joinWithPasskey(page, first.link, BORN)
+
+  await mergeAccounts(client, { from, into })
+  await goTo(page, '/home')
+  await page.getByRole('link', { name: 'news about a second file' }).click()
+  await see(page, 'Your sharing does not cover it')
+  await checkScreen(t, page, 'second-file')
+
+  const next = await invite({ account: first.account })
+  t.equal(next.account, second.account, 'a new invitation is for the account that she lacks')
+  await page.goto(next.link)
+  await identify(page, BORN)
+  JOINED
+  await goTo(page, '/sharing')
+  await press(page, 'Use my choices for all files')
+  await see(page, 'Your choices now cover these files')
+  await checkScreen(t, page, 'both-files')
+  t.same((await mergedAccounts(client, from)).accounts, [into, from])
+  await goTo(page, '/activity')
+  await see(page, 'Your hospital joined your file')
+})
