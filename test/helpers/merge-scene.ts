@@ -4,6 +4,7 @@ import { mergedWith } from '../../node/charts/merged-accounts.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
 import { policyInForce } from '../../contracts/policy/in-force.ts'
+import { formatPolicyFile } from '../../primitives/policy-file.ts'
 import { keysOf, person, ruleOf, tagged, termsOf } from './consent-world.ts'
 import { signerOf } from './contract-world.ts'
 import { enactIn } from './policy.ts'
@@ -12,7 +13,7 @@ import { SearchWorld } from './search-world.ts'
 export function mergeScene() {
   const world = new SearchWorld()
   const { policy } = policyInForce(world.reader, DEFAULT_PARAMETERS)
-  enactIn(world, { ...policy, implicit: 'basic-normal' })
+  enactIn(world, formatPolicyFile({ ...policy, implicit: 'basic-normal' }))
   const send = (by, call, args) => world.send(by, 'identity', call, args).code
   const names = new Map()
   const claim = ({ account, name }) => send(world.hospital, 'claim', { account, ...keysOf(name) })

@@ -37,7 +37,8 @@ t.test('a second file', { timeout: 600_000 }, async (t) => {
   t.equal(next.account, second.account, 'a new invitation is for the account that she lacks')
   await page.goto(next.link)
   await identify(page, BORN)
-  JOINED
+  await press(page, 'Yes, add it')
+  await see(page, 'is now part of your account')
   await goTo(page, '/sharing')
   await press(page, 'Use my choices for all files')
   await see(page, 'Your choices now cover these files')
