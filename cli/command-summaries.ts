@@ -13,7 +13,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   guardian: "name people who can help in an emergency or with a lost wallet, or act as one",
   representative: "let a parent or legal representative act for you, or act as one",
   notices: "show uses of break-glass and requests by guardians, and what to do about them",
-  patient: "find a patient by identifier, or erase a patient's data",
+  patient: "find a patient by identifier, merge two, or erase a patient's data",
   patients: "list the patients whose consent you hold, with their hospitals",
   chart: "read everything that you may see of a patient, as a table or a FHIR Bundle",
   emergency: "read a chart without consent in an emergency (break-glass), and review or limit that",

@@ -17,6 +17,7 @@ import { PortalApi } from './core/api.ts'
 import { serveClusterStatus } from './portal/cluster-status.ts'
 import { serveInvitations } from './portal/invitations.ts'
 import { serveImports } from './portal/imports.ts'
+import { serveMerges } from './portal/merges.ts'
 import { servePages } from './portal/pages.ts'
 import { serveSamples } from './portal/samples.ts'
 import { serveSettings } from './portal/settings.ts'
@@ -41,6 +42,7 @@ const PARTS: readonly Part[] = [
   serveWalletCopies,
   //
   serveImports,
+  serveMerges,
   serveStudies,
   serveCredentials,
   serveStaff,

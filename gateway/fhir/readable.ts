@@ -1,5 +1,6 @@
 /** Asks the ledger what a caller may read. This opens nothing and makes no audit entry. */
-import { toHex } from '../../primitives/bytes.ts'
+import { mergedAccounts } from '../../client/actions/merges.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { RpcReadableCharts } from '../../primitives/rpc-types.ts'
 import type { Caller } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -35,6 +36,28 @@ export async function readableCharts(
   // A caller who has been shut out must get a refusal, not an answer that looks complete.
   if (charts.length === 0) await recheck()
   return charts
+}
+
+/** Every account of the patient in hex, the survivor first. Some may be withheld from the caller. */
+export async function allAccountsOf(context: GatewayContext, account: string): Promise<string[]> {
+  const { institution, signal } = context
+  const { accounts } = await mergedAccounts(institution.client, fromHex(account), { signal })
+  return accounts.map((each) => toHex(each))
+}
+
+/** The patient's accounts that the caller may read. If there is none, the account stands alone. */
+export async function readableAccountsOf(
+  context: GatewayContext,
+  caller: Caller,
+  account: string,
+): Promise<string[]> {
+  const all = await allAccountsOf(context, account)
+  if (all.length === 1) return all
+  const found = await Promise.all(
+    all.map((subject) => readableCharts(context, caller, { subject })),
+  )
+  const open = found.flat().map(({ subject }) => subject)
+  return open.length > 0 ? open : [account]
 }
 
 export const versionKey = (record: Uint8Array | string, version: number): string =>

@@ -23,6 +23,12 @@ export const routes: readonly Route[] = [
     load: () => import('./import.tsx'),
   },
   {
+    path: '/merges',
+    isFor: hasRole('administrator', 'clerk'),
+    menu: { label: menus.merges, icon: 'people', order: 245 },
+    load: () => import('./merges.tsx'),
+  },
+  {
     path: '/staff',
     isFor: hasRole('administrator'),
     menu: { label: menus.staff, icon: 'people', order: 220 },

@@ -2,6 +2,7 @@
 export const menus = {
   invite: 'Invite',
   import: 'Import',
+  merges: 'Merges',
   staff: 'Staff',
   reviews: 'Reviews',
   proposals: 'Proposals',

@@ -129,6 +129,20 @@ async function* records(scene) {
       if (error) throw failure(error.code, report)
     },
   }
+  const parameter = []
+  for (const name of ['source-patient', 'target-patient']) {
+    const own = [{ system: 'urn:test:duplicates', value: randomUUID() }]
+    const { json } = await scene.net.fhir(1, 'POST', 'Patient', {
+      resourceType: 'Patient',
+      identifier: own,
+    })
+    parameter.push({ name, valueReference: { reference: `Patient/${json.id}` } })
+  }
+  yield route(
+    'POST /fhir/Patient/$merge',
+    undefined,
+    write({ resourceType: 'Parameters', parameter }),
+  )
   const result = () =>
     message('ORU^R01', obr(), obx('NM', '5')).replace('|c1|', `|${randomUUID().slice(0, 8)}|`)
   yield route(

@@ -103,6 +103,18 @@ async function* office(scene) {
     signature: toHex(signature),
   })
   yield call('findOwnPatients', { text: MRN })
+  const duplicate = async () =>
+    (
+      await scene.net.fhir(1, 'POST', 'Patient', {
+        resourceType: 'Patient',
+        identifier: [{ system: 'urn:test:duplicates', value: random(8) }],
+      })
+    ).json.id
+  const pair = { from: await duplicate(), into: await duplicate() }
+  yield call('comparePatients', pair)
+  yield call('mergePatients', pair)
+  yield call('listPatientMerges')
+  yield call('unmergePatients', pair)
   const file = Buffer.from(
     JSON.stringify({ resourceType: 'Patient', id: 'new', name: [{ family: 'New' }] }),
   )

@@ -12,11 +12,12 @@ import {
 import type { Actor, ErasureOptions } from '../../support/erasure-options.ts'
 import { countOf, reportErasures } from '../../support/erasure-report.ts'
 import { registerFind } from './patient-find.ts'
+import { registerMerges } from './patient-merge.ts'
 
 export function register(program: Command): void {
   const patient = program
     .command('patient')
-    .description("find a patient by identifier, or erase a patient's data")
+    .description("find a patient by identifier, merge two, or erase a patient's data")
     .addHelpText(
       'after',
       `
@@ -28,6 +29,7 @@ Examples:
 To erase single records, use \`stele record erase\`.`,
     )
   registerFind(patient)
+  registerMerges(patient)
   erasureOptions(
     patient
       .command('erase')

@@ -22,6 +22,7 @@ const OWN = 'urn:stele:operation'
 const OPERATIONS: readonly { type?: string; name: string; definition: string }[] = [
   { type: 'Patient', name: 'everything', definition: `${HL7}/Patient-everything` },
   { type: 'Patient', name: 'match', definition: `${HL7}/Patient-match` },
+  { type: 'Patient', name: 'merge', definition: `${HL7}/Patient-merge` },
   { type: 'Patient', name: 'conflicts', definition: `${OWN}:conflicts` },
   { name: 'import', definition: `${OWN}:import` },
   { name: 'ingest', definition: `${OWN}:ingest` },

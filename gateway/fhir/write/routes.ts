@@ -97,6 +97,9 @@ export async function serveWrites(app: FastifyInstance, context: GatewayContext)
   route(app, ['POST', '/$ingest'], CONVERTED, async (request, reply) =>
     (await import('./store-converted.ts')).ingest(context, request, reply),
   )
+  route(app, ['POST', '/Patient/$merge'], RESOURCE, async (request, reply) =>
+    (await import('./merge-operation.ts')).mergeOperation(context, request, reply),
+  )
   app.get('/fhir/Patient/:id/$conflicts', async (request, reply) => {
     await authenticate(context, request)
     return (await import('./conflicts.ts')).reportConflicts(context, request, reply)

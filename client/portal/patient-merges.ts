@@ -1,0 +1,59 @@
+/** Merges patients through the institution's gateway, which records who did it. */
+import type { Client } from '../create-client.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
+
+/** Accounts in hex. `into` survives. */
+export interface PatientPair {
+  readonly from: string
+  readonly into: string
+}
+
+/** What the institution's patient index holds. It is empty for an erased patient. */
+export interface PatientDetails {
+  readonly account: string
+  readonly names: readonly string[]
+  readonly birthDates: readonly string[]
+  readonly identifiers: readonly { readonly system: string; readonly value: string }[]
+  readonly deceased: boolean
+}
+
+export interface ComparedPatients {
+  readonly from: PatientDetails
+  readonly into: PatientDetails
+  /** `waiting` for the agreement of two wallets. */
+  readonly state: 'separate' | 'waiting' | 'merged'
+  /** Refusals that an unmerge has left on the two accounts. */
+  readonly keptRefusals: number
+}
+
+export interface MergeAction {
+  readonly action: 'merge' | 'unmerge'
+  readonly by: { readonly account: string; readonly name: string }
+  readonly timeMs: number
+}
+
+export interface PatientMerge extends ComparedPatients {
+  /** Oldest first. */
+  readonly actions: readonly MergeAction[]
+}
+
+type PairCall = (client: Client, at: PortalAddress, pair: PatientPair) => Promise<ComparedPatients>
+
+/** Also takes a record number, or `system|value`, for each patient. */
+export const comparePatients: PairCall = (client, at, pair) =>
+  callPortalSigned(client, at, 'comparePatients', pair)
+
+export const mergePatients: PairCall = (client, at, pair) =>
+  callPortalSigned(client, at, 'mergePatients', pair)
+
+export const unmergePatients: PairCall = (client, at, pair) =>
+  callPortalSigned(client, at, 'unmergePatients', pair)
+
+/** The 25 pairs that changed last, newest first. */
+export async function listPatientMerges(
+  client: Client,
+  at: PortalAddress,
+): Promise<PatientMerge[]> {
+  return (await callPortalSigned<{ items: PatientMerge[] }>(client, at, 'listPatientMerges', {}))
+    .items
+}

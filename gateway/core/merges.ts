@@ -1,0 +1,106 @@
+/** Merges and unmerges patients. The ledger shows only the institution, so this records who asked. */
+import { randomUUID } from 'node:crypto'
+import { getMergeStatus, mergeAccounts, unmergeAccounts } from '../../client/actions/merges.ts'
+import { resultOf } from '../../client/failed-call.ts'
+import type { ComparedPatients, MergeAction } from '../../client/portal/patient-merges.ts'
+import type {
+  PatientDetails,
+  PatientMerge,
+  PatientPair,
+} from '../../client/portal/patient-merges.ts'
+import { NO_IDENTITY } from '../../custodian/patient-identity.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { GatewayContext } from './context.ts'
+import { closedAmong } from './ledger.ts'
+import { chartLock, withLocks } from './locks.ts'
+import { Refusal } from './refusal.ts'
+
+const LISTED = 25
+const REASONS: Readonly<Record<string, string>> = {
+  MERGE_INVALID: 'these must be two patients of this institution, and neither may be erased',
+  MERGES_TOO_MANY: 'the patient has too many merged accounts, or too many merges that wait',
+  KEPT_REFUSALS_TOO_MANY: 'earlier unmerges have left too many refusals; release them first',
+  UPGRADE_VOTE_MISSING: "merges need protocol 3, for which the network's members must vote",
+}
+
+type Recorded = PatientPair & MergeAction
+
+const storeOf = (context: GatewayContext) => context.store<Recorded>('merges')
+const pairName = ({ from, into }: PatientPair): string => [from, into].sort().join()
+
+export async function recordMerge(
+  context: GatewayContext,
+  asked: Omit<Recorded, 'timeMs'>,
+): Promise<string> {
+  const key = randomUUID()
+  await (await storeOf(context)).put(key, { ...asked, timeMs: Date.now() })
+  return key
+}
+
+/** Safe to repeat. It records first, so that no merge lacks its author after a crash. */
+export async function changeMerge(
+  context: GatewayContext,
+  asked: Omit<Recorded, 'timeMs'>,
+): Promise<ComparedPatients> {
+  const { institution, locks, signal } = context
+  const { from, into } = asked
+  const send = asked.action === 'merge' ? mergeAccounts : unmergeAccounts
+  const key = await recordMerge(context, asked)
+  try {
+    await withLocks(locks, [from, into].map(chartLock), async () => {
+      await send(institution.client, { from: fromHex(from), into: fromHex(into) }, { signal })
+    })
+  } catch (error) {
+    const code = resultOf(error) ?? errorCode(error) ?? ''
+    if (REASONS[code] === undefined) throw error
+    await (await storeOf(context)).delete(key)
+    throw new Refusal(422, code, REASONS[code])
+  }
+  return comparePair(context, asked)
+}
+
+/** Both must be patients of this institution. */
+export async function comparePair(
+  context: GatewayContext,
+  pair: PatientPair,
+): Promise<ComparedPatients> {
+  const { client, door } = context.institution
+  const statusOf = (account: string) =>
+    getMergeStatus(client, fromHex(account), {
+      signal: context.signal,
+      consistency: 'linearizable',
+    })
+  const [from, into, closed] = await Promise.all([
+    statusOf(pair.from),
+    statusOf(pair.into),
+    closedAmong(context, [pair.from, pair.into]),
+  ])
+  const detailsOf = async (account: string): Promise<PatientDetails> => {
+    const known = closed.has(account) ? NO_IDENTITY : await door.identity(fromHex(account))
+    const { names, birthDates, identifiers, deceased } = known
+    return { account, names, birthDates, identifiers, deceased }
+  }
+  const survivors = into.merged ?? [pair.into]
+  const isAsked = from.questions.some(({ other }) => survivors.includes(other))
+  return {
+    from: await detailsOf(pair.from),
+    into: await detailsOf(pair.into),
+    state: survivors.includes(pair.from) ? 'merged' : isAsked ? 'waiting' : 'separate',
+    keptRefusals: from.kept + into.kept,
+  }
+}
+
+/** The states come from the ledger, so they also show what the patient or a sender did since. */
+export async function listMerges(context: GatewayContext): Promise<PatientMerge[]> {
+  const all: Recorded[] = []
+  for await (const [, each] of (await storeOf(context)).entries()) all.push(each)
+  all.sort((a, b) => b.timeMs - a.timeMs)
+  const newest = [...Map.groupBy(all, pairName).values()].slice(0, LISTED)
+  return Promise.all(
+    newest.map(async (list) => ({
+      ...(await comparePair(context, list[0]!)),
+      actions: list.toReversed().map(({ action, by, timeMs }) => ({ action, by, timeMs })),
+    })),
+  )
+}
