@@ -6,6 +6,7 @@ import { adminSchema } from '../host/admin-config.ts'
 import { clientTlsSchema, resolveFiles } from '../host/tls-config.ts'
 import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
 import { configuredCommand } from '../keystore/key-passphrase.ts'
+import { checkSenders, sendersSchema } from './senders-config.ts'
 
 /**
  * The configuration file of an institution's custodian; the commands that act for the institution read it too. Paths are relative to the file.
@@ -29,6 +30,7 @@ export const custodianConfigSchema = Type.Object({
   socketAccess: Type.Enum(['owner', 'group'], { default: 'owner', description: 'Who may submit keys: the custodian\'s user, or also its group. For `group`, put `socket` outside `dataDir`, which only the owner can enter.' }),
   waitMs: Type.Integer({ minimum: 100, maximum: 25_000, default: 20_000, description: 'Long-poll timeout for new permits, in ms. A low value polls more often; a high one detects a dead node later.' }),
   retryMs: Type.Integer({ minimum: 50, maximum: 60_000, default: 500, description: 'Delay before retrying a key release when too few members responded, in ms. A low value loads a struggling cluster; a high one delays readers.' }),
+  senders: Type.Optional(sendersSchema),
   admin: Type.Optional(adminSchema),
   log: Type.Object({
     level: Type.Enum(['debug', 'info', 'warn', 'error'], { default: 'info', description: 'Lowest level that is logged.' }),
@@ -48,6 +50,7 @@ export function loadCustodianConfig(path: string): CustodianConfig {
 
 export function parseCustodianConfig(text: string, path: string): CustodianConfig {
   const parsed = parseYaml<Parsed>(custodianConfigSchema, compiled, text, path)
+  checkSenders(parsed.senders ?? [], path)
   for (const name of ['passphrase', 'masterPassphrase'] as const) {
     const command = parsed[`${name}Command`]
     if (command !== undefined) parsed[`${name}Command`] = configuredCommand(path, name, command, parsed[`${name}File`])

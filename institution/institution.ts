@@ -7,6 +7,7 @@ import { CustodianDoorClient } from '../custodian/socket-client.ts'
 import type { CustodianConfig } from '../custodian/config.ts'
 import { nodeTransports } from '../custodian/node-transports.ts'
 import { readGenesis } from '../host/genesis-file.ts'
+import type { Senders } from '../interop/senders.ts'
 import { readKeys } from '../keystore/keys.ts'
 
 /** An institution's desk: signs with the operator key and hands data keys to the custodian. */
@@ -14,6 +15,7 @@ export interface Institution {
   readonly member: number
   readonly client: Client
   readonly door: CustodianDoorClient
+  readonly senders: Senders
   close(): Promise<void>
 }
 
@@ -28,7 +30,7 @@ export async function openInstitution(config: CustodianConfig, passphrase: strin
   const client = createClient({ transport, chain, account: institutionAccount(chain.id, config.member, operator.sign, operator.seal) })
   const door = new CustodianDoorClient({ socket: config.socket })
   return {
-    member: config.member, client, door,
+    member: config.member, client, door, senders: config.senders ?? [],
     async close() {
       door.close()
       await transport.close()

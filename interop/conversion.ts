@@ -1,5 +1,6 @@
 /** What every converter from another clinical format to FHIR R4 returns, and how large it may be. */
 import { SteleError } from '../primitives/error.ts'
+import type { Sender } from './senders.ts'
 
 export interface Conversion {
   /** A FHIR collection Bundle of one patient, as JSON. */
@@ -7,6 +8,19 @@ export interface Conversion {
   /** Names of the segments, fields or sections that were not mapped, with counts; never values. */
   readonly unmapped: readonly string[]
   readonly warnings: readonly string[]
+  readonly sender: Sender
+  /** MSH-9, such as `ADT` and `A08`. A document has the type `CDA` and an empty event. */
+  readonly type: string
+  readonly event: string
+  /** False if nothing but the patient was mapped, so that the content is only in the original. */
+  readonly isCharted: boolean
+}
+
+export interface ConvertOptions {
+  /** The id of the gateway's client that delivered the input. */
+  readonly client?: string | undefined
+  /** Nothing will be stored, so a processing id that is not accepted gives only a warning. */
+  readonly isCheck?: boolean | undefined
 }
 
 /** Counts characters that a conversion makes, and throws once there are too many. */

@@ -36,7 +36,7 @@ function rowsOf(schema: Schema, prefix: string): string[] {
   return Object.entries(schema.properties ?? {}).flatMap(([key, inner]) => {
     const name = `${prefix}${key}`
     if (inner.properties !== undefined) return rowsOf(inner, `${name}.`)
-    if (inner.items?.properties !== undefined) return [`| \`${name}\` | list | ${inner.default === undefined ? 'required' : 'empty'} | ${cell(inner.description ?? '')} |`, ...rowsOf(inner.items, `${name}[].`)]
+    if (inner.items?.properties !== undefined) return [`| \`${name}\` | list | ${inner.default === undefined && required.has(key) ? 'required' : 'empty'} | ${cell(inner.description ?? '')} |`, ...rowsOf(inner.items, `${name}[].`)]
     const fallback = inner.default !== undefined ? `\`${JSON.stringify(inner.default)}\`` : required.has(key) ? 'required' : 'none'
     return [`| \`${name}\` | ${cell(valuesOf(inner))} | ${cell(fallback)} | ${cell(inner.description ?? '')} |`]
   })

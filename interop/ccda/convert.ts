@@ -1,7 +1,8 @@
 /** Converts a C-CDA document to a FHIR R4 Bundle that also holds the original. */
 import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
-import { createBudget, type Conversion } from '../conversion.ts'
+import { createBudget, type Conversion, type ConvertOptions } from '../conversion.ts'
+import { senderOf, type Origin, type Senders } from '../senders.ts'
 import { encounter } from './care.ts'
 import { concept, identifiers, isEmpty } from './datatypes.ts'
 import { checkLimit } from './limits.ts'
@@ -14,6 +15,7 @@ import { all, attribute, descendants, first, parseXml, textOf, type Element } fr
 
 export { looksLikeCcda } from './detect.ts'
 
+const CUSTODIAN = 'custodian/assignedCustodian/representedCustodianOrganization'
 const UNMAPPED_HEADER = `recordTarget/patientRole/patient/raceCode
   recordTarget/patientRole/patient/ethnicGroupCode
   recordTarget/patientRole/patient/religiousAffiliationCode
@@ -21,8 +23,12 @@ const UNMAPPED_HEADER = `recordTarget/patientRole/patient/raceCode
   dataEnterer informant informationRecipient authenticator participant inFulfillmentOf
   documentationOf/serviceEvent/performer relatedDocument authorization`.split(/\s+/)
 
-/** Throws the `CCDA_*` errors. The same bytes always give the same Bundle. */
-export function convertCcda(bytes: Uint8Array): Conversion {
+/** Throws the `CCDA_*` errors. The same bytes and settings always give the same Bundle. */
+export function convertCcda(
+  bytes: Uint8Array,
+  senders?: Senders,
+  { client }: ConvertOptions = {},
+): Conversion {
   const document = parseXml(bytes)
   if (document.name !== 'ClinicalDocument') {
     const message = 'the root element is not a ClinicalDocument in the namespace urn:hl7-org:v3'
@@ -31,9 +37,11 @@ export function convertCcda(bytes: Uint8Array): Conversion {
   const statements = descendants(document).filter(({ name }) => STATEMENT.test(name))
   checkLimit('statementCountMax', statements.length)
   const output = new Output(createBudget(bytes.length, 'CCDA_TOO_LARGE'))
+  const sender = senderOf(senders, { ...originOf(document), client })
   const header = withLabels(
     {
       output,
+      sender,
       narrative: new Narrative(document, output),
       used: new Set(),
       zone: zoneOf(attribute(document, 'effectiveTime', 'value')),
@@ -50,7 +58,16 @@ export function convertCcda(bytes: Uint8Array): Conversion {
   for (const path of UNMAPPED_HEADER) {
     all(document, path).forEach(() => output.skip(`header ${path.split('/').at(-1)}`))
   }
-  return output.finish()
+  return { ...output.finish(), sender, type: 'CDA', event: '', isCharted: true }
+}
+
+function originOf(document: Element): Origin {
+  const software = all(document, 'author/assignedAuthor/assignedAuthoringDevice/softwareName')
+  const roots = all(document, `${CUSTODIAN}/id`).flatMap((id) => id.attributes['root'] ?? [])
+  return {
+    application: software.map((name) => textOf(name) ?? ''),
+    facility: [textOf(first(document, `${CUSTODIAN}/name`)) ?? '', ...roots],
+  }
 }
 
 function patientRole(document: Element): Element {
@@ -65,7 +82,7 @@ function documentReference(scope: Scope, document: Element, bytes: Uint8Array): 
   const mappedVisit = visit && encounter(scope, visit)
   const created = dateTime(scope, first(document, 'effectiveTime'))
   const title = textOf(first(document, 'title'))
-  const custodian = first(document, 'custodian/assignedCustodian/representedCustodianOrganization')
+  const custodian = first(document, CUSTODIAN)
   const original = {
     contentType: 'application/xml',
     data: Buffer.from(bytes).toString('base64'),

@@ -63,7 +63,7 @@ export class Output {
     increment(this.#warnings, what)
   }
 
-  finish(): Conversion {
+  finish(): Pick<Conversion, 'bundle' | 'unmapped' | 'warnings'> {
     const entries = [...this.#entries.values()].join(',\n')
     const lines = (counts: Map<string, number>): string[] =>
       [...counts].map(([what, count]) => `${what} (${count})`)

@@ -1,4 +1,5 @@
 /** What a mapping knows at one place in a document, and how it reads a clinical statement there. */
+import type { Sender } from '../senders.ts'
 import { checkLimit } from './limits.ts'
 import type { Fields, Output, Reference } from './output.ts'
 import { HL7, systemOf } from './systems.ts'
@@ -21,6 +22,7 @@ export interface Parent {
 }
 
 export interface Scope {
+  readonly sender: Sender
   readonly output: Output
   readonly narrative: Narrative
   /** The statements that a resource took in. The others are reported. */

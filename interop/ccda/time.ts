@@ -1,4 +1,5 @@
 /** Converts HL7 v3 timestamps and intervals, keeping their precision. */
+import { offsetIn } from '../time-zone.ts'
 import type { Fields } from './output.ts'
 import type { Scope } from './scope.ts'
 import { first, type Element } from './xml.ts'
@@ -34,6 +35,8 @@ export function dateTime(scope: Scope, element: Element | undefined): string | u
   const date = [year, month, day].filter((part) => part !== undefined).join('-')
   if (hour === undefined) return date
   if (ownZone !== undefined) return full + fraction + ownZone
+  const { timeZone } = scope.sender
+  if (timeZone !== undefined) return full + fraction + offsetIn(timeZone, full)
   if (scope.zone === undefined) {
     scope.output.warn('a time has no zone, nor has the document, so only its date is kept')
     return date

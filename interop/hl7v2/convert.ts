@@ -1,7 +1,8 @@
 /** Converts HL7 v2 messages to FHIR R4. It loads a large library, so import it only when needed. */
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import type { Conversion } from '../conversion.ts'
+import type { Conversion, ConvertOptions } from '../conversion.ts'
+import { senderOf, type Senders } from '../senders.ts'
 import { readHeader, type Header } from './ack.ts'
 import { mapAdmission, visitNumber } from './admission.ts'
 import { Chart, facilityOf, patientKey } from './chart.ts'
@@ -28,15 +29,27 @@ const MAPPINGS: ReadonlyMap<string, (chart: Chart) => void> = new Map([
 const ENVELOPE: ReadonlySet<string> = new Set(['MSH', 'SFT', 'UAC', 'EVN', 'ARV'])
 /** Each of several patients gets a copy. */
 const ENVELOPE_LENGTH_MAX = 16 * 1024
-const EMPTY_BUNDLE = Buffer.from('{"resourceType":"Bundle","type":"collection"}')
+const SKIPPED_ACK: Conversion = {
+  bundle: Buffer.from('{"resourceType":"Bundle","type":"collection"}'),
+  unmapped: [],
+  warnings: ['an ACK was skipped'],
+  sender: senderOf(),
+  type: 'ACK',
+  event: '',
+  isCharted: false,
+}
 
-/** Converts one message, framed or not. Throws `HL7_MALFORMED`, `HL7_NO_PATIENT`, `HL7_TOO_LARGE`. */
-export function convertMessage(input: Uint8Array): ConvertedMessage {
+/** Converts one message, framed or not. Throws the `HL7_*` errors. */
+export function convertMessage(
+  input: Uint8Array,
+  senders?: Senders,
+  { client, isCheck = false }: ConvertOptions = {},
+): ConvertedMessage {
   checkLimit('messageBytesMax', input.length)
   const [source, second] = splitMessages(input)
   if (source === undefined) throw malformed('a message must start with an MSH segment')
   if (second !== undefined) throw malformed('one message was expected, but there are several')
-  const message = parseMessage(source.bytes)
+  const message = accept(parseMessage(source.bytes, senders, client), isCheck)
   const { header, segments, charset } = message
   const sender = { facility: facilityOf(message), spend: message.spend }
   const [head, ...groups] = cutBefore(segments, ({ name }) => name === 'PID')
@@ -65,14 +78,19 @@ export function convertMessage(input: Uint8Array): ConvertedMessage {
 }
 
 /** Converts every message of a file. An error has the line on which its message starts. */
-export function* convertFile(bytes: Uint8Array): Generator<Conversion & { line: number }> {
+export function* convertFile(
+  bytes: Uint8Array,
+  senders?: Senders,
+  options?: ConvertOptions,
+): Generator<Conversion & { line: number }> {
   for (const { bytes: message, line } of splitMessages(bytes)) {
     if (readHeader(message)?.type === 'ACK') {
-      yield { bundle: EMPTY_BUNDLE, unmapped: [], warnings: ['an ACK was skipped'], line }
+      yield { ...SKIPPED_ACK, line }
       continue
     }
     try {
-      for (const conversion of convertMessage(message).conversions) yield { ...conversion, line }
+      for (const conversion of convertMessage(message, senders, options).conversions)
+        yield { ...conversion, line }
     } catch (error) {
       if (!(error instanceof SteleError)) throw error
       const details = { ...error.details, line }
@@ -81,26 +99,49 @@ export function* convertFile(bytes: Uint8Array): Generator<Conversion & { line: 
   }
 }
 
+/** Live systems do leave MSH-11 empty, and refusing them would lose real data, so that counts as P. */
+function accept(message: Message, isCheck: boolean): Message {
+  const { processingIds } = message.sender
+  const written = message.segments[0]!.get(11).toUpperCase()
+  const warn = (text: string): Message => ({ ...message, warnings: [...message.warnings, text] })
+  if (processingIds.includes(written)) return message
+  if (written === '' && processingIds.includes('P')) return warn('an empty MSH-11 was read as P')
+  const found = /^[A-Z]$/.test(written) ? written : 'not a processing id'
+  const reason = `MSH-11 is ${found}, and only ${processingIds.join(' or ')} is accepted from this sender`
+  if (isCheck) return warn(`${reason}; an import needs the sender's setting processingIds`)
+  throw new SteleError({ code: 'HL7_PROCESSING_ID', message: reason })
+}
+
 function convertPatient(
   message: Message,
   segments: readonly Segment[],
   original: Uint8Array,
   charset: string,
 ): Conversion {
-  const { header } = message
+  const { header, sender } = message
   const chart = new Chart(message, segments)
   const map = MAPPINGS.get(header.type)
   addPatient(chart)
-  if (map === undefined)
-    chart.warnings.add(`a message of type ${header.type} is stored as a document`)
   // Only ADT describes a visit in full. Other messages cite it, so that they do not replace it.
-  else if (map !== mapAdmission) chart.encounter = { identifier: visitNumber(chart) }
+  if (map !== undefined && map !== mapAdmission)
+    chart.encounter = { identifier: visitNumber(chart) }
+  const countBefore = chart.added.length
   map?.(chart)
+  const isCharted = map === mapAdmission || chart.added.length > countBefore
+  if (!isCharted) chart.warnings.add(`a message of type ${header.type} is stored as a document`)
   addOriginal(chart, header, original, charset)
   const unread = segments.flatMap((segment) => (ENVELOPE.has(segment.name) ? [] : segment.unread()))
   // Whole segments come first, because a long warning is cut short.
   const unmapped = [...groupBy(unread, (name) => name)]
     .sort(([a], [b]) => Number(a.includes('-')) - Number(b.includes('-')))
     .map(([name, { length }]) => `${name} (${length})`)
-  return { bundle: chart.toBundle(), unmapped, warnings: [...chart.warnings] }
+  return {
+    bundle: chart.toBundle(),
+    unmapped,
+    warnings: [...chart.warnings],
+    sender,
+    type: header.type,
+    event: chart.event,
+    isCharted,
+  }
 }

@@ -2,6 +2,7 @@
 import { Hl7Context, Hl7Message, type Hl7Segment } from '@medplum/core'
 import { SteleError } from '../../primitives/error.ts'
 import { createBudget, type Spend } from '../conversion.ts'
+import { senderOf, type Sender, type Senders } from '../senders.ts'
 import { readHeader, type Header } from './ack.ts'
 import { charsetOf, createUnescape, delimitersOf } from './encoding.ts'
 import { malformed } from './split.ts'
@@ -24,10 +25,12 @@ export interface Value {
   (component?: number, subcomponent?: number): string
   /** With its indentation, and with any delimiter that the sender failed to escape. */
   readonly text: () => string
+  readonly sender: Sender
 }
 
 export interface Message {
   readonly header: Header
+  readonly sender: Sender
   readonly segments: readonly Segment[]
   readonly charset: string
   readonly warnings: readonly string[]
@@ -36,6 +39,7 @@ export interface Message {
 }
 
 interface Syntax {
+  readonly sender: Sender
   readonly component: string
   readonly subcomponent: string
   readonly unescape: (text: string) => string
@@ -100,14 +104,14 @@ export class Segment {
   }
 
   #value(parts: readonly string[]): Value {
-    const { component, subcomponent, unescape } = this.#syntax
+    const { component, subcomponent, unescape, sender } = this.#syntax
     const clean = (text = ''): string =>
       text.trim() === '""' ? '' : unescape(text).replace(CONTROL_CHARACTERS, ' ')
     const read = (at = 1, sub = 1): string => {
       const part = parts[at - 1] ?? ''
       return clean((subcomponent === '' ? [part] : part.split(subcomponent, sub))[sub - 1]).trim()
     }
-    return Object.assign(read, { text: () => clean(parts.join(component)).trimEnd() })
+    return Object.assign(read, { sender, text: () => clean(parts.join(component)).trimEnd() })
   }
 }
 
@@ -121,7 +125,7 @@ export function isFilled(value: Value): boolean {
 }
 
 /** Takes a message as `splitMessages` gives it. Throws `HL7_MALFORMED` or `HL7_TOO_LARGE`. */
-export function parseMessage(bytes: Uint8Array): Message {
+export function parseMessage(bytes: Uint8Array, senders?: Senders, client?: string): Message {
   const header = readHeader(bytes)
   if (header === undefined) throw malformed('MSH-1 and MSH-2 must hold distinct delimiters')
   if (!/^[A-Z\d]{3}$/.test(header.type)) throw malformed('MSH-9 must hold the message type')
@@ -152,11 +156,13 @@ export function parseMessage(bytes: Uint8Array): Message {
   }
   checkLimit('segmentCountMax', lines.length)
   const context = new Hl7Context('\r', field, component, repetition, escape, subcomponent)
-  const syntax = { component, subcomponent, unescape: createUnescape(delimiters, charset) }
+  const { sendingApplication: application, sendingFacility: facility } = header
+  const sender = senderOf(senders, { application, facility, client })
+  const syntax = { sender, component, subcomponent, unescape: createUnescape(delimiters, charset) }
   const { segments: parsed } = new Hl7Message([...lines], context)
   const segments = parsed.map((segment, at) => new Segment(lines[at]!, segment, syntax))
   const spend = createBudget(bytes.length, 'HL7_TOO_LARGE')
-  return { header, segments, charset, warnings: [...warnings], spend }
+  return { header, sender, segments, charset, warnings: [...warnings], spend }
 }
 
 export function checkLimit(name: keyof typeof MESSAGE_LIMITS, count: number): void {

@@ -1,4 +1,5 @@
 /** Turns HL7 v2 times (DTM) into FHIR dates and times of the same precision. */
+import { offsetIn } from '../time-zone.ts'
 import type { Element } from './json.ts'
 import type { Segment } from './message.ts'
 
@@ -10,11 +11,13 @@ export class Times {
   /** MSH-7 as a FHIR instant. */
   readonly sent: string | undefined
   readonly #zone: string | undefined
+  readonly #timeZone: string | undefined
   readonly #warn: (message: string) => void
 
   constructor(msh: Segment, warn: (message: string) => void) {
     this.#warn = warn
     this.#zone = parse(msh.get(7))?.zone
+    this.#timeZone = msh.first(7).sender.timeZone
     this.sent = this.instant(msh, 7)
   }
 
@@ -35,9 +38,10 @@ export class Times {
   convert(text: string, place: string): string | undefined {
     const parts = this.#read(text, place)
     if (parts?.time === undefined) return parts?.date
-    const zone = parts.zone ?? this.#zone
+    const local = `${parts.date}T${parts.time}`
+    const zone = parts.zone ?? (this.#timeZone ? offsetIn(this.#timeZone, local) : this.#zone)
     if (zone === undefined) this.#warn('times without an offset were read as UTC: MSH-7 has none')
-    return `${parts.date}T${parts.time}${zone ?? 'Z'}`
+    return local + (zone ?? 'Z')
   }
 
   period(start: string | undefined, end: string | undefined, place: string): Element {

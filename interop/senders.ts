@@ -1,0 +1,64 @@
+/** The settings of each system that sends messages or documents, and which of them apply. */
+
+/** One of a sender's own codes, and the standard code that it means. */
+export interface LocalCode {
+  readonly code: string
+  /** As the sender names it. Without it, any system that is not a standard one. */
+  readonly system?: string
+  readonly to: { readonly system: string; readonly code: string; readonly display?: string }
+}
+
+/** An entry of `senders` in custodian.yaml. `sendersSchema` describes each setting. */
+export interface SenderSettings {
+  readonly name?: string
+  readonly application?: string
+  readonly facility?: string
+  readonly client?: string
+  readonly timeZone?: string
+  readonly processingIds?: readonly string[]
+  readonly recordNumbers?: readonly string[]
+  readonly registration?: boolean
+  readonly snapshots?: boolean
+  readonly silentAfterMinutes?: number
+  readonly codes?: readonly LocalCode[]
+  readonly units?: Readonly<Record<string, string>>
+}
+
+export type Senders = readonly SenderSettings[]
+
+type Defaulted = 'name' | 'processingIds' | 'recordNumbers' | 'registration' | 'snapshots'
+export type Sender = SenderSettings & Required<Pick<SenderSettings, Defaulted>>
+
+/** Where input comes from. A list holds several names of one thing, as MSH-3 and MSH-4 do. */
+export interface Origin {
+  readonly application?: string | readonly string[] | undefined
+  readonly facility?: string | readonly string[] | undefined
+  /** The id of the gateway's client that delivered it. */
+  readonly client?: string | undefined
+}
+
+/** The settings of the first entry that matches, with defaults for the rest. */
+export function senderOf(senders: Senders = [], origin: Origin = {}): Sender {
+  const entry = senders.find((each) => matches(each, origin))
+  return {
+    name: nameOf(entry ?? {}) || nameOf(origin) || 'unknown',
+    processingIds: ['P'],
+    recordNumbers: [],
+    registration: false,
+    snapshots: false,
+    ...entry,
+  }
+}
+
+export function matches(entry: SenderSettings, origin: Origin): boolean {
+  const fits = (key: 'application' | 'facility'): boolean =>
+    entry[key] === undefined ||
+    [origin[key]].flat().some((name) => name?.toUpperCase() === entry[key]!.toUpperCase())
+  const isClient = entry.client === undefined || entry.client === origin.client
+  return isClient && fits('application') && fits('facility')
+}
+
+function nameOf({ application, facility, client = '' }: Origin): string {
+  const names = [application, facility].flatMap((parts) => [parts].flat().find(Boolean) ?? [])
+  return (names.join(' at ') || client).slice(0, 100)
+}
