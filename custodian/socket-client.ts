@@ -8,6 +8,7 @@ import type { PackKeys } from '../client/packs/deal-keys.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
 import type { HeldAnswer, HeldRequest } from './held-messages.ts'
+import type { ResourcesAnswer, ResourcesRequest } from './read-resources.ts'
 import type { PackNotes } from './pack-key-store.ts'
 import type { SectionKeyStore } from '../client/actions/register-record.ts'
 import { LabelGraph } from './labels/graph.ts'
@@ -125,6 +126,12 @@ export class CustodianDoorClient implements SectionKeyStore {
     const answer = await this.#ask({ kind: 'readFact', value }, FACT_TIMEOUT_MS)
     invariant(answer.kind === 'fact', 'the response fits the request')
     return answer.value
+  }
+
+  /** Undefined from a custodian of an earlier release. */
+  async readResources(value: ResourcesRequest): Promise<ResourcesAnswer | undefined> {
+    const answer = await this.#askIfKnown({ kind: 'readResources', value })
+    return answer?.kind === 'resources' ? answer.value : undefined
   }
 
   /** Entries of the gateway's review queue. A custodian of an earlier release opens none. */

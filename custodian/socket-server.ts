@@ -21,6 +21,7 @@ import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
 import { labelsSchema } from './patient-file.ts'
 import { identitySchema } from './patient-identity.ts'
 import { accountList, claimMode, claimResult, isContradiction, patientMatches, searchText } from './patient-store.ts'
+import { resourcesAnswer, resourcesRequest, type ResourcesAnswer, type ResourcesRequest } from './read-resources.ts'
 import { rowsAnswer, rowsRequest } from './studies/messages.ts'
 import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
 import { answerReviewRequest, reviewAnswer, reviewRequest } from './review-requests.ts'
@@ -56,6 +57,7 @@ export const doorRequest = variant({
   studyRows: rowsRequest,
   readFact: factRequest,
   readHeld: heldRequest,
+  readResources: resourcesRequest,
   index: struct({ command: indexCommand }),
   countGenomes: countRequest,
   genomeStatus: struct({ subject: fixedBytes(32) }),
@@ -70,6 +72,7 @@ export const doorAnswer = variant({
   studyRows: rowsAnswer,
   fact: factAnswer,
   held: heldAnswer,
+  resources: resourcesAnswer,
   index: indexStatus,
   genomeCount, genomeStatus,
 })
@@ -87,13 +90,14 @@ interface DoorParts {
   readonly genomes?: Pick<Genomes, 'count' | 'packKept' | 'status'>
   readonly studyRows?: (asked: RowsRequest) => Promise<RowsAnswer>
   readonly readHeld?: (asked: HeldRequest) => Promise<HeldAnswer>
+  readonly readResources?: (asked: ResourcesRequest) => Promise<ResourcesAnswer>
   readonly readFact?: (asked: FactRequest) => Promise<FactAnswer>
   readonly logger: Logger
 }
 
 /**
  * The door between an institution's importer and its custodian: HTTP on a Unix socket that only the operating system's same user can open (mode 0600 in a
- * folder of 0700) or, where configured, the socket's group too. Keys come in; none ever goes out. The tag key of a relation goes out again, as do patient files and how old an imported version was, because importing further records needs them. So do a study's rows, for patients whose consent allows the export.
+ * folder of 0700) or, where configured, the socket's group too. Keys come in; none ever goes out. The tag key of a relation goes out again, as do patient files, stored FHIR resources and how old an imported version was, because importing further records needs them. So do a study's rows, for patients whose consent allows the export.
  */
 export class CustodianDoor {
   readonly #path: string
@@ -106,11 +110,12 @@ export class CustodianDoor {
   readonly #erasuresApplied: DoorParts['erasuresApplied']
   readonly #studyRows: DoorParts['studyRows']
   readonly #readHeld: DoorParts['readHeld']
+  readonly #readResources: DoorParts['readResources']
   readonly #readFact: DoorParts['readFact']
   readonly #logger: Logger
   #server: Server | undefined
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, readHeld, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, readHeld, readResources, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -125,6 +130,7 @@ export class CustodianDoor {
     this.#studyRows = studyRows
     this.#readFact = readFact
     this.#readHeld = readHeld
+    this.#readResources = readResources
     this.#logger = logger
   }
 
@@ -201,6 +207,9 @@ export class CustodianDoor {
       case 'readFact':
         invariant(this.#readFact !== undefined, 'a custodian with a ledger reads facts')
         return { kind: 'fact', value: await this.#readFact(asked.value) }
+      case 'readResources':
+        invariant(this.#readResources !== undefined, 'a custodian with a ledger reads resources')
+        return { kind: 'resources', value: await this.#readResources(asked.value) }
       case 'readHeld':
         invariant(this.#readHeld !== undefined, 'a custodian with a ledger reads held messages')
         return { kind: 'held', value: await this.#readHeld(asked.value) }

@@ -13,6 +13,8 @@ export interface ChartLog {
   readonly chart: Chart
   /** How many format 1 records the subject has. */
   readonly originals: number
+  /** In a followed log: the accounts of a merged patient in hex, the survivor first. */
+  readonly merged?: readonly string[]
 }
 
 /** The newest log of a chart, for its subject or its institution. The node's word, not a proof. */

@@ -40,9 +40,9 @@ class FollowedLog {
 
   async #update(fetch: (from: number) => Promise<FetchedRows>): Promise<ChartLog> {
     if (this.#revision > 0) {
-      const { head, rows, originals } = await fetch(this.#revision - 1)
+      const { head, rows, ...rest } = await fetch(this.#revision - 1)
       if (head.revision >= this.#revision && rows[0] === this.#last) {
-        return this.#append({ head, rows: rows.slice(1), originals })
+        return this.#append({ head, rows: rows.slice(1), ...rest })
       }
       this.#fold = startFold(this.#subject, compactEntry)
       this.#rows = []
@@ -51,7 +51,7 @@ class FollowedLog {
     return this.#append(await fetch(0))
   }
 
-  #append({ head, rows: encoded, originals }: FetchedRows): ChartLog {
+  #append({ head, rows: encoded, ...rest }: FetchedRows): ChartLog {
     const added = encoded.map((row) => compactRow(bytesOf('rows', row)))
     const inForce = head.revision - this.#revision
     const rows = this.#rows
@@ -63,7 +63,7 @@ class FollowedLog {
     }
     if (inForce > 0) this.#last = encoded[inForce - 1]
     this.#revision = head.revision
-    return { head, rows, chart: this.#fold.chart, originals }
+    return { head, rows, chart: this.#fold.chart, ...rest }
   }
 }
 

@@ -15,6 +15,7 @@ export interface FetchedRows {
   /** Encoded, as hex. */
   readonly rows: readonly string[]
   readonly originals: number
+  readonly merged?: readonly string[]
 }
 
 /** The newest head, and the rows from position `from` on. */
@@ -39,7 +40,9 @@ export async function fetchRows(
   for (;;) {
     const head = answer.head === null ? EMPTY : decode(chartHead, bytesOf('head', answer.head))
     for (const row of answer.rows) rows.push(row)
-    if (from + rows.length >= head.revision) return { head, rows, originals: answer.originals }
+    const { originals, merged } = answer
+    if (from + rows.length >= head.revision)
+      return { head, rows, originals, ...(merged && { merged }) }
     if (answer.rows.length === 0)
       throw clientError('CLIENT_RESPONSE_INVALID', {
         details: { field: 'rows', rule: 'must reach the revision' },
