@@ -50,8 +50,9 @@ function running(file) {
   }
 }
 
-async function start(t) {
-  const network = RUNNING === undefined ? new SampleNetwork(undefined) : running(RUNNING)
+/** A network that no other file shares. A `directory` is kept, and can be started again. */
+export async function startOwnNetwork(t, directory) {
+  const network = RUNNING === undefined ? new SampleNetwork(directory) : running(RUNNING)
   let institutions = []
   t.teardown(async () => {
     await Promise.all(institutions.map((each) => each.close()))
@@ -125,7 +126,7 @@ async function start(t) {
   return { network, chain, transport, person, ...members }
 }
 
-const startOrJoin = shared(start)
+const startOrJoin = shared(startOwnNetwork)
 
 /**
  * `t` needs only `teardown`. Members are numbered from 1. The files of a group in runner/jobs.ts get
