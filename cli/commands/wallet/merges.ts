@@ -20,6 +20,12 @@ interface Options extends AccountsOptions {
   readonly release?: boolean
 }
 
+const HELP = `
+Examples:
+  stele wallet merges --as ana
+  stele wallet merges --as ana --agree 3fa9c1
+  stele wallet merges --as ana --apply`
+
 const short = (id: string): string => id.slice(0, 12)
 
 export function registerMerges(wallet: Command): void {
@@ -30,6 +36,7 @@ export function registerMerges(wallet: Command): void {
     .addOption(new Option('--decline <account>', 'state that it is not').conflicts('agree'))
     .option('--apply', 'sign your consents and refusals for all merged accounts in this wallet')
     .option('--release', "end another account's refusals that an unmerge has left on yours")
+    .addHelpText('after', HELP)
   personOptions(merges).action((options: Options, command: Command) =>
     withPatient({ ...options, allHospitals: true }, command, (patient) => run(patient, options)),
   )
