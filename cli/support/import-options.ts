@@ -3,7 +3,7 @@ import { Option, type Command } from 'commander'
 import { readWhole } from '../../host/files.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { labelListOf } from '../../institution/label-list.ts'
-import type { ImportPlan } from '../../interop/fhir/plan.ts'
+import type { ImportPlan, PlanOptions } from '../../interop/fhir/plan.ts'
 import { createLabeller, type Labeller } from '../../interop/labels/labeller.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import { CONFIDENTIALITIES, type Confidentiality } from '../../primitives/calls/labels.ts'
@@ -57,10 +57,10 @@ export async function labellerOf(options: ImportOptions): Promise<Labeller> {
 /** Reads the FHIR files with these options, shows progress, and calls `use` with their plan. */
 export async function withPlan<T>(
   paths: readonly string[],
-  options: ImportOptions & { readonly isPreview?: boolean },
+  options: ImportOptions & Pick<PlanOptions, 'isPreview' | 'isCheck' | 'senders'>,
   use: (plan: ImportPlan) => T | Promise<T>,
 ): Promise<T> {
-  const { isPreview } = options
+  const { isPreview, isCheck, senders } = options
   const labeller = await labellerOf(options)
   let next = PROGRESS_STEP
   const onProgress = (count: number): void => {
@@ -70,7 +70,7 @@ export async function withPlan<T>(
   }
   return withImportPlan(
     paths,
-    { labeller, validator: await loadValidator(), isPreview, onProgress },
+    { labeller, validator: await loadValidator(), isPreview, isCheck, senders, onProgress },
     use,
   )
 }

@@ -42,7 +42,13 @@ export async function withUploadPlan<T>(
   }
   const spool = new ScratchStore()
   try {
-    const options = { labeller: labellerOf(context), validator: await loadValidator(), spool }
+    const { senders } = context.institution
+    const options = {
+      labeller: labellerOf(context),
+      validator: await loadValidator(),
+      spool,
+      senders,
+    }
     const plan = await planImport([{ name, inFolder: false, open }], options).catch(
       (error: unknown) => {
         const isOfFile = error instanceof SteleError && error.code !== 'OUTPUT_UNWRITABLE'

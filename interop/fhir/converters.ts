@@ -1,27 +1,40 @@
 /** Recognizes input in other clinical formats by its content, and reads it as FHIR bundles. */
 import { SteleError } from '../../primitives/error.ts'
 import { looksLikeCcda } from '../ccda/detect.ts'
-import type { Conversion } from '../conversion.ts'
+import type { Conversion, ConvertOptions } from '../conversion.ts'
 import { looksLikeHl7v2 } from '../hl7v2/split.ts'
+import type { Senders } from '../senders.ts'
 import { readValues, withHead } from './json-values.ts'
 import { parseJson, type BundleLimits, type SourceValue } from './source.ts'
 import type { Warn } from './warnings.ts'
+
+export interface ConverterOptions extends ConvertOptions {
+  readonly senders?: Senders | undefined
+  /** Called before the conversion's bundle is yielded. */
+  readonly onConversion?: (conversion: Conversion) => void
+}
 
 export interface Converter {
   /** Gets at least the first `HEAD_BYTES` of a file. It runs for every file, so keep it cheap. */
   readonly recognizes: (head: Uint8Array) => boolean
   /** Gets the whole file. `line` is where a conversion's source starts, if the file has several. */
-  readonly convert: (bytes: Uint8Array) => Promise<Iterable<Conversion & { line?: number }>>
+  readonly convert: (
+    bytes: Uint8Array,
+    options: ConverterOptions,
+  ) => Promise<Iterable<Conversion & { line?: number }>>
 }
 
 const CONVERTERS: readonly Converter[] = [
   {
     recognizes: looksLikeHl7v2,
-    convert: async (bytes) => (await import('../hl7v2/convert.ts')).convertFile(bytes),
+    convert: async (bytes, options) =>
+      (await import('../hl7v2/convert.ts')).convertFile(bytes, options.senders, options),
   },
   {
     recognizes: looksLikeCcda,
-    convert: async (bytes) => [(await import('../ccda/convert.ts')).convertCcda(bytes)],
+    convert: async (bytes, options) => [
+      (await import('../ccda/convert.ts')).convertCcda(bytes, options.senders, options),
+    ],
   },
 ]
 
@@ -36,7 +49,11 @@ export interface InputValue extends SourceValue {
 export async function* readOrConvert(
   source: AsyncIterable<Uint8Array>,
   file: string,
-  { warn, limits }: { readonly warn: Warn; readonly limits: BundleLimits },
+  {
+    warn,
+    limits,
+    ...options
+  }: ConverterOptions & { readonly warn: Warn; readonly limits: BundleLimits },
 ): AsyncGenerator<InputValue> {
   const chunks = withHead(source, HEAD_BYTES)
   try {
@@ -49,12 +66,13 @@ export async function* readOrConvert(
     const converter = CONVERTERS.find(({ recognizes }) => recognizes(head))
     if (converter === undefined) return yield* readValues(all, file, limits)
     let index = 0
-    for (const conversion of await converter.convert(await readWhole(all, limits))) {
+    for (const conversion of await converter.convert(await readWhole(all, limits), options)) {
       const place = { file, line: conversion.line ?? 1 }
       for (const message of conversion.warnings) warn({ kind: 'converted', message, ...place })
       for (const names of joinInLines(conversion.unmapped)) {
         warn({ kind: 'unmapped', message: `kept only in the original: ${names}`, ...place })
       }
+      options.onConversion?.(conversion)
       const text = new TextDecoder().decode(conversion.bundle)
       yield { ...place, text, json: parseJson(text, place), index: index++, isConverted: true }
     }

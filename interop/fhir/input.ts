@@ -3,7 +3,7 @@ import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { refusingWearables } from '../wearables/recognize.ts'
-import { readOrConvert } from './converters.ts'
+import { readOrConvert, type ConverterOptions } from './converters.ts'
 import { withHead } from './json-values.ts'
 import { asList, asObject, asText } from './json.ts'
 import { BUNDLE_LIMITS, unpack, type BundleLimits, type RawResource } from './source.ts'
@@ -17,7 +17,7 @@ export interface InputFile {
   readonly open: () => AsyncIterable<Uint8Array>
 }
 
-export interface InputOptions {
+export interface InputOptions extends ConverterOptions {
   readonly warn: Warn
   readonly limits?: BundleLimits
   /** See `unpack`. */
@@ -42,7 +42,7 @@ export async function* readResources(
  */
 export async function* readBatches(
   files: readonly InputFile[],
-  { warn, limits = BUNDLE_LIMITS, keepsInvalid = false }: InputOptions,
+  { warn, limits = BUNDLE_LIMITS, keepsInvalid = false, ...converting }: InputOptions,
 ): AsyncGenerator<RawResource[]> {
   const counts = new Map<string, number>()
   const manifests = new Map<string, unknown>()
@@ -56,7 +56,7 @@ export async function* readBatches(
     try {
       const bytes = gunzipped(open(), file)
       const chunks = inFolder ? bytes : refusingWearables(bytes)
-      for await (const value of readOrConvert(chunks, file, { warn, limits })) {
+      for await (const value of readOrConvert(chunks, file, { warn, limits, ...converting })) {
         if (!isFhir && asObject(value.json)?.['resourceType'] === undefined) {
           if (isManifest(value.json)) manifests.set(file, value.json)
           reason = manifests.has(file) ? 'it is the manifest of the export' : 'it is not FHIR'

@@ -1,9 +1,11 @@
 /** The plan of an import: its patients, and each resource with its owner, name and final verdict. */
+import type { Conversion } from '../conversion.ts'
 import type { Labeller } from '../labels/labeller.ts'
 import { topicsOf, type Verdict } from '../labels/verdict.ts'
 import type { Validator } from '../validation/validate.ts'
 import type { FhirResource } from './bundle.ts'
 import { PATIENT_LABEL } from './citations.ts'
+import type { ConverterOptions } from './converters.ts'
 import type { Description } from './describe.ts'
 import { screen } from './imperfect.ts'
 import { readBatches, type InputFile } from './input.ts'
@@ -51,6 +53,7 @@ export interface ResourceSummary extends Verdict, Place {
 }
 
 export interface PlannedResource extends FhirResource, Naming, ResourceSummary {
+  readonly isConverted?: boolean
   /** The names by which other resources can cite it. */
   readonly citedAs: readonly string[]
   /** The names that it cites: it is at least as closed as the verdict under each. */
@@ -59,7 +62,14 @@ export interface PlannedResource extends FhirResource, Naming, ResourceSummary {
   readonly leaves: readonly NamedVerdict[]
 }
 
-export interface PlanOptions {
+/** A message or C-CDA document of the input. */
+export interface PlannedConversion {
+  /** The row of its first resource. */
+  readonly row: number
+  read(): Conversion
+}
+
+export interface PlanOptions extends Pick<ConverterOptions, 'senders' | 'isCheck'> {
   readonly labeller: Labeller
   readonly spool: Spool
   /** With it, invalid resources are reported, and one that cannot be read does not stop the rest. */
@@ -89,14 +99,22 @@ export async function planImport(
     options.onWarning?.(warning)
   }
   const planner = new Planner({ ...options, warn })
-  const { validator } = options
-  for await (const batch of readBatches(files, { warn, keepsInvalid: validator !== undefined })) {
+  const { validator, spool, senders, isCheck = options.isCohort } = options
+  const conversions: PlannedConversion[] = []
+  const onConversion = ({ bundle, ...rest }: Conversion): void => {
+    if (options.isPreview === true || rest.type === 'ACK') return
+    const [at, length] = [spool.append(bundle), bundle.length]
+    const read = (): Conversion => ({ ...rest, bundle: new Uint8Array(spool.read(at, length)) })
+    conversions.push({ row: planner.count, read })
+  }
+  const reading = { warn, keepsInvalid: validator !== undefined, senders, isCheck, onConversion }
+  for await (const batch of readBatches(files, reading)) {
     planner.add(validator ? screen(batch, validator, warn) : batch)
     options.onProgress?.(planner.count)
   }
   const decisions = planner.finish()
   if (decisions.refusal !== undefined) throw decisions.refusal
-  return new ImportPlan(decisions, options.labeller, warnings)
+  return new ImportPlan(decisions, options.labeller, warnings, conversions)
 }
 
 /**
@@ -107,8 +125,10 @@ export class ImportPlan {
   readonly patients: readonly PlannedPatient[]
   readonly warnings: readonly ImportWarning[]
   readonly warningGroups: readonly WarningGroup[]
+  /** In the order of the files. */
+  readonly conversions: readonly PlannedConversion[]
+  readonly labeller: Labeller
   readonly #decisions: Decisions
-  readonly #labeller: Labeller
   /** Chains the rows of each owner, in order. */
   readonly #next: Int32Array
   readonly #first = new Map<number, number>()
@@ -116,10 +136,16 @@ export class ImportPlan {
   /** Puts the versions of a resource, newest first, into the places that they have in a list. */
   readonly #versionAt = new Map<number, number>()
 
-  constructor(decisions: Decisions, labeller: Labeller, warnings: WarningList) {
+  constructor(
+    decisions: Decisions,
+    labeller: Labeller,
+    warnings: WarningList,
+    conversions: readonly PlannedConversion[] = [],
+  ) {
     const { count, owners, repeats, patients, store, graph } = decisions
     this.#decisions = decisions
-    this.#labeller = labeller
+    this.labeller = labeller
+    this.conversions = conversions
     this.patients = patients
     this.#next = new Int32Array(count)
     for (let row = count - 1; row >= 0; row--) {
@@ -160,6 +186,11 @@ export class ImportPlan {
 
   countOf({ index }: PlannedPatient): number {
     return this.#counts.get(index) ?? 0
+  }
+
+  /** Practitioners and the like may come before the first resource that has a patient. */
+  patientOf({ row }: PlannedConversion): PlannedPatient {
+    return this.patients[this.#decisions.owners.subarray(row).find((owner) => owner >= 0)!]!
   }
 
   /** Every resource in the order of the files, one at a time. */
@@ -217,7 +248,7 @@ export class ImportPlan {
     const source = raisedBy === undefined ? undefined : store.head(raisedBy)
     const missing =
       lacksBinary[row] === 1
-        ? this.#labeller.judgeMissingAttachment(head.awaited![0]!.path)
+        ? this.labeller.judgeMissingAttachment(head.awaited![0]!.path)
         : undefined
     return {
       resourceType: head.type,
@@ -275,6 +306,7 @@ export class ImportPlan {
         ...level,
         topics: topicsOf(level.sensitivities),
         ...(bits !== planned && { follows: source ? nameOf(source.head) : 'an earlier import' }),
+        ...(head.order === 'converted' && { isConverted: true }),
         bytes: store.bytes(row),
         citedAs: head.citedAs,
         cites: citesOf(each),

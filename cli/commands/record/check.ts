@@ -61,7 +61,12 @@ async function check(paths: readonly string[], options: CheckOptions): Promise<v
   const { config, subject, source } = options
   if (config === undefined && (subject ?? source) !== undefined)
     throw usage('--subject and --source need --config')
-  await withPlan(paths, { ...options, isPreview: config === undefined }, async (plan) => {
+  const senders =
+    config === undefined
+      ? undefined
+      : (await import('../../../custodian/config.ts')).loadCustodianConfig(config).senders
+  const reading = { ...options, isPreview: config === undefined, isCheck: true, senders }
+  await withPlan(paths, reading, async (plan) => {
     const refused = config === undefined ? undefined : await countRefused(plan, config, options)
     const parts =
       options.json === true ? jsonParts(plan, refused) : textParts(plan, options, refused)

@@ -143,7 +143,7 @@ async function put(options: PutOptions, command: Command): Promise<void> {
     if (subject !== undefined) requirePatient(desk.client, subject)
     const tagKey = subject === undefined ? undefined : await requireTagKey(desk.door, subject)
     if (fhir === undefined) await putFile(desk, { ...options, subject: subject! }, createTagDictionary(tagKey!))
-    else await withPlan(fhir, options, (plan) => putFhir(desk, plan, { subject, samePerson, format, json, source: { ...SOURCE, value } }))
+    else await withPlan(fhir, { ...options, senders: desk.senders }, (plan) => putFhir(desk, plan, { subject, samePerson, format, json, source: { ...SOURCE, value } }))
   } finally {
     await desk.close()
   }
