@@ -14,6 +14,39 @@ export interface Conversion {
   readonly event: string
   /** False if nothing but the patient was mapped, so that the content is only in the original. */
   readonly isCharted: boolean
+  /** When the source recorded it: EVN-2, else EVN-6, or the time of a document. */
+  readonly recorded?: string | undefined
+  /** By resource id. */
+  readonly hints?: ReadonlyMap<string, Hints>
+}
+
+/** What the update rules need to know of a converted resource, and FHIR has no place for. */
+export interface Hints {
+  /** Names it in every message of its sender, whatever the patient's number. */
+  readonly name?: string
+  /** The id that it gets under a patient number, given as `system|value`. */
+  readonly idUnder?: (number: string) => string
+  /** The paths of the elements that were sent as `""`, such as `period.end`. */
+  readonly cleared?: readonly string[]
+  /** The elements that hold only a default, which replaces nothing. */
+  readonly defaults?: readonly string[]
+  /** When the source made this version, such as OBR-22. */
+  readonly recorded?: string | undefined
+  /** When the patient moved: EVN-6. */
+  readonly occurred?: string | undefined
+  /** The report or immunization that it belongs to. */
+  readonly parent?: string | undefined
+  /** OBX-4 of a result, or OBR-26 of a report. */
+  readonly subId?: string
+  readonly setId?: number | undefined
+  /** The sender left out earlier OBX segments and kept the numbering. */
+  readonly keepsSetIds?: boolean
+  /** The sender says that it changes something sent before. */
+  readonly isChange?: boolean
+  /** The order is cancelled with its results, and not merely discontinued. */
+  readonly cancels?: boolean
+  /** What the event says has happened to a visit. The status follows from all events. */
+  readonly facts?: Readonly<Record<string, boolean>>
 }
 
 export interface ConvertOptions {

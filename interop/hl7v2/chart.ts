@@ -1,10 +1,10 @@
 /** Collects the resources of one patient in one message, and gives each a lasting id. */
 import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
-import type { Spend } from '../conversion.ts'
+import type { Hints, Spend } from '../conversion.ts'
 import { securityLabels } from './confidentiality.ts'
 import { identifier, identifierKey, type Identifier } from './datatypes.ts'
-import { toJson, type Element } from './json.ts'
+import { clearedPaths, toJson, type Element } from './json.ts'
 import { checkLimit, named, type Message, type Segment } from './message.ts'
 import { Times } from './times.ts'
 
@@ -24,7 +24,10 @@ export class Chart {
   readonly added: Reference[] = []
   readonly warnings: Set<string>
   readonly spend: Spend
+  readonly recorded: string | undefined
+  readonly hints = new Map<string, Hints>()
   encounter: Element | undefined
+  readonly #sender: readonly (string | undefined)[]
   readonly #scope: string
   readonly #labels: ReturnType<typeof securityLabels>
   readonly #entries: string[] = []
@@ -41,14 +44,17 @@ export class Chart {
     this.digest = sha256Hex(Buffer.from(segments.map(({ source }) => source).join('\r')))
     this.warnings = new Set(message.warnings)
     this.times = new Times(segments[0]!, (text) => this.warnings.add(text))
-    const sender = [sendingApplication, sendingFacility].map((parts) => parts.find(Boolean))
-    this.#scope = JSON.stringify([sender, patientKey(this.pid, this)])
+    const [evn] = named(segments, 'EVN')
+    this.recorded = evn && (this.times.instant(evn, 2) ?? this.times.instant(evn, 6))
+    this.#sender = [sendingApplication, sendingFacility].map((parts) => parts.find(Boolean))
+    this.#scope = JSON.stringify([this.#sender, patientKey(this.pid, this)])
     this.#labels = securityLabels(segments)
     this.subject = { reference: `urn:uuid:${this.#id('Patient')}` }
   }
 
   addPatient(patient: Element): void {
     this.#push('Patient', this.#id('Patient'), patient, this.#labels.patient)
+    this.hints.set(this.#id('Patient'), { cleared: clearedPaths(patient) })
   }
 
   /** `key` names the resource in every message about it. Equal keys in a message are numbered. */
@@ -57,6 +63,7 @@ export class Chart {
     key: readonly (string | undefined)[],
     resource: Element,
     labels: readonly Element[] = [],
+    hints: Hints = {},
   ): Reference {
     const name = JSON.stringify([type, key])
     const firstId = this.#id(`${name}1`)
@@ -64,8 +71,21 @@ export class Chart {
     this.#keyCounts.set(firstId, count)
     const id = count === 1 ? firstId : this.#id(`${name}${count}`)
     this.#push(type, id, resource, [...this.#labels.message, ...labels])
+    this.hints.set(id, {
+      name: `${JSON.stringify(this.#sender)}${name}${count}`,
+      idUnder: (number) => uuidOf(`${JSON.stringify([this.#sender, number])}${name}${count}`),
+      cleared: clearedPaths(resource),
+      ...hints,
+    })
     this.added.push({ reference: `urn:uuid:${id}` })
     return this.added.at(-1)!
+  }
+
+  /** Tells the update rules that resources belong to a report or an immunization. */
+  adopt(parent: Reference, members: readonly Reference[]): void {
+    const idOf = ({ reference }: Reference): string => reference.slice('urn:uuid:'.length)
+    for (const id of members.map(idOf))
+      this.hints.set(id, { ...this.hints.get(id), parent: idOf(parent) })
   }
 
   toBundle(): Uint8Array {
@@ -74,18 +94,21 @@ export class Chart {
   }
 
   #push(resourceType: string, id: string, body: Element, security: readonly Element[]): void {
-    // With the message's time, a late or repeated message cannot replace a newer version.
     const meta = { lastUpdated: this.times.sent, security }
     const resource = { resourceType, id, meta, ...body }
     this.#entries.push(toJson({ fullUrl: `urn:uuid:${id}`, resource }, this.spend)!)
   }
 
-  /** A UUID with the layout of version 5, from SHA-256. */
   #id(name: string): string {
     this.spend(this.#scope.length + name.length)
-    const hex = sha256Hex(Buffer.from(this.#scope + name))
-    return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-5$3-8$4-$5')
+    return uuidOf(this.#scope + name)
   }
+}
+
+/** A UUID with the layout of version 5, from SHA-256. */
+function uuidOf(text: string): string {
+  const hex = sha256Hex(Buffer.from(text))
+  return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-5$3-8$4-$5')
 }
 
 export function facilityOf({ header }: Message): string {

@@ -143,5 +143,7 @@ function convertPatient(
     type: header.type,
     event: chart.event,
     isCharted,
+    recorded: chart.recorded,
+    hints: chart.hints,
   }
 }

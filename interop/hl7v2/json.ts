@@ -3,6 +3,18 @@ import type { Spend } from '../conversion.ts'
 
 export type Element = Readonly<Record<string, unknown>>
 
+/** In place of an element that was sent as `""`. It is left out of the JSON. */
+export const CLEARED = Symbol('cleared')
+
+/** Looks at the elements of a resource and at their direct members. */
+export function clearedPaths(resource: Element): string[] {
+  return Object.entries(resource).flatMap(([name, value]) => {
+    if (value === CLEARED) return name
+    if (typeof value !== 'object' || value === null) return []
+    return Object.entries(value).flatMap(([key, one]) => (one === CLEARED ? `${name}.${key}` : []))
+  })
+}
+
 export class Decimal {
   readonly text: string
 

@@ -5,6 +5,7 @@ import { createBudget, type Spend } from '../conversion.ts'
 import { senderOf, type Sender, type Senders } from '../senders.ts'
 import { readHeader, type Header } from './ack.ts'
 import { charsetOf, createUnescape, delimitersOf } from './encoding.ts'
+import { CLEARED } from './json.ts'
 import { malformed } from './split.ts'
 
 export const MESSAGE_LIMITS = {
@@ -81,6 +82,13 @@ export class Segment {
 
   get(field: number, component = 1): string {
     return this.first(field)(component)
+  }
+
+  /** `CLEARED` if the field holds `""` and nothing else. */
+  cleared(field: number): typeof CLEARED | undefined {
+    const hasNull = this.#parsed.getField(field)?.components[0]?.[0]?.trim() === '""'
+    const isEmpty = (value: Value): boolean => !/[^\s^&"]/.test(value.text())
+    return hasNull && this.#peek(field).every(isEmpty) ? CLEARED : undefined
   }
 
   /** Every value of the segment. This does not count as reading them. */

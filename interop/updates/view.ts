@@ -1,0 +1,23 @@
+/** What the update rules read from a chart, and what they return. */
+import type { JsonObject } from '../fhir/json.ts'
+
+/** FHIR JSON. A decimal may be a `JSON.rawJSON` object, which keeps its digits. */
+export type Resource = JsonObject
+
+/** The current versions of one patient's resources. Lists have the oldest first. */
+export interface ChartView {
+  /** By `Type/id`, with the id in the stored resource. */
+  get(reference: string): Promise<Resource | undefined>
+  /** Those for which `keysOf` gives the key. With a limit, only the newest so many. */
+  find(type: string, key: string, limit?: number): Promise<readonly Resource[]>
+  /** Only for Patient and AllergyIntolerance. */
+  all(type: string): Promise<readonly Resource[]>
+}
+
+export interface Update {
+  /** Complete, each with the id of the resource that it continues. They cite `urn:uuid:ID`. */
+  readonly resources: readonly Resource[]
+  /** The stored resources that the input is about and does not change. */
+  readonly unchanged: readonly Resource[]
+  readonly warnings: readonly string[]
+}
