@@ -1,5 +1,5 @@
 /** Break-glass for a clinician: the emergency summary, then the rest (docs/clinicians/emergency.md). */
-import { toHex } from '../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DETAILS_LIMITS } from '../../privacy/audit-details.ts'
 import { checkFilter } from '../charts/filter.ts'
@@ -13,8 +13,9 @@ import type { Declaration } from '../emergency/declaration.ts'
 import { identityConflictOf } from '../emergency/identity-conflict.ts'
 import type { IdentityConflict } from '../emergency/identity-conflict.ts'
 import { clientError } from '../errors.ts'
+import { mergedAccounts } from './on-demand.ts'
 import { readMergedChart } from './read-chart.ts'
-import type { MergedChart } from './read-chart.ts'
+import type { AddedAccount, MergedChart } from './read-chart.ts'
 import { checkAuditors } from './request-access.ts'
 
 export interface BreakGlassInput extends ChartFilter, Pick<ChartInput, 'details' | 'auditors'> {
@@ -91,14 +92,27 @@ async function readAfter(
   await catchUp(client, options)
   const failed: MergedChart['failed'][number][] = []
   const distinct = new Map(subjects.map((subject) => [toHex(subject), subject]))
+  const attempt = <T>(subject: Uint8Array, work: Promise<T>): Promise<T | undefined> =>
+    work.catch((error: unknown) => {
+      if (options.signal?.aborted === true || !(error instanceof SteleError)) throw error
+      return void failed.push({ subject, error })
+    })
   const results = await Promise.all(
-    [...distinct.values()].map((subject) =>
-      step(client, subject, options).catch((error: unknown) => {
-        if (options.signal?.aborted === true || !(error instanceof SteleError)) throw error
-        failed.push({ subject, error })
-      }),
-    ),
+    [...distinct.values()].map((subject) => attempt(subject, step(client, subject, options))),
   )
+  // A node names merged accounts only to a clinician who has declared.
+  const added: AddedAccount[] = []
+  for (const { subject: via } of results.filter((each) => each !== undefined)) {
+    const merged = await attempt(via, mergedAccounts(client, via, { ...options, purpose: 'BTG' }))
+    for (const subject of merged?.accounts.filter((id) => !distinct.has(toHex(id))) ?? []) {
+      distinct.set(toHex(subject), subject)
+      added.push({ subject, via })
+      // The merge may have come after the first step.
+      const declared = await attempt(subject, firstStep(client, subject, options))
+      const isDone = declared === undefined || step === firstStep
+      results.push(isDone ? declared : await attempt(subject, step(client, subject, options)))
+    }
+  }
   const emergencies = results.filter((each) => each !== undefined)
   if (emergencies.length === 0) throw failed[0]!.error
   for (const each of emergencies) onDeclared?.(each)
@@ -109,5 +123,15 @@ async function readAfter(
   const usual = isFull ? EMERGENCY_CAUTION : `${EMERGENCY_CAUTION} ${SUMMARY_CAUTION}`
   const identityConflict = identityConflictOf(chart.resources)
   const caution = identityConflict === null ? usual : `${identityConflict.warning} ${usual}`
-  return { ...chart, failed: [...failed, ...chart.failed], emergencies, caution, identityConflict }
+  for (const each of chart.failed)
+    if (!failed.some(({ subject }) => equalBytes(subject, each.subject))) failed.push(each)
+  added.push(...(chart.added ?? []).filter(({ subject }) => !distinct.has(toHex(subject))))
+  return {
+    ...chart,
+    failed,
+    ...(added.length > 0 && { added }),
+    emergencies,
+    caution,
+    identityConflict,
+  }
 }

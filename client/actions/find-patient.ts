@@ -1,4 +1,5 @@
 /** Finds a patient's accounts by identifier, and answers claims to one (docs/staff/patient-identity.md). */
+import { toHex } from '../../primitives/bytes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import type { CLAIM_ANSWERS } from '../../primitives/calls/search.ts'
@@ -11,6 +12,7 @@ import { allHandles } from '../search/all-handles.ts'
 import { discloseHandle } from '../search/disclose.ts'
 import { openSearch } from '../search/open-search.ts'
 import type { DisclosureInput, SearchOptions, SearchResult } from '../search/types.ts'
+import { mergedAccounts } from './on-demand.ts'
 import { checkAuditors } from './request-access.ts'
 import { sendAndWait } from './wait-for-receipt.ts'
 import type { ConfirmedReceipt } from './wait-for-receipt.ts'
@@ -24,6 +26,8 @@ export interface FindPatientInput extends DisclosureInput {
   readonly purpose?: Purpose | undefined
   /** Member numbers. Default: all. */
   readonly hospitals?: readonly number[] | undefined
+  /** Gives the survivor in place of merged accounts, at the cost of one call for each account. */
+  readonly survivors?: boolean
 }
 
 export interface FoundAccount {
@@ -65,7 +69,12 @@ export async function findPatient(
       const source = opened.hospitals.find(({ member }) => member === handle.member)!
       try {
         const found = await discloseHandle(client, handle, input, options)
-        return found ? [{ subject: found.decision.subject, source, request: found.request }] : []
+        if (!found) return []
+        const { subject } = found.decision
+        const merged = input.survivors
+          ? await mergedAccounts(client, subject, { ...options, purpose })
+          : undefined
+        return [{ subject: merged?.survivor ?? subject, source, request: found.request }]
       } catch (error) {
         if (options.signal?.aborted === true || !(error instanceof SteleError)) throw error
         failed.push({ ...source, code: error.code })
@@ -75,7 +84,10 @@ export async function findPatient(
   )
   const { search, remaining, unindexed } = opened
   const complete = failed.length === 0 && (hospitals === undefined || unindexed.length === 0)
-  return { search, accounts: disclosed.flat(), remaining, complete, unindexed, failed, faults }
+  const accounts = [
+    ...new Map(disclosed.flat().map((each) => [toHex(each.subject), each])).values(),
+  ]
+  return { search, accounts, remaining, complete, unindexed, failed, faults }
 }
 
 const invalid = (path: string, rule: string): Error =>

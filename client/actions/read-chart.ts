@@ -8,6 +8,7 @@ import type { ChartContents, ChartInput, ChartOptions } from '../charts/types.ts
 import type { ChartResource, WholeChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
+import { mergedAccounts } from './on-demand.ts'
 
 /**
  * Reads the chart of one account page by page, in no order. The next decision is requested only
@@ -58,7 +59,14 @@ export interface MergedChartInput extends Omit<ChartInput, 'subject'> {
   readonly accounts: readonly { readonly subject: Uint8Array; readonly account?: Account }[]
 }
 
+/** An account that was not asked for, and that its hospital has merged with the account `via`. */
+export interface AddedAccount {
+  readonly subject: Uint8Array
+  readonly via: Uint8Array
+}
+
 export interface MergedChart extends ChartContents {
+  readonly added?: readonly AddedAccount[]
   /** The accounts that could not be read. If this is not empty, the chart is incomplete. */
   readonly failed: readonly { readonly subject: Uint8Array; readonly error: SteleError }[]
 }
@@ -66,6 +74,7 @@ export interface MergedChart extends ChartContents {
 /**
  * Reads one person's charts at several hospitals and merges them. Each account gets a request of
  * its own, with its own key and salt. Throws as `readChart` only if no account could be read.
+ * It also reads the accounts that are merged with these, as far as the reader may open them.
  */
 export async function readMergedChart(
   client: Client,
@@ -78,18 +87,45 @@ export async function readMergedChart(
     })
   }
   const failed: MergedChart['failed'][number][] = []
-  const results = await Promise.all(
-    accounts.map(({ subject, account }) =>
-      readChart(client, { ...input, subject }, { ...options, ...(account && { account }) }).catch(
-        (error: unknown) => {
-          if (options.signal?.aborted === true || !(error instanceof SteleError)) throw error
-          failed.push({ subject, error })
-        },
-      ),
-    ),
-  )
-  const charts = results.filter((chart) => chart !== undefined)
+  const added: AddedAccount[] = []
+  const seen = new Set(accounts.map(({ subject }) => toHex(subject)))
+  async function read(
+    { subject, account }: (typeof accounts)[number],
+    via = subject,
+  ): Promise<ChartContents[]> {
+    const own = { ...options, ...(account && { account }) }
+    const fail = (error: unknown): [] => {
+      if (options.signal?.aborted === true || !(error instanceof SteleError)) throw error
+      failed.push({ subject, error })
+      return []
+    }
+    let merged: readonly Uint8Array[] | undefined
+    const onAccounts = (told: readonly Uint8Array[]): void => {
+      merged = told
+      options.onAccounts?.(told)
+    }
+    const found = [
+      await readChart(client, { ...input, subject }, { ...own, onAccounts }).catch(fail),
+    ].flat()
+    if (via !== subject) return found
+    // The node's first answer was lost, and half a chart must not pass for the whole.
+    if (merged === undefined && found.length > 0)
+      merged = await mergedAccounts(client, subject, { ...own, purpose: input.purpose }).then(
+        (all) => all.accounts,
+        fail,
+      )
+    const others = (merged ?? []).filter((id) => !seen.has(toHex(id)) && seen.add(toHex(id)))
+    added.push(...others.map((id) => ({ subject: id, via })))
+    const rest = others.map((id) => read({ subject: id, ...(account && { account }) }, via))
+    return found.concat(...(await Promise.all(rest)))
+  }
+  const charts = (await Promise.all(accounts.map((each) => read(each)))).flat()
   if (charts.length === 0) throw failed[0]!.error
   const resources = charts.flatMap((chart) => chart.resources)
-  return { resources: newestFirst(applyFilter(resources, input)), ...joined(charts), failed }
+  return {
+    resources: newestFirst(applyFilter(resources, input)),
+    ...joined(charts),
+    failed,
+    ...(added.length > 0 && { added }),
+  }
 }

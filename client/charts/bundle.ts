@@ -11,6 +11,8 @@ export const CHART_URLS = {
   record: 'urn:stele:record',
   member: 'urn:stele:member',
   tag: 'urn:stele:chart',
+  /** On an identifier or link that the FHIR API adds to a merged Patient. */
+  joined: 'urn:stele:merged',
 } as const
 
 const FHIR_ID = /^[A-Za-z0-9.-]{1,255}$/

@@ -1,5 +1,5 @@
 /** One reading of one account's chart: its pages of packed entries, and its format 1 records. */
-import { compareBytes, toHex } from '../../primitives/bytes.ts'
+import { compareBytes, equalBytes, toHex } from '../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
 import type { EntryPart } from '../../primitives/calls/chart-requests.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -46,6 +46,7 @@ export class ChartReading {
   /** Both are fetched under the first permit. */
   #source: ChartSource | undefined
   #older: Map<string, OlderRecord> | undefined
+  #mergedInto: Uint8Array | undefined
   #bytes = 0
 
   constructor(client: Client, input: ChartInput, options: ChartOptions) {
@@ -63,8 +64,9 @@ export class ChartReading {
       : this.#whole(part)) {
       const faults = [...this.#faults.values()]
       this.#faults.clear()
+      const mergedInto = this.#mergedInto
       yield {
-        resources,
+        resources: mergedInto ? resources.map((each) => ({ ...each, mergedInto })) : resources,
         missing: this.#missing.splice(0),
         faults,
         requests: this.#requests.splice(0),
@@ -162,7 +164,11 @@ export class ChartReading {
       ...(localPurpose && { localPurpose }),
       ...selection,
     }
-    const { decided, deposit } = await decideChart(client, asked, this.#options)
+    const { decided, deposit } = await decideChart(client, asked, this.#options, (accounts) => {
+      const [survivor = subject] = accounts
+      this.#mergedInto = equalBytes(survivor, subject) ? undefined : survivor
+      this.#options.onAccounts?.(accounts)
+    })
     const { request, decision, next } = decided
     this.#requests.push(request)
     if (decision.decision === 'deny') {

@@ -36,6 +36,8 @@ export interface ChartOptions extends SendOptions, WaitOptions {
   readonly bytesMax?: number
   /** Reports on the format 1 records, which are read one by one. */
   readonly onProgress?: (done: number, total: number) => void
+  /** Gets the patient's accounts that the reader may open, the survivor of a merge first. */
+  readonly onAccounts?: (accounts: readonly Uint8Array[]) => void
 }
 
 export interface WholeChartOptions extends ChartOptions {
@@ -51,6 +53,8 @@ export interface ChartSource {
 
 export interface ChartResource {
   readonly subject: Uint8Array
+  /** The survivor, if `subject` was merged into another account. */
+  readonly mergedInto?: Uint8Array
   readonly record: Uint8Array
   readonly version: number
   /** 1, unless a format 1 record has several sections of content. 0 if only descriptors were read. */

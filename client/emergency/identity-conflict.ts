@@ -27,12 +27,18 @@ function nameKey(name: unknown): string {
   return (folded.match(/[\p{L}\p{M}\p{N}]+/gu) ?? []).sort().join(' ')
 }
 
-function personIn({ subject, descriptor, bytes }: ChartResource): Person[] {
-  const json = descriptor.resourceType === 'Patient' && bytes && parseResource(bytes)?.json
+function personIn({ subject, mergedInto, bytes }: ChartResource): Person[] {
+  const json = bytes && parseResource(bytes)?.json
   if (!json) return []
   const { name, birthDate } = json
   const names = [name].flat().map(nameKey).filter(Boolean)
-  return [{ subject, names, birthDate: typeof birthDate === 'string' ? birthDate : '' }]
+  return [
+    {
+      subject: mergedInto ?? subject,
+      names,
+      birthDate: typeof birthDate === 'string' ? birthDate : '',
+    },
+  ]
 }
 
 /** One name in common is enough, and a year agrees with its days. A missing value agrees with all. */
@@ -45,7 +51,11 @@ const DIFFERS = {
 
 /** Null if the opened Patient resources agree, which does not prove that they are of one person. */
 export function identityConflictOf(resources: readonly ChartResource[]): IdentityConflict | null {
-  const people = resources.flatMap(personIn)
+  const named = resources.filter(({ descriptor }) => descriptor.resourceType === 'Patient')
+  // After a merge the survivor says who it is. The other may still have a trauma patient's alias.
+  const people = named
+    .filter(({ mergedInto: id }) => !id || !named.some(({ subject }) => equalBytes(subject, id)))
+    .flatMap(personIn)
   const fields = (['name', 'birthDate'] as const).filter((field) =>
     people.some((a) =>
       people.some((b) => !equalBytes(a.subject, b.subject) && DIFFERS[field](a, b)),

@@ -15,7 +15,7 @@ import { signedOf } from '../charts/sources.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { resultOf } from '../failed-call.ts'
-import { nextVolume } from './next-volume.ts'
+import { nextVolume, type OnAccounts } from './next-volume.ts'
 
 const START = { pack: new Uint8Array(0), slot: 0 }
 /** A request for it opens nothing, and still shows in the trail. */
@@ -29,10 +29,11 @@ async function firstVolume(
   client: Client,
   args: ChartRequest,
   signed: SignedOptions,
+  onAccounts: OnAccounts | undefined,
 ): Promise<{ readonly volume?: Uint8Array | undefined; readonly failure?: SteleError }> {
   if (args.selection.keys.length > 0) return {}
   try {
-    const volume = await nextVolume(client, args, undefined, signed)
+    const volume = await nextVolume(client, args, undefined, signed, onAccounts)
     return { volume: volume === null ? NO_VOLUME : volume }
   } catch (failure) {
     if (signed.signal?.aborted === true || !(failure instanceof SteleError)) throw failure
@@ -52,6 +53,7 @@ export async function decideChart(
   client: Client,
   input: ChartRequestInput,
   options: SendOptions & WaitOptions,
+  onAccounts?: OnAccounts,
 ): Promise<{ readonly decided: ChartDecision; deposit(): Promise<void> }> {
   checkAuditors(input)
   const {
@@ -94,7 +96,7 @@ export async function decideChart(
   const signed = signedOf(options)
   const { volume, failure } = after
     ? { volume: after.volume }
-    : await firstVolume(client, args, signed)
+    : await firstVolume(client, args, signed, onAccounts)
   const final = { ...options, until: 'final' } as const
   const sending = volume
     ? sendAndWait(

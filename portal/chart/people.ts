@@ -6,22 +6,31 @@ import { listOf, resourceOf, textOf } from './json.ts'
 import { nameWords, personName } from './values.ts'
 
 export interface Person {
-  /** The `keyOf` its account. */
+  /** The `patientKey` of its account. */
   readonly account: string
+  readonly isReplaced: boolean
   readonly name: string
   /** Earlier names too. */
   readonly names: readonly string[]
   readonly birthDate: string
 }
 
+/** The same for all merged accounts. */
+export const patientKey = ({ subject, mergedInto }: ChartResource): string =>
+  keyOf(mergedInto ?? subject)
+
+/** The survivors of merges come first. */
 export function peopleIn(resources: readonly ChartResource[]): Person[] {
-  return resources.flatMap(({ subject, descriptor, bytes }) => {
+  const people = resources.flatMap((resource) => {
+    const { mergedInto, descriptor, bytes } = resource
     const json = descriptor.resourceType === 'Patient' ? resourceOf(bytes) : undefined
     if (json === undefined) return []
     const names = listOf(json['name']).map(nameWords).filter(Boolean)
     const birthDate = textOf(json['birthDate'])
-    return [{ account: keyOf(subject), name: personName(json), names, birthDate }]
+    const isReplaced = mergedInto !== undefined
+    return [{ account: patientKey(resource), isReplaced, name: personName(json), names, birthDate }]
   })
+  return people.sort((a, b) => Number(a.isReplaced) - Number(b.isReplaced))
 }
 
 /** A note may leave out a middle name, or the birth date. What either side lacks is not compared. */

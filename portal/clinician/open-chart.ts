@@ -7,6 +7,7 @@ import type { MergedChart } from 'stele'
 import { errorCode } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import type { Session } from '../app/session.ts'
+import { withAdded } from '../chart/accounts.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { memory } from '../chart/memory.ts'
 import { forgetHits } from './hits.ts'
@@ -66,7 +67,7 @@ export async function readChosen(session: Session, use: Use): Promise<void> {
   resetChart({ target, use, state: 'open', chart: shownOf(target, found) })
   const isRead = ({ subject }: PatientAccount): boolean =>
     target.hits ? found.resources.some(isOf(subject)) : !found.failed.some(isOf(subject))
-  const accounts = target.accounts.filter(isRead)
+  const accounts = withAdded(target.accounts, found.added).filter(isRead)
   for (const account of accounts) follow(session, account, accounts.length, use)
 }
 

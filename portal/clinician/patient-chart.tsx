@@ -5,7 +5,7 @@ import { identityConflictOf } from 'stele/portal'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { keyOf } from '../chart/items.ts'
 import { joined } from '../chart/json.ts'
-import { differsFrom, peopleIn, type Person } from '../chart/people.ts'
+import { differsFrom, patientKey, peopleIn, type Person } from '../chart/people.ts'
 import { ChartViewer } from '../chart/viewer.tsx'
 import { text } from '../text/clinician.ts'
 import { Choice } from '../ui/form.tsx'
@@ -23,20 +23,23 @@ export function PatientChart(props: {
   const { target, chart, back, actions, notices, children } = props
   const { resources } = chart
   const { people, isApart, accounts } = useMemo(() => {
-    const present = new Set(resources.map(({ subject }) => keyOf(subject)))
+    const present = new Map(resources.map((each) => [keyOf(each.subject), each]))
+    const asked = target.accounts.flatMap(({ subject, source }) => {
+      const found = present.get(keyOf(subject))
+      return found ? [{ ...found, source }] : []
+    })
+    const all = [...asked, ...present.values()].map((each) => ({ ...each, key: patientKey(each) }))
     return {
       people: peopleIn(resources),
       isApart: identityConflictOf(resources) !== null,
-      accounts: target.accounts
-        .map((each) => ({ ...each, key: keyOf(each.subject) }))
-        .filter(({ key }) => present.has(key)),
+      accounts: all.filter(({ key }, at) => all.findIndex((each) => each.key === key) === at),
     }
   }, [resources])
   const [chosen, choose] = useState<string>()
   const only = isApart ? (accounts.find(({ key }) => key === chosen) ?? accounts[0]) : undefined
   const shown = useMemo(() => {
     if (only === undefined) return chart
-    return { ...chart, resources: resources.filter(({ subject }) => keyOf(subject) === only.key) }
+    return { ...chart, resources: resources.filter((each) => patientKey(each) === only.key) }
   }, [chart, only])
 
   const personAt = (key: string): Person | undefined =>
@@ -44,10 +47,12 @@ export function PatientChart(props: {
   const person = only ? personAt(only.key) : (people.find(({ name }) => name) ?? people[0])
   const unnamed = accounts.filter(({ key }) => !personAt(key)?.name)
   const { note, hits } = target
+  const replaced = people.filter(({ isReplaced }) => isReplaced).map(personWords)
   const warnings = (
     <>
       {isApart && <Note tone="danger">{text.conflict}</Note>}
-      {note && people.some((each) => differsFrom(each, note)) && (
+      {replaced.length > 0 && <Note>{text.merged(replaced.join('; '))}</Note>}
+      {note && people.some((each) => !each.isReplaced && differsFrom(each, note)) && (
         <Note tone="danger">{text.noteDiffers(personWords(note))}</Note>
       )}
       {!hits && unnamed.length > 0 && (

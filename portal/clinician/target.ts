@@ -1,6 +1,7 @@
 /** The patient whose chart a clinician asks for. */
 import { toHex } from 'stele'
 import type { ChartSource, ListedPatient, MergedChart, SearchHit } from 'stele'
+import { withAdded } from '../chart/accounts.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { joined } from '../chart/json.ts'
 import { dateWords } from '../chart/values.ts'
@@ -41,10 +42,10 @@ export const personWords = (person?: Target['note']): string =>
 
 export function shownOf(
   { accounts }: Target,
-  { resources, missing, failed }: Pick<MergedChart, 'resources' | 'missing' | 'failed'>,
+  { resources, missing, failed, added }: Omit<MergedChart, 'faults' | 'requests'>,
 ): ShownChart {
   const unread = failed.map(({ subject, error }) => ({
-    place: accounts.find(isOf(subject))!.source.name,
+    place: withAdded(accounts, added).find(isOf(subject))!.source.name,
     code: error.code,
   }))
   return { resources, missing, failed: unread, loadedMs: Date.now() }

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { readMergedChart, toHex } from 'stele'
 import { useNetwork, useSession } from '../app/session.ts'
+import { withAdded } from '../chart/accounts.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { ChartViewer } from '../chart/viewer.tsx'
 import { text } from '../text/contacts.ts'
@@ -30,14 +31,16 @@ export function ReadForm(props: {
   const reading = useChange()
   const read = (): Promise<boolean> =>
     reading.run(async () => {
-      const { resources, missing, failed } = await readMergedChart(clientOf(session), {
+      const { resources, missing, failed, added } = await readMergedChart(clientOf(session), {
         accounts: accounts.map(({ subject, account }) => ({ subject, account })),
         capacity: 'guardian',
         purpose: 'FAMRQT',
         details: { ...session.details, reason },
       })
       const unread = failed.map(({ subject, error }) => {
-        const { member } = accounts.find((each) => toHex(each.subject) === toHex(subject))!
+        const { member } = withAdded(accounts, added).find(
+          (each) => toHex(each.subject) === toHex(subject),
+        )!
         return { place: network.institution(member).name, code: error.code }
       })
       const name = accounts[0]!.label ?? text.unnamed

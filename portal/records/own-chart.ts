@@ -3,6 +3,7 @@ import { listErasures, readMergedChart, toHex } from 'stele'
 import type { ChartResource } from 'stele'
 import type { Network } from '../app/network.ts'
 import type { OwnAccount, Session } from '../app/session.ts'
+import { withAdded } from '../chart/accounts.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { text } from '../text/records.ts'
 
@@ -28,13 +29,16 @@ async function read(network: Network, { patientAccounts, details }: Session): Pr
   const erased = patientAccounts.filter((_, at) => gone[at]).map(({ member }) => member)
   if (own[0] === undefined)
     return { resources: [], missing: [], failed: [], erased, loadedMs: Date.now() }
-  const { resources, missing, failed } = await readMergedChart(own[0].client, {
-    accounts: own.map(({ account }) => ({ subject: account.id, account })),
+  const accounts = own.map(({ account, member }) => ({ subject: account.id, account, member }))
+  const { resources, missing, failed, added } = await readMergedChart(own[0].client, {
+    accounts,
     purpose: PURPOSE,
     details: { ...details, reason: text.ownReason },
   })
   const unread = failed.map(({ subject, error }) => {
-    const { member } = own.find(({ account }) => toHex(account.id) === toHex(subject))!
+    const { member } = withAdded(accounts, added).find(
+      (each) => toHex(each.subject) === toHex(subject),
+    )!
     return { place: network.institution(member).name, code: error.code }
   })
   return { resources, missing, failed: unread, erased, loadedMs: Date.now() }

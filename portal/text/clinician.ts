@@ -84,6 +84,7 @@ export const text = {
     `Check who this is. The patient gave you “${given}”, but the chart says otherwise.`,
   conflict:
     'These records may belong to different people: the names or dates of birth differ. They are shown apart.',
+  merged: (who: string) => `The hospital has merged another chart into this one: ${who}.`,
   whoseRecords: 'Whose records to show',
 
   search: 'Search records',

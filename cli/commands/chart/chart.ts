@@ -253,7 +253,7 @@ async function report(
   for (const line of chartWarnings(chart)) say(line)
   for (const each of failed)
     say(
-      `incomplete: nothing from ${each.hospital} could be read: ${each.code} (see docs/errors.md)`,
+      `incomplete: nothing from ${each.hospital ?? 'a merged account'} could be read: ${each.code} (see docs/errors.md)`,
     )
   if (!complete) process.exitCode = EXIT.incomplete
 }

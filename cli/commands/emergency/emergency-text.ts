@@ -38,7 +38,7 @@ export function emergencyChartText(
   conflict: IdentityConflict | null = null,
 ): string {
   if (conflict === null) return summaryText(resources)
-  const accounts = [...groupBy(resources, ({ subject }) => toHex(subject))].map(
+  const accounts = [...groupBy(resources, (each) => toHex(each.mergedInto ?? each.subject))].map(
     ([id, own]) =>
       `===== Account ${id} at ${plain(own[0]!.source.name)} =====\n${summaryText(own)}`,
   )
@@ -55,7 +55,10 @@ function summaryText(resources: readonly ChartResource[]): string {
   const unnamed = new Map(resources.map((each) => [toHex(each.subject), each]))
   for (const { subject } of patients) unnamed.delete(toHex(subject))
   const people = [
-    ...patients.map(patientLine),
+    ...patients.filter(({ mergedInto }) => !mergedInto).map(patientLine),
+    ...patients
+      .filter(({ mergedInto }) => mergedInto)
+      .map((each) => `Merged duplicate: ${patientLine(each)}`),
     ...[...unnamed.values()].map(({ subject, source }) =>
       plain(
         `No personal details were opened to compare for account ${short(subject)} at ${source.name}.`,

@@ -55,7 +55,8 @@ async function run(identifier: string, options: FindOptions): Promise<void> {
   parseTerm('identifier', identifier)
   const details = detailsOf(options)
   const { client } = await openPerson(options)
-  const found = await findPatient(client, { identifier, emergency, purpose, hospitals, details })
+  const input = { identifier, emergency, purpose, hospitals, details, survivors: !emergency }
+  const found = await findPatient(client, input)
     .catch((error: unknown) => {
       throw errorCode(error) === 'CLIENT_SEARCH_BUDGET_SPENT' ? spent(emergency, error) : error
     })
