@@ -6,6 +6,7 @@ import { badRequest, Refusal } from '../../core/refusal.ts'
 import { authenticate, sendFhir } from '../http.ts'
 import { Aliases } from '../aliases.ts'
 import { parseFhirJson } from '../json.ts'
+import { sendContent, wantsContent } from './binary.ts'
 import { etagOf } from './instance.ts'
 import { answer, INTERACTIONS, type Interaction } from './interactions.ts'
 import { updatedMs } from '../read/served.ts'
@@ -56,6 +57,7 @@ export function serveReads(app: FastifyInstance, context: GatewayContext): void 
           reply.header('etag', etagOf(served))
           if (timeMs > 0) reply.header('last-modified', new Date(timeMs).toUTCString())
         }
+        if (served?.type === 'Binary' && wantsContent(request)) return sendContent(reply, resource)
         return sendFhir(reply, 200, resource)
       },
     })

@@ -32,11 +32,16 @@ export class PageRequest {
     this.#audience = JSON.stringify([caller.grant.profile.id, path])
     const [cursor, ...more] = params.getAll('_cursor')
     if (more.length > 0) throw badRequest('_cursor must appear once')
-    if (cursor !== undefined) allowOnly(params, ['_cursor'])
     const position =
       cursor === undefined ? undefined : openCursor(this.#key, this.#audience, cursor)
     this.params = position === undefined ? params : new URLSearchParams(position.query)
     this.after = position?.after
+    if (position === undefined) return
+    // Clients add a page size to the link, or repeat their first parameters.
+    const added = [...params].filter(([name, value]) => !this.params.has(name, value))
+    allowOnly(new URLSearchParams(added), ['_cursor', '_count'])
+    const count = params.getAll('_count').at(-1)
+    if (count !== undefined) this.params.set('_count', count)
   }
 
   get #key(): Uint8Array {

@@ -50,6 +50,7 @@ export const matchesToken = (wanted: Token, value: unknown): boolean =>
 
 const DATE =
   /^(\d{4})(?:-(\d\d)(?:-(\d\d)(?:T([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d|60)(\.\d+)?)?(Z|[+-](?:0\d|1[0-4]):[0-5]\d)?)?)?)?$/
+const ZONE = /(?:Z|[ +-]\d\d:\d\d)$/
 
 /** The span that a date covers at its precision. Without a zone it is in UTC. */
 export function parseRange(text: string): Range | undefined {
@@ -69,16 +70,16 @@ export function parseRange(text: string): Range | undefined {
   return { start, end: start + (second === undefined ? 60_000 : 10 ** (3 - digits.length)) }
 }
 
-/** Of a date, a Period, or the outer limits of a Timing. */
-export function rangeOf(value: unknown): Range | undefined {
-  if (typeof value === 'string') return parseRange(value)
+/** Of a date, a Period, or the outer limits of a Timing. `asWritten` leaves the zones out. */
+export function rangeOf(value: unknown, asWritten = false): Range | undefined {
+  if (typeof value === 'string') return parseRange(asWritten ? value.replace(ZONE, '') : value)
   const { start, end, event, repeat } = asObject(value) ?? {}
   if (start !== undefined || end !== undefined) {
-    const [first, last] = [rangeOf(start), rangeOf(end)]
+    const [first, last] = [rangeOf(start, asWritten), rangeOf(end, asWritten)]
     return (first ?? last) && { start: first?.start ?? -Infinity, end: last?.end ?? Infinity }
   }
   return [...asList(event), ...asList(asObject(repeat)?.['boundsPeriod'])]
-    .flatMap((each) => rangeOf(each) ?? [])
+    .flatMap((each) => rangeOf(each, asWritten) ?? [])
     .reduce<Range | undefined>(
       (a, b) => (a ? { start: Math.min(a.start, b.start), end: Math.max(a.end, b.end) } : b),
       undefined,
@@ -104,13 +105,17 @@ export const DATE_PREFIXES: Readonly<Record<string, Comparison>> = {
 export const parseWantedRange = (text: string): Range | undefined =>
   parseRange(text.replace(' ', '+'))
 
-/** Undefined unless the text is a date, with or without a prefix. */
+/**
+ * Undefined unless the text is a date, with or without a prefix. Without a zone, it means the local
+ * time of each value: an evening in California is on the day that its record states.
+ */
 export function dateTest(text: string): ((value: unknown) => boolean) | undefined {
   const [, prefix = 'eq', date] = /^([a-z]{2})?(.*)$/s.exec(text)!
   const [compare, wanted] = [DATE_PREFIXES[prefix], parseWantedRange(date!)]
   if (compare === undefined || wanted === undefined) return undefined
+  const isLocal = !ZONE.test(text)
   return (value) => {
-    const range = rangeOf(value)
+    const range = rangeOf(value, isLocal)
     return range !== undefined && compare(range, wanted)
   }
 }
