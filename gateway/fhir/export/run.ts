@@ -11,7 +11,7 @@ import { locate } from '../locate.ts'
 import { streamEverything } from '../interactions/everything.ts'
 import { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { readableCharts, versionKey } from '../readable.ts'
+import { allAccountsOf, readableCharts, versionKey } from '../readable.ts'
 import type { ExportRequest } from './request.ts'
 import type { SpoolWriter } from './spool.ts'
 
@@ -78,8 +78,10 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
 async function subjectsOf(context: GatewayContext, { caller, request }: Run): Promise<string[]> {
   if (request.patients !== undefined) {
     const subjects = new Set<string>()
-    for (const id of request.patients)
-      subjects.add((await locate({ context, caller }, 'Patient', id)).id)
+    for (const id of request.patients) {
+      const named = await locate({ context, caller }, 'Patient', id)
+      for (const account of await allAccountsOf(context, named.id)) subjects.add(account)
+    }
     return [...subjects]
   }
   return (await readableCharts(context, caller, {})).map(({ subject }) => subject)

@@ -1,5 +1,5 @@
 /** `Patient/ID/$everything`: a chart, with the directory resources that it cites. */
-import { toHex } from '../../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, notFound } from '../../core/refusal.ts'
@@ -13,6 +13,7 @@ import { SERVED_TYPES } from '../search/parameters.ts'
 import { allowOnly, parseCount } from '../search/query.ts'
 import type { Chart } from '../read/chart.ts'
 import { certainTypeOf, type Row } from '../read/listing.ts'
+import { withMergeLinks } from '../read/merged.ts'
 import { collect } from '../read/permits.ts'
 import { DIRECTORY_TYPES, type Reading } from '../read/reading.ts'
 import { updatedMs, type Served } from '../read/served.ts'
@@ -115,7 +116,39 @@ async function select(
   }
 }
 
-/** Linked batches of bounded size, the directory last. None if the caller may see nothing. */
+/** As `select`, over all accounts of the patient, with one Patient. */
+async function selectMerged(
+  ...[reading, subject, ...rest]: Parameters<typeof select>
+): Promise<Selection | undefined> {
+  const charts = await reading.chartsOf(subject)
+  const found = await Promise.all(charts.map((chart) => select(reading, chart.subject, ...rest)))
+  const parts = found.filter((each) => each !== undefined)
+  if (charts.length === 1 || parts.length === 0) return parts[0]
+  const hits = parts.flatMap((each) => each.hits)
+  const patient = hits.find(({ key }) => key[0] === '')
+  return {
+    hits: hits.filter((hit) => hit.key[0] !== '' || hit === patient),
+    isSmall: parts.every(({ isSmall }) => isSmall),
+    async finish(opened) {
+      const finished = charts.map(
+        async (chart, at) =>
+          found[at]?.finish(opened.filter((each) => equalBytes(each.subject, chart.subject))) ?? [],
+      )
+      const kept = new Set((await Promise.all(finished)).flat())
+      const page = opened.filter((each) => kept.has(each))
+      const joined = page[0]?.type === 'Patient' && (await reading.patient(charts[0]!.subject))
+      if (!joined) return page
+      await reading.link([joined])
+      return page.with(0, joined)
+    },
+    async cited() {
+      const all = (await Promise.all(parts.map((each) => each.cited()))).flat()
+      return [...new Map(all.map((each) => [each.id, each])).values()]
+    },
+  }
+}
+
+/** One account in linked batches of bounded size, the directory last. None if it is withheld. */
 export async function* streamEverything(
   reading: Reading,
   subject: Uint8Array,
@@ -124,7 +157,9 @@ export async function* streamEverything(
   const selection = await select(reading, subject, options)
   if (selection === undefined) return
   const rows = selection.hits.map(({ row }) => row)
-  for await (const batch of reading.chart(subject).open(rows)) yield selection.finish(batch)
+  const charts = await reading.chartsOf(subject)
+  for await (const batch of reading.chart(subject).open(rows))
+    yield selection.finish(batch.map((each) => withMergeLinks(each, charts)))
   yield selection.cited()
 }
 
@@ -171,7 +206,7 @@ export async function everything(
   const options = { types, since: asked.get('_since') ?? undefined }
   const selection = reading.isDirectory(subject)
     ? undefined
-    : await select(reading, subject, options, { count, isFirstPage: after === undefined })
+    : await selectMerged(reading, subject, options, { count, isFirstPage: after === undefined })
   if (selection === undefined) throw notFound()
   const hits = inPageOrder(selection.hits, after)
   const own = await openPage(hits, [], count, after)

@@ -32,16 +32,22 @@ async function unlinked(
   const [consent] = type === 'Consent' ? await consentsNamed(reading, [name]) : []
   if (consent !== undefined) return consent
   const { id, subject } = await locate(reading, type, name)
-  const chart = reading.chart(subject)
-  let record = fromHex(id)
   if (type === 'Patient') {
-    const [newest] = await chart.ofTypes([type])
+    const newest = await reading.patient(subject)
     if (newest === undefined) reading.requireComplete()
     if (newest === undefined || [0, newest.version].includes(version)) return newest
-    record = newest.record
+    return versionOf(reading, newest, version)
   }
-  const served = await chart.version(record, version)
-  return served?.type === type ? served : undefined
+  return versionOf(reading, { type, id, subject, record: fromHex(id) }, version)
+}
+
+async function versionOf(
+  reading: Reading,
+  { type, id, subject, record }: Pick<Served, 'type' | 'id' | 'subject' | 'record'>,
+  version: number,
+): Promise<Served | undefined> {
+  const served = await reading.chart(subject).version(record, version)
+  return served?.type === type ? { ...served, id } : undefined
 }
 
 /** Undefined both if it does not exist and if it is withheld. It checks no scope. */
@@ -76,12 +82,11 @@ export async function history(
   if (newest === undefined) throw notFound()
   const first = Math.min(newest.version, Number(request.after?.[0] ?? Infinity) - 1)
   const numbers = Array.from({ length: Math.min(count, first) }, (_, at) => first - at)
-  const chart = reading.chart(newest.subject)
   const versions: Served[] = []
   for (let at = 0; at < numbers.length; at += 10) {
     const part = numbers
       .slice(at, at + 10)
-      .map(async (each) => (each === newest.version ? newest : chart.version(newest.record, each)))
+      .map(async (each) => (each === newest.version ? newest : versionOf(reading, newest, each)))
     versions.push(...((await Promise.all(part)).filter((each) => each?.type === type) as Served[]))
   }
   const page = versions.filter((each) => (updatedMs(each) || Infinity) >= since.start)

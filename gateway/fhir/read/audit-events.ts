@@ -15,7 +15,7 @@ import type { Reading } from './reading.ts'
 import { fromLedger, type Served } from './served.ts'
 
 export const AUDIT_EVENTS_MAX = 10_000
-const AUDIT_ROLE = 'privacy-officer'
+export const AUDIT_ROLE = 'privacy-officer'
 
 /** Nodes show a trail only to auditor accounts. Enrolment is safe to repeat, and then sends nothing. */
 function auditorOf(context: GatewayContext): Promise<Client> {

@@ -9,6 +9,7 @@ import type { RpcVisitState } from '../../../primitives/rpc-types.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OwnNode } from '../../core/own-node.ts'
+import { readableAccountsOf } from '../readable.ts'
 import { Listing, type Row } from './listing.ts'
 import { collect, DECISIONS_AT_ONCE, Permits, type Opened, type Permitted } from './permits.ts'
 import { Names, type Target } from './references.ts'
@@ -30,6 +31,8 @@ interface Checked {
   readonly isDivided: boolean
   readonly visit: Visit | undefined
   readonly older: RpcVisitState['older'] | undefined
+  /** Undefined if the own node did not answer. */
+  readonly accounts: readonly string[] | undefined
 }
 
 export class Chart {
@@ -64,6 +67,12 @@ export class Chart {
 
   get isListed(): boolean {
     return this.#listing !== undefined
+  }
+
+  /** The patient's accounts that the caller may open, the survivor first; or else only this one. */
+  async accounts(): Promise<readonly string[]> {
+    const { accounts } = await (this.#checked ?? this.#checkToList())
+    return accounts ?? readableAccountsOf(this.#context, this.#caller, this.hex)
   }
 
   /**
@@ -173,6 +182,7 @@ export class Chart {
       visit,
       isDivided: state?.divided === true,
       older: state?.visit ? state.older : undefined,
+      accounts: state && (state.merged ?? [this.hex]),
     }
   }
 

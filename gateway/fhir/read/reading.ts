@@ -14,6 +14,7 @@ import { isLedgerId, prefixOf } from '../ids.ts'
 import { enrollerOf } from '../ledger.ts'
 import { locate } from '../locate.ts'
 import { Chart } from './chart.ts'
+import { patientAt } from './merged.ts'
 import { unavailable } from './permits.ts'
 import { referencesIn, subjectIn, typeOfReference, type Reference } from './references.ts'
 import { Resolver, type Open } from './resolve.ts'
@@ -22,6 +23,8 @@ import type { Served } from './served.ts'
 export const DIRECTORY_TYPES = ['Location', 'Organization', 'Practitioner', 'PractitionerRole']
 export const CHARTS_AT_ONCE = 16
 
+/** After a merge, a Patient's links and a Consent still name the account that they mean. */
+const ABOUT_ONE_ACCOUNT = ['Patient', 'Consent']
 const LEDGER_REFERENCE = /^([A-Z][A-Za-z]+)\/([0-9a-f]{64})(\/_history\/\d+)?$/
 
 export class Reading {
@@ -38,6 +41,11 @@ export class Reading {
   readonly #directoryOf = memoize((prefix: string) =>
     directoryOf(this.caller.client.chain, fromHex(prefix.padStart(64, '0'))),
   )
+  readonly #mergedWith = memoize(async (chart: Chart) =>
+    this.isDirectory(chart.subject)
+      ? [chart]
+      : (await chart.accounts()).map((account) => this.chart(fromHex(account))),
+  )
   readonly #isVisit: boolean
 
   /** With `isVisit`, it shares permits with the caller's other requests. Background work does not. */
@@ -53,6 +61,16 @@ export class Reading {
     if (!this.#charts.has(hex))
       this.#charts.set(hex, new Chart(this.context, this.caller, subject, this.#isVisit))
     return this.#charts.get(hex)!
+  }
+
+  /** The charts of the account's patient, the survivor first. Each has its own permits. */
+  chartsOf(subject: Uint8Array): Promise<readonly Chart[]> {
+    return this.#mergedWith(this.chart(subject))
+  }
+
+  /** Not linked yet. */
+  async patient(subject: Uint8Array): Promise<Served | undefined> {
+    return patientAt(this.chart(subject), await this.chartsOf(subject))
   }
 
   /** Whether the account is an institution's own. */
@@ -99,11 +117,11 @@ export class Reading {
     await forEachBounded(byChart, CHARTS_AT_ONCE, async (list) => {
       const chart = this.chart(list[0]!.subject)
       const ids = new Set(list.filter(({ type }) => type !== 'Patient').map(({ id }) => id))
-      const [records, patients] = await Promise.all([
+      const [records, patient] = await Promise.all([
         chart.records([...ids].map(fromHex)),
-        list.some(({ type }) => type === 'Patient') ? chart.ofTypes(['Patient']) : [],
+        list.some(({ type }) => type === 'Patient') ? this.patient(chart.subject) : undefined,
       ])
-      for (const each of records.filter(({ type }) => type !== 'Patient').concat(patients))
+      for (const each of records.filter(({ type }) => type !== 'Patient').concat(patient ?? []))
         found.set(`${each.type}/${each.id}`, each)
     })
     const wanted = new Set(places.map(({ type, id }) => `${type}/${id}`))
@@ -150,14 +168,17 @@ export class Reading {
     const { chain } = this.caller.client
     const isDirectory = this.isDirectory(chart.subject)
     const patient = `Patient/${chart.hex}`
+    const charts = await this.chartsOf(chart.subject)
+    const own = [...new Set([chart, ...charts])]
     const isOnLedger = (reference: string): boolean => {
       const [, type, id] = LEDGER_REFERENCE.exec(reference) ?? []
       if (id === undefined) return false
       const prefix = prefixOf(type!, id)
-      return chart.hex.startsWith(prefix) || this.#directoryOf(id.slice(32)) !== undefined
+      const isOwn = own.some(({ hex }) => hex.startsWith(prefix))
+      return isOwn || this.#directoryOf(id.slice(32)) !== undefined
     }
 
-    const open: Open[] = []
+    let open: Open[] = []
     const holders = list.map(({ json, target, writerAccount: writer }) => {
       const subject = isDirectory ? undefined : subjectIn(json)
       const stored = subject?.['reference']
@@ -172,7 +193,8 @@ export class Reading {
     // Release 0.1.0 stored practitioners under the patient. Looking for them is worth no listing.
     const mayHold = (type: string): boolean =>
       chart.isListed || DIRECTORY_TYPES.includes(type) === isDirectory
-    const outside = (await this.#resolverOf(chart).resolve(open, mayHold)).filter(({ holder }) => {
+    for (const each of own) open = await this.#resolverOf(each).resolve(open, mayHold)
+    const outside = open.filter(({ holder }) => {
       const type = typeOfReference(holder.reference)
       return type === undefined || DIRECTORY_TYPES.includes(type)
     })
@@ -182,10 +204,13 @@ export class Reading {
       await this.#resolverOf(directory).resolve(outside, () => true)
     }
 
+    const replaced = new Set(charts.slice(1).map(({ hex }) => `Patient/${hex}`))
     for (const [at, served] of list.entries()) {
       const links = new Map<Reference, string>()
       served.json['id'] = (await this.#aliasOf(served.type, served.id)) ?? served.id
       for (const holder of holders[at]!) {
+        if (replaced.has(holder.reference) && !ABOUT_ONE_ACCOUNT.includes(served.type))
+          holder.reference = `Patient/${charts[0]!.hex}`
         const [, type, id, version = ''] = LEDGER_REFERENCE.exec(holder.reference) ?? []
         if (id === undefined) continue
         const name = `${type}/${id}`

@@ -9,12 +9,13 @@ import { baseUrlOf } from '../http.ts'
 import { Aliases } from '../aliases.ts'
 import { isFhirId } from '../ids.ts'
 import { locate } from '../locate.ts'
-import { auditEventsOf } from '../read/audit-events.ts'
+import { AUDIT_ROLE, auditEventsOf } from '../read/audit-events.ts'
 import type { Chart } from '../read/chart.ts'
 import { consentsNamed, consentsOf } from '../read/consents.ts'
 import type { Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, DIRECTORY_TYPES, type Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
+import { allAccountsOf } from '../readable.ts'
 import { decides, outlineOf, type Comparable } from './described.ts'
 import { patientsWith, recordsWith } from './indexes.ts'
 import { dateTest, matchesToken, tokensOf, unescaped, type Token } from './matching.ts'
@@ -38,10 +39,10 @@ function relative({ context }: Reading, value: string): string {
   return value.startsWith(base) ? value.slice(base.length) : value
 }
 
-/** The accounts in hex. Undefined if the search names no patient. */
+/** The accounts in hex, merged ones included. Undefined if the search names no patient. */
 async function accountsOf(
   reading: Reading,
-  { patients, patientIdentifiers }: Query,
+  { type, patients, patientIdentifiers }: Query,
   isLocal: boolean,
 ): Promise<string[] | undefined> {
   limited([...patients, ...patientIdentifiers].flat())
@@ -51,12 +52,21 @@ async function accountsOf(
     if (!isFhirId(id)) throw badRequest('patient and subject must be ID or Patient/ID')
     return (await locate(reading, 'Patient', id)).id
   }
-  const lists = await Promise.all([
+  const named = await Promise.all([
     ...patients.map((values) => Promise.all(values.map(accountOf))),
     ...patientIdentifiers.map(async (tokens) =>
       (await patientsWith(reading, tokens, isLocal)).map(({ id }) => id),
     ),
   ])
+  // A privacy officer may open no chart, and each trail gets a decision of its own.
+  const isAudit = type === 'AuditEvent' && reading.caller.grant.profile.role === AUDIT_ROLE
+  const withMerged = async (account: string): Promise<string[]> =>
+    isAudit
+      ? allAccountsOf(reading.context, account)
+      : (await reading.chartsOf(fromHex(account))).map(({ hex }) => hex)
+  const lists = await Promise.all(
+    named.map(async (list) => (await Promise.all(list.map(withMerged))).flat()),
+  )
   return lists[0] && [...new Set(lists[0])].filter((id) => lists.every((list) => list.includes(id)))
 }
 

@@ -90,7 +90,8 @@ export async function patientsWith(
       ownAccounts(reading, token),
       isLocal ? [] : otherAccounts(reading, token),
     ])
-    names.push(...found.flat().map((account) => `Patient/${toHex(account)}`))
+    const patients = await Promise.all(found.flat().map((account) => reading.chartsOf(account)))
+    names.push(...patients.map(([survivor]) => `Patient/${survivor!.hex}`))
   })
   // Otherwise an identifier in a withheld Patient record could be confirmed by guessing.
   return (await reading.named(names)).filter(({ json }) =>

@@ -5,9 +5,10 @@ import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { matching } from '../search/criteria.ts'
 import { locate } from '../locate.ts'
+import { withMergeLinks } from '../read/merged.ts'
 import { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { readableCharts } from '../readable.ts'
+import { allAccountsOf, readableCharts } from '../readable.ts'
 import { matchesToken } from '../search/matching.ts'
 import type { Query } from '../search/query.ts'
 import type { Authorized } from './subscription.ts'
@@ -17,6 +18,25 @@ export interface Change {
   readonly subject: string
   readonly height: number
   readonly records: readonly string[]
+}
+
+/** Subscriptions share a round of changes, and so these answers. */
+const accountsInRound = new WeakMap<RpcChangedCharts, Map<string, Promise<string[]>>>()
+
+function mergedWith(
+  context: GatewayContext,
+  round: RpcChangedCharts,
+  account: string,
+): Promise<string[]> {
+  const known = accountsInRound.get(round) ?? new Map<string, Promise<string[]>>()
+  const answer =
+    known.get(account) ??
+    allAccountsOf(context, account).catch((error: unknown) => {
+      known.delete(account)
+      throw error
+    })
+  accountsInRound.set(round, known.set(account, answer))
+  return answer
 }
 
 /** Oldest first. This makes no audit entry. */
@@ -32,6 +52,10 @@ export async function permittedChanges(
     if (subjects?.length === 0) break
     const named = await Promise.all(list.map((id) => locate({ context, caller }, 'Patient', id)))
     const ids = new Set(named.map(({ id }) => id))
+    for (const account of subjects?.filter((subject) => !ids.has(subject)) ?? [...ids]) {
+      const accounts = await mergedWith(context, changed, account)
+      if (accounts.some((each) => ids.has(each))) for (const each of accounts) ids.add(each)
+    }
     subjects = subjects?.filter((subject) => ids.has(subject)) ?? [...ids]
   }
   const changes: Change[] = []
@@ -63,14 +87,18 @@ export async function readMatches(
   )
   const wanted = ofType.map(({ id }) => id)
   if (wanted.length > 0 && query.patientIdentifiers.length > 0) {
-    const [patient] = await chart.ofTypes(['Patient'])
+    const [survivor] = await reading.chartsOf(chart.subject)
+    const patient = await reading.patient(survivor!.subject)
     const own = [patient?.json['identifier']].flat()
     const isNamed = query.patientIdentifiers.every((tokens) =>
       tokens.some((token) => own.some((identifier) => matchesToken(token, identifier))),
     )
     if (!isNamed) return []
   }
-  const matches = await matching(reading, query, await chart.records(wanted.map(fromHex)))
+  const charts = query.type === 'Patient' ? await reading.chartsOf(chart.subject) : [chart]
+  const opened = await chart.records(wanted.map(fromHex))
+  const served = opened.map((each) => withMergeLinks(each, charts))
+  const matches = await matching(reading, query, served)
   await reading.link(matches)
   // A format 1 record is no change, and its custodian's outage must not hold the others up.
   if (wanted.some((record) => chart.missing.has(record))) reading.requireComplete()

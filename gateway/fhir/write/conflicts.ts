@@ -71,7 +71,7 @@ export async function reportConflicts(
   return sendFhir(reply, 200, outcomeOf([summary, ...conflicts, ...issues]))
 }
 
-/** The accounts that the caller may read and that show one of the patient's identifiers. */
+/** The accounts that the caller may read and that are merged with the patient or share an identifier. */
 async function namesakes(
   context: GatewayContext,
   caller: Caller,
@@ -83,11 +83,15 @@ async function namesakes(
     .filter(({ system }) => system !== '')
     .slice(0, IDENTIFIERS_MAX)
     .map(({ system, value }) => ({ system, code: value }))
-  if (tokens.length === 0 || !caller.scopes.allows('Patient', 's')) return []
   const reading = new Reading(context, caller)
-  const found = await patientsWith(reading, tokens, false)
+  const found = caller.scopes.allows('Patient', 's')
+    ? await patientsWith(reading, tokens, false)
+    : []
+  const charts = await Promise.all(
+    [own[0]!, ...found].map(({ subject }) => reading.chartsOf(subject)),
+  )
   issues.push(...reading.issues)
-  return found.map(({ id }) => id)
+  return [...new Set(charts.flat().map(({ hex }) => hex))]
 }
 
 /** A source is an account, and within it each value of `meta.source`. */

@@ -31,6 +31,8 @@ export interface HomeParts {
   readonly directory: string
   /** Whether a practitioner or the like is at level U. A labelled one stays with its patient. */
   readonly isUnlabelled: (write: Write) => boolean
+  /** May move a write to another account of its patient. */
+  readonly followMerge?: ((homed: Homed) => Promise<void>) | undefined
 }
 
 export const isShared = (type: string): boolean =>
@@ -48,6 +50,7 @@ export async function findHomes(writes: readonly Write[], parts: HomeParts): Pro
     return { write, links: linksOf(write.resource), patients: new Map(), homes: new Set() }
   })
   for (const each of all) await refusing([each.write], () => findOwnHome(each, parts))
+  for (const each of all) await refusing([each.write], () => parts.followMerge?.(each))
   const homeless = all.filter(({ write, homes }) => homes.size === 0 && !write.refusal)
   if (homeless.length > 0) await adopt(all, homeless, parts)
   return all

@@ -12,7 +12,8 @@ import { isLedgerId, prefixOf } from '../ids.ts'
 import { subjectOf } from '../locate.ts'
 import { findResources } from '../interactions/interactions.ts'
 import { subjectOfPrefix, subjectOfRecord } from '../ledger.ts'
-import type { OpenChart } from './chart.ts'
+import { allAccountsOf } from '../readable.ts'
+import { OpenChart } from './chart.ts'
 import { checkIdentity } from './mismatches.ts'
 import { severalMatches } from './refusals.ts'
 
@@ -78,10 +79,24 @@ export class Lookups {
       const { client, door } = this.#context.institution
       const id = (await this.alias('Patient', name)) ?? name
       if (!isLedgerId(id) || id === toHex(client.signer().id)) return undefined
-      const tagKey = await retry(client, () => door.tagKey(fromHex(id)))
+      // The write will need the accounts, and need not wait for them then.
+      const [tagKey] = await Promise.all([
+        retry(client, () => door.tagKey(fromHex(id))),
+        this.accounts(id),
+      ])
       if (tagKey !== undefined) this.tagKeys.set(id, tagKey)
       return tagKey && id
     })
+  }
+
+  /** The merged accounts of a patient, the survivor first. */
+  accounts(account: string): Promise<string[]> {
+    return this.#once(`accounts ${account}`, () => allAccountsOf(this.#context, account))
+  }
+
+  /** To look names up. It is not under the chart's lock. */
+  chart(account: string): Promise<OpenChart> {
+    return this.#once(`open ${account}`, () => OpenChart.open(this.#context.institution, account))
   }
 
   /** The patient of this institution to whose chart an id or alias leads. */
@@ -129,7 +144,11 @@ export class Lookups {
         return undefined
       if (chart?.isDirectory === false) parameters.append('patient', chart.account)
       const found = await findResources(this.#context, this.#caller, type, parameters)
-      const own = found.filter(({ subject }) => !chart || toHex(subject) === chart.account)
+      // A reference may lead into a merged account. A write has gone to its match already.
+      const accounts =
+        chart &&
+        (isRepeated && !chart.isDirectory ? await this.accounts(chart.account) : [chart.account])
+      const own = found.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
       if (own.length > 1) throw severalMatches()
       return own[0]?.id
     }

@@ -58,7 +58,7 @@ export async function resolveReferences(
   return { references, url }
 }
 
-/** Only records of the same chart and of the directory are found. */
+/** Only records of the same patient and of the directory are found. */
 async function literal(
   reference: string,
   from: Target,
@@ -79,6 +79,10 @@ async function literal(
   if (own !== undefined) return `${type}/${toHex(own.record)}`
   const alias = await lookups.alias(type, id)
   if (isLedgerId(id) && alias === undefined) return `${type}/${id}${version}`
+  const accounts =
+    alias && !from.chart.isDirectory ? await lookups.accounts(from.chart.account) : []
+  for (const account of accounts.filter((each) => each !== from.chart.account))
+    if (await (await lookups.chart(account)).ofType(type, alias!)) return `${type}/${alias}`
   const chart = DIRECTORY_TYPES.has(type) ? await directory() : from.chart
   const found = (alias && (await chart.ofType(type, alias))) || findNamed(chart, name)
   return found && `${type}/${toHex(found.record)}`

@@ -13,6 +13,7 @@ import { findHomes, type Homed } from './homes.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { chartLock, withLocks } from '../../core/locks.ts'
 import { Lookups } from './lookups.ts'
+import { followMerge } from './merged.ts'
 import { enrol, findPatient, identityOf, type PatientTarget } from './patients.ts'
 import { Preparation, type PrepareParts } from './prepare.ts'
 import { noPatient } from './refusals.ts'
@@ -101,12 +102,14 @@ class Run {
       lookups,
       accounts: new Map([...patients].map(([write, { account }]) => [write, account])),
       directory,
+      followMerge: (each) => followMerge(each, lookups),
       isUnlabelled: ({ type, resource }) =>
         isBundleOpen && labeller.judge(type, resource).confidentiality === 'U',
     })
     const only = this.#options.patient && patients.get(this.#options.patient)!.account
     for (const { write, homes } of only === undefined ? [] : homed) {
-      if ([...homes].some((home) => home !== only && home !== directory))
+      const allowed = [directory, ...(await lookups.accounts(only!))]
+      if ([...homes].some((home) => !allowed.includes(home)))
         write.refusal ??= noPatient('it is about another patient than the document')
     }
     if (!isClean()) return undefined

@@ -6,6 +6,7 @@ import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
 import { isFhirId, isLedgerId } from '../ids.ts'
+import { dropJoined } from '../read/merged.ts'
 import { asRefusal, notDeleted } from './refusals.ts'
 
 export const ENTRIES_MAX = 20_000
@@ -70,6 +71,7 @@ export function writeOf(
   resource: JsonObject | undefined,
   issues: readonly Issue[],
 ): Write {
+  if (resource?.['resourceType'] === 'Patient') dropJoined(resource)
   const known = {
     resource: resource ?? {},
     type: asText(resource?.['resourceType']) ?? '',

@@ -23,9 +23,17 @@ const ALONE = /^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
  * erases a sample person comes last.
  */
 const GROUPS = [
-  ['feeds', 'fhir-read', 'visits', 'people', 'callers', 'fhir-write', 'lifetime', 'crashes'].map(
-    (name) => `test/gateway/${name}.long.test.ts`,
-  ),
+  [
+    'feeds',
+    'fhir-read',
+    'visits',
+    'merged',
+    'people',
+    'callers',
+    'fhir-write',
+    'lifetime',
+    'crashes',
+  ].map((name) => `test/gateway/${name}.long.test.ts`),
   ['journey', 'join', 'second-file', 'devices', 'staff'].map(
     (name) => `test/portal/${name}.browser.ts`,
   ),

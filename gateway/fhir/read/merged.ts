@@ -1,0 +1,66 @@
+/** Serves the Patients of merged accounts as one. Each stored Patient stays as it is. */
+import { CHART_URLS } from '../../../client/charts/bundle.ts'
+import { asList, asObject } from '../../../interop/fhir/json.ts'
+import type { FhirJson } from '../json.ts'
+import type { Chart } from './chart.ts'
+import type { Served } from './served.ts'
+
+/** Marks what serving has added, so that a Patient that is sent back is stored without it. */
+const JOINED = { url: CHART_URLS.joined, valueBoolean: true }
+
+const isJoined = (element: unknown): boolean =>
+  asList(asObject(element)?.['extension']).some((each) => asObject(each)?.['url'] === JOINED.url)
+
+const linkTo = (type: string, { hex }: Chart): object => ({
+  extension: [JOINED],
+  other: { reference: `Patient/${hex}` },
+  type,
+})
+
+/** Takes any resource that is not linked yet. `charts` are the patient's, the survivor first. */
+export function withMergeLinks(served: Served, charts: readonly Chart[]): Served {
+  if (served.type !== 'Patient' || charts.length === 1) return served
+  const isSurvivor = served.id === charts[0]!.hex
+  const added = isSurvivor
+    ? charts.slice(1).map((chart) => linkTo('replaces', chart))
+    : [linkTo('replaced-by', charts[0]!)]
+  const link = [...added, ...asList(served.json['link'])]
+  return { ...served, json: { ...served.json, ...(!isSurvivor && { active: false }), link } }
+}
+
+function identifierName(identifier: unknown): string {
+  const { system, value } = asObject(identifier) ?? {}
+  return JSON.stringify([system, value])
+}
+
+/** The Patient under the id of `chart`. The survivor's has the identifiers of each permitted one. */
+export async function patientAt(
+  chart: Chart,
+  charts: readonly Chart[],
+): Promise<Served | undefined> {
+  const sources = chart === charts[0] ? charts : [chart]
+  const found = await Promise.all(sources.map((each) => each.ofTypes(['Patient'])))
+  const [first, ...others] = found.flat()
+  if (first === undefined || charts.length === 1) return first
+  const identifier = [...asList(first.json['identifier'])]
+  const names = new Set(identifier.map(identifierName))
+  for (const each of others.flatMap(({ json }) => asList(json['identifier']).map(asObject))) {
+    if (each === undefined || names.has(identifierName(each))) continue
+    names.add(identifierName(each))
+    identifier.push({ ...each, extension: [...asList(each['extension']), JOINED] })
+  }
+  const json = { ...first.json, ...(identifier.length > 0 && { identifier }) }
+  return withMergeLinks({ ...first, id: chart.hex, json }, charts)
+}
+
+/** Takes out of a Patient, in place, what serving has added. */
+export function dropJoined(patient: FhirJson): void {
+  const links = asList(patient['link']).filter(isJoined)
+  if (links.some((each) => asObject(each)?.['type'] === 'replaced-by')) delete patient['active']
+  for (const name of ['identifier', 'link']) {
+    if (!asList(patient[name]).some(isJoined)) continue
+    const own = asList(patient[name]).filter((each) => !isJoined(each))
+    if (own.length > 0) patient[name] = own
+    else delete patient[name]
+  }
+}
