@@ -1,0 +1,79 @@
+// Each patient claims her accounts and consents. Another hospital then reads her chart.
+import { hash } from 'node:crypto'
+import { keysFromSeeds } from '../../client/account.ts'
+import { grantConsent } from '../../client/actions/consent.ts'
+import { mergedAccounts } from '../../client/actions/merges.ts'
+import { createClient } from '../../client/create-client.ts'
+import { claimAccount } from '../../institution/unclaimed.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { differences, linesOf, originalsOf } from './chart-lines.ts'
+import { HOSPITAL, inLanes, persist, request } from './engine.ts'
+
+const READER = 2
+const LANES = Array.from({ length: 14 })
+
+/** The keys follow from the account, so that a kept network can be compared again. */
+async function claimAndConsent({ chain, transport, institution }, account) {
+  const { client, door } = institution(HOSPITAL)
+  const keys = keysFromSeeds(
+    ...['sign', 'seal'].map((use) => hash('sha256', use + toHex(account), 'buffer')),
+  )
+  const signKey = ed25519KeyId(keys.signer.publicKey)
+  await claimAccount(client, { account, signKey, sealKey: keys.sealKeys.publicKey })
+  const patient = createClient({ chain, transport, account: { id: account, ...keys } })
+  const terms = { grantee: { member: READER }, purposes: ['TREAT'], days: 2 }
+  await grantConsent(patient, terms, createTagDictionary(await door.tagKey(account)))
+}
+
+async function readAll(net, member, first, fault) {
+  const resources = []
+  for (let path = first; path !== undefined;) {
+    const { status, json, text } = await persist(() => request(net, member, 'GET', path))
+    if (status !== 200) fault(`${path} gave ${status}: ${text}`)
+    resources.push(...(json.entry ?? []).map(({ resource }) => resource))
+    path = json.link?.find(({ relation }) => relation === 'next')?.url
+  }
+  return resources
+}
+
+/** A number without its system is looked up only at this hospital, which has no daily limit. */
+async function readChart(net, truth, fault) {
+  const groups = new Map()
+  for (const number of truth.numbers) {
+    const found = await readAll(net, HOSPITAL, `Patient?identifier=${number}`, fault)
+    if (found.length !== 1) fault(`${number} finds ${found.length} patients`)
+    for (const { id } of found) {
+      const group = await persist(() =>
+        mergedAccounts(net.institution(HOSPITAL).client, fromHex(id)),
+      )
+      groups.set(toHex(group.survivor), group.accounts)
+    }
+  }
+  if (groups.size !== 1) fault(`the patient has ${groups.size} charts`)
+  if (groups.size === 0) return []
+  const [[survivor, accounts]] = groups
+  if (accounts.length !== truth.accounts)
+    fault(`${accounts.length} accounts, not ${truth.accounts}`)
+  await Promise.all(accounts.map((account) => persist(() => claimAndConsent(net, account))))
+  return readAll(net, READER, `Patient/${survivor}/$everything`, fault)
+}
+
+const isKept = ({ route, isTraining, decision }) =>
+  route !== 'fhir' && !isTraining && decision?.choice !== 'discard'
+
+export const compare = ({ net, stories, counts, fault }) =>
+  inLanes(LANES, stories, async (story) => {
+    const originals = []
+    for (const truth of story.charts()) {
+      const inChart = (text) => fault(story, `${truth.numbers[0]} ${text}`)
+      const resources = await readChart(net, truth, inChart)
+      differences(truth.lines, linesOf(resources)).forEach(inChart)
+      originals.push(...originalsOf(resources))
+      counts.charts++
+      counts.facts += truth.lines.length
+    }
+    const sent = new Set(story.messages.filter(isKept).map(({ id }) => id))
+    for (const text of differences(sent, new Set(originals))) fault(story, `original ${text}`)
+  })

@@ -1,0 +1,116 @@
+// Sends the stories to a hospital, while its processes are killed and a clerk works the review queue.
+import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { startCustodian } from '../../cli/demo/start-custodian.ts'
+import { startNode } from '../../cli/devnet/dev-network.ts'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { allReady } from '../../cli/devnet/ready.ts'
+import { callPortalSigned } from '../../client/gateway/call.ts'
+import { SeededRandom } from '../helpers/raft-random.ts'
+import { Connection, HOSPITAL, inLanes, PATIENCE_MS, persist } from './engine.ts'
+
+const kill = (child) => (child.process.kill('SIGKILL'), child.exited)
+
+async function crashNode({ network }, id) {
+  const { child, name } = network.nodes[id - 1]
+  await kill(child)
+  network.nodes[id - 1] = await startNode(id, name, network.directory, undefined, true)
+  assert.ok(await allReady(network.nodes, PATIENCE_MS), 'the nodes are ready again')
+}
+
+const CRASHES = Object.entries({
+  gateway: (net) => net.restartGateway(HOSPITAL),
+  async custodian({ network, folderOf }) {
+    await kill(network.custodians[HOSPITAL - 1])
+    network.custodians[HOSPITAL - 1] = await startCustodian(folderOf(HOSPITAL))
+  },
+  node: (net) => crashNode(net, HOSPITAL),
+  'other node': (net, random) => crashNode(net, random.pick([2, 3, 4])),
+})
+
+async function crashInTurn({ net, counts }, { seed, kills }) {
+  const random = new SeededRandom(seed)
+  for (let n = 0; n < kills; n++) {
+    const moment = (counts.messages * (n + random.next())) / (kills + 1)
+    while (counts.sent < moment) await sleep(50)
+    const [name, crash] = CRASHES[n % CRASHES.length]
+    await crash(net, random)
+    counts.killed.push(name)
+  }
+}
+
+async function sendAll({ stories, counts, fault }, connections) {
+  const longestFirst = stories.toSorted((a, b) => b.messages.length - a.messages.length)
+  await inLanes(connections, longestFirst, async (story, connection) => {
+    for (const message of story.messages) {
+      const { outcome, answer } = await persist(
+        () => connection.send(message),
+        () => counts.retries++,
+      )
+      if (outcome !== (message.isTraining ? 'training' : 'accepted'))
+        fault(story, `${message.id} was ${outcome}: ${answer}`)
+      counts.sent++
+    }
+  })
+}
+
+/** Ends when all is sent and the queue is empty. It discards what should not have been held. */
+async function review({ net, stories, counts, fault }) {
+  const { client } = await net.person('adler')
+  const call = (method, params) => callPortalSigned(client, net.gateway(HOSPITAL), method, params)
+  const sent = new Map(
+    stories.flatMap((story) => story.messages.map(({ id, decision }) => [id, { story, decision }])),
+  )
+  const seen = new Set()
+
+  async function decide({ id, controlId, state, reason }) {
+    const { story, decision } = sent.get(controlId)
+    if (decision === undefined || state === 'failed') {
+      fault(story, `${controlId} was held (${state}): ${reason}`)
+      return call('feed.decide', { id, choice: 'discard' })
+    }
+    counts.decided = seen.add(controlId).size
+    const { candidates } = await call('feed.message', { id })
+    const match = candidates.find(({ identifiers }) =>
+      identifiers.some(({ value }) => value === decision.number),
+    )
+    return call('feed.decide', {
+      id,
+      choice: decision.choice,
+      ...(match && { account: match.account }),
+    })
+  }
+
+  // After a lost answer the clerk looks at the queue again, because the decision may have been stored.
+  async function round(isOver) {
+    const { total, items } = await call('feed.held', {})
+    for (const item of items)
+      if (item.state !== 'applying' && (isOver || item.behind >= 2)) await decide(item)
+    return total
+  }
+
+  for (let changedAt = Date.now(); ; await sleep(1000)) {
+    const isOver = counts.sent === counts.messages
+    const held = await persist(() => round(isOver))
+    if (!isOver || held !== counts.held) changedAt = Date.now()
+    counts.held = held
+    if (isOver && held === 0) break
+    assert.ok(Date.now() - changedAt < PATIENCE_MS, `${held} messages stay in the review queue`)
+  }
+  for (const [id, { story, decision }] of sent)
+    if (decision !== undefined && !seen.has(id)) fault(story, `${id} never reached the clerk`)
+}
+
+export async function feed(run, options) {
+  const [port] = await freePorts(1)
+  await run.net.restartGateway(HOSPITAL, { mllp: { port, client: 'development' } })
+  const connections = Array.from(
+    { length: options.connections },
+    () => new Connection(run.net, port),
+  )
+  try {
+    await Promise.all([sendAll(run, connections), crashInTurn(run, options), review(run)])
+  } finally {
+    for (const connection of connections) connection.close()
+  }
+}

@@ -1,0 +1,73 @@
+// A seeded hospital. This folder imports nothing from the product, and its truth follows from what
+// happened to the patients, never from the messages or their order of arrival.
+import { SeededRandom } from '../../helpers/raft-random.ts'
+import { PLOTS } from './plots.ts'
+import { RESULTS } from './results.ts'
+import { Story } from './story.ts'
+import { WARDS } from './wards.ts'
+
+const EPISODES = { ...RESULTS, ...WARDS }
+export const EVENTS = [...Object.keys(PLOTS), ...Object.keys(EPISODES)]
+const STORY_MESSAGES_MAX = 75
+const OPEN_EPISODES_MAX = 3
+const LONG_STAYS = 3
+
+/** Deals every item once before any comes again. */
+function* deal(items, random) {
+  for (;;) {
+    const deck = [...items]
+    while (deck.length > 0) yield deck.splice(random.below(deck.length), 1)[0]
+  }
+}
+
+/** Interleaves episodes, for about `length` messages in all. */
+function careOf(story, deck, length) {
+  const { random, messages } = story
+  const open = []
+  let due = 0
+  function advance(at = random.below(open.length)) {
+    if (open[at].next().done) open.splice(at, 1)
+  }
+  function begin(patient) {
+    const name = deck.next().value
+    story.events.push(name)
+    advance(open.push(EPISODES[name](story, patient)) - 1)
+  }
+  return {
+    give(share, ...patients) {
+      const until = messages.length + due + share * length
+      while (messages.length < until) {
+        if (random.below(OPEN_EPISODES_MAX) < open.length) advance()
+        else begin(random.pick(patients))
+      }
+      due = until - messages.length
+    },
+    finish() {
+      while (open.length > 0) advance()
+    },
+  }
+}
+
+/** Whole stories, with at least `messages` messages and every kind of event. */
+export function simulate(seed, messages) {
+  const random = new SeededRandom(seed)
+  const deck = deal(Object.keys(EPISODES), random)
+  const plots = Object.keys(PLOTS)
+  const length = Math.min(STORY_MESSAGES_MAX, Math.ceil(messages / plots.length / 2))
+  const [stories, seen] = [[], new Set()]
+  for (let count = 0; count < messages || seen.size < EVENTS.length;) {
+    const plot = plots[stories.length % plots.length]
+    const story = new Story(stories.length + 1, random)
+    // A story is sent in order, so a longer stay would keep one connection busy after the others.
+    const isLong = stories.length < LONG_STAYS * plots.length
+    const readings = Math.max(8, isLong ? Math.floor(messages / 50) : 0)
+    const care = { ...careOf(story, deck, length), readings }
+    story.events.push(plot)
+    PLOTS[plot](story, care)
+    care.finish()
+    stories.push(story)
+    count += story.messages.length
+    for (const event of story.events) seen.add(event)
+  }
+  return stories
+}

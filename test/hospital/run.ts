@@ -1,0 +1,50 @@
+// One run of the simulated hospital, on a network of its own.
+import { startOwnNetwork } from '../helpers/sample-network.ts'
+import { compare } from './compare.ts'
+import { feed } from './feed.ts'
+
+const PROGRESS_MS = 10_000
+
+/** `faults` lists the differences by story. */
+export async function runHospital(stories, options, say) {
+  const messages = stories.reduce((sum, story) => sum + story.messages.length, 0)
+  const counts = {
+    messages,
+    sent: 0,
+    retries: 0,
+    held: 0,
+    decided: 0,
+    killed: [],
+    charts: 0,
+    facts: 0,
+  }
+  const faults = {}
+  function fault({ number }, text) {
+    if (faults[number] === undefined) say(`story ${number}: ${text}`)
+    faults[number] = [...(faults[number] ?? []), text]
+  }
+  if (options.without !== undefined)
+    process.env['STELE_NODE_FLAGS'] +=
+      ` --import=${new URL(`without.ts?${options.without}`, import.meta.url)}`
+
+  const seconds = () => Math.round(process.uptime())
+  const progress = setInterval(() => {
+    const { sent, held, killed, charts } = counts
+    say(
+      `${seconds()} s: ${sent} of ${messages} sent, ${held} held, ${killed.length} kills, ${charts} charts read`,
+    )
+  }, PROGRESS_MS)
+  let stop
+  try {
+    say(`Starting four hospitals in ${options.folder}`)
+    const net = await startOwnNetwork({ teardown: (work) => (stop = work) }, options.folder)
+    await Promise.all([3, 4].map((member) => net.gateway(member).child.stop()))
+    const run = { net, stories, counts, fault }
+    if (options.compare === undefined) await feed(run, options)
+    await compare(run)
+    return { seed: options.seed, ...counts, seconds: seconds(), faults }
+  } finally {
+    clearInterval(progress)
+    await stop?.()
+  }
+}
