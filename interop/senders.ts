@@ -1,4 +1,5 @@
 /** The settings of each system that sends messages or documents, and which of them apply. */
+import { groupBy } from '../primitives/group-by.ts'
 
 /** One of a sender's own codes, and the standard code that it means. */
 export interface LocalCode {
@@ -56,6 +57,32 @@ export function matches(entry: SenderSettings, origin: Origin): boolean {
     [origin[key]].flat().some((name) => name?.toUpperCase() === entry[key]!.toUpperCase())
   const isClient = entry.client === undefined || entry.client === origin.client
   return isClient && fits('application') && fits('facility')
+}
+
+/** Tables have thousands of rows, and every coded value is looked up. */
+const codeIndexes = new WeakMap<readonly LocalCode[], ReadonlyMap<string, LocalCode[]>>()
+
+/** What the sender's table makes of a code. `system` is as the sender wrote it. */
+export function mappedCode(
+  { codes }: Sender,
+  code: string,
+  system: string,
+  isStandard: boolean,
+): LocalCode['to'] | undefined {
+  if (codes === undefined) return undefined
+  if (!codeIndexes.has(codes))
+    codeIndexes.set(
+      codes,
+      groupBy(codes, (row) => row.code),
+    )
+  const rows = codeIndexes.get(codes)!.get(code) ?? []
+  const exact = rows.find((row) => row.system?.toUpperCase() === system.toUpperCase())
+  return (exact ?? rows.find((row) => row.system === undefined && !isStandard))?.to
+}
+
+/** Letter case matters, as in mU and MU. */
+export function mappedUnit({ units = {} }: Sender, unit = ''): string | undefined {
+  return Object.hasOwn(units, unit) ? units[unit] : undefined
 }
 
 function nameOf({ application, facility, client = '' }: Origin): string {

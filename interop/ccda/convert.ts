@@ -45,6 +45,7 @@ export function convertCcda(
       narrative: new Narrative(document, output),
       used: new Set(),
       zone: zoneOf(attribute(document, 'effectiveTime', 'value')),
+      day: attribute(document, 'effectiveTime', 'value')?.slice(0, 8),
       labels: [],
     },
     [...all(document, 'confidentialityCode'), ...all(document, 'component/*/confidentialityCode')],

@@ -1,9 +1,10 @@
 /** Converts HL7 v3 codes, identifiers and quantities to FHIR's data types. */
+import { mappedCode, mappedUnit } from '../senders.ts'
 import { decimal, prune, type Fields } from './output.ts'
 import { lookUp, take, type Scope } from './scope.ts'
 import { HL7, systemOf, UCUM, urnOf } from './systems.ts'
 import { isUcum, UCUM_BY_SPELLING } from './ucum.ts'
-import { all, first, type Element } from './xml.ts'
+import { all, descendants, first, type Element } from './xml.ts'
 
 export interface Coding {
   readonly system?: string | undefined
@@ -44,9 +45,50 @@ export function codingsOf(element: Element | undefined): Coding[] {
 export function concept(scope: Scope, element: Element | undefined): Concept | undefined {
   if (element === undefined) return undefined
   const coding = codingsOf(element)
-  const text =
+  for (const { attributes } of [element, ...all(element, 'translation')]) {
+    const { code = '', codeSystem = '' } = attributes
+    const to = mappedCode(
+      scope.sender,
+      code,
+      codeSystem,
+      systemOf(codeSystem) !== urnOf(codeSystem),
+    )
+    if (to && !coding.some((each) => each.system === to.system && each.code === to.code))
+      coding.push(to)
+  }
+  const name =
     scope.narrative.text(first(element, 'originalText')) ?? element.attributes['displayName']
+  const text = qualified(scope, element, name ?? nameOf({ coding })) ?? name
   return coding.length === 0 && text === undefined ? undefined : { coding, text }
+}
+
+const SIDES = { 7771000: 'Left', 24028007: 'Right', 51440002: 'Bilateral' }
+
+/** FHIR has no qualifiers, so they join the name: "Femur (Left)". Undefined if there are none. */
+export function qualified(
+  scope: Scope,
+  element: Element | undefined,
+  name = '',
+): string | undefined {
+  const wordsOf = (part: Element | undefined): string | undefined => {
+    const { displayName, code } = part?.attributes ?? {}
+    return (
+      displayName ??
+      lookUp(SIDES, code) ??
+      scope.narrative.text(first(part, 'originalText')) ??
+      code
+    )
+  }
+  const qualifiers = (element ? descendants(element) : []).flatMap((each) => {
+    const value = each.name === 'qualifier' ? wordsOf(first(each, 'value')) : undefined
+    if (value === undefined) return []
+    const role = /^(?:left|right|bilateral)$/i.test(value)
+      ? undefined
+      : wordsOf(first(each, 'name'))
+    return role === undefined ? value : `${role}: ${value}`
+  })
+  const list = [...new Set(qualifiers)].join(', ')
+  return list === '' ? undefined : name === '' ? list : `${name} (${list})`
 }
 
 export function concepts(scope: Scope, element: Element | undefined, path: string): Concept[] {
@@ -101,10 +143,13 @@ export function quantity(scope: Scope, element: Element | undefined): Fields | u
   if (source !== element) {
     const { displayName, code } = source!.attributes
     const unit = scope.narrative.text(first(source, 'originalText')) ?? displayName ?? code
-    return { value, unit }
+    const mapped = mappedUnit(scope.sender, unit)
+    return { value, unit, system: mapped && UCUM, code: mapped }
   }
   const unit = source!.attributes['unit']
-  const code = unit === undefined || isUcum(unit) ? unit : lookUp(UCUM_BY_SPELLING, unit)
+  const code =
+    mappedUnit(scope.sender, unit) ??
+    (unit === undefined || isUcum(unit) ? unit : lookUp(UCUM_BY_SPELLING, unit))
   return { value, unit: unit === '1' ? undefined : unit, system: code && UCUM, code }
 }
 

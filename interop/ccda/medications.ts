@@ -14,11 +14,14 @@ import {
 import { decimal, type Fields } from './output.ts'
 import { addPerformers, addPractitioner } from './parties.ts'
 import {
+  hasTemplate,
   isEvent,
   isNegated,
   isNullified,
+  lookUp,
   notesOf,
   resource,
+  statementsIn,
   statusIn,
   statusOf,
   take,
@@ -36,6 +39,19 @@ const SHARED_STATUSES = {
 }
 const STATEMENT_STATUSES = { ...SHARED_STATUSES, cancelled: 'not-taken', new: 'intended' }
 const REQUEST_STATUSES = { ...SHARED_STATUSES, cancelled: 'cancelled', new: 'draft' }
+/** The values of a Medication Status observation, by name and by SNOMED CT code. */
+const OBSERVED_STATUSES = {
+  active: 'active',
+  55561003: 'active',
+  'on hold': 'on-hold',
+  421139008: 'on-hold',
+  'no longer active': 'completed',
+  inactive: 'completed',
+  73425007: 'completed',
+  392521001: 'completed',
+  discontinued: 'stopped',
+  410546004: 'stopped',
+}
 const TIMING_EVENT = /^(?:HS|WAKE|[AP]?C[MDV]?)$/
 
 function productOf(scope: Scope, activity: Element): Concept | typeof UNKNOWN {
@@ -51,6 +67,28 @@ function courseOf(activity: Element): Element | undefined {
   return all(activity, 'effectiveTime').find(
     ({ attributes }) => !/^[PE]IVL/.test(attributes['xsi:type'] ?? ''),
   )
+}
+
+/** Many systems write `completed` for every medicine, and its real status in an observation. */
+function currentStatus(scope: Scope, activity: Element, table: Record<string, string>): string {
+  const stated = statusIn(scope, activity, table) ?? 'unknown'
+  if (!['completed', 'active', 'unknown'].includes(stated)) return stated
+  const observation = statementsIn(activity).find(
+    (each) =>
+      !isNegated(each) &&
+      (hasTemplate(each, '1.47', '1.57') || attribute(each, 'code', 'code') === '33999-4'),
+  )
+  const value = first(observation, 'value')
+  // The words come first, because one vendor sends "No Longer Active" with the code for "on hold".
+  const words = concept(scope, value)?.text ?? textOf(value)
+  const observed =
+    lookUp(OBSERVED_STATUSES, words?.toLowerCase()) ??
+    lookUp(OBSERVED_STATUSES, value?.attributes['code'])
+  if (observed === undefined) return stated
+  scope.used.add(observation!)
+  const end = attribute(courseOf(activity), 'high', 'value')?.slice(0, 8)
+  const isOver = end !== undefined && end < (scope.day ?? '').slice(0, end.length)
+  return isOver && (observed === 'active' || observed === 'on-hold') ? stated : observed
 }
 
 function repeatOf(scope: Scope, activity: Element): Fields {
@@ -122,9 +160,7 @@ export function medication(scope: Scope, activity: Element): Fields {
     const isRefused = isNegated(activity) && !isNullified(scope, activity)
     return resource(scope, 'MedicationStatement', {
       ...common,
-      status: isRefused
-        ? 'not-taken'
-        : (statusIn(scope, activity, STATEMENT_STATUSES) ?? 'unknown'),
+      status: isRefused ? 'not-taken' : currentStatus(scope, activity, STATEMENT_STATUSES),
       statusReason: isRefused ? takeValues(scope, activity, '24.3.88') : undefined,
       ...timeChoice(scope, 'effective', courseOf(activity)),
       dateAsserted: authoredAt(scope, activity),
@@ -134,7 +170,7 @@ export function medication(scope: Scope, activity: Element): Fields {
   const { boundsDateTime, boundsPeriod } = timeChoice(scope, 'bounds', courseOf(activity))
   return resource(scope, 'MedicationRequest', {
     ...common,
-    status: statusIn(scope, activity, REQUEST_STATUSES) ?? 'unknown',
+    status: currentStatus(scope, activity, REQUEST_STATUSES),
     intent: intentOf(activity),
     doNotPerform: isNegated(activity) || undefined,
     authoredOn: authoredAt(scope, activity),

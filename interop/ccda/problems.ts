@@ -2,11 +2,13 @@
 import {
   concept,
   conceptOrText,
+  concepts,
   genderOf,
   hasCode,
   hl7Concept,
   identifiers,
   nameOf,
+  qualified,
   takeAge,
   takeValues,
   UNKNOWN,
@@ -72,8 +74,10 @@ function codeIn<T>(table: Readonly<Record<string, T>>, values: Concept[]): T | u
 }
 
 /** The text says so too, for readers that show a name and no status. */
-function refuted(value: Concept, words: string): Concept {
-  return { ...value, text: `${words} ${value.coding?.[0]?.display ?? nameOf(value)}` }
+function refuted(scope: Scope, value: Concept, words: string, code: Element | undefined): Concept {
+  const display = value.coding?.[0]?.display
+  const name = display === undefined ? nameOf(value) : (qualified(scope, code, display) ?? display)
+  return { ...value, text: `${words} ${name}` }
 }
 
 /** In C-CDA an end, also one on an unknown date, means that the problem is resolved. */
@@ -116,7 +120,12 @@ export function condition(scope: Scope, observation: Element): Fields | undefine
     ),
     category: [hl7Concept('condition-category', category)],
     severity: takeValues(scope, observation, '22.4.8')[0],
-    code: isNone ? NO_PROBLEM : isRefuted ? refuted(value, 'Does not have') : value,
+    code: isNone
+      ? NO_PROBLEM
+      : isRefuted
+        ? refuted(scope, value, 'Does not have', first(observation, 'value'))
+        : value,
+    bodySite: concepts(scope, observation, 'targetSiteCode'),
     subject: scope.patient,
     ...(start ? { onsetDateTime: start } : { onsetAge: takeAge(scope, observation) }),
     abatementDateTime: isOngoing || isError ? undefined : end,
@@ -125,11 +134,38 @@ export function condition(scope: Scope, observation: Element): Fields | undefine
   })
 }
 
+/** Many documents point the substance's original text at the narrative of a reaction. */
+function substanceOf(
+  scope: Scope,
+  observation: Element,
+  entity: Element | undefined,
+): Concept | undefined {
+  const named = conceptOrText(scope, first(entity, 'code'), first(entity, 'name'))
+  if (named === undefined || SAYS_NONE.test(named.text ?? '')) return named
+  const { text, coding = [] } = named
+  const reactions = statementsIn(observation)
+    .filter((each) => hasTemplate(each, '22.4.9', '1.54'))
+    .flatMap((each) => [
+      attribute(each, 'value', 'displayName'),
+      ...['text', 'value/originalText'].map((path) => scope.narrative.text(first(each, path))),
+    ])
+  const isReaction =
+    /^#?reaction/i.test(attribute(entity, 'code/originalText/reference', 'value') ?? '') ||
+    reactions.some((reaction) => reaction?.toLowerCase() === text?.toLowerCase())
+  if (text !== undefined && !isReaction) return named
+  const name =
+    coding.find(({ display }) => display)?.display ??
+    attribute(entity, 'code', 'displayName') ??
+    scope.narrative.text(first(entity, 'name'))
+  // Without a code or a name, the text may be a whole row that also names the substance.
+  return name === undefined && coding.length === 0 ? named : { coding, text: name }
+}
+
 export function allergy(scope: Scope, observation: Element): Fields | undefined {
   const kind = concept(scope, first(observation, 'value'))
   const [type, category] = codeIn(KINDS, kind ? [kind] : []) ?? []
   const entity = first(observation, 'participant/participantRole/playingEntity')
-  const named = conceptOrText(scope, first(entity, 'code'), first(entity, 'name'))
+  const named = substanceOf(scope, observation, entity)
   // "Substance" and "drug or medicament" stand for any substance.
   const substance = hasCode(named, '105590001', '410942007') ? undefined : named
   const text = (substance ? substance.text : scope.narrative.text(first(observation, 'text'))) ?? ''
@@ -168,7 +204,11 @@ export function allergy(scope: Scope, observation: Element): Fields | undefined 
       isError ? 'entered-in-error' : isRefuted ? 'refuted' : undefined,
     ),
     ...(!isNone && { type, category: [category] }),
-    code: isNone ? none : isRefuted ? refuted(value!, 'Not allergic to') : stated,
+    code: isNone
+      ? none
+      : isRefuted
+        ? refuted(scope, value!, 'Not allergic to', first(entity, 'code'))
+        : stated,
     patient: scope.patient,
     recordedDate: authoredAt(scope, observation),
     note: notesOf(scope, observation),

@@ -29,6 +29,8 @@ export interface Scope {
   readonly used: Set<Element>
   /** The UTC offset of the document's own time, such as `-05:00`. */
   readonly zone: string | undefined
+  /** The day of the document, as YYYYMMDD. */
+  readonly day: string | undefined
   readonly labels: readonly Label[]
   readonly patient?: Reference
   /** The code of the nearest section. */

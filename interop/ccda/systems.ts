@@ -7,6 +7,9 @@ export const UCUM = 'http://unitsofmeasure.org'
 const SID = 'http://hl7.org/fhir/sid/'
 const ROOT = '2.16.840.1.113883'
 
+/** FHIR's validator refuses very short OIDs. One made from a UUID, under 2.25, has only three arcs. */
+const OID = /^(?:[0-2](?:\.(?:0|[1-9]\d*)){3,}|2\.[1-9]\d+\.(?:0|[1-9]\d*))$/
+
 const URIS: ReadonlyMap<string, string> = new Map([
   [`${ROOT}.3.26.1.1`, 'http://ncicb.nci.nih.gov/xml/owl/EVS/Thesaurus.owl'],
   [`${ROOT}.3.26.1.5`, 'http://hl7.org/fhir/ndfrt'],
@@ -41,7 +44,7 @@ const URIS: ReadonlyMap<string, string> = new Map([
 
 /** `urn:oid:…` or `urn:uuid:…`. Undefined if the root is neither an OID nor a UUID. */
 export function urnOf(root = ''): string | undefined {
-  if (root.length <= 256 && /^[0-2](?:\.(?:0|[1-9]\d*)){3,}$/.test(root)) return `urn:oid:${root}`
+  if (root.length <= 256 && OID.test(root)) return `urn:oid:${root}`
   const isUuid = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(root)
   return isUuid ? `urn:uuid:${root.toLowerCase()}` : undefined
 }

@@ -80,8 +80,8 @@ export const EDGE_CASES = ccda(
   ].join(''),
 ).replace('</patient>', '<sdtc:deceasedTime value="202003"/></patient>')
 
-export function convert(source) {
-  const { bundle, unmapped, warnings } = convertCcda(Buffer.from(source))
+export function convert(source, senders = []) {
+  const { bundle, unmapped, warnings } = convertCcda(Buffer.from(source), senders)
   const text = Buffer.from(bundle).toString()
   const resources = JSON.parse(text).entry.map(({ resource }) => resource)
   const of = (type) => resources.filter(({ resourceType }) => resourceType === type)
