@@ -1,4 +1,5 @@
 /** Turns coded values (CE, CWE) into FHIR concepts, and names their code systems. */
+import { mappedCode, type LocalCode } from '../senders.ts'
 import { table, type Element } from './json.ts'
 import { MESSAGE_LIMITS, type Value } from './message.ts'
 
@@ -74,8 +75,22 @@ export function concept(value: Value, system = ''): Element | undefined {
     const uri = systemUri(value(at + 2) || (at === 1 ? system : ''), code)
     return { system: uri, code, display: uri?.startsWith(TERMINOLOGY) ? '' : value(at + 1) }
   })
+  for (const to of mappedCodings(value, system)) {
+    const isSent = coding.some((each) => each.system === to.system && each.code === to.code)
+    if (!isSent) coding.push({ display: '', ...to })
+  }
   const text = value(9) || value(2) || value(5)
   return coding.length === 0 && text === '' ? undefined : { coding, text }
+}
+
+/** The standard codes that the sender's settings give for its own. */
+export function mappedCodings(value: Value, system = ''): LocalCode['to'][] {
+  if (value.sender.codes === undefined) return []
+  return [1, 4, 10].flatMap((at) => {
+    const name = value(at + 2) || (at === 1 ? system : '')
+    const isStandard = /^HL7\d{4}$/i.test(name) || clinicalSystem(name) !== undefined
+    return mappedCode(value.sender, value(at), name, isStandard) ?? []
+  })
 }
 
 /** What tells one concept from another, for ids. */

@@ -9,6 +9,7 @@ import { Chart, facilityOf, patientKey } from './chart.ts'
 import { addOriginal, mapDocument } from './documents.ts'
 import { mapImmunizations } from './immunizations.ts'
 import { checkLimit, cutBefore, parseMessage, type Message, type Segment } from './message.ts'
+import { mapAdministrations, mapOrders } from './orders.ts'
 import { addPatient } from './patient.ts'
 import { mapResults } from './results.ts'
 import { malformed, splitMessages } from './split.ts'
@@ -24,6 +25,8 @@ const MAPPINGS: ReadonlyMap<string, (chart: Chart) => void> = new Map([
   ['ORU', mapResults],
   ['VXU', mapImmunizations],
   ['MDM', mapDocument],
+  ['RAS', mapAdministrations],
+  ...['ORM', 'OML', 'OMG', 'OMI', 'OMP', 'RDE'].map((type) => [type, mapOrders] as const),
 ])
 /** These describe the message, not its patient. */
 const ENVELOPE: ReadonlySet<string> = new Set(['MSH', 'SFT', 'UAC', 'EVN', 'ARV'])

@@ -1,4 +1,5 @@
 /** Turns identifiers, names, addresses, phone numbers and quantities into FHIR's. */
+import { mappedUnit } from '../senders.ts'
 import { isStandardCode, localUri, standardConcept, universalUri } from './codes.ts'
 import { Decimal, table, type Element } from './json.ts'
 import type { Value } from './message.ts'
@@ -10,7 +11,7 @@ export type Identifier = {
 }
 
 /** The first three components of a coded unit. */
-export type Unit = (component: 1 | 2 | 3) => string
+export type Unit = ((component: 1 | 2 | 3) => string) & Pick<Value, 'sender'>
 
 const nameUse = table({ official: 'L', usual: 'D', maiden: 'M', nickname: 'N', anonymous: 'S' })
 const addressUse = table({ home: 'H', work: 'B O', temp: 'C', old: 'BA', billing: 'BI' })
@@ -92,11 +93,16 @@ export function telecom(xtn: Value, use: string): Element | undefined {
   return { system, value, use: xtn(3) === 'CP' ? 'mobile' : (phoneUse(xtn(2)) ?? use) }
 }
 
-/** The unit gets a system only if the sender says that it is UCUM. */
+export function unitOf({ sender }: Value, parts: readonly string[]): Unit {
+  return Object.assign((at: number) => parts[at - 1] ?? '', { sender })
+}
+
+/** The unit gets a system only if the sender says that it is UCUM, or its settings map it. */
 export function quantity(number: string, unit: Unit, comparator?: string): Element | undefined {
   const value = Decimal.parse(number)
   if (value === undefined) return undefined
   const isUcum = unit(3).toUpperCase() === 'UCUM' && /^\S+$/.test(unit(1))
-  const coded = isUcum && { system: 'http://unitsofmeasure.org', code: unit(1) }
+  const code = mappedUnit(unit.sender, unit(1) || unit(2)) ?? (isUcum && unit(1))
+  const coded = code && { system: 'http://unitsofmeasure.org', code }
   return { value, comparator, unit: unit(1) || unit(2), ...coded }
 }

@@ -1,7 +1,7 @@
 /** Turns OBX-5 into a FHIR value or an attachment, and OBX-7 into a reference range. */
 import type { Chart } from './chart.ts'
 import { concept } from './codes.ts'
-import { quantity, type Unit } from './datatypes.ts'
+import { quantity, unitOf, type Unit } from './datatypes.ts'
 import { table, type Element } from './json.ts'
 import { checkLimit, isFilled, type Segment, type Value } from './message.ts'
 
@@ -40,7 +40,7 @@ export function valuesOf(chart: Chart, obx: Segment): Element[] {
   if (TEXT_TYPES.has(type)) return [{ valueString: textOf(obx, 5).trim() }]
   const unit = [1, 2, 3].map((at) => obx.get(6, at))
   return repetitionsOf(obx).map((value) => {
-    const typed = typedValue(chart, type, value, (at) => unit[at - 1]!)
+    const typed = typedValue(chart, type, value, unitOf(value, unit))
     if (typed !== undefined && Object.values(typed)[0] !== undefined) return typed
     chart.warnings.add('an OBX-5 has no FHIR value of its type and was kept as text')
     const text = type === 'SN' ? [1, 2, 3, 4].map((at) => value(at)).join('') : value.text()

@@ -17,8 +17,11 @@ export const obr = (status = 'F') =>
 export const obx = (type: string, value: string, more: Record<number, string> = {}) =>
   segment('OBX', { 2: type, 3: '2345-7^Glucose^LN', 5: value, 11: 'F', ...more })
 
-export function convert(input: string | Uint8Array) {
-  const [{ bundle, unmapped, warnings }] = convertMessage(Buffer.from(input)).conversions
+/** Some published samples are marked as training data. */
+export const WITH_TRAINING = [{ processingIds: ['P', 'T'] }]
+
+export function convert(input: string | Uint8Array, senders = []) {
+  const [{ bundle, unmapped, warnings }] = convertMessage(Buffer.from(input), senders).conversions
   const text = Buffer.from(bundle).toString()
   const resources = JSON.parse(text).entry.map(({ resource }) => resource)
   const all = (type: string) => resources.filter(({ resourceType }) => resourceType === type)
@@ -58,6 +61,58 @@ export const EDGE_CASES = {
     rxa({ 6: '999', 20: 'RE' }),
     'ORC|RE||2',
     rxa({ 21: 'D' }),
+  ),
+  orders: message(
+    'OML^O21',
+    segment('ORC', { 1: 'NW', 2: 'P1', 4: 'G1', 9: '202403011100', 12: '7^Reyes^Ida' }),
+    segment('TQ1', { 3: 'Q6H', 7: '202403011200', 9: 'S', 14: '3' }),
+    'OBR|1|||2823-3^Potassium^LN',
+    'NTE|1||No tourniquet',
+    'DG1|1|I10|E87.5',
+    'OBR|2|||2951-2^Sodium^LN',
+    obr(),
+    obx('NM', '5'),
+    'ORC|CA||F7',
+  ),
+  prescriptions: message(
+    'RDE^O11',
+    'ORC|NW|P2|F2',
+    'RXO|X^Asked for^L|1||g',
+    'RXR|PO',
+    segment('RXE', {
+      1: '1^Q4-6H PRN^D3^^^^pain',
+      2: '161^Acetaminophen^RXNORM',
+      3: '0.50',
+      4: '1',
+      5: 'g^^UCUM',
+      10: '20',
+      12: '0',
+    }),
+    'ORC|NW|P3',
+    'RXE||8640^Prednisone^RXNORM|40||mg',
+    'TQ1|1|40^mg|QAM|0800||5^d',
+    'TQ1|2|10^mg|BID~PC|||2^wk',
+    'ORC|NW|P4',
+    segment('RXE', { 23: '125', 24: 'mL/h' }),
+    'RXR|IV',
+    'RXC|B|NS^Saline^L|1000|mL',
+    'RXC|A|KCL^Potassium chloride^L|20|meq',
+    'ORC|DC|P5',
+  ),
+  doses: message(
+    'RAS^O17',
+    'ORC|RE|P2',
+    ...[
+      {},
+      { 4: '202403010230', 20: 'PA' },
+      { 20: 'RE' },
+      { 18: '^Asleep' },
+      { 21: 'D' },
+      { 3: '', 6: '1/2', 20: 'ZZ' },
+    ].map((more, at) =>
+      rxa({ 3: `202403010${at + 1}00`, 5: '161^Acetaminophen^RXNORM', 6: '500', 7: 'mg', ...more }),
+    ),
+    'RXR|PO',
   ),
   notice: message('MDM^T01', segment('TXA', { 2: 'DS', 12: 'D1' })),
   visit: message(

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
-import { convert } from '../helpers/hl7v2.ts'
+import { convert, WITH_TRAINING } from '../helpers/hl7v2.ts'
 
 const folder = corpusPath('hl7v2/messages')
 const skip = folder === undefined && CORPUS_ABSENT
@@ -47,7 +47,7 @@ t.test(
   async (t) => {
     for (const name of readdirSync(folder)) {
       const bytes = readFileSync(join(folder, name))
-      const { one, all } = convert(bytes)
+      const { one, all } = convert(bytes, WITH_TRAINING)
       const pid = /^PID\|.*/m.exec(bytes.toString())[0].split('|')
       const {
         identifier,

@@ -117,5 +117,10 @@ t.test('a mutated message gives clean JSON or a typed error, and always an ACK',
     },
   )
   fc.assert(property, { seed: 26, numRuns: 600 })
-  t.same([...outcomes].sort(), ['HL7_MALFORMED', 'HL7_NO_PATIENT', 'converted'])
+  t.same([...outcomes].sort(), [
+    'HL7_MALFORMED',
+    'HL7_NO_PATIENT',
+    'HL7_PROCESSING_ID',
+    'converted',
+  ])
 })

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { corpusPath } from '../helpers/corpus.ts'
-import { convert, EDGE_CASES } from '../helpers/hl7v2.ts'
+import { convert, EDGE_CASES, WITH_TRAINING } from '../helpers/hl7v2.ts'
 import { validateWithHapi } from './hapi.ts'
 
 t.test('converted messages are valid FHIR R4', { timeout: 280_000 }, async (t) => {
@@ -13,7 +13,9 @@ t.test('converted messages are valid FHIR R4', { timeout: 280_000 }, async (t) =
     readFileSync(join(folder, name)),
   ])
   const inputs = [...Object.entries(EDGE_CASES), ...samples]
-  const bundles = Object.fromEntries(inputs.map(([name, input]) => [name, convert(input).text]))
+  const bundles = Object.fromEntries(
+    inputs.map(([name, input]) => [name, convert(input, WITH_TRAINING).text]),
+  )
   const errors = await validateWithHapi(t, bundles)
   for (const name of Object.keys(bundles)) t.same(errors[name], [], name)
 })

@@ -23,10 +23,15 @@ async function* chunksOf(bytes, seed) {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
 }
 
+const SENDERS = [
+  { facility: 'Birchfield', timeZone: 'Europe/Berlin' },
+  { processingIds: ['P', 'T'] },
+]
+
 async function hl7v2(bytes) {
   const ack = textOf(buildAck(readHeader(bytes), { code: 'AE' }))
   assert.match(ack, /^MSH\P{Cc}+\rMSA\|AE\|[^|\p{Cc}]*\r$/u)
-  for (const conversion of convertFile(bytes)) checkBundle(conversion)
+  for (const conversion of convertFile(bytes, SENDERS)) checkBundle(conversion)
 }
 
 async function ccda(bytes) {

@@ -1,0 +1,133 @@
+/** Maps order and pharmacy messages: a request for each order, in the state that ORC gives it. */
+import type { Chart } from './chart.ts'
+import { concept, conceptKey } from './codes.ts'
+import { RESTRICTED } from './confidentiality.ts'
+import { clinician, entityIdentifier, identifierKey, type Identifier } from './datatypes.ts'
+import { table, type Element } from './json.ts'
+import { cutBefore, cutOrders, named, type Segment } from './message.ts'
+import { textOf } from './observation-value.ts'
+import { addObservations } from './observations.ts'
+import { addAdministrations, prescriptionOf } from './pharmacy.ts'
+import { priority, schedulesOf } from './schedule.ts'
+
+/** HL7 table 0119: each request, its notice and its confirmation. */
+const statusByControl = table({
+  cancelled: 'CA OC CR UA',
+  stopped: 'DC OD DR RP RU RQ',
+  'on-hold': 'HD OH HR',
+  active: 'RL OE OR',
+})
+/** HL7 table 0038. */
+const statusByState = table({
+  active: 'A IP SC',
+  completed: 'CM',
+  cancelled: 'CA',
+  stopped: 'DC RP',
+  'on-hold': 'HD',
+})
+const NEW = /^(?:NW|SN|RO|CH|PA|OK)$/
+/** A prior result, a refused change, or a query or refill request, none of which orders anything. */
+const NO_ORDER = /^(?:PR|UX|UM|DE|SS|RF|DF)$/
+const DETAILS = ['OBR', 'RXO', 'RXE', 'ODS', 'ODT', 'RQD']
+
+export function mapOrders(chart: Chart): void {
+  const [head, ...orders] = cutOrders(chart.segments, 'OBR')
+  const isPharmacy = /^(?:RDE|OMP)$/i.test(head[0]!.get(9))
+  addObservations(chart, head, {})
+  let orc: Segment | undefined
+  for (const order of orders) {
+    const start = order[0]!
+    if (start.name === 'ORC') orc = start
+    // Without an ORC of its own, an OBR is a further test of the order, or a prior result.
+    const isPrior = start !== orc && /^[FC]$/.test(start.get(25))
+    const details = DETAILS.filter((name) => named(order, name).length > 0).join()
+    if (isPrior || NO_ORDER.test(orc?.get(1) ?? '') || /^(?:OD|RQ)/.test(details)) {
+      chart.warnings.add('an ORC or OBR that orders no test or drug is only in the original')
+    } else
+      addOrder(
+        chart,
+        orc && start !== orc ? [orc, ...order] : order,
+        isPharmacy || details.includes('RX'),
+      )
+  }
+}
+
+/** The order that a RAS message repeats is not mapped, so that a dose cannot reopen it. */
+export function mapAdministrations(chart: Chart): void {
+  for (const order of cutBefore(chart.segments, ({ name }) => name === 'ORC')) {
+    addAdministrations(chart, order, numbersOf(chart, order)[0])
+    addObservations(chart, order, {})
+  }
+}
+
+function numbersOf({ facility }: Chart, order: readonly Segment[]): Identifier[] {
+  const sources = [...named(order, 'OBR'), ...named(order, 'ORC')]
+  return ['PLAC', 'FILL'].flatMap((type, at) =>
+    sources
+      .flatMap((each) => entityIdentifier(each.first(at + 2), facility, type) ?? [])
+      .slice(0, 1),
+  )
+}
+
+function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolean): void {
+  const [[orc], [obr], diagnoses] = [named(order, 'ORC'), named(order, 'OBR'), named(order, 'DG1')]
+  const identifier = numbersOf(chart, order)
+  const control = orc?.get(1).toUpperCase() ?? 'NW'
+  const isNew = NEW.test(control)
+  const status =
+    statusByControl(control) ?? statusByState(orc?.get(5) ?? '') ?? (isNew ? 'active' : 'unknown')
+  const group = orc && entityIdentifier(orc.first(4), chart.facility, 'group')
+  const reason = orc && concept(orc.first(16))
+  const detail = isDrug ? prescriptionOf(chart, order) : serviceOf(chart, order)
+  const key = [
+    identifierKey(identifier[0]) ?? chart.digest,
+    isDrug ? '' : obr && conceptKey(obr.first(4)),
+  ]
+  const [own] = cutBefore(order, ({ name }) => name === 'OBX')
+  const notes = [
+    obr?.first(13).text(),
+    named(own, 'NTE')
+      .map((nte) => textOf(nte, 3))
+      .join('\n'),
+    isDrug ? '' : orc?.get(16, 2) || orc?.get(16),
+  ]
+  const request = {
+    identifier,
+    ...(isDrug
+      ? { status, statusReason: reason, groupIdentifier: group }
+      : { status: status.replace(/cancelled|stopped/, 'revoked'), requisition: group }),
+    intent: 'order',
+    subject: chart.subject,
+    encounter: chart.encounter,
+    authoredOn: isNew && orc ? chart.times.dateTime(orc, 9) : undefined,
+    requester: (orc && clinician(orc.first(12))) ?? (obr && clinician(obr.first(16))),
+    ...detail,
+    reasonCode: [
+      detail['reasonCode'],
+      diagnoses.map((dg1) => concept(dg1.first(3), dg1.get(2)) ?? { text: dg1.get(4) }),
+    ].flat(),
+    note: [detail['note'], notes.map((text) => ({ text }))].flat(),
+  }
+  const labels = diagnoses.some((dg1) => /^Y/i.test(dg1.get(18))) ? [RESTRICTED] : []
+  chart.add(isDrug ? 'MedicationRequest' : 'ServiceRequest', key, request, labels)
+  addObservations(chart, order, { key: JSON.stringify(['order', key]) })
+}
+
+function serviceOf(chart: Chart, order: readonly Segment[]): Element {
+  const [[obr], [step, next]] = [named(order, 'OBR'), schedulesOf(chart, order)]
+  if (next !== undefined) chart.warnings.add("only the first schedule of a test's order was mapped")
+  const start =
+    step?.period['start'] ?? (obr && (chart.times.dateTime(obr, 6) ?? chart.times.dateTime(obr, 7)))
+  const once = step?.period['end']
+    ? { occurrencePeriod: step.period }
+    : { occurrenceDateTime: start }
+  return {
+    category: [obr && concept(obr.first(24), 'HL70074')],
+    priority: step?.priority ?? priority(obr?.get(5) ?? ''),
+    code: obr && concept(obr.first(4)),
+    ...(step?.isRepeated ? { occurrenceTiming: step.timing } : once),
+    asNeededBoolean: step?.isAsNeeded || undefined,
+    reasonCode: obr?.all(31).map((reason) => concept(reason)),
+    note: [{ text: step?.condition }, { text: step?.text }],
+  }
+}

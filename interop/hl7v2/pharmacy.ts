@@ -1,0 +1,185 @@
+/** Maps the drug and dosage of a pharmacy order (RXO, RXE), and each dose that was given (RXA). */
+import type { Chart } from './chart.ts'
+import { concept, conceptKey, UNKNOWN } from './codes.ts'
+import { clinician, identifierKey, quantity, type Identifier } from './datatypes.ts'
+import { table, toJson, type Element } from './json.ts'
+import { cutBefore, named, type Segment } from './message.ts'
+import { textOf } from './observation-value.ts'
+import { perTime, schedulesOf, type Schedule } from './schedule.ts'
+
+/** The dose's minimum, maximum and unit follow the drug. A unit follows each other amount. */
+const FIELDS = {
+  RXO: { drug: 1, instructions: [7], dispense: 11, refills: 13, per: 17, reason: 20, rate: 21 },
+  RXE: { drug: 2, instructions: [7, 21], dispense: 10, refills: 12, per: 22, reason: 27, rate: 23 },
+} as const
+const UNKNOWN_AMOUNT = '999'
+
+const completion = table({
+  completed: 'CP GIVEN',
+  stopped: 'PA STOPPED',
+  'not-done': 'RE NA REFUSED HELD MISSED NOTGIVEN',
+})
+
+/** The drug's part of a MedicationRequest. What the pharmacy encoded replaces what was asked for. */
+export function prescriptionOf(chart: Chart, order: readonly Segment[]): Element {
+  const [asked, encoded] = cutBefore(order, ({ name }) => name === 'RXE')
+  const rx = encoded?.[0] ?? named(asked, 'RXO')[0]
+  if (rx === undefined) return { medicationCodeableConcept: UNKNOWN }
+  const at = FIELDS[encoded ? 'RXE' : 'RXO']
+  const own = encoded ?? asked
+  const [rxr] = [...named(own, 'RXR'), ...named(asked, 'RXR')]
+  const ownSteps = schedulesOf(chart, own)
+  const steps = ownSteps.length > 0 ? ownSteps : schedulesOf(chart, asked)
+  const instructions = at.instructions.flatMap((field) => wordsOf(rx, field))
+  const [dose, route] = [doseOf(chart, rx, at.drug + 1), routeOf(rxr)]
+  const rateQuantity = quantity(rx.get(at.rate), rx.first(at.rate + 1))
+  let sequence = 1
+  const dosage = (step?: Schedule): Element => {
+    const { amount, condition, isAsNeeded, isFollowed } = step ?? {}
+    const isDose = Boolean(amount?.['unit']) && (steps.length > 1 || rx.get(at.drug + 1) === '')
+    const count = !isDose && amount && `${toJson(amount['value'])} ${String(amount['unit'])}`.trim()
+    const text = [
+      dose.text,
+      perTime(rx.get(at.per)),
+      count && count !== '1' && `quantity ${count}`,
+      ...instructions,
+      step?.text,
+      !isAsNeeded && condition,
+    ]
+      .filter(Boolean)
+      .join('; ')
+    chart.spend(text.length)
+    return {
+      sequence: steps.length < 2 ? undefined : isFollowed ? sequence++ : sequence,
+      text,
+      timing: step?.timing,
+      ...(isAsNeeded &&
+        (condition ? { asNeededCodeableConcept: { text: condition } } : { asNeededBoolean: true })),
+      ...route,
+      doseAndRate: [{ ...(isDose ? { doseQuantity: amount } : dose.value), rateQuantity }],
+    }
+  }
+  const [rxo] = named(asked, 'RXO')
+  // An order in free text has it in RXO-6.
+  const drug =
+    concept(rx.first(at.drug)) ?? (rxo && (concept(rxo.first(1)) ?? concept(rxo.first(6))))
+  const refills = rx.get(at.refills)
+  return {
+    ...medicationOf(drug, named(own, 'RXC')),
+    priority: steps[0]?.priority,
+    reasonCode: rx.all(at.reason).map((reason) => concept(reason)),
+    dosageInstruction: steps.length > 0 ? steps.map(dosage) : [dosage()],
+    dispenseRequest: {
+      numberOfRepeatsAllowed: /^\d{1,4}$/.test(refills) ? Number(refills) : undefined,
+      quantity: quantity(rx.get(at.dispense), rx.first(at.dispense + 1)),
+    },
+    substitution:
+      rxo && /^[NGT]$/.test(rxo.get(9)) ? { allowedBoolean: rxo.get(9) !== 'N' } : undefined,
+  }
+}
+
+/** A dose that is no number, such as "1/2" or "per scale", stays text. */
+function doseOf(chart: Chart, rx: Segment, field: number): { value?: Element; text?: string } {
+  const [least, most, unit] = [rx.get(field), rx.get(field + 1), rx.first(field + 2)]
+  const [low, high] = [quantity(least, unit), quantity(most, unit)]
+  if (least + most === '') return {}
+  if (low && [0, Number(least)].includes(Number(most))) return { value: { doseQuantity: low } }
+  if (high && Number(least) < Number(most)) return { value: { doseRange: { low, high } } }
+  chart.warnings.add(`${rx.name}-${field} is not a number or a range and was kept as text`)
+  return { text: `${[least, most].filter(Boolean).join('-')} ${unit(1) || unit(2)}`.trim() }
+}
+
+/** The drug stays a code, so that a search finds it. A mixture's components go beside it. */
+function medicationOf(drug: Element | undefined, components: readonly Segment[]): Element {
+  if (components.length === 0) return { medicationCodeableConcept: drug ?? UNKNOWN }
+  const ingredient = components.map((rxc) => {
+    const numerator = quantity(rxc.get(3), rxc.first(4))
+    return {
+      itemCodeableConcept: concept(rxc.first(2)) ?? UNKNOWN,
+      strength: numerator && { numerator, denominator: { value: 1 } },
+    }
+  })
+  const text = components.flatMap((rxc) => wordsOf(rxc, 2)).join(' + ')
+  return {
+    contained: [{ resourceType: 'Medication', id: 'mixture', code: drug, ingredient }],
+    medicationCodeableConcept: drug ?? (text ? { text } : UNKNOWN),
+    supportingInformation: [{ reference: '#mixture' }],
+  }
+}
+
+function routeOf(rxr: Segment | undefined): Element | undefined {
+  return (
+    rxr && {
+      site: concept(rxr.first(2), 'HL70163'),
+      route: concept(rxr.first(1), 'HL70162'),
+      method: concept(rxr.first(4)),
+    }
+  )
+}
+
+function wordsOf(segment: Segment, field: number): string[] {
+  return segment.all(field).map((value) => value(2) || value(1))
+}
+
+/** One MedicationAdministration for each RXA. */
+export function addAdministrations(
+  chart: Chart,
+  order: readonly Segment[],
+  number: Identifier | undefined,
+): void {
+  const { times } = chart
+  const [head, ...doses] = cutBefore(order, ({ name }) => name === 'RXA')
+  // One RXR may follow several RXA segments.
+  let rxr = named(head, 'RXR').at(-1)
+  const routes = doses.toReversed().map((group) => (rxr = named(group, 'RXR')[0] ?? rxr))
+  for (const group of doses) {
+    const [rxa, route] = [group[0]!, routeOf(routes.pop())]
+    const [start, end] = [times.dateTime(rxa, 3), times.dateTime(rxa, 4)]
+    const status = statusOf(chart, rxa)
+    const reasons = rxa.all(18).map((reason) => concept(reason))
+    const key = [identifierKey(number), conceptKey(rxa.first(5)), start ?? chart.digest]
+    chart.add('MedicationAdministration', key, {
+      status,
+      statusReason:
+        reasons.length === 0 && /^RE(?:FUSED)?$/i.test(rxa.get(20))
+          ? [{ text: 'Refused' }]
+          : reasons,
+      ...medicationOf(concept(rxa.first(5)), named(group, 'RXC')),
+      subject: chart.subject,
+      context: chart.encounter,
+      ...(start && (end ?? start) === start
+        ? { effectiveDateTime: start }
+        : { effectivePeriod: end ? times.period(start, end, 'RXA-4') : UNKNOWN }),
+      performer: rxa.all(10).map((xcn) => ({ actor: clinician(xcn) })),
+      reasonCode: rxa.all(19).map((reason) => concept(reason)),
+      request: { identifier: number },
+      note: [...wordsOf(rxa, 9), ...named(group, 'NTE').map((nte) => textOf(nte, 3))].map(
+        (text) => ({ text }),
+      ),
+      dosage: status === 'not-done' ? undefined : givenDose(rxa, route),
+    })
+  }
+}
+
+function statusOf(chart: Chart, rxa: Segment): string {
+  if (rxa.get(21).toUpperCase() === 'D') return 'entered-in-error'
+  const written = rxa.get(20).replaceAll(' ', '')
+  const status = completion(written)
+  if (status !== undefined) return status
+  if (rxa.all(18).length > 0) return 'not-done'
+  if (written === '') return /^0+(?:\.0*)?$/.test(rxa.get(6)) ? 'not-done' : 'completed'
+  chart.warnings.add('an RXA-20 is not a known completion status')
+  return 'unknown'
+}
+
+function givenDose(rxa: Segment, route: Element | undefined): Element | undefined {
+  const unit = rxa.get(7) || rxa.get(7, 2)
+  const amount = rxa.get(6) === UNKNOWN_AMOUNT && unit === '' ? '' : rxa.get(6)
+  if (amount === '' && route === undefined) return undefined
+  const dose = quantity(amount, rxa.first(7))
+  const text = [!dose && amount && `${amount} ${unit}`, perTime(rxa.get(12))]
+    .filter(Boolean)
+    .join(' ')
+  // FHIR allows no dosage without a dose or a rate.
+  return { text, ...route, dose: dose ?? UNKNOWN }
+}

@@ -1,0 +1,165 @@
+/** Reads when and how often an order is carried out, from TQ1 or from the older TQ fields. */
+import type { Chart } from './chart.ts'
+import { quantity, unitOf } from './datatypes.ts'
+import { table, type Element } from './json.ts'
+import { named, type Segment, type Value } from './message.ts'
+
+/** One step of an order. A tapering dose has several. */
+export interface Schedule {
+  readonly timing: Element
+  readonly period: Element
+  readonly isRepeated: boolean
+  readonly amount: Element | undefined
+  readonly priority: string | undefined
+  readonly isAsNeeded: boolean
+  readonly condition: string
+  readonly text: string
+  /** The next step starts when this one ends. */
+  readonly isFollowed: boolean
+}
+
+/** What TQ1 and TQ have in common, as it was written. */
+type Parts = Record<'start' | 'end' | 'count' | 'condition' | 'text' | 'conjunction', string> &
+  Record<'patterns' | 'clock' | 'duration' | 'priorities', string[]> & {
+    amount: Element | undefined
+  }
+
+export const priority = table({ stat: 'S STAT', asap: 'A ASAP', urgent: 'T', routine: 'R ROUTINE' })
+/** In HL7 table 0335, M is minutes and L is months. */
+const timeUnit = table({
+  s: 'S SEC',
+  min: 'M MIN MINUTES',
+  h: 'H HR HRS HOUR HOURS',
+  d: 'D DAY DAYS',
+  wk: 'W WK WEEK WEEKS',
+  mo: 'L MO MONTH MONTHS',
+})
+const timesPerDay = table({
+  1: 'QD DAILY QDAY QAM QPM QHS',
+  2: 'BID BD',
+  3: 'TID TDS',
+  4: 'QID QDS',
+  5: '5ID',
+  6: '6ID',
+})
+const partOfDay = table({ MORN: 'QAM', EVE: 'QPM', HS: 'QHS HS' })
+const alias = table({ Q2D: 'QOD', Q1W: 'WEEKLY', Q1L: 'MONTHLY' })
+const TQ_FIELDS = [
+  ['RXE', 1],
+  ['ORC', 7],
+  ['OBR', 27],
+] as const
+
+export function schedulesOf(chart: Chart, segments: readonly Segment[]): Schedule[] {
+  const older = TQ_FIELDS.map(([name, field]) => named(segments, name)[0]?.all(field).map(fromTq))
+  const steps = [named(segments, 'TQ1').map(fromTq1), ...older].find((list) => list?.length) ?? []
+  return steps.map((parts) => scheduleOf(chart, parts))
+}
+
+/** The time over which an amount is given, such as `H2`, in words. */
+export function perTime(written: string): string {
+  const [, unit = '', length] = /^([SMHDWL])(\d+)$/.exec(written) ?? []
+  return written && `per ${length ? `${length} ${timeUnit(unit)}` : written}`
+}
+
+function fromTq1(tq1: Segment): Parts {
+  const list = (field: number): string[] => tq1.all(field).map((value) => value(1) || value(1, 2))
+  const amount = tq1.first(2)
+  const interval = tq1.get(5) && `Q${tq1.get(5)}${tq1.get(5, 2)}`
+  return {
+    amount: quantity(amount(1), unitOf(amount, [amount(2, 1), amount(2, 2), amount(2, 3)])),
+    // The standard lets an interval in TQ1-5 override the pattern and its times.
+    patterns: interval ? [interval, ...list(3).filter((code) => /^PRN$/i.test(code))] : list(3),
+    clock: interval ? [] : list(4),
+    duration: [tq1.get(6), tq1.get(6, 2)],
+    start: tq1.get(7),
+    end: tq1.get(8),
+    priorities: list(9),
+    condition: tq1.first(10).text(),
+    text: tq1.first(11).text(),
+    conjunction: tq1.get(12),
+    count: tq1.get(14),
+  }
+}
+
+function fromTq(tq: Value): Parts {
+  const [, unit = '', length = tq(3).replace(/^INDEF$/i, '')] = /^([A-Z])(\d+)$/.exec(tq(3)) ?? []
+  return {
+    amount: quantity(tq(1), unitOf(tq, [tq(1, 2)])),
+    patterns: [tq(2)],
+    clock: [tq(2, 2)],
+    duration: unit === 'X' ? [] : [length, unit],
+    start: tq(4),
+    end: tq(5),
+    priorities: tq(6).split(' '),
+    condition: tq(7),
+    text: tq(8),
+    conjunction: tq(9),
+    count: unit === 'X' ? length : tq(12),
+  }
+}
+
+function scheduleOf({ times }: Chart, parts: Parts): Schedule {
+  const place = "a time of an order's schedule"
+  const period = times.period(
+    times.convert(parts.start, place),
+    times.convert(parts.end, place),
+    place,
+  )
+  const pattern = parts.patterns.join(' ').trim()
+  const repeat = repeatOf(pattern)
+  const timeOfDay = parts.clock
+    .flatMap((list) => list.split(','))
+    .flatMap((time) => {
+      const [, hour, minute] =
+        /^([01]\d|2[0-3]):?([0-5]\d)(?::?\d\d)?$/.exec(time.trim().replace(/^2400$/, '0000')) ?? []
+      return hour === undefined ? [] : `${hour}:${minute}:00`
+    })
+  const [length = '', unit = ''] = parts.duration
+  const code = /^\d{1,6}(?:\.\d+)?$/.test(length) ? timeUnit(unit) : undefined
+  // FHIR bounds a schedule by dates or by a length, not both. With both, the length is in the text.
+  const boundsDuration =
+    code && !period['start'] && !period['end']
+      ? { value: Number(length), unit: code, system: 'http://unitsofmeasure.org', code }
+      : undefined
+  const count = /^[1-9]\d{0,5}$/.test(parts.count) ? Number(parts.count) : repeat['count']
+  const clock = timeOfDay.length > 0 && { timeOfDay, when: undefined }
+  return {
+    timing: {
+      repeat: { boundsPeriod: period, boundsDuration, ...repeat, count, ...clock },
+      code: { text: pattern },
+    },
+    period,
+    isRepeated: count === undefined ? pattern !== '' || timeOfDay.length > 0 : count !== 1,
+    amount: parts.amount,
+    priority: parts.priorities.map(priority).find(Boolean),
+    isAsNeeded: /PRN|as needed/i.test([pattern, parts.priorities, parts.condition].join()),
+    condition: parts.condition,
+    text: [parts.text, length && !boundsDuration && `for ${length} ${code ?? unit}`]
+      .filter(Boolean)
+      .join('; '),
+    isFollowed: !/^[AC]$/.test(parts.conjunction),
+  }
+}
+
+/** Half of a pattern such as "BID QOD" would be a wrong dose, so that stays text alone. */
+function repeatOf(pattern: string): Element {
+  const words = pattern.toUpperCase().replaceAll('PRN', ' ').split(' ').filter(Boolean)
+  const parts = words.map((word) => meaningOf(alias(word) ?? word))
+  const members = parts.flatMap((part) => Object.entries(part ?? {}).filter(([, value]) => value))
+  const repeat = Object.fromEntries(members)
+  return parts.includes(undefined) || Object.keys(repeat).length < members.length ? {} : repeat
+}
+
+function meaningOf(word: string): Element | undefined {
+  if (word === 'ONCE') return { count: 1 }
+  const event = partOfDay(word) ?? /^[AP]C[MDV]?$/.exec(word)?.[0]
+  const [frequency, when] = [Number(timesPerDay(word)), event && [event]]
+  if (frequency) return { frequency, period: 1, periodUnit: 'd', when }
+  if (when) return { when }
+  const [, period, longest, unit = ''] = /^Q([1-9]\d{0,3})(?:-(\d{1,4}))?([A-Z]+)$/.exec(word) ?? []
+  const periodUnit = timeUnit(unit)
+  return periodUnit
+    ? { frequency: 1, period: Number(period), periodMax: Number(longest), periodUnit }
+    : undefined
+}

@@ -1,0 +1,130 @@
+// Goal: orders, prescriptions and doses become valid FHIR with the state and dosage that were sent.
+import t from 'tap'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
+import { loadValidator } from '../../interop/validation/validate.ts'
+import { convert, EDGE_CASES, message } from '../helpers/hl7v2.ts'
+
+const coded = (code) => ({ coding: [{ code }] })
+const dosageOf = (...segments) =>
+  convert(message('RDE^O11', 'ORC|NW|P1', ...segments)).one('MedicationRequest')
+    .dosageInstruction[0]
+
+t.test('each test is a request, and a prior result is neither order nor result', async (t) => {
+  const { all } = convert(EDGE_CASES.orders)
+  t.match(all('ServiceRequest'), [
+    {
+      status: 'active',
+      priority: 'stat',
+      code: coded('2823-3'),
+      authoredOn: '2024-03-01T11:00:00+01:00',
+      requester: { display: 'Ida Reyes' },
+      occurrenceTiming: { repeat: { period: 6, periodUnit: 'h', count: 3 } },
+      reasonCode: [coded('E87.5')],
+      note: [{ text: 'No tourniquet' }],
+    },
+    { status: 'active', identifier: [{ value: 'P1' }], code: coded('2951-2') },
+    { status: 'revoked', identifier: [{ value: 'F7' }] },
+  ])
+  t.same(all('Observation'), [])
+})
+
+t.test('the order control code decides, and then the order status', async (t) => {
+  for (const [control, state, drug, test = drug] of [
+    ['NW', '', 'active'],
+    ['NW', 'HD', 'on-hold'],
+    ['HD', 'IP', 'on-hold'],
+    ['RL', 'HD', 'active'],
+    ['SC', 'CM', 'completed'],
+    ['DC', 'IP', 'stopped', 'revoked'],
+    ['OC', '', 'cancelled', 'revoked'],
+    ['XO', '', 'unknown'],
+  ]) {
+    const statusOf = (type, detail) =>
+      convert(message('ORM^O01', `ORC|${control}|P1|||${state}`, detail)).one(type).status
+    t.same(
+      [statusOf('MedicationRequest', 'RXO|A'), statusOf('ServiceRequest', 'OBR|1|||B')],
+      [drug, test],
+      control,
+    )
+  }
+})
+
+t.test('a dose range as needed, a taper and a mixture', async (t) => {
+  const [range, taper, mixture] = convert(EDGE_CASES.prescriptions).all('MedicationRequest')
+  t.match(range, {
+    medicationCodeableConcept: coded('161'),
+    dosageInstruction: [
+      {
+        route: coded('PO'),
+        asNeededCodeableConcept: { text: 'pain' },
+        timing: { repeat: { period: 4, periodMax: 6, boundsDuration: { value: 3, code: 'd' } } },
+        doseAndRate: [{ doseRange: { low: { value: 0.5, code: 'g' }, high: { value: 1 } } }],
+      },
+    ],
+    dispenseRequest: { numberOfRepeatsAllowed: 0, quantity: { value: 20 } },
+  })
+  const step = (sequence, value, repeat) => ({
+    sequence,
+    timing: { repeat },
+    doseAndRate: [{ doseQuantity: { value } }],
+  })
+  t.match(taper.dosageInstruction, [
+    step(1, 40, { timeOfDay: ['08:00:00'] }),
+    step(2, 10, { frequency: 2, when: ['PC'] }),
+  ])
+  t.equal(mixture.medicationCodeableConcept.text, 'Saline + Potassium chloride')
+  t.same(mixture.contained[0].ingredient[1].strength.numerator, { value: 20, unit: 'meq' })
+  t.same(mixture.dosageInstruction[0].doseAndRate, [{ rateQuantity: { value: 125, unit: 'mL/h' } }])
+})
+
+t.test('what is not understood in full stays text', async (t) => {
+  for (const text of ['BID QOD', 'QD MWF', 'Q0H'])
+    t.same(dosageOf(`RXE|^${text}|A|1`).timing, { code: { text } })
+  t.same(dosageOf('RXE||A|1/2||tab'), { text: '1/2 tab' })
+  t.equal(dosageOf('RXE|2^BID^D7^20240301|A|5||mg').text, 'quantity 2; for 7 d')
+})
+
+t.test('a dose that was refused or left out does not read as given', async (t) => {
+  const doses = convert(EDGE_CASES.doses).all('MedicationAdministration')
+  t.same(
+    doses.map(({ status, dosage, statusReason }) => [
+      status,
+      dosage?.text ?? dosage?.dose.value ?? statusReason[0].text,
+    ]),
+    [
+      ['completed', 500],
+      ['stopped', 500],
+      ['not-done', 'Refused'],
+      ['not-done', 'Asleep'],
+      ['entered-in-error', 500],
+      ['unknown', '1/2 mg'],
+    ],
+  )
+  t.match(doses[0], { request: { identifier: { value: 'P2' } }, dosage: { route: coded('PO') } })
+  t.equal(doses[1].effectivePeriod.end, '2024-03-01T02:30:00+01:00')
+})
+
+t.test('a conversion says if only the original was kept', async (t) => {
+  const inputs = [
+    EDGE_CASES.doses,
+    message('ADT^A31'),
+    message('SIU^S12'),
+    message('ORM^O01', 'ORC|NW|P1', 'ODS|D||SOFT'),
+  ]
+  t.same(
+    inputs.map((text) => convertMessage(Buffer.from(text)).conversions[0].isCharted),
+    [true, true, false, false],
+  )
+})
+
+t.test('all of it is valid', async (t) => {
+  const validator = await loadValidator()
+  for (const name of ['orders', 'prescriptions', 'doses']) {
+    const issues = validator.validate(JSON.parse(convert(EDGE_CASES[name]).text))
+    t.same(
+      issues.filter(({ severity }) => severity === 'error'),
+      [],
+      name,
+    )
+  }
+})
