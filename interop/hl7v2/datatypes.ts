@@ -104,5 +104,7 @@ export function quantity(number: string, unit: Unit, comparator?: string): Eleme
   const isUcum = unit(3).toUpperCase() === 'UCUM' && /^\S+$/.test(unit(1))
   const code = mappedUnit(unit.sender, unit(1) || unit(2)) ?? (isUcum && unit(1))
   const coded = code && { system: 'http://unitsofmeasure.org', code }
-  return { value, comparator, unit: unit(1) || unit(2), ...coded }
+  // Some systems number their units, as in `43^mg/hr`.
+  const name = /^\d*$/.test(unit(1)) ? unit(2) || unit(1) : unit(1)
+  return { value, comparator, unit: name, ...coded }
 }

@@ -84,6 +84,10 @@ t.test('what is not understood in full stays text', async (t) => {
   t.equal(dosageOf('RXE|2^BID^D7^20240301|A|5||mg').text, 'quantity 2; for 7 d')
 })
 
+t.test('a numbered unit is shown by its name', async (t) => {
+t.same(dosageOf('RXE||A|5||17^mg').doseAndRate, [{ doseQuantity: { value: 5, unit: 'mg' } }])
+})
+
 t.test('a dose that was refused or left out does not read as given', async (t) => {
   const doses = convert(EDGE_CASES.doses).all('MedicationAdministration')
   t.same(
