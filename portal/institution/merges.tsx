@@ -100,7 +100,7 @@ function Picker(props: {
   const options = found.map(({ account, name, birthDate }) => ({
     value: account,
     label: name || text.unnamed,
-    hint: [birthDate, account.slice(0, 8)].filter(Boolean).join(' · '),
+    hint: birthDate,
   }))
   return (
     <Form onSubmit={() => searching.run(search)}>

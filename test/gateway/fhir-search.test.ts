@@ -288,6 +288,7 @@ t.test('a condition on an identifier opens again only what is new or may match',
     const aliases = { resolve: async () => 'aa'.repeat(32) }
     const reading = {
       chart: () => chart,
+      chartsOf: async () => [{ hex: 'aa'.repeat(32) }],
       context: { service: () => aliases, config: { fhir: { url: 'http://localhost' } } },
     }
     const found = await findMatches(reading, query({ patient: 'p', identifier }), observation)
