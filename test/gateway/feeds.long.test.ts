@@ -10,12 +10,14 @@ import { eraseRecords } from '../../client/actions/erase.ts'
 import { listAudit } from '../../client/actions/list-audit.ts'
 import { createClient } from '../../client/create-client.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
 import { enrol } from '../../institution/enrolment.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { eventually } from '../helpers/dev.ts'
+import { WITH_TRAINING } from '../helpers/hl7v2.ts'
 import { exchange, framed } from '../helpers/mllp.ts'
 import { startReceiver } from '../helpers/receiver.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
@@ -257,6 +259,7 @@ const REFUSED = ['ADT01-28.hl7']
 const SILENT = 'ADT-A40-02.hl7'
 
 t.test('the corpus arrives over MLLP, and a resend stores nothing', WITH_CORPUS, async (t) => {
+  await setYamlValue(join(folderOf(1), 'custodian.yaml'), ['senders'], WITH_TRAINING)
   const [port] = await freePorts(1)
   await restartGateway(1, { mllp: { port, client: 'development' } })
   const names = readdirSync(MESSAGES).sort()
