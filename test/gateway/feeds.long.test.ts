@@ -260,6 +260,7 @@ const SILENT = 'ADT-A40-02.hl7'
 
 t.test('the corpus arrives over MLLP, and a resend stores nothing', WITH_CORPUS, async (t) => {
   await setYamlValue(join(folderOf(1), 'custodian.yaml'), ['senders'], WITH_TRAINING)
+  t.teardown(() => setYamlValue(join(folderOf(1), 'custodian.yaml'), ['senders'], []))
   const [port] = await freePorts(1)
   await restartGateway(1, { mllp: { port, client: 'development' } })
   const names = readdirSync(MESSAGES).sort()
