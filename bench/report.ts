@@ -5,7 +5,7 @@ import { median } from './measure.ts'
 export type Unit = '/s' | 'ms' | 'MiB' | 'bytes' | 's' | '%' | 'transactions'
 
 /** What a figure must reach: the ratio to its reference, or the value itself. */
-export type Goal = { readonly ratioAtLeast: number } | { readonly ratioAtMost: number } | { readonly atMost: number }
+export type Goal = { readonly ratioAtLeast: number } | { readonly ratioAtMost: number } | { readonly atMost: number } | { readonly atLeast: number }
 
 /** One figure: the values of its runs, the median of which is reported, and what it is held against in the same run. */
 export interface Row {
@@ -29,6 +29,7 @@ export function isMet(row: Row): boolean | undefined {
   const ratio = ratioOf(row)
   if (row.goal === undefined) return undefined
   if ('atMost' in row.goal) return median(row.values) <= row.goal.atMost
+  if ('atLeast' in row.goal) return median(row.values) >= row.goal.atLeast
   if (ratio === undefined) return undefined
   return 'ratioAtLeast' in row.goal ? ratio >= row.goal.ratioAtLeast : ratio <= row.goal.ratioAtMost
 }
@@ -49,7 +50,7 @@ function goalText(row: Row): string {
   if (row.goal === undefined) return ''
   const [kind, bound] = Object.entries(row.goal)[0]!
   const met = isMet(row)
-  return `${kind === 'ratioAtLeast' ? '≥' : '≤'} ${bound}${kind === 'atMost' ? ` ${row.unit}` : ' ×'}${met === undefined ? '' : met ? ' met' : ' missed'}`
+  return `${kind.endsWith('Least') ? '≥' : '≤'} ${bound}${kind.startsWith('at') ? ` ${row.unit}` : ' ×'}${met === undefined ? '' : met ? ' met' : ' missed'}`
 }
 
 const HEAD = ['figure', 'measured', 'reference in the same run', 'ratio', 'goal'] as const
