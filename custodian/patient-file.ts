@@ -16,7 +16,13 @@ import {
   variant,
 } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'
-import { identitySchema, NO_IDENTITY } from './patient-identity.ts'
+import {
+  identitySchema,
+  NO_IDENTITY,
+  notesSchema,
+  splitNotes,
+  type PatientIdentity,
+} from './patient-identity.ts'
 
 /** Of one encoded file. A label log has no limit, and a backup divides it into several files. */
 export const PATIENT_FILE_BYTES_MAX = 64 * 1024 * 1024
@@ -56,29 +62,37 @@ export const labelsSchema = struct({
 const version1 = struct({ identity: identitySchema, labels: labelsSchema })
 /** The labels are in the account's log. */
 const version2 = struct({ identity: identitySchema })
-const storedFile = variant({ version1, version2 })
+/** Written only for an identity with notes. */
+const version3 = struct({ identity: identitySchema, notes: notesSchema, labels: labelsSchema })
+const storedFile = variant({ version1, version2, version3 })
 
 export type RememberedVerdict = Infer<typeof verdict>
 export type RememberedResource = Infer<typeof resourceSchema>
 export type RememberedLabels = Infer<typeof labelsSchema>
-export type PatientFile = Infer<typeof version1>
+export type PatientFile = { readonly identity: PatientIdentity; readonly labels: RememberedLabels }
 
 export const NO_LABELS: RememberedLabels = { verdicts: [], resources: [] }
 export const EMPTY_PATIENT_FILE: PatientFile = { identity: NO_IDENTITY, labels: NO_LABELS }
 
 /** For a backup copy. */
 export const encodePatientFile = (file: PatientFile): Uint8Array =>
-  encode(storedFile, { kind: 'version1', value: file })
+  encode(
+    storedFile,
+    file.identity.notes
+      ? { kind: 'version3', value: { ...file, ...splitNotes(file.identity) } }
+      : { kind: 'version1', value: file },
+  )
 
 /** For the custodian's folder. A release that knows no label logs refuses it, and so opens nothing. */
 export const encodeIdentityFile = (identity: PatientFile['identity']): Uint8Array =>
-  encode(storedFile, { kind: 'version2', value: { identity } })
+  identity.notes
+    ? encodePatientFile({ identity, labels: NO_LABELS })
+    : encode(storedFile, { kind: 'version2', value: { identity } })
 
 export function decodePatientFile(bytes: Uint8Array): PatientFile {
-  return {
-    labels: NO_LABELS,
-    ...decode(storedFile, bytes, { maxBytes: PATIENT_FILE_BYTES_MAX }).value,
-  }
+  const { kind, value } = decode(storedFile, bytes, { maxBytes: PATIENT_FILE_BYTES_MAX })
+  if (kind !== 'version3') return { labels: NO_LABELS, ...value }
+  return { identity: { ...value.identity, notes: value.notes }, labels: value.labels }
 }
 
 /** Without these records, and without the verdicts under names that only they had. */

@@ -2,7 +2,9 @@
  * Who a patient is, and the rules that decide whether two descriptions contradict each other.
  * The rules catch misfiled data. They do not prove that two descriptions are of one person.
  */
-import { array, boolean, struct, text } from '../primitives/codec.ts'
+import { isDeepStrictEqual } from 'node:util'
+import { isPlaceholder } from '../interop/fhir/patient-numbers.ts'
+import { array, boolean, struct, text, u64 } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'
 import { identifierTerms } from '../privacy/search/terms.ts'
 
@@ -29,7 +31,26 @@ export const identitySchema = struct({
   deceased: boolean,
 })
 
-export type PatientIdentity = Infer<typeof identitySchema>
+/** What the patient index adds to an identity. `identitySchema` is released, and cannot grow. */
+export const notesSchema = struct({
+  /** Those of the identifiers that do not identify. */
+  shared: array(identifier, values),
+  /** Those that are not the sender's record numbers. Only a claim has them. */
+  secondary: array(identifier, values),
+  formerBirthDates: array(value, values),
+  /** When registration last changed the name, the birth date or the death, by its own clock. */
+  asOfMs: u64,
+  /** Registration has taken a death back, which a late message must not restore. */
+  wasRevived: boolean,
+  /** Digests of the doubtful details that staff have assigned to this account. */
+  decided: array(value, values),
+  /** The merges and unmerges that messages asked for, with the other account in hex. */
+  links: array(struct({ other: value, atMs: u64, isMerge: boolean }), values),
+})
+export type IndexNotes = Infer<typeof notesSchema>
+
+/** A claim has notes if it comes from a Patient resource, and none if staff have typed it. */
+export type PatientIdentity = Infer<typeof identitySchema> & { readonly notes?: IndexNotes }
 export type Identifier = Infer<typeof identifier>
 export type SourceId = Infer<typeof sourceId>
 
@@ -43,6 +64,57 @@ export const NO_IDENTITY: PatientIdentity = {
   sourceIds: [],
   linkedIds: [],
   deceased: false,
+}
+
+const NO_NOTES: IndexNotes = {
+  shared: [],
+  secondary: [],
+  formerBirthDates: [],
+  asOfMs: 0n,
+  wasRevived: false,
+  decided: [],
+  links: [],
+}
+
+export const notesOf = ({ notes }: Pick<PatientIdentity, 'notes'>): IndexNotes => notes ?? NO_NOTES
+
+export function withNotes(identity: PatientIdentity, added: Partial<IndexNotes>): PatientIdentity {
+  const [a, b] = [notesOf(identity), { ...NO_NOTES, ...added }]
+  const notes = {
+    shared: distinct([...a.shared, ...b.shared], identifierKey),
+    secondary: distinct([...a.secondary, ...b.secondary], identifierKey),
+    formerBirthDates: distinct([...a.formerBirthDates, ...b.formerBirthDates], String),
+    asOfMs: a.asOfMs > b.asOfMs ? a.asOfMs : b.asOfMs,
+    wasRevived: a.wasRevived || b.wasRevived,
+    decided: distinct([...b.decided, ...a.decided], String),
+    links: distinct(
+      [...b.links, ...a.links],
+      (link) => `${link.other} ${link.atMs} ${link.isMerge}`,
+    ),
+  }
+  return { ...identity, notes }
+}
+
+/** Without notes, unless they say something that lasts. */
+export function storedForm({ notes = NO_NOTES, ...identity }: PatientIdentity): PatientIdentity {
+  const kept = { ...notes, secondary: [] }
+  return isDeepStrictEqual(kept, NO_NOTES) ? identity : { ...identity, notes: kept }
+}
+
+/** For the codec. */
+export const splitNotes = ({ notes = NO_NOTES, ...identity }: PatientIdentity) => ({
+  identity,
+  notes,
+})
+
+/** The identifiers without placeholders and shared numbers. */
+export function identifying(
+  identity: Pick<PatientIdentity, 'identifiers' | 'notes'>,
+): Identifier[] {
+  const shared = new Set(notesOf(identity).shared.map(identifierKey))
+  return identity.identifiers.filter(
+    (each) => !isPlaceholder(each) && !shared.has(identifierKey(each)),
+  )
 }
 
 export interface Comparison {
@@ -88,8 +160,14 @@ export function compareIdentities(known: PatientIdentity, claim: PatientIdentity
 /** Everything that either side knows. At the limit, the older values stay. */
 export function mergeIdentities(known: PatientIdentity, claim: PatientIdentity): PatientIdentity {
   const dates = distinct([...known.birthDates, ...claim.birthDates], (date) => date)
+  const noted = claim.notes ? withNotes(known, claim.notes) : known
+  const all = [...known.identifiers, ...claim.identifiers]
+  // An account number for each visit must not crowd out a new record number.
+  const first =
+    all.length > IDENTITY_LIMITS.valuesMax ? identifying({ ...noted, identifiers: all }) : []
   return {
-    identifiers: distinct([...known.identifiers, ...claim.identifiers], identifierKey),
+    ...noted,
+    identifiers: distinct([...first, ...all], identifierKey),
     names: distinct([...known.names, ...claim.names], fold),
     // A bare year beside the full date would let every other day of that year pass.
     birthDates: dates.filter((date) => !dates.some((other) => other.startsWith(`${date}-`))),
@@ -99,18 +177,47 @@ export function mergeIdentities(known: PatientIdentity, claim: PatientIdentity):
   }
 }
 
+/** The claim's name and birth date become the current ones, and the others history. */
+export function correctIdentity(known: PatientIdentity, claim: PatientIdentity): PatientIdentity {
+  const isFormer = (date: string): boolean =>
+    agreeIn([date], claim.birthDates, areCompatibleDates) === false
+  const birthDates = known.birthDates.filter((date) => !isFormer(date))
+  const merged = mergeIdentities(
+    { ...known, names: [...claim.names, ...known.names], birthDates },
+    claim,
+  )
+  return withNotes(merged, { formerBirthDates: known.birthDates.filter(isFormer) })
+}
+
+type Given<T> = { readonly [Field in keyof T]?: Readonly<T[Field]> }
+
 /** Builds an identity that fits the schema from text of any origin. Drops blank values. */
-export function toIdentity(given: {
-  readonly [Field in keyof PatientIdentity]?: Readonly<PatientIdentity[Field]>
-}): PatientIdentity {
+export function toIdentity(
+  given: Given<Omit<PatientIdentity, 'notes'>> & {
+    readonly notes?: Given<Pick<IndexNotes, 'shared' | 'secondary'>> | undefined
+  },
+): PatientIdentity {
   const clean = (raw: string): string =>
     raw.trim().slice(0, IDENTITY_LIMITS.charactersMax).toWellFormed()
   const cleanIds = (ids: readonly SourceId[] = []): SourceId[] =>
     ids.map(({ source, id }) => ({ source: clean(source), id: clean(id) })).filter(({ id }) => id)
-  return mergeIdentities(NO_IDENTITY, {
-    identifiers: (given.identifiers ?? [])
+  const cleanNumbers = (numbers: readonly Identifier[] = []): Identifier[] =>
+    numbers
       .map((each) => ({ system: clean(each.system), value: clean(each.value) }))
-      .filter((each) => each.value !== ''),
+      .filter((each) => each.value !== '')
+  const { notes } = given
+  // Record numbers come first, because an account's first number is the one it is known by.
+  const lesser = new Set(cleanNumbers(notes?.secondary).map(identifierKey))
+  const rank = (each: Identifier): number => Number(lesser.has(identifierKey(each)))
+  return mergeIdentities(NO_IDENTITY, {
+    ...(notes && {
+      notes: {
+        ...NO_NOTES,
+        shared: cleanNumbers(notes.shared),
+        secondary: cleanNumbers(notes.secondary),
+      },
+    }),
+    identifiers: cleanNumbers(given.identifiers).sort((a, b) => rank(a) - rank(b)),
     names: (given.names ?? []).map(clean).filter((name) => name !== ''),
     birthDates: (given.birthDates ?? [])
       .map((date) => clean(date).replace(/(?<=^\d{4}-\d\d-\d\d)[T ].*/s, ''))
@@ -127,9 +234,9 @@ export function isEmptyIdentity(identity: PatientIdentity): boolean {
   return [identifiers, names, birthDates, sourceIds, linkedIds].every((list) => list.length === 0)
 }
 
-/** The identifiers as the search index spells them: distinct and ascending. */
-export function identityTerms({ identifiers }: Pick<PatientIdentity, 'identifiers'>): string[] {
-  const terms = identifiers.flatMap((each) => identifierTerms(each.system, each.value))
+/** The identifying numbers as the search index spells them: distinct and ascending. */
+export function identityTerms(identity: Pick<PatientIdentity, 'identifiers' | 'notes'>): string[] {
+  const terms = identifying(identity).flatMap((each) => identifierTerms(each.system, each.value))
   return [...new Set(terms.map((term) => term.value))].sort()
 }
 
@@ -154,8 +261,10 @@ function compareIdentifiers(known: PatientIdentity, claim: PatientIdentity): Agr
     side.identifiers.every(({ system }) => system === '') &&
     isEmptyIdentity({ ...side, identifiers: [] })
   const inAnySystem = isValueOnly(known) || isValueOnly(claim)
-  const keysOf = ({ identifiers }: PatientIdentity): string[] =>
-    identifiers.map((each) => identifierKey(inAnySystem ? { ...each, system: '' } : each))
+  const keysOf = (side: PatientIdentity): string[] =>
+    (claim.notes ? identifying(side) : side.identifiers).map((each) =>
+      identifierKey(inAnySystem ? { ...each, system: '' } : each),
+    )
   return compareByScope(keysOf(known), keysOf(claim))
 }
 
@@ -200,6 +309,8 @@ const COMMON_WORDS: ReadonlySet<string> = new Set(
   van von der den de del della di da dos la le al el bin ibn st mc and`.split(/\s+/),
 )
 
+export const isCommonWord = (word: string): boolean => COMMON_WORDS.has(word)
+
 /** Letters that Unicode does not split into a base letter and an accent. */
 const PLAIN_LETTERS: Readonly<Record<string, string>> = {
   ß: 'ss',
@@ -215,7 +326,7 @@ const PLAIN_LETTERS: Readonly<Record<string, string>> = {
 }
 
 /** Lower case without accents or apostrophes. Müller, Mueller and Muller become one spelling. */
-function fold(name: string): string {
+export function fold(name: string): string {
   return name
     .normalize('NFKD')
     .toLowerCase()

@@ -35,16 +35,27 @@ import type { PatientFile, RememberedLabels } from './patient-file.ts'
 import {
   compareIdentities,
   hasName,
-  identifierKey,
+  correctIdentity,
+  identifying,
   IDENTITY_FIELDS,
   IDENTITY_LIMITS,
-  identityTerms,
   isEmptyIdentity,
   mergeIdentities,
   NO_IDENTITY,
-  sourceIdKey,
+  notesOf,
+  storedForm,
+  withNotes,
 } from './patient-identity.ts'
 import type { PatientIdentity } from './patient-identity.ts'
+import { decisionKeys, identifierKeys, idKeys, indexKeys, termKeys } from './patient-keys.ts'
+import {
+  differences,
+  holds,
+  isAmong,
+  mainNumber,
+  narrow,
+  type Candidate,
+} from './patient-matching.ts'
 
 /** Accounts listed under one index key. A key that so many share identifies nobody. */
 const HOLDERS_MAX = 8
@@ -65,8 +76,9 @@ export type PatientMatches = Infer<typeof patientMatches>
  * - `confirm`: remember it even if it contradicts.
  * - `replace`: forget the account's identity and remember the claim, unless it is another account's.
  * - `alive`: as `add`, and take back that the patient is dead.
+ * - `correct`: as `confirm`, and its name and birth date become the current ones.
  */
-export const claimMode = oneOf('check', 'add', 'confirm', 'replace', 'alive')
+export const claimMode = oneOf('check', 'add', 'confirm', 'replace', 'alive', 'correct')
 export type ClaimMode = Infer<typeof claimMode>
 
 const fields = array(oneOf(...IDENTITY_FIELDS), { max: IDENTITY_FIELDS.length })
@@ -152,6 +164,38 @@ export class PatientStore {
     return distinctAccounts((unique.length > 0 ? unique : holders).flat())
   }
 
+  /** The accounts that have a claim's numbers, or to which staff have assigned its details. */
+  async match(claim: PatientIdentity): Promise<Candidate[]> {
+    const main = mainNumber(claim)
+    const keys = main
+      ? identifierKeys({ ...claim, identifiers: [main, ...identifying(claim)] })
+      : [...idKeys(claim), ...identifierKeys(claim)]
+    return this.#candidates([...decisionKeys(claim), ...new Set(keys)])
+  }
+
+  async #candidates(keys: readonly string[]): Promise<Candidate[]> {
+    const accounts = distinctAccounts((await this.#holders(keys)).flat())
+    return Promise.all(
+      accounts.map(async (account) => ({ account, identity: await this.identity(account) })),
+    )
+  }
+
+  /** Marks a claim's shared numbers in the accounts that were known by them, and returns those. */
+  async spreadShared(account: Uint8Array): Promise<Uint8Array[]> {
+    const { shared: numbers } = notesOf(await this.identity(account))
+    const changed: Uint8Array[] = []
+    for (const other of await this.#candidates(
+      identifierKeys({ ...NO_IDENTITY, identifiers: numbers }),
+    )) {
+      const isMain = isAmong([mainNumber(other.identity) ?? []].flat())
+      const shared = numbers.filter((each) => holds(other.identity, each) && !isMain(each))
+      if (shared.length === 0) continue
+      await this.#claim(other.account, withNotes(NO_IDENTITY, { shared }), 'add')
+      changed.push(other.account)
+    }
+    return changed
+  }
+
   /**
    * The first patients with this identifier value, name or account id prefix. That reads every
    * patient file, whereas an identifier written as `system|value` is found in the index.
@@ -181,7 +225,7 @@ export class PatientStore {
 
   /** Compares a claim with what is known and, as `mode` says, remembers it in the same step. */
   async claim(account: Uint8Array, claim: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
-    const takesBack = mode === 'replace' || mode === 'alive'
+    const takesBack = mode === 'replace' || mode === 'alive' || mode === 'correct'
     // Before, in case of a crash, and after, in case a backup ran in between.
     if (takesBack) await this.labels.outdateCopies(account)
     const result = await this.#claim(account, claim, mode)
@@ -189,19 +233,27 @@ export class PatientStore {
     return result
   }
 
-  #claim(account: Uint8Array, claim: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
+  #claim(account: Uint8Array, sent: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
     // Claims take turns across all accounts, because two accounts may claim one identifier.
     return this.#locks.run('claims', () =>
       this.#locks.run(toHex(account), async () => {
         const file = await this.#file(account)
         const known = mode === 'replace' ? NO_IDENTITY : file.identity
+        const others =
+          sent.notes &&
+          (await this.match(sent)).filter((each) => !equalBytes(each.account, account))
+        const claim = others ? narrow(sent, others).claim : sent
         const compared = await this.#compare(account, known, claim)
         const owners = await Promise.all(compared.owners.map((owner) => this.#file(owner)))
         const result = { ...compared, isOwnerDead: owners.some((each) => each.identity.deceased) }
-        if (mode === 'confirm' || (mode !== 'check' && !isContradiction(result))) {
-          const merged = mergeIdentities(known, claim)
+        if (
+          mode === 'confirm' ||
+          mode === 'correct' ||
+          (mode !== 'check' && !isContradiction(result))
+        ) {
+          const merged = (mode === 'correct' ? correctIdentity : mergeIdentities)(known, claim)
           const deceased = merged.deceased && mode !== 'alive'
-          await this.#writeIdentity(account, file, { ...merged, deceased })
+          await this.#writeIdentity(account, file, storedForm({ ...merged, deceased }))
         }
         return result
       }),
@@ -273,12 +325,21 @@ export class PatientStore {
     claim: PatientIdentity,
   ): Promise<Omit<ClaimResult, 'isOwnerDead'>> {
     const comparison = { ...compareIdentities(known, claim), wasKnown: !isEmptyIdentity(known) }
+    if (
+      claim.notes &&
+      !comparison.differing.includes('name') &&
+      differences(known, claim).includes('name')
+    )
+      comparison.differing.push('name')
     const own = new Set(indexKeys(known))
     const othersWith = async (keys: readonly string[]): Promise<Uint8Array[]> => {
       const holders = await this.#holders(keys.filter((key) => !own.has(key)))
       return distinctAccounts(holders.flat().filter((holder) => !equalBytes(holder, account)))
     }
-    const owners = await othersWith([...identifierKeys(claim), ...termKeys(claim)])
+    const owners = await othersWith([
+      ...identifierKeys({ ...claim, identifiers: identifying(claim) }),
+      ...termKeys(claim),
+    ])
     // Many systems count patients from 1, so a resource id matters only if there is nothing else.
     const isBareReference = isEmptyIdentity({ ...claim, sourceIds: [], linkedIds: [] })
     if (!isBareReference) return { ...comparison, owners, namesakes: [] }
@@ -341,26 +402,6 @@ export class PatientStore {
 
 const hasLabels = ({ labels }: PatientFile): boolean =>
   labels.verdicts.length + labels.resources.length > 0
-
-/** An identifier without a system means nothing outside its own account. */
-function identifierKeys({ identifiers }: PatientIdentity): string[] {
-  return identifiers
-    .filter(({ system }) => system !== '')
-    .map((identifier) => `identifier ${identifierKey(identifier)}`)
-}
-
-/** Looser than `identifierKeys`. They stop a duplicate, but never route an import. */
-function termKeys(identity: PatientIdentity): string[] {
-  return identityTerms(identity).map((term) => `term ${term}`)
-}
-
-function idKeys({ sourceIds, linkedIds }: PatientIdentity): string[] {
-  return [...sourceIds, ...linkedIds].map((id) => `id ${sourceIdKey(id)}`)
-}
-
-function indexKeys(identity: PatientIdentity): string[] {
-  return [...identifierKeys(identity), ...termKeys(identity), ...idKeys(identity)]
-}
 
 function distinctAccounts(accounts: readonly Uint8Array[]): Uint8Array[] {
   const distinct = new Map(accounts.map((account) => [toHex(account), account]))

@@ -15,7 +15,8 @@ import { LabelGraph } from './labels/graph.ts'
 import type { AddLabels, FinishLabels, Inherited, LabelsAdded, LabelsFinished } from './labels/messages.ts'
 import { NO_LABELS } from './patient-file.ts'
 import type { RememberedLabels } from './patient-file.ts'
-import type { PatientIdentity } from './patient-identity.ts'
+import { identifying, NO_IDENTITY, splitNotes, type PatientIdentity } from './patient-identity.ts'
+import { narrow, type Candidate } from './patient-matching.ts'
 import type { ClaimMode, ClaimResult, PatientMatches } from './patient-store.ts'
 import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
 import type { AnswerOf, RequestOf, ReviewRequest } from './review-requests.ts'
@@ -39,6 +40,12 @@ const CONNECTIONS_MAX = 64
 
 /** A custodian of an earlier release cannot decode the requests that came later. */
 const isUnknownRequest = (error: unknown): boolean => error instanceof SteleError && error.code === 'CUSTODIAN_REFUSED' && String(error.details['code']).startsWith('CODEC_')
+
+const candidatesIn = (answer: DoorAnswer | undefined): Candidate[] | undefined =>
+  answer?.kind === 'candidates' ? answer.value.map(({ account, identity, notes }) => ({ account, identity: { ...identity, notes } })) : undefined
+
+/** For a custodian of an earlier release, which takes every number to identify. */
+const withoutNotes = (claim: PatientIdentity): PatientIdentity => claim.notes === undefined ? claim : { ...splitNotes(claim).identity, identifiers: identifying(claim) }
 
 /** The importer's side of the custodian's door. Give it to `registerRecord` as the key store. */
 export class CustodianDoorClient implements SectionKeyStore {
@@ -96,9 +103,26 @@ export class CustodianDoorClient implements SectionKeyStore {
 
   /** The accounts that a patient's identifiers lead to. More than one means that the patient is ambiguous. */
   async findAccounts(identity: PatientIdentity): Promise<Uint8Array[]> {
-    const answer = await this.#ask({ kind: 'findAccounts', value: { identity } })
+    if (identity.notes !== undefined && identity.identifiers.some(({ system }) => system !== '')) {
+      const { likely } = narrow(identity, await this.matchPatients(identity))
+      if (likely.length > 0 || identity.linkedIds.length === 0) return likely.map(({ account }) => account)
+      return this.findAccounts({ ...NO_IDENTITY, linkedIds: identity.linkedIds })
+    }
+    const answer = await this.#ask({ kind: 'findAccounts', value: { identity: splitNotes(identity).identity } })
     invariant(answer.kind === 'accounts', 'the response fits the request')
     return answer.value
+  }
+
+  /** The accounts that have a claim's numbers, with all that is known of each. */
+  async matchPatients(claim: PatientIdentity): Promise<Candidate[]> {
+    const answer = await this.#askIfKnown({ kind: 'matchPatients', value: splitNotes(claim) }, TIMEOUT_MS)
+    return candidatesIn(answer) ?? Promise.all((await this.findAccounts(withoutNotes(claim))).map((account) => this.patient(account)))
+  }
+
+  /** As `identity`, with the notes of the patient index. */
+  async patient(account: Uint8Array): Promise<Candidate> {
+    const answer = await this.#askIfKnown({ kind: 'patient', value: { subject: account } }, TIMEOUT_MS)
+    return candidatesIn(answer)?.[0] ?? { account, identity: await this.identity(account) }
   }
 
   /** The first patients with this identifier (`value` or `system|value`), name or account id prefix. */
@@ -149,13 +173,15 @@ export class CustodianDoorClient implements SectionKeyStore {
 
   /** Compares an identity with the account's and, as `mode` says, remembers it in the same step. */
   async claimIdentity(subject: Uint8Array, identity: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
-    const answer = await this.#ask({ kind: 'claimIdentity', value: { subject, identity, mode } })
+    const noted = identity.notes && await this.#askIfKnown({ kind: 'claimNoted', value: { subject, ...splitNotes(identity), mode } }, TIMEOUT_MS)
+    const answer = noted ?? await this.#ask({ kind: 'claimIdentity', value: { subject, identity: withoutNotes(identity), mode: mode === 'correct' ? 'confirm' : mode } })
     invariant(answer.kind === 'claim', 'the response fits the request')
     return answer.value
   }
 
   /** Reads or changes the review queue, or the record of checks at other institutions. */
-  async reviews<Kind extends ReviewRequest['kind']>(kind: Kind, value: RequestOf<Kind>): Promise<AnswerOf<Kind>> {
+  async reviews<Kind extends ReviewRequest['kind']>(kind: Kind, asked: RequestOf<Kind>): Promise<AnswerOf<Kind>> {
+    const value = kind === 'open' ? { ...asked, identity: splitNotes((asked as RequestOf<'open'>).identity).identity } : asked
     const answer = await this.#ask({ kind: 'reviews', value: { kind, value } as ReviewRequest }, kind === 'unchecked' || kind === 'claimant' ? REVIEWS_TIMEOUT_MS : TIMEOUT_MS)
     invariant(answer.kind === 'reviews' && answer.value.kind === kind, 'the response fits the request')
     return answer.value.value as AnswerOf<Kind>
@@ -228,8 +254,8 @@ export class CustodianDoorClient implements SectionKeyStore {
   }
 
   /** Undefined from a custodian that keeps no label logs. */
-  #askIfKnown(asked: DoorRequest): Promise<DoorAnswer | undefined> {
-    return this.#ask(asked, LABELS_TIMEOUT_MS).catch((error: unknown) => {
+  #askIfKnown(asked: DoorRequest, timeoutMs = LABELS_TIMEOUT_MS): Promise<DoorAnswer | undefined> {
+    return this.#ask(asked, timeoutMs).catch((error: unknown) => {
       if (!isUnknownRequest(error)) throw error
       return undefined
     })

@@ -19,7 +19,7 @@ import { addLabels, finishLabels, labelsAdded, labelsFinished, settleLabels } fr
 import type { CustodianKeys } from './master-key.ts'
 import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
 import { labelsSchema } from './patient-file.ts'
-import { identitySchema } from './patient-identity.ts'
+import { identitySchema, notesSchema, splitNotes } from './patient-identity.ts'
 import { accountList, claimMode, claimResult, isContradiction, patientMatches, searchText } from './patient-store.ts'
 import { resourcesAnswer, resourcesRequest, type ResourcesAnswer, type ResourcesRequest } from './read-resources.ts'
 import { rowsAnswer, rowsRequest } from './studies/messages.ts'
@@ -48,6 +48,9 @@ export const doorRequest = variant({
   searchPatients: struct({ text: searchText }),
   identity: struct({ subject: fixedBytes(32) }),
   claimIdentity: struct({ subject: fixedBytes(32), identity: identitySchema, mode: claimMode }),
+  claimNoted: struct({ subject: fixedBytes(32), identity: identitySchema, notes: notesSchema, mode: claimMode }),
+  matchPatients: struct({ identity: identitySchema, notes: notesSchema }),
+  patient: struct({ subject: fixedBytes(32) }),
   reviews: reviewRequest,
   rememberLabels: struct({ subject: fixedBytes(32), labels: labelsSchema }),
   addLabels, finishLabels, settleLabels,
@@ -70,6 +73,7 @@ export const doorAnswer = variant({
   accounts: accountList, identity: identitySchema, claim: claimResult, labels: labelsSchema, labelsAdded, labelsFinished,
   backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
   studyRows: rowsAnswer,
+  candidates: array(struct({ account: fixedBytes(32), identity: identitySchema, notes: notesSchema }), { max: 64 }),
   fact: factAnswer,
   held: heldAnswer,
   resources: resourcesAnswer,
@@ -179,7 +183,7 @@ export class CustodianDoor {
     const answer = await this.#carryOut(asked)
     const changed = changedSubject(asked)
     if (changed !== undefined) this.#backups?.changed(changed)
-    if (changed !== undefined && asked.kind === 'claimIdentity') this.#indexer?.identityChanged(changed)
+    if (changed !== undefined && (asked.kind === 'claimIdentity' || asked.kind === 'claimNoted')) this.#indexer?.identityChanged(changed)
     if (asked.kind === 'keepPack') this.#indexer?.packKept(asked.value.subject, asked.value.entries.length)
     return answer
   }
@@ -251,11 +255,23 @@ export class CustodianDoor {
       case 'searchPatients':
         return { kind: 'patients', value: await this.#keys.patients.search(asked.value.text) }
       case 'identity':
-        return { kind: 'identity', value: await this.#keys.patients.identity(asked.value.subject) }
+        return { kind: 'identity', value: splitNotes(await this.#keys.patients.identity(asked.value.subject)).identity }
+      case 'patient':
+        return { kind: 'candidates', value: [{ account: asked.value.subject, ...splitNotes(await this.#keys.patients.identity(asked.value.subject)) }] }
+      case 'matchPatients': {
+        const found = await this.#keys.patients.match({ ...asked.value.identity, notes: asked.value.notes })
+        return { kind: 'candidates', value: found.map(({ account, identity }) => ({ account, ...splitNotes(identity) })) }
+      }
+      case 'claimNoted':
       case 'claimIdentity': {
         const { subject, identity, mode } = asked.value
-        const result = await this.#keys.patients.claim(subject, identity, mode)
-        if (isContradiction(result)) {
+        const result = await this.#keys.patients.claim(subject, asked.kind === 'claimNoted' ? { ...identity, notes: asked.value.notes } : identity, mode)
+        for (const other of mode === 'check' || asked.kind !== 'claimNoted' ? [] : await this.#keys.patients.spreadShared(subject)) {
+          this.#backups?.changed(other)
+          this.#indexer?.identityChanged(other)
+        }
+        if (mode === 'correct') this.#logger.info({ account: toHex(subject), fields: result.differing }, 'a patient identity was corrected')
+        else if (isContradiction(result)) {
           const fields = { account: toHex(subject), fields: result.differing, otherAccounts: result.owners.length }
           this.#logger.warn(fields, mode === 'confirm' ? 'the operator confirmed a differing patient identity' : 'a patient identity contradicts what is known')
         }
@@ -291,14 +307,14 @@ const ONLY_STORING: ReadonlySet<DoorRequest['kind']> = new Set(['keepKeys', 'kee
 
 function accountStoredFor(asked: DoorRequest): Uint8Array | undefined {
   if (asked.kind === 'keepEnrolment') return asked.value.account
-  const stores = ONLY_STORING.has(asked.kind) || asked.kind === 'claimIdentity' || asked.kind === 'rememberLabels' || asked.kind === 'addLabels'
+  const stores = ONLY_STORING.has(asked.kind) || asked.kind === 'claimIdentity' || asked.kind === 'claimNoted' || asked.kind === 'rememberLabels' || asked.kind === 'addLabels'
   return stores && 'subject' in asked.value ? asked.value.subject : undefined
 }
 
 /** The account whose tag key or patient file a request may have changed. */
 function changedSubject({ kind, value }: DoorRequest): Uint8Array | undefined {
   if (kind === 'keepEnrolment') return value.tagKey === null ? undefined : value.account
-  if (kind === 'claimIdentity') return value.mode === 'check' ? undefined : value.subject
+  if (kind === 'claimIdentity' || kind === 'claimNoted') return value.mode === 'check' ? undefined : value.subject
   if (kind === 'addLabels') return value.isPreview ? undefined : value.subject
   return kind === 'keepRelation' || kind === 'rememberLabels' || kind === 'forgetLabels' ? value.subject : undefined
 }

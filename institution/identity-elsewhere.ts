@@ -126,10 +126,10 @@ export const deathElsewhere = (
 
 /** Checks an account that exists already. A dead match cannot stop it, and opens a review. */
 export async function checkElsewhere(
-  parts: CheckParts,
+  parts: CheckParts & { readonly door: Pick<CustodianDoorClient, 'patient'> },
   account: Uint8Array,
 ): Promise<CheckResult & { readonly review: Review | undefined }> {
-  const identity = await parts.door.identity(account)
+  const { identity } = await parts.door.patient(account)
   const lookup = await lookElsewhere(parts, account, identity)
   const covers = (review: Review): boolean =>
     review.reason === 'deceased-elsewhere' &&

@@ -52,7 +52,7 @@ export async function closeDuplicateReview(
   custodian: Pick<CustodianDoorClient, 'reviews'>,
   { about, account, identity }: Pick<Doubt, 'about' | 'account' | 'identity'>,
 ): Promise<void> {
-  const terms = identityTerms(identity).join('\n')
+  const terms = identityTerms({ identifiers: identity.identifiers }).join('\n')
   const found = (await custodian.reviews('list', {})).find(
     (review) =>
       review.reason === 'duplicate' &&

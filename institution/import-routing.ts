@@ -138,7 +138,8 @@ export function identityOf(patient: PlannedPatient, source: string): PatientIden
   const { identifiers, names, birthDates, deceased } = patient
   const inSource = (ids: readonly string[]): SourceId[] => ids.map((id) => ({ source, id }))
   const [sourceIds, linkedIds] = [inSource(patient.sourceIds), inSource(patient.linkedIds)]
-  return toIdentity({ identifiers, names, birthDates, sourceIds, linkedIds, deceased })
+  const notes = patient.hasResource ? (patient.roles ?? {}) : undefined
+  return toIdentity({ identifiers, names, birthDates, sourceIds, linkedIds, deceased, notes })
 }
 
 /** An export of the FHIR API calls the patient by the account id, which contradicts no source. */

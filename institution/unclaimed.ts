@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { sendAndWait } from '../client/actions/wait-for-receipt.ts'
 import type { Client } from '../client/create-client.ts'
 import { explainMissingVote } from '../client/packs/decide-chart.ts'
-import { identitySchema, type PatientIdentity } from '../custodian/patient-identity.ts'
+import { identitySchema, splitNotes, type PatientIdentity } from '../custodian/patient-identity.ts'
 import { concatBytes, toHex, utf8Bytes } from '../primitives/bytes.ts'
 import { encode } from '../primitives/codec.ts'
 import { SteleError } from '../primitives/error.ts'
@@ -34,18 +34,28 @@ export async function findOrEnrolPatient(
     await claimIdentity(institution.door, found, identity, 'check')
     return { account: found, isNew: false }
   }
+  return { account: await enrolUnclaimed(institution, identity, false), isNew: true }
+}
+
+/** The same details give the same account. `isConfirmed` allows numbers that another account has. */
+export async function enrolUnclaimed(
+  institution: Parts,
+  identity: PatientIdentity,
+  isConfirmed: boolean,
+): Promise<Uint8Array> {
+  const decided = utf8Bytes(identity.notes?.decided.join() ?? '')
   const isNamed = identity.identifiers.length + identity.sourceIds.length > 0
-  const about = isNamed ? encode(identitySchema, identity) : randomBytes(32)
+  const about = isNamed ? encode(identitySchema, splitNotes(identity).identity) : randomBytes(32)
   const card = {
-    id: sha256(concatBytes(utf8Bytes('stele/unclaimed/v1\0'), about)),
+    id: sha256(concatBytes(utf8Bytes('stele/unclaimed/v1\0'), about, decided)),
     // Readers must seal their details to a key of the patient. Nobody keeps this one's secret.
     sealKey: sealPublicKey(new Uint8Array(randomBytes(32))),
     tagKey: new Uint8Array(randomBytes(32)),
   }
-  const { account } = await enrolPatient(institution, card, identity, false).catch(
+  const { account } = await enrolPatient(institution, card, identity, isConfirmed).catch(
     explainMissingVote,
   )
-  return { account, isNew: true }
+  return account
 }
 
 export const isUnclaimed = async (client: Client, account: Uint8Array): Promise<boolean> =>

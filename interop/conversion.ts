@@ -1,6 +1,25 @@
 /** What every converter from another clinical format to FHIR R4 returns, and how large it may be. */
 import { SteleError } from '../primitives/error.ts'
+import type { NumberRoles } from './fhir/patient-numbers.ts'
+import type { Identifier } from './fhir/search.ts'
 import type { Sender } from './senders.ts'
+import type { PatientSource } from './updates/patient.ts'
+
+export interface PatientNumbers {
+  readonly identifiers: readonly Identifier[]
+  readonly roles: NumberRoles
+}
+
+/** What a message says about its patient that a Patient resource cannot. */
+export interface PatientFacts extends PatientSource {
+  readonly numbers?: PatientNumbers
+  /** From each MRG of a merge, or the other PID of an unmerge. */
+  readonly others?: readonly PatientNumbers[]
+  /** It denies or clears a death. */
+  readonly isAlive?: boolean
+  /** Tells apart patients who have neither a name nor a record number. */
+  readonly visit?: string
+}
 
 export interface Conversion {
   /** A FHIR collection Bundle of one patient, as JSON. */
@@ -8,6 +27,7 @@ export interface Conversion {
   /** Names of the segments, fields or sections that were not mapped, with counts; never values. */
   readonly unmapped: readonly string[]
   readonly warnings: readonly string[]
+  readonly patient?: PatientFacts
   readonly sender: Sender
   /** MSH-9, such as `ADT` and `A08`. A document has the type `CDA` and an empty event. */
   readonly type: string

@@ -1,5 +1,6 @@
 /** Works out which people an import is about, from its Patient resources and all that names one. */
 import { SteleError } from '../../primitives/error.ts'
+import { isPlaceholder, type NumberRoles } from './patient-numbers.ts'
 import {
   comparePersons,
   contradictions,
@@ -41,6 +42,8 @@ export interface PlannedPatient {
   /** How the files refer to them. Distinct within a plan. */
   readonly reference: string
   readonly identifiers: readonly Identifier[]
+  /** Absent if all identifiers are record numbers. */
+  readonly roles?: NumberRoles
   /** Full names, such as "Ana Lima". */
   readonly names: readonly string[]
   readonly birthDates: readonly string[]
@@ -134,7 +137,12 @@ class Resolver {
       if (differing.length <= allowed) merge(other, group)
       else this.#conflict ??= sameIdError(mention, other.first, differing)
     }
-    for (const other of this.#withIdentifier(mention.person.identifiers)) {
+    const { identifiers, roles } = mention.person
+    const shared = new Set(roles?.shared.map(identifierKey))
+    const own = identifiers.filter(
+      (each) => !isPlaceholder(each) && !shared.has(identifierKey(each)),
+    )
+    for (const other of this.#withIdentifier(own.length > 0 ? own : identifiers)) {
       if (root(other) === root(group)) continue
       const likeness = comparePersons(other.person, root(group).person)
       const hasNoId = mention.addresses.length === 0 || other.addresses.length === 0
@@ -271,6 +279,7 @@ class Resolver {
         index,
         reference: isTaken ? `${first.label} (${index + 1})` : first.label,
         identifiers: person.identifiers,
+        ...(person.roles && { roles: person.roles }),
         names: person.names.map(({ text }) => text),
         birthDates: person.birthDates,
         deceased: person.deceased === true,

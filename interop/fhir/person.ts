@@ -1,5 +1,6 @@
 /** What files say about a person, and whether two such descriptions can be of one person. */
 import { asList, asObject, asText, type JsonObject } from './json.ts'
+import { fhirRoles, type NumberRoles } from './patient-numbers.ts'
 import { identifiersOf, systemKey, type Identifier } from './search.ts'
 
 export interface HumanName {
@@ -13,6 +14,8 @@ export interface Person {
   readonly names: readonly HumanName[]
   readonly birthDates: readonly string[]
   readonly deceased?: boolean
+  /** Absent if all identifiers are record numbers. */
+  readonly roles?: NumberRoles
 }
 
 export const NOBODY: Person = { identifiers: [], names: [], birthDates: [] }
@@ -37,6 +40,7 @@ export function personOf(patient: JsonObject): Person {
   const birthDates = birthDate === undefined ? [] : [birthDate]
   return joinPersons(NOBODY, {
     identifiers: identifiersOf(patient['identifier']),
+    roles: fhirRoles(patient['identifier']),
     names,
     birthDates,
     deceased: patient['deceasedBoolean'] === true || Boolean(asText(patient['deceasedDateTime'])),
@@ -50,7 +54,14 @@ export function identifierKey({ system, value }: Identifier): string {
 export function joinPersons(a: Person, b: Person): Person {
   const distinct = <T>(values: T[], key: (value: T) => string): T[] =>
     [...new Map(values.map((value) => [key(value), value])).values()].slice(0, VALUES_MAX)
+  const both = (role: keyof NumberRoles): Identifier[] =>
+    distinct(
+      [a, b].flatMap(({ roles }) => roles?.[role] ?? []),
+      identifierKey,
+    )
+  const roles = { shared: both('shared'), secondary: both('secondary') }
   return {
+    ...(roles.shared.length + roles.secondary.length > 0 && { roles }),
     identifiers: distinct([...a.identifiers, ...b.identifiers], identifierKey),
     names: distinct([...a.names, ...b.names], ({ text }) => text),
     birthDates: distinct([...a.birthDates, ...b.birthDates], (date) => date),

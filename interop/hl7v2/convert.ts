@@ -124,7 +124,7 @@ function convertPatient(
   const { header, sender } = message
   const chart = new Chart(message, segments)
   const map = MAPPINGS.get(header.type)
-  addPatient(chart)
+  const patient = addPatient(chart, message)
   // Only ADT describes a visit in full. Other messages cite it, so that they do not replace it.
   if (map !== undefined && map !== mapAdmission)
     chart.encounter = { identifier: visitNumber(chart) }
@@ -142,6 +142,7 @@ function convertPatient(
     bundle: chart.toBundle(),
     unmapped,
     warnings: [...chart.warnings],
+    patient,
     sender,
     type: header.type,
     event: chart.event,

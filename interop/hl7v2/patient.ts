@@ -1,19 +1,33 @@
 /** Maps PID, NK1 and MRG to a Patient. */
+import type { PatientFacts, PatientNumbers } from '../conversion.ts'
+import { isListedIn, roleOfType, rolesOf } from '../fhir/patient-numbers.ts'
 import { patientIdentifiers, type Chart } from './chart.ts'
 import { concept } from './codes.ts'
-import { address, humanName, identifierKey, telecom } from './datatypes.ts'
+import { address, humanName, identifier, identifierKey, telecom } from './datatypes.ts'
 import { table, toJson, type Element } from './json.ts'
-import { named, type Segment } from './message.ts'
+import { checkLimit, named, type Message, type Segment } from './message.ts'
 
 const gender = table({ male: 'M MALE', female: 'F FEMALE', other: 'O A X', unknown: 'U N' })
 /** The events in which MRG names the same person. Others move an account or a visit to another. */
 const MERGES = /^A(?:18|30|34|36|39|40|46|47|48)$/
 
-export function addPatient(chart: Chart): void {
+/** The field of PID in which `""` clears each field of the Patient. */
+const CLEARED_BY = {
+  birthDate: 7,
+  gender: 8,
+  address: 11,
+  telecom: 13,
+  workTelecom: 14,
+  maritalStatus: 16,
+  multipleBirth: 24,
+}
+
+export function addPatient(chart: Chart, message: Message): PatientFacts {
   const { pid, times, segments } = chart
   const current = patientIdentifiers(pid, [3, 2, 4], chart)
   const currentKeys = new Set(current.map(identifierKey))
-  const former = (MERGES.test(chart.event) ? named(segments, 'MRG') : [])
+  const merged = MERGES.test(chart.event) ? named(segments, 'MRG') : []
+  const former = merged
     .flatMap((mrg) => patientIdentifiers(mrg, [1, 4, 2], chart))
     .filter((each) => !currentKeys.has(identifierKey(each)))
   const [diedAt, hasDied] = [times.dateTime(pid, 29), yesOrNo(pid.get(30))]
@@ -36,6 +50,52 @@ export function addPatient(chart: Chart): void {
       type: 'replaces',
     })),
   })
+
+  const cleared = Object.entries(CLEARED_BY).flatMap(([name, at]) =>
+    isCleared(pid, at) ? name : [],
+  )
+  if (isCleared(pid, 29) || isCleared(pid, 30)) cleared.push('deceased')
+  if (named(segments, 'NK1').some((nk1) => isCleared(nk1, 2))) cleared.push('contact')
+  const unlinked = [...named(message.segments, 'PID').slice(0, 2), ...named(segments, 'MRG')]
+  const others = chart.event === 'A37' ? unlinked.filter((each) => each !== pid) : merged
+  checkLimit('patientCountMax', others.length)
+  const [evn] = named(segments, 'EVN')
+  return {
+    leads: message.header.type === 'ADT' || message.sender.registration,
+    time: (evn && times.instant(evn, 2)) ?? times.sent,
+    cleared,
+    numbers: numbersIn(pid, chart),
+    others: others.map((segment) => numbersIn(segment, chart)),
+    isAlive: !diedAt && (hasDied === false || (!hasDied && cleared.includes('deceased'))),
+    visit: written(named(segments, 'PV1')[0] ?? pid, 19) + written(pid, 18),
+  }
+}
+
+/** A field as it was sent. This does not count as mapping it. */
+const written = ({ source }: Segment, field: number): string =>
+  source.split(source[3] ?? '|', field + 1)[field] ?? ''
+
+const isCleared = (segment: Segment, field: number): boolean =>
+  written(segment, field).includes('""') && !/[\p{L}\p{N}]/u.test(written(segment, field))
+
+function numbersIn(segment: Segment, chart: Chart): PatientNumbers {
+  const fields = segment.name === 'PID' ? [3, 2, 4] : [1, 4, 2]
+  // Some senders repeat the account number, or the mother's number, among the patient's own.
+  const borrowed = [18, 21].map((at) => /^[\w.-]+/.exec(written(segment, at))?.[0])
+  const hasOwn = segment
+    .all(fields[0]!)
+    .some((cx) => !borrowed.includes(cx(1)) && roleOfType(cx(5) || 'MR') === 'record')
+  const numbers = fields.flatMap((field, at) =>
+    segment.all(field).flatMap((cx) => {
+      const found = identifier(cx, chart.facility, at === 0 ? 'MR' : `other-${at}`)
+      if (found === undefined) return []
+      const typed = cx(5) || at > 0 ? roleOfType(cx(5).toUpperCase()) : undefined
+      const isBorrowed = cx(1) === borrowed[1] || (cx(1) === borrowed[0] && typed !== 'record')
+      const isListed = isListedIn(cx.sender.recordNumbers, cx(4, 1), cx(4, 2), found.system)
+      return { identifier: found, role: hasOwn && isBorrowed ? 'shared' : typed, isListed } as const
+    }),
+  )
+  return { identifiers: numbers.map((each) => each.identifier), roles: rolesOf(numbers) }
 }
 
 function contact(nk1: Segment): Element | undefined {

@@ -3,8 +3,11 @@
  * second factor. So a caller gets only a few contradictions for each patient.
  */
 import { createHmac } from 'node:crypto'
-import type { PatientIdentity } from '../../../custodian/patient-identity.ts'
+import { splitNotes, type PatientIdentity } from '../../../custodian/patient-identity.ts'
 import { claimIdentity } from '../../../institution/identity-check.ts'
+import { doubted, errorOf, type Doubted } from '../../../institution/patient-index/doubt.ts'
+import { resolvePatient, type Resolved } from '../../../institution/patient-index/resolve.ts'
+import type { Conversion } from '../../../interop/conversion.ts'
 import { retry } from '../../../institution/retry.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
@@ -13,6 +16,7 @@ import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
+import { asRefusal } from './refusals.ts'
 
 export const MISMATCHES_MAX = 5
 /** As long as an invitation can last. */
@@ -37,23 +41,60 @@ export async function checkIdentity(
   identity: PatientIdentity,
 ): Promise<void> {
   const { client, door } = context.institution
+  await countMismatch(context, caller, account, identity, async () => {
+    await retry(client, () => claimIdentity(door, account, identity, 'check'))
+    return false
+  })
+}
+
+/** `resolvePatient` within the caller's limit. Over the limit is a doubt, so a feed loses nothing. */
+export async function resolveFor(
+  context: GatewayContext,
+  caller: Caller,
+  conversion: Conversion,
+): Promise<Resolved | (Doubted & { readonly refusal: Refusal })> {
+  const compared: { account: Uint8Array }[] = []
+  try {
+    const result = await resolvePatient(context.institution, conversion, {
+      onCompared(account, claim, differs) {
+        compared.push({ account })
+        return countMismatch(context, caller, account, claim, async () => differs)
+      },
+    })
+    return 'doubt' in result ? { ...result, refusal: asRefusal(errorOf(result.doubt))! } : result
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error
+    return { ...doubted('limit', compared), refusal: error }
+  }
+}
+
+/** Counts the identity if `differs` says so or throws `PATIENT_MISMATCH`. Throws over the limit. */
+export async function countMismatch(
+  context: GatewayContext,
+  caller: Caller,
+  account: Uint8Array,
+  identity: PatientIdentity,
+  differs: () => Promise<boolean>,
+): Promise<void> {
   const who = { caller: toHex(caller.client.signer().id), patient: toHex(account) }
   const [store, key] = [await storeOf(context), `${who.caller} ${who.patient}`]
   const digest = createHmac('sha256', context.secret('mismatches'))
-    .update(JSON.stringify([key, identity]))
+    .update(JSON.stringify([key, splitNotes(identity).identity]))
     .digest('hex')
   await store.exclusive(key, async () => {
     const known = recent(await store.get(key))
     const [count, isNew] = [Object.keys(known).length, !(digest in known)]
     if (isNew && count >= MISMATCHES_MAX) throw limited(known)
+    const record = async (): Promise<void> => {
+      if (!isNew) return
+      await store.put(key, { ...known, [digest]: Date.now() })
+      const fields = { ...who, code: 'PATIENT_MISMATCH', count: count + 1 }
+      context.logger.warn(fields, "a caller's patient details contradict the account")
+    }
     try {
-      await retry(client, () => claimIdentity(door, account, identity, 'check'))
+      if (await differs()) await record()
     } catch (error) {
-      if (isNew && errorCode(error) === 'PATIENT_MISMATCH') {
-        await store.put(key, { ...known, [digest]: Date.now() })
-        const fields = { ...who, code: 'PATIENT_MISMATCH', count: count + 1 }
-        context.logger.warn(fields, "a caller's patient details contradict the account")
-      }
+      if (errorCode(error) === 'PATIENT_MISMATCH') await record()
       throw error
     }
   })

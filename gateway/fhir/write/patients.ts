@@ -1,16 +1,19 @@
 /** Finds the account of a Patient resource, and of a reference to a patient. */
 import { randomBytes } from 'node:crypto'
 import { toIdentity, type PatientIdentity } from '../../../custodian/patient-identity.ts'
+import { correctedFields } from '../../../institution/patient-index/correction.ts'
 import { retry } from '../../../institution/retry.ts'
 import { findOrEnrolPatient } from '../../../institution/unclaimed.ts'
 import { personOf } from '../../../interop/fhir/person.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
+import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
 import { enrolmentLocks, withLocks } from '../../core/locks.ts'
 import type { Lookups } from './lookups.ts'
+import { countMismatch } from './mismatches.ts'
 import { preconditionFailed, unknownPatient } from './refusals.ts'
 import { identifierNames, isOwnIdentifier } from './siblings.ts'
 import { uuidOf, type Write } from './write.ts'
@@ -21,12 +24,14 @@ export interface PatientTarget {
   readonly isProvisional: boolean
   /** The stored Patient, if there is one, stays as it is. */
   readonly keeps: boolean
+  /** The write corrects the patient's name or birth date. */
+  readonly corrects?: boolean
 }
 
 const SOURCE = 'FHIR gateway'
 
 export async function identityOf(lookups: Lookups, write: Write): Promise<PatientIdentity> {
-  const { identifiers, names, birthDates, deceased = false } = personOf(write.resource)
+  const { identifiers, names, birthDates, deceased = false, roles = {} } = personOf(write.resource)
   // Without an identifier, the sender's id is what finds the account when a request is repeated.
   const id = identifierNames(write).length > 0 ? undefined : (write.id ?? uuidOf(write))
   const isOwn = id !== undefined && !isLedgerId(id)
@@ -37,6 +42,7 @@ export async function identityOf(lookups: Lookups, write: Write): Promise<Patien
     names: names.map(({ text }) => text),
     birthDates,
     deceased,
+    notes: roles,
     sourceIds: isOwn ? [{ source: await sourceOf(id), id }] : [],
   })
 }
@@ -44,6 +50,7 @@ export async function identityOf(lookups: Lookups, write: Write): Promise<Patien
 /** Changes nothing. Throws `PATIENT_MISMATCH` if the resource contradicts its account. */
 export async function findPatient(
   context: GatewayContext,
+  caller: Caller,
   lookups: Lookups,
   write: Write,
   takesAnyId: boolean,
@@ -72,6 +79,18 @@ export async function findPatient(
   if (accounts.length === 0) {
     if (write.ifMatch !== undefined) throw preconditionFailed('the resource does not exist')
     return { account: toHex(randomBytes(32)), isProvisional: true, keeps: false }
+  }
+  // An alias that older clients share may be another system's, and so corrects nobody.
+  if (isUpdate && named !== undefined && !(await lookups.isShared('Patient', id!))) {
+    const fields = await retry(client, () =>
+      correctedFields(context.institution, accounts[0]!, identity, id === named),
+    )
+    if (fields !== undefined) {
+      await countMismatch(context, caller, accounts[0]!, identity, async () =>
+        fields.includes('birthDate'),
+      )
+      return { account: toHex(accounts[0]!), isProvisional: false, keeps: false, corrects: true }
+    }
   }
   await lookups.checkIdentity(accounts[0]!, identity)
   const keeps = !isUpdate && (condition !== undefined || !lookups.mayUpdate('Patient'))

@@ -89,7 +89,7 @@ class Run {
     const patientWrites = writes.filter(({ type }) => type === 'Patient')
     await forEachBounded(patientWrites, 8, (write) =>
       refusing([write], async () => {
-        patients.set(write, await findPatient(context, lookups, write, takesAnyId))
+        patients.set(write, await findPatient(context, this.#caller, lookups, write, takesAnyId))
       }),
     )
     if (!isClean()) return undefined
@@ -136,7 +136,7 @@ class Run {
     }
     return withLocks(context.locks, [...homes].map(chartLock), async (release) => {
       if (!(await preparation.draft()) || !(await preparation.check())) return undefined
-      await this.#rememberPatients(preparation, patientWrites)
+      await this.#rememberPatients(preparation, patientWrites, patients)
       if (!isClean()) return undefined
       await this.#rememberAliases(preparation)
       const versions = await commit(context, preparation.changes, by, release)
@@ -158,14 +158,22 @@ class Run {
     return done && resultsOf(this.#context, this.#caller, [write], done.preparation, done.versions)
   }
 
-  async #rememberPatients({ targets }: Preparation, writes: readonly Write[]): Promise<void> {
+  async #rememberPatients(
+    { targets }: Preparation,
+    writes: readonly Write[],
+    patients: ReadonlyMap<Write, PatientTarget>,
+  ): Promise<void> {
     const { client, door } = this.#context.institution
     for (const write of writes) {
       const { chart, keeps } = targets.get(write)![0]!
       if (keeps) continue
       const identity = await identityOf(this.#lookups, write)
       await refusing([write], () =>
-        retry(client, () => claimIdentity(door, chart.scope.subject, identity, 'add')),
+        retry(client, () =>
+          patients.get(write)!.corrects
+            ? door.claimIdentity(chart.scope.subject, identity, 'correct')
+            : claimIdentity(door, chart.scope.subject, identity, 'add'),
+        ),
       )
     }
   }

@@ -1,0 +1,70 @@
+/** Carries out the merge or unmerge of two accounts that a message asks for. */
+import {
+  listMergeHistory,
+  mergeAccounts,
+  mergedAccounts,
+  unmergeAccounts,
+} from '../../client/actions/merges.ts'
+import { NO_IDENTITY, notesOf, withNotes } from '../../custodian/patient-identity.ts'
+import type { Candidate } from '../../custodian/patient-matching.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { Institution } from '../institution.ts'
+import { doubted, type Doubted } from './doubt.ts'
+import { mayBeOnePerson, type Statement } from './identify.ts'
+
+export interface MergeDone {
+  readonly from: string
+  readonly into: string
+  readonly action: 'merge' | 'unmerge'
+  /** Both accounts are claimed, and the ledger merges them when both wallets have agreed. */
+  readonly isWaiting: boolean
+}
+
+/** Undefined if there is nothing to do: the message is a repeat, or a newer one has overtaken it. */
+export async function changeLink(
+  { client, door }: Pick<Institution, 'client' | 'door'>,
+  { claim, event, atMs }: Statement,
+  own: Candidate,
+  other: Candidate,
+): Promise<MergeDone | Doubted | undefined> {
+  const [into, from, isMerge] = [toHex(own.account), toHex(other.account), event !== 'A37']
+  const earlier = [
+    ...notesOf(own.identity).links.filter((link) => link.other === from),
+    ...notesOf(other.identity).links.filter((link) => link.other === into),
+  ]
+  if (
+    earlier.some(
+      (link) => link.atMs > atMs || (Number(link.atMs) === atMs && link.isMerge === isMerge),
+    )
+  )
+    return undefined
+
+  const pair = { from: other.account, into: own.account }
+  const isMerged = (await mergedAccounts(client, own.account)).accounts.map(toHex).includes(from)
+  const last = (await listMergeHistory(client, own.account)).findLast(
+    (entry) => entry.change !== 'released' && [entry.from, entry.into].includes(from),
+  )?.change
+  const isDue = isMerge ? !isMerged : isMerged || last === 'asked'
+  if (isDue && isMerge) {
+    const isUndone =
+      last === 'declined' || (last === 'unmerged' && earlier.every((link) => link.isMerge))
+    if (isUndone) return doubted('merge-undone', [own, other])
+    // The stored details count too, or a PID with the other's details would merge anybody.
+    if (![own.identity, claim].every((each) => mayBeOnePerson(each, other.identity)))
+      return doubted('merge-mismatch', [own, other], ['name', 'birthDate'])
+  }
+  let isWaiting = false
+  try {
+    if (isDue && isMerge) isWaiting = (await mergeAccounts(client, pair)).status === 'waiting'
+    else if (isDue) await unmergeAccounts(client, pair)
+  } catch (error) {
+    if (errorCode(error) === 'UPGRADE_VOTE_MISSING')
+      return doubted('merge-unavailable', [own, other])
+    if (errorCode(error) === 'CLIENT_TX_FAILED') return doubted('merge-refused', [own, other])
+    throw error
+  }
+  const links = [{ other: from, atMs: BigInt(atMs), isMerge }]
+  await door.claimIdentity(own.account, withNotes(NO_IDENTITY, { links }), 'add')
+  return isDue ? { from, into, action: isMerge ? 'merge' : 'unmerge', isWaiting } : undefined
+}

@@ -1,0 +1,76 @@
+/** Which of a Patient's identifiers identify a person. */
+import { asList, valuesAt } from './json.ts'
+import { identifiersOf, systemKey, type Identifier } from './search.ts'
+
+/** An identifier in neither list is a record number. */
+export interface NumberRoles {
+  /** Insurance and account numbers, which several people may have. */
+  readonly shared: readonly Identifier[]
+  /** National and regional numbers. They identify, but a record number outweighs them. */
+  readonly secondary: readonly Identifier[]
+}
+
+/** From HL7 table 0203, and what senders use beside it. */
+const SHARED_TYPE = /^(?:AN[CDT]?|VN|SN|MB|M[AC]|MCD|MCR|GI|GN|BA|NII|NIIP|WC|XX|FIN|INS|POL)$/
+const RECORD_TYPE = /^MR[NT]?$/
+
+export const isSsn = ({ system }: Identifier): boolean =>
+  /^(?:hl7\.org\/fhir\/sid\/us-ssn|2\.16\.840\.1\.113883\.4\.1|urn:stele:.*:ssn?)$/.test(
+    systemKey(system),
+  )
+
+/** What a clerk types when a field must not stay empty. */
+export function isPlaceholder(identifier: Identifier): boolean {
+  const value = identifier.value.replaceAll(/[^\p{L}\p{N}]/gu, '')
+  const isFiller = /^(?:|0{2,}|9{7,}|x{3,}|unk(?:nown)?|none|null|na|pending|tbd)$/i.test(value)
+  return isFiller || (isSsn(identifier) && /^(?:0|(\d)\1{8})$/.test(value))
+}
+
+export const roleOfType = (type: string): keyof NumberRoles | 'record' =>
+  SHARED_TYPE.test(type) ? 'shared' : RECORD_TYPE.test(type) ? 'record' : 'secondary'
+
+export interface TypedNumber {
+  readonly identifier: Identifier
+  /** Undefined for an identifier without a type. */
+  readonly role: ReturnType<typeof roleOfType> | undefined
+  /** The sender's settings name its authority. */
+  readonly isListed: boolean
+}
+
+export function rolesOf(numbers: readonly TypedNumber[]): NumberRoles {
+  const real = numbers.filter(({ identifier }) => !isPlaceholder(identifier))
+  // One authority may issue both record numbers and account numbers.
+  const choices = [
+    real.filter(({ isListed, role }) => isListed && role !== 'shared'),
+    real.filter(({ isListed }) => isListed),
+    real.filter(({ role }) => role === 'record'),
+    real.filter(({ role }) => role === undefined),
+  ]
+  const keyOf = ({ identifier }: TypedNumber): string => `${identifier.system}|${identifier.value}`
+  const records = new Set(choices.find((each) => each.length > 0)?.map(keyOf))
+  const rest = real.filter((each) => !records.has(keyOf(each)))
+  return {
+    shared: rest.flatMap(({ identifier, role }) => (role === 'shared' ? identifier : [])),
+    secondary: rest.flatMap(({ identifier, role }) => (role === 'shared' ? [] : identifier)),
+  }
+}
+
+export const isListedIn = (authorities: readonly string[], ...names: string[]): boolean =>
+  authorities.some((each) => names.some((name) => systemKey(name) === systemKey(each)))
+
+/** Takes `Patient.identifier`. */
+export function fhirRoles(
+  identifiers: unknown,
+  recordNumbers: readonly string[] = [],
+): NumberRoles {
+  const numbers = asList(identifiers).flatMap((each) => {
+    const [type] = valuesAt(each, 'type.coding.code')
+    const role = typeof type === 'string' ? roleOfType(type) : undefined
+    return identifiersOf(each).map((identifier) => ({
+      identifier,
+      role,
+      isListed: isListedIn(recordNumbers, identifier.system),
+    }))
+  })
+  return rolesOf(numbers)
+}

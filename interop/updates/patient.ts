@@ -1,0 +1,209 @@
+/** Merges what a source says about a patient into the stored Patient, field by field. */
+import { isDeepStrictEqual as isEqual } from 'node:util'
+import { asList, asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
+import { identifierKey, personOf } from '../fhir/person.ts'
+import { identifiersOf } from '../fhir/search.ts'
+
+export interface PatientSource {
+  /** It is the registration system. */
+  readonly leads?: boolean
+  /** When the source recorded these details. The default is `meta.lastUpdated`. */
+  readonly time?: string | undefined
+  /** The fields that were sent as `""`. */
+  readonly cleared?: readonly string[]
+  /** An update leads, and drops the fields that it omits unless a message or document set them. */
+  readonly fhir?: 'create' | 'update'
+}
+
+/** Who last set a field, and when. The stored Patient keeps these in `meta.extension`. */
+interface Stamp {
+  readonly leads: boolean
+  readonly atMs: number
+}
+
+const STAMP = 'urn:stele:field-source'
+
+/** Returns `stored` itself if nothing changes. */
+export function mergePatient(
+  stored: JsonObject | undefined,
+  incoming: JsonObject,
+  source: PatientSource = {},
+): JsonObject {
+  const { fhir, cleared = [], leads = fhir === 'update' } = source
+  const [before, sent, stamps] = [fieldsOf(stored), fieldsOf(incoming), stampsOf(stored)]
+  const atMs = Date.parse(source.time ?? '') || updatedMs(incoming)
+  const fields = new Map(before)
+  let isChanged = stored === undefined
+  for (const name of new Set([...sent.keys(), ...cleared, ...before.keys()])) {
+    const [old, stamp] = [before.get(name), stamps.get(name)]
+    if (!sent.has(name) && !cleared.includes(name)) {
+      if (fhir === 'update' && !stamp && name !== 'deceased') fields.delete(name)
+      continue
+    }
+    const value = name === 'name' ? withFormerNames(sent.get(name), old) : sent.get(name)
+    // FHIR writes and earlier releases leave no stamp, and may have been the registration system.
+    const last = stamp ?? (old && { leads: !fhir, atMs: 0 })
+    if (last && fhir !== 'update') {
+      const isNewer = atMs === 0 || atMs >= last.atMs
+      const isDeath = name === 'deceased' && isDead(value) && !old?.['deceasedDateTime']
+      const wins = leads === last.leads || isDeath ? isNewer : leads
+      if (!wins || saysLess(value, old) || (!leads && isDead(old) && !isDead(value))) continue
+    }
+    if (last && isEqual(value, old) && (fhir || last.leads || !leads)) continue
+    if (value === undefined) fields.delete(name)
+    else fields.set(name, value)
+    if (!fhir) stamps.set(name, { leads, atMs })
+    else if (stamp) stamps.set(name, { ...stamp, leads })
+    isChanged = true
+  }
+
+  const both = (path: string): unknown[] =>
+    [incoming, stored].flatMap((each) => valuesAt(each, path))
+  const [oldMeta, newMeta] = [asObject(stored?.['meta']), asObject(incoming['meta'])]
+  const labels =
+    fhir === 'update' && stamps.size === 0
+      ? asList(newMeta?.['security'])
+      : unite(oldMeta?.['security'], newMeta?.['security'])
+  const isCurrent = leads && (!!fhir || atMs >= updatedMs(stored))
+  const lists = {
+    identifier: mergeIdentifiers(stored, incoming, isCurrent),
+    link: unite(fhir === 'update' ? [] : stored?.['link'], incoming['link']),
+  }
+  isChanged ||=
+    fields.size !== before.size ||
+    !isEqual(labels, asList(oldMeta?.['security'])) ||
+    Object.entries(lists).some(([name, list]) => !isEqual(list, asList(stored?.[name]))) ||
+    (fhir === 'update' &&
+      ['tag', 'profile'].some((name) => !isEqual(oldMeta?.[name], newMeta?.[name])))
+  if (!isChanged) return stored!
+
+  const meta = withoutEmpty({
+    ...(fhir !== 'update' && oldMeta),
+    ...newMeta,
+    ...(!fhir &&
+      updatedMs(stored) > updatedMs(incoming) && { lastUpdated: oldMeta!['lastUpdated'] }),
+    security: labels,
+    extension: [
+      ...unite(
+        [],
+        both('meta.extension').filter((each) => asObject(each)?.['url'] !== STAMP),
+      ),
+      ...[...stamps].map(([name, stamp]) => ({
+        url: STAMP,
+        valueString: `${name} ${stamp.leads ? 'registration' : 'other'} ${stamp.atMs}`,
+      })),
+    ],
+  })
+  const isSent = PHONES.every((name) => isEqual(fields.get(name), sent.get(name)))
+  return withoutEmpty({
+    // This keeps the sender's order of elements.
+    ...Object.fromEntries(Object.keys(incoming).map((key) => [key, undefined])),
+    resourceType: 'Patient',
+    id: stored?.['id'] ?? incoming['id'],
+    meta,
+    ...lists,
+    ...Object.fromEntries([...fields.values()].flatMap(Object.entries)),
+    telecom: isSent
+      ? incoming['telecom']
+      : PHONES.flatMap((name) => valuesAt(fields.get(name), 'telecom')),
+  })
+}
+
+/** PID-13 and PID-14 are sent and cleared separately. */
+const PHONES = ['telecom', 'workTelecom'] as const
+
+/** Groups the elements that change together, such as `birthDate` and `_birthDate`. */
+function fieldsOf(patient: JsonObject = {}): Map<string, JsonObject> {
+  const fields = new Map<string, JsonObject>()
+  for (const [key, value] of Object.entries(patient)) {
+    if (/^(?:resourceType|id|meta|identifier|link|telecom)$/.test(key)) continue
+    const name = key.replace(/^_/, '').replace(/^(deceased|multipleBirth).*/, '$1')
+    fields.set(name, { ...fields.get(name), [key]: value })
+  }
+  const phones = Map.groupBy(
+    asList(patient['telecom']),
+    (each) => PHONES[asObject(each)?.['use'] === 'work' ? 1 : 0],
+  )
+  for (const [name, telecom] of phones) fields.set(name, { telecom })
+  return fields
+}
+
+function stampsOf(patient: JsonObject | undefined): Map<string, Stamp> {
+  const stamps = new Map<string, Stamp>()
+  for (const each of valuesAt(patient, 'meta.extension').map(asObject)) {
+    if (each?.['url'] !== STAMP) continue
+    const [name, source, atMs] = String(each['valueString']).split(' ')
+    stamps.set(name!, { leads: source === 'registration', atMs: Number(atMs) || 0 })
+  }
+  return stamps
+}
+
+const updatedMs = (patient: JsonObject | undefined): number =>
+  Date.parse(String(valuesAt(patient, 'meta.lastUpdated')[0])) || 0
+const isDead = (field: JsonObject = {}): boolean => personOf(field).deceased === true
+
+/** A death without its date, a year for a full birth date, or an unknown sex. */
+function saysLess(value: JsonObject = {}, old: JsonObject = {}): boolean {
+  return (
+    (value['deceasedBoolean'] === true && 'deceasedDateTime' in old) ||
+    (value['gender'] === 'unknown' && 'gender' in old) ||
+    asText(old['birthDate'])?.startsWith(`${asText(value['birthDate'])}-`) === true
+  )
+}
+
+function withFormerNames(
+  sent: JsonObject | undefined,
+  old: JsonObject | undefined,
+): JsonObject | undefined {
+  const textOf = (name: unknown): string | undefined =>
+    personOf({ name }).names[0]?.text.toLowerCase()
+  const current = new Set(valuesAt(sent, 'name').map(textOf))
+  const former = valuesAt(old, 'name')
+    .filter((name) => !current.has(textOf(name)))
+    .map(asObject)
+    .map((name) =>
+      /^(?:maiden|nickname)$/.test(String(name?.['use'])) ? name : { ...name, use: 'old' },
+    )
+  return former.length === 0 ? sent : { name: [...valuesAt(sent, 'name'), ...former] }
+}
+
+/** A retired number stays retired, unless the newest word of registration puts it in use again. */
+function mergeIdentifiers(
+  stored: JsonObject | undefined,
+  incoming: JsonObject,
+  isCurrent: boolean,
+): readonly unknown[] {
+  if (stored === undefined) return asList(incoming['identifier'])
+  const keyOf = (each: unknown): string =>
+    identifiersOf(each).map(identifierKey)[0] ?? JSON.stringify(each)
+  const isOld = (each: unknown): boolean => asObject(each)?.['use'] === 'old'
+  const sent = new Map(asList(incoming['identifier']).map((each) => [keyOf(each), each]))
+  const renumbers = isCurrent && [...sent.values()].some(isOld)
+  const kept = asList(stored['identifier']).map((old) => {
+    const update = asObject(sent.get(keyOf(old)))
+    if (update === undefined) return old
+    if (isOld(old)) return renumbers ? update : old
+    return isCurrent || isOld(update) ? { ...asObject(old), ...update } : old
+  })
+  for (const each of kept) sent.delete(keyOf(each))
+  const all = [...kept, ...sent.values()]
+  return isEqual(all, stored['identifier'])
+    ? all
+    : all.sort((a, b) => Number(isOld(a)) - Number(isOld(b)))
+}
+
+function unite(old: unknown, added: unknown): unknown[] {
+  return [
+    ...new Map(
+      [...asList(old), ...asList(added)].map((each) => [JSON.stringify(each), each]),
+    ).values(),
+  ]
+}
+
+function withoutEmpty(object: JsonObject): JsonObject {
+  const isFilled = (value: unknown): boolean =>
+    typeof value === 'object' && value !== null
+      ? Object.keys(value).length > 0
+      : value !== undefined
+  return Object.fromEntries(Object.entries(object).filter(([, value]) => isFilled(value)))
+}

@@ -1,0 +1,182 @@
+// Who a message is about, against a real custodian. patient-index.long.test.ts has the merges.
+import t from 'tap'
+import { institutionAccount } from '../../client/account.ts'
+import { chainFromGenesis } from '../../client/chain.ts'
+import { createClient } from '../../client/create-client.ts'
+import { decodePatientFile, encodePatientFile } from '../../custodian/patient-file.ts'
+import { identityTerms, toIdentity } from '../../custodian/patient-identity.ts'
+import { recordNumbersOf } from '../../institution/patient-index/claim.ts'
+import { resolvePatient } from '../../institution/patient-index/resolve.ts'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
+import { FakeNode, seed } from '../client/fake-node.ts'
+import { openDoor } from '../helpers/custodian-door.ts'
+import { patientOf, patientMessage } from '../helpers/patient-messages.ts'
+
+const IDA = 'Marlow^Ida||19800102'
+const EVE = 'Marlow^Eve||19800102'
+const TOM = 'Hartog^Tom||19551130'
+const own = (value) => `${value}^^^OAK^MR`
+const number = (authority, value) => ({ system: `urn:stele:hl7v2:authority:${authority}`, value })
+
+async function open(t, senders = []) {
+  const { keys, client: door } = await openDoor(t)
+  const node = new FakeNode()
+  const real = createClient({
+    transport: node,
+    chain: chainFromGenesis(node.genesis),
+    account: institutionAccount(node.chain, 1, seed(1), seed(1)),
+  })
+  const signKeys = []
+  const answers = { merge_accounts: {}, identity_account: { signKeys } }
+  const client = {
+    ...real,
+    callSigned: async (method, ...rest) => answers[method] ?? real.callSigned(method, ...rest),
+  }
+  let clock = 0
+  const send = (event, numbers, person, { minute = ++clock, more = [], ...options } = {}) => {
+    const [conversion] = convertMessage(
+      patientMessage(event, minute, `${numbers}||${person}`, ...more),
+      senders,
+    ).conversions
+    return resolvePatient({ member: 1, client, door, senders }, conversion, options)
+  }
+  const who = async (...args) => {
+    const { account, doubt } = await send(...args)
+    return account ?? doubt.reason
+  }
+  return { send, who, door, keys, node, signKeys }
+}
+
+t.test('a known patient costs one question, and no write', async (t) => {
+  const { who, keys, node } = await open(t)
+  const numbers = `${own(1)}~P7^^^PLAN^SN~R1^^^REGION^PI`
+  const ida = await who('A04', numbers, IDA)
+  const [match, claim] = ['match', 'claim'].map((name) =>
+    t.capture(keys.patients, name, keys.patients[name]),
+  )
+  const calls = node.calls.length
+  t.same(await who('A08', numbers, IDA), ida)
+  t.same(await who('R01', 'R1^^^REGION^PI', 'MARLOW^IDA^J||19800102'), ida)
+  t.same(await who('R01', own(1), 'Marlow'), ida)
+  t.same([match().length, claim().length, node.calls.length], [3, 0, calls])
+})
+
+t.test('a number that two people have keeps them apart, and leaves the lookups', async (t) => {
+  for (const [shared, second, person] of [
+    ['P7^^^PLAN^SN', '2^^^ASH^MR', EVE],
+    ['P7^^^OAK^AN', own(2), EVE],
+    ['P7^^^PLAN', own(2), EVE],
+    ['000-00-0000^^^SSA^SS', '2^^^ASH^MR', EVE],
+    ['412556789^^^SSA^SS', '2^^^ASH^MR', TOM],
+  ]) {
+    const { who, keys } = await open(t)
+    const both = async (event) => [
+      await who(event, `${shared}~${own(1)}`, IDA),
+      await who(event, `${shared}~${second}`, person),
+    ]
+    const accounts = await both('A04')
+    t.notSame(accounts[0], accounts[1], shared)
+    t.same(await both('R01'), accounts)
+    for (const account of accounts)
+      t.equal(identityTerms(await keys.patients.identity(account)).length, 1)
+  }
+})
+
+t.test('also if an earlier release has indexed it', async (t) => {
+  const { who, door, keys } = await open(t)
+  const identifiers = [number('OAK', '1'), number('PLAN', 'P7')]
+  await door.claimIdentity(seed(9), toIdentity({ identifiers, names: ['Ida Marlow'] }), 'add')
+  const eve = await who('A04', '2^^^ASH^MR~P7^^^PLAN^SN', EVE)
+  t.equal(identityTerms(await keys.patients.identity(seed(9))).length, 1)
+  t.same(await door.findAccounts(toIdentity({ identifiers: [identifiers[1]] })), [seed(9), eve])
+})
+
+t.test("a mother's number stays hers, and a placeholder is nobody's", async (t) => {
+  const { who } = await open(t)
+  const ida = await who('A04', own(1), IDA)
+  const baby = await who('A01', `${own(1)}~${own(2)}`, `Marlow^Baby||20240501${'|'.repeat(14)}1`)
+  t.notSame(baby, ida)
+  t.same([await who('R01', own(2), ''), await who('A08', own(1), EVE)], [baby, ida])
+  t.equal(await who('R01', own('UNKNOWN'), 'Doe^John'), 'unidentified')
+})
+
+t.test('registration corrects, and what comes late still files', async (t) => {
+  const { who, door, keys, signKeys } = await open(t)
+  const standIn = 'Zulu^Nine||19000101'
+  const tom = await who('A01', own(1), standIn)
+  t.equal(await who('R01', own(1), TOM), 'mismatch')
+  t.same(await who('A08', own(1), TOM, { minute: 20 }), tom)
+  t.same(await who('R01', own(1), standIn, { minute: 30 }), tom)
+  t.same(await who('A31', own(1), 'Hartog^Tim||19551103', { minute: 10 }), tom)
+  const { names, birthDates } = await door.identity(tom)
+  t.same([names[0], birthDates], ['Tom Hartog', ['1955-11-30']])
+  for (const person of [IDA, 'Hartog^Ben||19551130', standIn])
+    t.equal(await who('A01', own(1), person, { minute: 40 }), 'mismatch', person)
+  const file = await keys.patients.read(tom)
+  t.same(decodePatientFile(encodePatientFile(file)), file, 'a backup has the history')
+  signKeys.push({ key: 'a' })
+  t.equal(await who('A08', own(1), IDA, { minute: 50 }), 'mismatch', 'a claimed account')
+})
+
+t.test('the settings name the registration system and the record numbers', async (t) => {
+  const { who } = await open(t, [
+    { application: 'OTHER', registration: true },
+    { facility: 'OAK', recordNumbers: ['OAK'] },
+  ])
+  const ida = await who('A04', `F1^^^FAMILY^MR~${own(1)}`, IDA)
+  const eve = await who('A04', `F1^^^FAMILY^MR~${own(2)}`, EVE)
+  t.type(eve, Uint8Array)
+  t.notSame(eve, ida)
+  t.equal(await who('A08', own(1), TOM), 'mismatch')
+  t.equal(await who('A47', own(3), IDA, { more: [`MRG|${own(1)}`] }), 'merge-forbidden')
+})
+
+t.test('a decision is remembered, and is safe to repeat', async (t) => {
+  const { who, send, door } = await open(t)
+  const [ida, tom] = [await who('A04', own(1), IDA), await who('A04', own(2), TOM)]
+  t.same(await who('R01', own(1), TOM, { decision: { account: tom } }), tom)
+  const next = await send('R01', own(1), TOM)
+  t.same([next.account, patientOf(next.conversion).identifier], [tom, undefined])
+  t.same((await door.identity(tom)).identifiers, [number('OAK', '2')])
+  const eve = await who('A01', own(1), EVE, { decision: 'new' })
+  t.notSame(eve, ida)
+  t.same(await who('A01', own(1), EVE, { decision: 'new' }), eve)
+  t.same([await who('R01', own(1), EVE), await who('R01', own(1), IDA)], [eve, ida])
+  t.equal(await who('R01', own(1), ''), 'several')
+  t.equal(await who('R01', own(8), IDA, { enrols: false }), 'unknown')
+})
+
+t.test('a change of number keeps the account and both numbers', async (t) => {
+  const { who, send } = await open(t)
+  const ida = await who('R01', own(1), IDA)
+  const from = (value) => ({ more: [`MRG|${own(value)}`] })
+  t.equal(await who('A47', own(2), TOM, from(1)), 'merge-mismatch')
+  for (const [event, next, old] of [
+    ['A47', 2, 1],
+    ['A47', 2, 1],
+    ['A40', 3, 2],
+    ['A34', 3, 4],
+  ])
+    t.same(await who(event, own(next), IDA, from(old)), ida)
+  for (const value of [1, 2, 3, 4]) t.same(await who('R01', own(value), IDA), ida)
+  const { conversion } = await send('A47', `${own(5)}~P7^^^PLAN^SN`, IDA, from(3))
+  t.same(recordNumbersOf(conversion).identifiers, [number('OAK', '5'), number('OAK', '3')])
+})
+
+t.test(
+  'only registration takes a death back, and a late message does not restore it',
+  async (t) => {
+    const { who, door } = await open(t)
+    const states = []
+    for (const [event, flag, minute] of [
+      ['A08', 'Y', 1],
+      ['R01', 'N', 2],
+      ['A08', 'N', 3],
+      ['A08', 'Y', 1],
+    ]) {
+      const account = await who(event, own(1), `${IDA}${'|'.repeat(23)}${flag}`, { minute })
+      states.push((await door.identity(account)).deceased)
+    }
+    t.same(states, [true, true, false, false])
+  },
+)

@@ -1,0 +1,74 @@
+// The Patient that results from several sources.
+import fc from 'fast-check'
+import t from 'tap'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
+import { mergePatient } from '../../interop/updates/patient.ts'
+import { patientMessage, patientOf } from '../helpers/patient-messages.ts'
+
+function apply(stored, [event, minute, fields = {}, ...more]) {
+  const all = { 3: '1^^^OAK^MR', 5: 'Marlow^Ida', 7: '19800102', ...fields }
+  const pid = Array.from({ length: 28 }, (_, at) => all[at + 3] ?? '').join('|')
+  const [conversion] = convertMessage(patientMessage(event, minute, pid, ...more)).conversions
+  return mergePatient(stored, patientOf(conversion), conversion.patient)
+}
+const details = { 8: 'F', 11: '^^Leek', 13: '555-1', 14: '555-2', 29: '20240430' }
+const full = apply(undefined, ['A04', 10, details, `PD1${'|'.repeat(12)}Y`, 'NK1|1|Marlow^Jo'])
+
+t.test('what says nothing new changes nothing', async (t) => {
+  for (const message of [
+    ['R01', 20],
+    ['A08', 20, details],
+    ['A08', 20, { 7: '1980', 8: 'U', 30: 'Y' }],
+    ['R01', 20, { 5: 'Marlow^I', 11: '^^Stone', 13: '""', 30: 'N' }],
+    ['A08', 5, { 5: 'Doe^Jane', 11: '""', 30: 'N' }],
+  ])
+    t.equal(apply(full, message), full, JSON.stringify(message))
+})
+
+t.test('registration changes and clears single fields', async (t) => {
+  const next = apply(full, ['A08', 20, { 3: 'R1^^^REGION^PI', 5: 'Brook^Ida', 11: '""', 13: '""' }])
+  t.match(next, {
+    meta: { security: [{ code: 'R' }] },
+    identifier: [{ value: '1' }, { value: 'R1' }],
+    name: [{ family: 'Brook' }, { family: 'Marlow', use: 'old' }],
+    telecom: [{ value: '555-2' }],
+    deceasedDateTime: '2024-04-30',
+    contact: full.contact,
+  })
+  t.notOk(next.address)
+  t.equal(apply(next, ['R01', 30, details]), next)
+  t.notOk(apply(next, ['A08', 30, { 30: 'N' }]).deceasedDateTime)
+})
+
+t.test('a retired number stays retired', async (t) => {
+  const next = apply(full, ['A47', 20, { 3: '2^^^OAK^MR' }, 'MRG|1^^^OAK^MR'])
+  t.match(next.identifier, [{ value: '2' }, { value: '1', use: 'old' }])
+  t.equal(apply(next, ['A08', 30]), next)
+})
+
+t.test('a FHIR update drops only what FHIR has written', async (t) => {
+  const bare = { resourceType: 'Patient', meta: full.meta, gender: 'other' }
+  const added = mergePatient(full, { ...bare, active: true }, { fhir: 'create' })
+  t.match(added, { gender: 'female', active: true })
+  t.same(mergePatient(added, bare, { fhir: 'update' }), { ...full, gender: 'other' })
+})
+
+t.test('the order of arrival does not decide a field, and a resend changes nothing', async (t) => {
+  const messages = ['A08', 'R01', 'A31', 'A02', 'R01'].map((event, at) => [
+    event,
+    at,
+    { 3: `${at}^^^OAK`, 11: at === 2 ? '""' : `^^Town${at}` },
+  ])
+  const holds = (order) => {
+    const result = order.reduce(apply, undefined)
+    const inOrder = order.toSorted((a, b) => a[1] - b[1]).reduce(apply, undefined)
+    return (
+      result.address?.[0].city === inOrder.address?.[0].city &&
+      result.identifier.length === order.length &&
+      order.reduce(apply, result) === result
+    )
+  }
+  t.doesNotThrow(() =>
+    fc.assert(fc.property(fc.shuffledSubarray(messages, { minLength: 1 }), holds), { seed: 63 }),
+  )
+})
