@@ -47,8 +47,9 @@ export async function changeLink(
   )?.change
   const isDue = isMerge ? !isMerged : isMerged || last === 'asked'
   if (isDue && isMerge) {
+    const newest = earlier.toSorted((a, b) => Number(a.atMs - b.atMs)).at(-1)
     const isUndone =
-      last === 'declined' || (last === 'unmerged' && earlier.every((link) => link.isMerge))
+      last === 'declined' || (last === 'unmerged' && newest?.isMerge !== false)
     if (isUndone) return doubted('merge-undone', [own, other])
     // The stored details count too, or a PID with the other's details would merge anybody.
     if (![own.identity, claim].every((each) => mayBeOnePerson(each, other.identity)))

@@ -32,6 +32,9 @@ export function mergePatient(
   const { fhir, cleared = [], leads = fhir === 'update' } = source
   const [before, sent, stamps] = [fieldsOf(stored), fieldsOf(incoming), stampsOf(stored)]
   const atMs = Date.parse(source.time ?? '') || updatedMs(incoming)
+  // Earlier releases stored a message's Patient whole, under a UUID and with the message's time.
+  if (!fhir && stamps.size === 0 && /^.{8}-.{4}-5.{3}-8/.test(String(stored?.['id'])))
+    for (const name of before.keys()) stamps.set(name, { leads: true, atMs: updatedMs(stored) })
   const fields = new Map(before)
   let isChanged = stored === undefined
   for (const name of new Set([...sent.keys(), ...cleared, ...before.keys()])) {
@@ -41,20 +44,20 @@ export function mergePatient(
       continue
     }
     const value = name === 'name' ? withFormerNames(sent.get(name), old) : sent.get(name)
-    // FHIR writes and earlier releases leave no stamp, and may have been the registration system.
+    // A FHIR write leaves no stamp, and may have come from the registration system.
     const last = stamp ?? (old && { leads: !fhir, atMs: 0 })
     if (last && fhir !== 'update') {
       const isNewer = atMs === 0 || atMs >= last.atMs
-      const isDeath = name === 'deceased' && isDead(value) && !old?.['deceasedDateTime']
+      const isDeath = name === 'deceased' && isDead(value) && !isEqual(value, old) && !old?.['deceasedDateTime']
       const wins = leads === last.leads || isDeath ? isNewer : leads
       if (!wins || saysLess(value, old) || (!leads && isDead(old) && !isDead(value))) continue
     }
-    if (last && isEqual(value, old) && (fhir || last.leads || !leads)) continue
+    // A field that is only repeated gets its new time if another field makes a version.
+    isChanged ||= !last || !isEqual(value, old) || (!fhir && leads && !last.leads)
     if (value === undefined) fields.delete(name)
     else fields.set(name, value)
-    if (!fhir) stamps.set(name, { leads, atMs })
+    if (!fhir) stamps.set(name, { leads, atMs: atMs || (last?.atMs ?? 0) })
     else if (stamp) stamps.set(name, { ...stamp, leads })
-    isChanged = true
   }
 
   const both = (path: string): unknown[] =>

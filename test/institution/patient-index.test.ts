@@ -1,4 +1,4 @@
-// Who a message is about, against a real custodian. patient-index.long.test.ts has the merges.
+// Who a message is about, against a real custodian. The gateway's tests have the merges.
 import t from 'tap'
 import { institutionAccount } from '../../client/account.ts'
 import { chainFromGenesis } from '../../client/chain.ts'

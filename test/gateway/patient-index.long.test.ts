@@ -1,0 +1,72 @@
+// Merges that messages ask for, and the identity of FHIR Patients, on a network.
+import { randomUUID } from 'node:crypto'
+import t from 'tap'
+import { mergedAccounts, unmergeAccounts } from '../../client/actions/merges.ts'
+import { resolvePatient } from '../../institution/patient-index/resolve.ts'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { patientMessage, patientOf } from '../helpers/patient-messages.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+const { fhir, institution } = await startSampleNetwork(t)
+const { client, door } = institution()
+const IDA = 'Marlow^Ida||19800102'
+
+async function send(...message) {
+  const results = []
+  for (const conversion of convertMessage(patientMessage(...message)).conversions)
+    results.push(await resolvePatient(institution(), conversion))
+  return results[0]
+}
+async function admit(person) {
+  const number = `${randomUUID()}^^^OAK^MR`
+  const pid = `${number}||${person}`
+  return { number, pid, mrg: `MRG|${number}`, account: (await send('A04', 1, pid)).account }
+}
+const sizeOf = async ({ account }) => (await mergedAccounts(client, account)).accounts.length
+
+await t.test('merges, chains, unmerges and their resends', LONG, async (t) => {
+  const people = [IDA, IDA, 'Unknown^Female||19750101', 'Marlow^Eve||19800102']
+  const [ida, double, unnamed, twin] = await Promise.all(people.map(admit))
+  t.match(await send('A40', 2, ida.pid, twin.mrg), { doubt: { reason: 'merge-mismatch' } })
+  const { conversion } = await send('A40', 3, double.pid, unnamed.mrg, `PID|2||${ida.pid}`, double.mrg)
+  t.equal(await sizeOf(ida), 3)
+  t.equal(patientOf(conversion).identifier.length, 1)
+  t.same((await send('R01', 4, `${unnamed.number}||${IDA}`)).account, unnamed.account)
+  t.same((await send('R01', 4, `${ida.number}~${double.pid}`)).account, ida.account)
+
+  const unmerge = () => send('A37', 5, ida.pid, `PID|2||${double.pid}`)
+  await unmerge()
+  t.same((await send('A40', 3, ida.pid, double.mrg)).merges, [])
+  t.same([await sizeOf(ida), await sizeOf(double)], [1, 2])
+  t.equal((await door.identity(ida.account)).identifiers.length, 1)
+  await send('A47', 6, ida.pid, double.mrg)
+  await unmerge()
+  t.equal(await sizeOf(ida), 3)
+
+  await unmergeAccounts(client, { from: double.account, into: ida.account })
+  t.match(await send('A40', 7, ida.pid, double.mrg), { doubt: { reason: 'merge-undone' } })
+})
+
+await t.test('FHIR twins stay apart, and only an update by id corrects', LONG, async (t) => {
+  const coding = [{ system: 'http://terminology.hl7.org/CodeSystem/v2-0203', code: 'SN' }]
+  const policy = { type: { coding }, system: 'https://plan.example', value: randomUUID() }
+  const [ida, eve] = ['ida', 'eve'].map((given) => ({
+    resourceType: 'Patient',
+    identifier: [policy, { system: `https://${given}.example`, value: randomUUID() }],
+    name: [{ family: 'Marlow', given: [given] }],
+    birthDate: '1980-01-02',
+  }))
+  const post = (patient) => fhir(1, 'POST', 'Patient', patient)
+  const { id } = (await post(ida)).json
+  t.equal((await post(eve)).status, 201)
+  t.equal((await post({ ...ida, name: eve.name })).status, 409)
+  const put = async (patient) => (await fhir(1, 'PUT', `Patient/${id}`, { ...patient, id })).status
+  t.equal(await put(eve), 409)
+  const statuses = []
+  for (const day of [3, 4, 5, 6]) statuses.push(await put({ ...ida, birthDate: `1980-01-0${day}` }))
+  t.same(statuses, [200, 200, 200, 403], 'corrections count as guesses')
+  t.same((await door.identity(fromHex(id))).birthDates, ['1980-01-05'])
+})
