@@ -97,11 +97,13 @@ export function differences(known: PatientIdentity, claim: PatientIdentity): Ide
 
 /**
  * `likely` are the accounts that the claim may mean; their details may still contradict it. The
- * returned claim marks the numbers that have turned out to be shared.
+ * returned claim marks the numbers that have turned out to be shared. A source that does not
+ * `register` patients is more likely to have mistyped one.
  */
 export function narrow(
   sent: PatientIdentity,
   candidates: readonly Candidate[],
+  registers = true,
 ): { readonly claim: PatientIdentity; readonly likely: readonly Candidate[] } {
   // A mother's record number stays hers, though her child's account lists it as shared.
   const isOwned = isAmong(candidates.flatMap(({ identity }) => mainNumber(identity) ?? []))
@@ -114,7 +116,9 @@ export function narrow(
     const isByNumber = sent.identifiers.some(({ system }) => system !== '')
     const mayBe = ({ identity }: Candidate): boolean =>
       !isByNumber || sent.names.length === 0 || hasSameName(identity, sent)
-    return { claim, likely: candidates.filter(mayBe) }
+    const likely = candidates.filter(mayBe)
+    // The sender takes its number to identify, so another name is a doubt and not a new patient.
+    return { claim, likely: likely.length === 0 && mainNumber(sent) ? candidates : likely }
   }
 
   const fits = ({ identity }: Candidate): boolean => differences(identity, claim).length === 0
@@ -128,6 +132,7 @@ export function narrow(
     // A dead person's number on somebody else is what identity fraud looks like.
     if (identity.deceased || common(other).some(isOwned)) continue
     const isKnownApart = fitting.length > 0 || hasOtherNumber(identity, claim)
+    if (!isKnownApart && !registers && !common(other).every(isSsn)) continue
     if (differences(identity, claim).length >= (isKnownApart ? 1 : 2))
       claim = withNotes(claim, { shared: common(other) })
   }

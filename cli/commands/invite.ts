@@ -87,7 +87,7 @@ async function run(options: InviteOptions): Promise<void> {
 
 async function inviteeOf(options: InviteOptions, { door }: Institution): Promise<Invitee> {
   const { role, specialty, licensed = false, identifier, subject, sameAs } = options
-  const known = subject && (await door.identity(subject))
+  const known = subject && (await door.patient(subject)).identity
   const name = options.name ?? known?.names[0]
   if (name === undefined) throw usage('give --name')
   if (role !== undefined)
@@ -101,6 +101,9 @@ async function inviteeOf(options: InviteOptions, { door }: Institution): Promise
     }
   if (specialty !== undefined || licensed) throw usage('--specialty and --licensed need --role')
   if (sameAs !== undefined) throw usage('--same-as needs --role')
+  // Whoever can correct the birth date must not get to choose the invitation's second factor.
+  if (options.birthDate === undefined && known?.notes?.formerBirthDates.length)
+    throw usage('a sender has corrected the birth date; ask the patient, and give --birth-date')
   const birthDate = options.birthDate ?? known?.birthDates[0] ?? ''
   if (!/^\d{4}-\d\d-\d\d$/.test(birthDate))
     throw usage('give --birth-date as YYYY-MM-DD for a patient, or --role for staff')

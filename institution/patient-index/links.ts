@@ -48,8 +48,7 @@ export async function changeLink(
   const isDue = isMerge ? !isMerged : isMerged || last === 'asked'
   if (isDue && isMerge) {
     const newest = earlier.toSorted((a, b) => Number(a.atMs - b.atMs)).at(-1)
-    const isUndone =
-      last === 'declined' || (last === 'unmerged' && newest?.isMerge !== false)
+    const isUndone = last === 'declined' || (last === 'unmerged' && newest?.isMerge !== false)
     if (isUndone) return doubted('merge-undone', [own, other])
     // The stored details count too, or a PID with the other's details would merge anybody.
     if (![own.identity, claim].every((each) => mayBeOnePerson(each, other.identity)))

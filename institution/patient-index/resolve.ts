@@ -66,8 +66,8 @@ export async function resolvePatient(
   const { event, patient: facts } = conversion
   const sent = claimOf(conversion)
   const candidates = await door.matchPatients(sent)
-  const { claim, likely } = narrow(sent, candidates)
   const leads = isRegistration(parts.senders, conversion)
+  const { claim, likely } = narrow(sent, candidates, leads || conversion.type === 'CDA')
   const statement = { claim, leads, event, atMs: Math.max(0, Date.parse(facts?.time ?? '') || 0) }
   const others = await findOthers(parts, conversion)
   const holders = others.flatMap((each) => each.holders)

@@ -48,7 +48,8 @@ export function mergePatient(
     const last = stamp ?? (old && { leads: !fhir, atMs: 0 })
     if (last && fhir !== 'update') {
       const isNewer = atMs === 0 || atMs >= last.atMs
-      const isDeath = name === 'deceased' && isDead(value) && !isEqual(value, old) && !old?.['deceasedDateTime']
+      const isDeath =
+        name === 'deceased' && isDead(value) && !isEqual(value, old) && !old?.['deceasedDateTime']
       const wins = leads === last.leads || isDeath ? isNewer : leads
       if (!wins || saysLess(value, old) || (!leads && isDead(old) && !isDead(value))) continue
     }

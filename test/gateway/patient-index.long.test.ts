@@ -31,7 +31,14 @@ await t.test('merges, chains, unmerges and their resends', LONG, async (t) => {
   const people = [IDA, IDA, 'Unknown^Female||19750101', 'Marlow^Eve||19800102']
   const [ida, double, unnamed, twin] = await Promise.all(people.map(admit))
   t.match(await send('A40', 2, ida.pid, twin.mrg), { doubt: { reason: 'merge-mismatch' } })
-  const { conversion } = await send('A40', 3, double.pid, unnamed.mrg, `PID|2||${ida.pid}`, double.mrg)
+  const { conversion } = await send(
+    'A40',
+    3,
+    double.pid,
+    unnamed.mrg,
+    `PID|2||${ida.pid}`,
+    double.mrg,
+  )
   t.equal(await sizeOf(ida), 3)
   t.equal(patientOf(conversion).identifier.length, 1)
   t.same((await send('R01', 4, `${unnamed.number}||${IDA}`)).account, unnamed.account)

@@ -146,6 +146,16 @@ t.test('a decision is remembered, and is safe to repeat', async (t) => {
   t.equal(await who('R01', own(8), IDA, { enrols: false }), 'unknown')
 })
 
+t.test("a laboratory's patient with another's regional number is in doubt", async (t) => {
+  const { who } = await open(t)
+  const regional = 'R1^^^REGION^PI'
+  const ida = await who('A04', `${own(1)}~${regional}`, IDA)
+  t.equal(await who('R01', `2^^^ASH^MR~${regional}`, TOM), 'mismatch')
+  const tom = await who('R01', `2^^^ASH^MR~${regional}`, TOM, { decision: 'new' })
+  t.same([await who('R01', '2^^^ASH^MR', TOM), await who('R01', regional, IDA)], [tom, ida])
+  t.equal(await who('R01', regional, EVE), 'several')
+})
+
 t.test('a change of number keeps the account and both numbers', async (t) => {
   const { who, send } = await open(t)
   const ida = await who('R01', own(1), IDA)

@@ -40,12 +40,15 @@ t.test('registration changes and clears single fields', async (t) => {
   t.notOk(apply(next, ['A08', 30, { 30: 'N' }]).deceasedDateTime)
 })
 
-t.test('a late message undoes neither a repeated field nor a Patient without sources', async (t) => {
-  const next = apply(full, ['A08', 30, { ...details, 13: '555-3' }])
-  t.equal(apply(next, ['A08', 20, { 11: '^^Stone' }]), next)
-  const earlier = { ...full, meta: { lastUpdated: full.meta.lastUpdated } }
-  t.equal(apply(earlier, ['A08', 5, { 11: '^^Stone' }]), earlier)
-})
+t.test(
+  'a late message undoes neither a repeated field nor a Patient without sources',
+  async (t) => {
+    const next = apply(full, ['A08', 30, { ...details, 13: '555-3' }])
+    t.equal(apply(next, ['A08', 20, { 11: '^^Stone' }]), next)
+    const earlier = { ...full, meta: { lastUpdated: full.meta.lastUpdated } }
+    t.equal(apply(earlier, ['A08', 5, { 11: '^^Stone' }]), earlier)
+  },
+)
 
 t.test('a retired number stays retired', async (t) => {
   const next = apply(full, ['A47', 20, { 3: '2^^^OAK^MR' }, 'MRG|1^^^OAK^MR'])

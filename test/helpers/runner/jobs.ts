@@ -28,6 +28,7 @@ const GROUPS = [
     'fhir-read',
     'visits',
     'merged',
+    'patient-index',
     'people',
     'callers',
     'fhir-write',
