@@ -63,6 +63,8 @@ export interface Hints {
   readonly keepsSetIds?: boolean
   /** The sender says that it changes something sent before. */
   readonly isChange?: boolean
+  /** It is no snapshot, whatever its sender's setting. */
+  readonly isPartial?: boolean
   /** The order is cancelled with its results, and not merely discontinued. */
   readonly cancels?: boolean
   /** What the event says has happened to a visit. The status follows from all events. */

@@ -1,4 +1,5 @@
 /** Parses FHIR JSON so that decimals keep their text: `1.50` is more precise than `1.5`. */
+import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import { checkDepth } from '../../interop/fhir/json-spans.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { badRequest, Refusal } from '../core/refusal.ts'
@@ -8,21 +9,7 @@ export type FhirJson = Record<string, unknown>
 
 export const DEPTH_MAX = 64
 
-const { rawJSON } = JSON as JSON & { rawJSON(text: string): object }
-const NUMBER = /[:,[]\s*(-?\d[\d.eE+-]*)(?=\s*[,}\]])/g
 const decoder = new TextDecoder('utf-8', { fatal: true })
-
-const survives = (source: string): boolean => String(Number(source)) === source
-
-const keepText = (_key: string, value: unknown, context?: { source: string }): unknown =>
-  typeof value === 'number' && !survives(context!.source) ? rawJSON(context!.source) : value
-
-/** A reviver is several times slower, so it runs only where a number may need it. */
-function parseText(text: string): unknown {
-  for (const [, source] of text.matchAll(NUMBER))
-    if (!survives(source!)) return JSON.parse(text, keepText)
-  return JSON.parse(text)
-}
 
 function decode(bytes: Uint8Array): string {
   try {
@@ -42,7 +29,7 @@ export function parseFhirJson(bytes: Uint8Array | undefined): FhirJson {
   if (first !== '{') throw badRequest('the body must be a FHIR resource, as a JSON object')
   try {
     checkDepth(text, DEPTH_MAX)
-    return parseText(text) as FhirJson
+    return parseWithDecimals(text) as FhirJson
   } catch (error) {
     if (errorCode(error) === 'FHIR_TOO_LARGE')
       throw badRequest(`the JSON nests deeper than ${DEPTH_MAX} levels`)

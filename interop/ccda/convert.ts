@@ -55,11 +55,12 @@ export function convertCcda(
   const salt = isEmpty(person['identifier']) ? sha256Hex(bytes) : ''
   if (salt !== '') output.warn('the patient has no identifier')
   const scope = { ...header, patient: output.addOnce(person, salt) }
-  output.addOnce(documentReference(scope, document, bytes))
+  const recorded = dateTime(scope, first(document, 'effectiveTime'))
+  output.addOnce(documentReference(scope, document, bytes, recorded))
   for (const path of UNMAPPED_HEADER) {
     all(document, path).forEach(() => output.skip(`header ${path.split('/').at(-1)}`))
   }
-  return { ...output.finish(), sender, type: 'CDA', event: '', isCharted: true }
+  return { ...output.finish(), recorded, sender, type: 'CDA', event: '', isCharted: true }
 }
 
 function originOf(document: Element): Origin {
@@ -78,10 +79,14 @@ function patientRole(document: Element): Element {
   throw new SteleError({ code: 'CCDA_NOT_ONE_PATIENT', message })
 }
 
-function documentReference(scope: Scope, document: Element, bytes: Uint8Array): Fields {
+function documentReference(
+  scope: Scope,
+  document: Element,
+  bytes: Uint8Array,
+  created: string | undefined,
+): Fields {
   const visit = first(document, 'componentOf/encompassingEncounter')
   const mappedVisit = visit && encounter(scope, visit)
-  const created = dateTime(scope, first(document, 'effectiveTime'))
   const title = textOf(first(document, 'title'))
   const custodian = first(document, CUSTODIAN)
   const original = {

@@ -1,23 +1,37 @@
 /** Maps an ADT message: the visit, with its allergies, diagnoses, procedures and observations. */
-import type { Chart } from './chart.ts'
-import { concept, conceptKey, standardConcept, TERMINOLOGY, UNKNOWN } from './codes.ts'
+import { settleVisit } from '../updates/visits.ts'
+import { addAllergies } from './allergies.ts'
+import type { Chart, Reference } from './chart.ts'
+import { concept, conceptKey, standardConcept, TERMINOLOGY } from './codes.ts'
 import { RESTRICTED } from './confidentiality.ts'
-import { clinician, identifier, identifierKey, type Identifier } from './datatypes.ts'
-import { table, type Element } from './json.ts'
+import {
+  clinician,
+  entityIdentifier,
+  identifier,
+  identifierKey,
+  type Identifier,
+} from './datatypes.ts'
+import { CLEARED, clearedPaths, table, type Element } from './json.ts'
 import { named, type Segment } from './message.ts'
 import { addObservations } from './observations.ts'
 
 const visitClass = table({ IMP: 'I B', AMB: 'O R', EMER: 'E', PRENC: 'P' })
-const statusByEvent = table({
-  'in-progress': 'A01 A02 A04 A06 A07 A12 A13 A22',
-  finished: 'A03',
-  planned: 'A05 A14',
-  cancelled: 'A11 A27 A38',
-  onleave: 'A21',
-  'entered-in-error': 'A23',
+const FACTS = Object.entries<Record<string, boolean>>({
+  'A01 A04': { begun: true, cancelled: false, deleted: false },
+  'A02 A06 A07 A12': { begun: true },
+  A03: { ended: true },
+  'A05 A14': { planned: true, calledOff: false },
+  A11: { cancelled: true },
+  A13: { begun: true, ended: false },
+  'A21 A53': { away: true },
+  'A22 A52': { begun: true, away: false },
+  A23: { deleted: true },
+  'A27 A38': { calledOff: true },
 })
-const allergyCategory = table({ medication: 'DA', food: 'FA', environment: 'EA AA PA LA' })
-const severity = table({ severe: 'SV', moderate: 'MO', mild: 'MI' })
+/** In other events, EVN-6 may repeat the time of the event that they update or cancel. */
+const MOVEMENTS = /^A(?:0[1-467]|2[12])$/
+/** Their PV1-45 holds a discharge that is undone or only planned. */
+const NOT_DISCHARGED = /^A(?:05|13|14|16|25)$/
 const verification = table({ provisional: 'A W', confirmed: 'F' })
 const PARTICIPANTS = [
   [7, 'ATND'],
@@ -38,9 +52,9 @@ export function mapAdmission(chart: Chart): void {
       .slice(1)
       .some(Boolean)
   ) {
-    chart.encounter = chart.add('Encounter', [visitKey], encounter(chart, pv1))
+    chart.encounter = addVisit(chart, pv1, visitKey)
   }
-  for (const al1 of named(segments, 'AL1')) addAllergy(chart, al1)
+  addAllergies(chart)
   for (const dg1 of named(segments, 'DG1')) addDiagnosis(chart, dg1, visitKey)
   for (const pr1 of named(segments, 'PR1')) addProcedure(chart, pr1, visitKey)
   addObservations(chart, segments, {})
@@ -54,20 +68,31 @@ export function visitNumber({ segments, pid, facility }: Chart): Identifier | un
   )
 }
 
-function encounter(chart: Chart, pv1: Segment): Element {
-  const { times, segments, event } = chart
-  const [pv2] = named(segments, 'PV2')
-  const [start, end] = [times.dateTime(pv1, 44), times.dateTime(pv1, 45)]
+function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
+  const { times, segments, event, facility } = chart
+  const [[pv2], [evn], [mrg]] = [
+    named(segments, 'PV2'),
+    named(segments, 'EVN'),
+    named(segments, 'MRG'),
+  ]
+  const start = times.dateTime(pv1, 44)
+  const end = NOT_DISCHARGED.test(event) ? undefined : times.dateTime(pv1, 45)
   const code = visitClass(pv1.get(2))
-  const status = statusByEvent(event) ?? (start && (code === 'PRENC' ? 'planned' : 'in-progress'))
-  const isOver = end !== undefined && event !== 'A13' && (status ?? 'in-progress') === 'in-progress'
+  const undone = event === 'A13' ? CLEARED : undefined
+  const facts = {
+    ...(start && { [code === 'PRENC' ? 'planned' : 'described']: true }),
+    ...((end || pv1.cleared(45) || pv1.first(2).sender.snapshots) && { ended: end !== undefined }),
+    ...FACTS.find(([events]) => events.split(' ').includes(event))?.[1],
+  }
+  const former = mrg && event === 'A50' ? identifier(mrg.first(5), facility, 'VN') : undefined
+  const period = times.period(start, end, 'PV1-45')
   const place = pv1.first(3)
-  return {
-    identifier: [visitNumber(chart)],
-    status: isOver ? 'finished' : (status ?? 'unknown'),
+  const visit = {
+    identifier: [visitNumber(chart), former && { use: 'old', ...former }],
+    status: settleVisit({}, facts)['status'],
     class: { system: `${TERMINOLOGY}/v3-${code ? 'ActCode' : 'NullFlavor'}`, code: code ?? 'UNK' },
-    type: [concept(pv1.first(4), 'HL70007')],
-    serviceType: concept(pv1.first(10), 'HL70069'),
+    type: pv1.cleared(4) ?? [concept(pv1.first(4), 'HL70007')],
+    serviceType: pv1.cleared(10) ?? concept(pv1.first(10), 'HL70069'),
     subject: chart.subject,
     participant: PARTICIPANTS.flatMap(([field, role]) =>
       pv1
@@ -78,13 +103,16 @@ function encounter(chart: Chart, pv1: Segment): Element {
             individual && { type: [standardConcept('v3-ParticipationType', role)], individual },
         ),
     ),
-    period: times.period(start, end, 'PV1-45'),
-    reasonCode: pv2?.all(3).map((reason) => concept(reason)),
-    hospitalization: {
-      admitSource: concept(pv1.first(14), 'HL70023'),
-      dischargeDisposition: concept(pv1.first(36), 'HL70112'),
+    period: {
+      start: pv1.cleared(44) ?? period['start'],
+      end: undone ?? pv1.cleared(45) ?? period['end'],
     },
-    location: [
+    reasonCode: pv2?.cleared(3) ?? pv2?.all(3).map((reason) => concept(reason)),
+    hospitalization: {
+      admitSource: pv1.cleared(14) ?? concept(pv1.first(14), 'HL70023'),
+      dischargeDisposition: undone ?? pv1.cleared(36) ?? concept(pv1.first(36), 'HL70112'),
+    },
+    location: pv1.cleared(3) ?? [
       {
         location: {
           display: [4, 1, 2, 3]
@@ -95,53 +123,46 @@ function encounter(chart: Chart, pv1: Segment): Element {
       },
     ],
   }
-}
-
-function addAllergy(chart: Chart, al1: Segment): void {
-  const code = concept(al1.first(3))
-  if (code === undefined) return void chart.warnings.add('an AL1 without an allergen was left out')
-  const manifestation = al1
-    .all(5)
-    .map((reaction) => ({ text: reaction(2) || reaction(1) || 'unknown' }))
-  const level = severity(al1.get(4))
-  const hasReaction = manifestation.length > 0 || level !== undefined
-  chart.add('AllergyIntolerance', [conceptKey(al1.first(3))], {
-    clinicalStatus: standardConcept('allergyintolerance-clinical', 'active'),
-    category: [allergyCategory(al1.get(2))],
-    code,
-    patient: chart.subject,
-    onsetDateTime: chart.times.dateTime(al1, 6),
-    reaction: hasReaction
-      ? [{ manifestation: manifestation.length > 0 ? manifestation : [UNKNOWN], severity: level }]
-      : [],
+  const gone = PARTICIPANTS.flatMap(([field, role]) =>
+    pv1.cleared(field) ? `participant.${role}` : [],
+  )
+  return chart.add('Encounter', [key], visit, [], {
+    facts,
+    cleared: [...clearedPaths(visit), ...gone],
+    occurred: evn && MOVEMENTS.test(event) ? times.instant(evn, 6) : undefined,
   })
 }
 
 function addDiagnosis(chart: Chart, dg1: Segment, visitKey: string): void {
   const code = describedConcept(dg1)
-  if (code === undefined) return void chart.warnings.add('a DG1 without a diagnosis was left out')
+  const number = entityIdentifier(dg1.first(20), chart.facility, 'diagnosis')
+  if (!code && !number) return void chart.warnings.add('a DG1 without a diagnosis was left out')
   const status = dg1.get(21) === 'D' ? 'entered-in-error' : verification(dg1.get(6))
   const condition = {
+    identifier: [number],
     verificationStatus: standardConcept('condition-ver-status', status),
     category: [standardConcept('condition-category', 'encounter-diagnosis')],
     code,
     subject: chart.subject,
     encounter: chart.encounter,
-    onsetDateTime: chart.times.dateTime(dg1, 5),
+    onsetDateTime: dg1.cleared(5) ?? chart.times.dateTime(dg1, 5),
     recordedDate: chart.times.dateTime(dg1, 19),
-    asserter: clinician(dg1.first(16)),
+    asserter: dg1.cleared(16) ?? clinician(dg1.first(16)),
   }
   const key = [visitKey, dg1.get(20) || conceptKey(dg1.first(3)) || dg1.get(4)]
-  chart.add('Condition', key, condition, /^Y/i.test(dg1.get(18)) ? [RESTRICTED] : [])
+  const labels = /^Y/i.test(dg1.get(18)) ? [RESTRICTED] : []
+  chart.add('Condition', key, condition, labels, { isPartial: dg1.get(21) !== '' })
 }
 
 function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
   const code = describedConcept(pr1)
-  if (code === undefined) return void chart.warnings.add('a PR1 without a procedure was left out')
+  const number = entityIdentifier(pr1.first(19), chart.facility, 'procedure')
+  if (!code && !number) return void chart.warnings.add('a PR1 without a procedure was left out')
   const key = pr1.get(19) || `${conceptKey(pr1.first(3)) || pr1.get(4)} ${pr1.get(5)}`
   const performedDateTime = chart.times.dateTime(pr1, 5)
   const status = performedDateTime === undefined ? 'unknown' : 'completed'
-  chart.add('Procedure', [visitKey, key], {
+  const procedure = {
+    identifier: [number],
     status: pr1.get(20) === 'D' ? 'entered-in-error' : status,
     code,
     subject: chart.subject,
@@ -150,8 +171,9 @@ function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
     performer: [11, 12, 8]
       .flatMap((field) => pr1.all(field))
       .map((xcn) => ({ actor: clinician(xcn) })),
-    reasonCode: [concept(pr1.first(15))],
-  })
+    reasonCode: pr1.cleared(15) ?? [concept(pr1.first(15))],
+  }
+  chart.add('Procedure', [visitKey, key], procedure, [], { isPartial: pr1.get(20) !== '' })
 }
 
 /** DG1 and PR1 have a coding method, a code and a description in fields 2 to 4. */

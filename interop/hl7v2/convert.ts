@@ -11,7 +11,7 @@ import { mapImmunizations } from './immunizations.ts'
 import { checkLimit, cutBefore, parseMessage, type Message, type Segment } from './message.ts'
 import { mapAdministrations, mapOrders } from './orders.ts'
 import { addPatient } from './patient.ts'
-import { mapResults } from './results.ts'
+import { mapLabResults, mapResults } from './results.ts'
 import { malformed, splitMessages } from './split.ts'
 
 export interface ConvertedMessage {
@@ -23,6 +23,7 @@ export interface ConvertedMessage {
 const MAPPINGS: ReadonlyMap<string, (chart: Chart) => void> = new Map([
   ['ADT', mapAdmission],
   ['ORU', mapResults],
+  ['OUL', mapLabResults],
   ['VXU', mapImmunizations],
   ['MDM', mapDocument],
   ['RAS', mapAdministrations],

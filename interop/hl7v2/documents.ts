@@ -30,17 +30,16 @@ export function mapDocument(chart: Chart): void {
   const parent = entityIdentifier(txa.first(13), facility, 'document')
   const isCancelled = event === 'T11' || txa.get(19) === 'CA'
   const status = txa.get(19) === 'OB' ? 'superseded' : 'current'
-  // A notice without content must not hide the text of an earlier message, unless it cancels it.
   const isNotice = attachments.length === 0 && !isCancelled && status === 'current'
   const key = [identifierKey(number) ?? chart.digest, isNotice ? 'notice' : 'content']
-  chart.add('DocumentReference', key, {
+  const document = {
     masterIdentifier: number,
     status: isCancelled ? 'entered-in-error' : status,
     docStatus: completion(txa.get(17)),
     type: concept(txa.first(2), 'HL70270'),
     subject: chart.subject,
     date: times.instant(txa, 6) ?? times.instant(txa, 4),
-    author: txa.all(9).map(clinician),
+    author: txa.cleared(9) ?? txa.all(9).map(clinician),
     authenticator: clinician(txa.first(22)) ?? clinician(txa.first(10)),
     relatesTo: parent &&
       relation(event) && [{ code: relation(event), target: { identifier: parent } }],
@@ -49,6 +48,17 @@ export function mapDocument(chart: Chart): void {
       (attachment) => ({ attachment }),
     ),
     context: { encounter: [chart.encounter], period: { start: times.dateTime(txa, 4) } },
+  }
+  // An addendum under its parent's number must not replace the parent's text.
+  const isInParent =
+    relation(event) === 'appends' && identifierKey(parent ?? number) === identifierKey(number)
+  chart.add('DocumentReference', key, document, [], {
+    defaults: [
+      ...(document.status === 'current' ? ['status'] : []),
+      ...(attachments.length === 0 ? ['content'] : []),
+    ],
+    isPartial: attachments.length === 0,
+    subId: isInParent ? JSON.stringify(attachments) : '',
   })
   addObservations(
     chart,

@@ -2,6 +2,7 @@
 import type { Chart } from './chart.ts'
 import { concept, conceptKey, standardConcept, UNKNOWN } from './codes.ts'
 import { clinician, entityIdentifier, identifierKey, quantity } from './datatypes.ts'
+import { CLEARED } from './json.ts'
 import { cutOrders, named, type Segment } from './message.ts'
 import { addObservations } from './observations.ts'
 
@@ -38,7 +39,7 @@ function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]):
     (values?.all(field) ?? [])
       .map(clinician)
       .map((actor) => actor && { function: standardConcept('v2-0443', role), actor })
-  const partOf = chart.add('Immunization', [key], {
+  const immunization = {
     identifier: [filler],
     status: rxa.get(21) === 'D' ? 'entered-in-error' : status,
     statusReason: reason ?? refusal,
@@ -49,16 +50,20 @@ function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]):
     recorded: times.dateTime(rxa, 22) ?? (orc && times.dateTime(orc, 9)),
     primarySource: isHistorical || source === '00' ? !isHistorical : undefined,
     reportOrigin: isHistorical ? concept(rxa.first(9), 'NIP001') : undefined,
-    manufacturer: { display: rxa.get(17, 2) || rxa.get(17) },
-    lotNumber: rxa.get(15),
-    expirationDate: times.date(rxa, 16),
-    site: rxr && concept(rxr.first(2), 'HL70163'),
-    route: rxr && concept(rxr.first(1), 'HL70162'),
+    manufacturer: rxa.cleared(17) ?? { display: rxa.get(17, 2) || rxa.get(17) },
+    lotNumber: rxa.cleared(15) ?? rxa.get(15),
+    expirationDate: rxa.cleared(16) ?? times.date(rxa, 16),
+    site: rxr && (rxr.cleared(2) ?? concept(rxr.first(2), 'HL70163')),
+    route: rxr && (rxr.cleared(1) ?? concept(rxr.first(1), 'HL70162')),
     doseQuantity:
-      Number(rxa.get(6)) === UNKNOWN_AMOUNT ? undefined : quantity(rxa.get(6), rxa.first(7)),
+      Number(rxa.get(6)) === UNKNOWN_AMOUNT
+        ? undefined
+        : (rxa.cleared(6) ?? quantity(rxa.get(6), rxa.first(7))),
     performer: [...performers(rxa, 10, 'AP'), ...performers(orc, 12, 'OP')],
-    reasonCode: rxa.all(19).map((indication) => concept(indication)),
-    isSubpotent: completion === 'PA' || undefined,
-  })
-  addObservations(chart, order, { key, effective: given, partOf })
+    reasonCode: rxa.cleared(19) ?? rxa.all(19).map((indication) => concept(indication)),
+    isSubpotent: completion === 'PA' || (completion && CLEARED),
+  }
+  const hints = { isChange: /^[UD]$/.test(rxa.get(21)), cancels: rxa.get(21) === 'D' }
+  const partOf = chart.add('Immunization', [key], immunization, [], hints)
+  chart.adopt(partOf, addObservations(chart, order, { key, effective: given, partOf }))
 }

@@ -1,9 +1,9 @@
 /** Maps OBX segments, with the NTE segments after them, to Observations and documents. */
 import type { Chart, Reference } from './chart.ts'
 import { concept, conceptKey, clinicalSystem, LOINC, standardConcept, UNKNOWN } from './codes.ts'
-import { clinician } from './datatypes.ts'
-import { table, type Element } from './json.ts'
-import { cutBefore, type Segment, type Value } from './message.ts'
+import { clinician, entityIdentifier } from './datatypes.ts'
+import { clearedPaths, table, type Element } from './json.ts'
+import { cutBefore, named, type Segment, type Value } from './message.ts'
 import {
   attachmentsOf,
   referenceRange,
@@ -21,6 +21,9 @@ export interface Heading {
   readonly category?: string | undefined
   readonly specimen?: Reference | undefined
   readonly partOf?: Reference
+  readonly recorded?: string | undefined
+  /** Sets these apart from the order's other OBX segments. */
+  readonly subId?: string
 }
 
 const status = table({
@@ -31,6 +34,11 @@ const status = table({
   registered: 'I O',
   cancelled: 'X N',
   'entered-in-error': 'D W',
+})
+const documentStatus = table({
+  preliminary: 'PRELIMINARY',
+  final: 'FINAL',
+  amended: 'CORRECTED AMENDED',
 })
 const FLAGS = new Set(
   'L H LL HH LU HU < > N A AA U D B W S R I POS NEG IND DET ND RR WR NR'.split(' '),
@@ -55,17 +63,25 @@ export function addObservations(
     previous = segment
     return starts
   })
-  return groups.flatMap((group) => addObservation(chart, group, heading))
+  const keepsSetIds = named(segments, 'OBX').some((obx, at) => Number(obx.get(1)) > at + 1)
+  return groups.flatMap((group) => addObservation(chart, group, heading, keepsSetIds))
+}
+
+function notesOf(group: readonly Segment[], main: string): Segment[] {
+  const end = group.findIndex(({ name }) => ![main, 'NTE', 'PRT', 'TCD', 'SID'].includes(name))
+  return named(end < 0 ? group : group.slice(0, end), 'NTE')
 }
 
 /** The text of the NTE segments that directly follow a segment. */
 export function notesAfter(group: readonly Segment[], main: string): string {
-  const end = group.findIndex(({ name }) => ![main, 'NTE', 'PRT'].includes(name))
-  return (end < 0 ? group : group.slice(0, end))
-    .flatMap((segment) => (segment.name === 'NTE' ? textOf(segment, 3) : []))
+  return notesOf(group, main)
+    .map((nte) => textOf(nte, 3))
     .join('\n')
     .trim()
 }
+
+export const notesCleared = (group: readonly Segment[], main: string): symbol | undefined =>
+  notesOf(group, main)[0]?.cleared(3)
 
 /** A long text comes as one OBX for each line. */
 function continuesText(first: Segment, next: Segment): boolean {
@@ -73,26 +89,47 @@ function continuesText(first: Segment, next: Segment): boolean {
   return ['TX', 'FT'].includes(valueType(first)) && [2, 3, 4, 11, 14].every(isSame)
 }
 
-function addObservation(chart: Chart, group: readonly Segment[], heading: Heading): Reference | [] {
+function addObservation(
+  chart: Chart,
+  group: readonly Segment[],
+  heading: Heading,
+  keepsSetIds: boolean,
+): Reference | [] {
   const { times, subject, encounter } = chart
   const obx = group[0]!
   const [name, type] = [obx.first(3), valueType(obx)]
   const code = concept(name) ?? UNKNOWN
   const key = [heading.key ?? (obx.get(14) || chart.digest), conceptKey(name), obx.get(4)]
   const state = status(obx.get(11)) ?? heading.status ?? 'unknown'
+  const isStatusOnly = obx.get(11).toUpperCase() === 'U'
+  const hints = {
+    recorded: heading.recorded,
+    subId: (heading.subId ?? '') + obx.get(4),
+    setId: Number.parseInt(obx.get(1).slice(0, 9)) || undefined,
+    keepsSetIds,
+    isChange: isStatusOnly,
+    isPartial: isStatusOnly,
+  }
   if (type === 'ED' || type === 'RP') {
     const content = attachmentsOf(chart, obx).map((attachment) => ({ attachment }))
     const isError = state === 'entered-in-error'
     if (content.length === 0 && !isError) return []
-    chart.add('DocumentReference', key, {
-      status: isError ? state : 'current',
-      type: concept(name),
-      subject,
-      date: times.instant(obx, 14),
-      description: notesAfter(group, 'OBX'),
-      content: content.length > 0 ? content : [{ attachment: UNKNOWN }],
-      context: { encounter: [encounter] },
-    })
+    chart.add(
+      'DocumentReference',
+      key,
+      {
+        status: isError ? state : 'current',
+        docStatus: documentStatus(state),
+        type: concept(name),
+        subject,
+        date: times.instant(obx, 14),
+        description: notesAfter(group, 'OBX'),
+        content: content.length > 0 ? content : [{ attachment: UNKNOWN }],
+        context: { encounter: [encounter] },
+      },
+      [],
+      hints,
+    )
     return []
   }
   const lines = group.filter((segment) => segment.name === 'OBX')
@@ -108,27 +145,33 @@ function addObservation(chart: Chart, group: readonly Segment[], heading: Headin
         ]
       : valuesOf(chart, obx)
   const isVital = clinicalSystem(name(3)) === LOINC && VITAL_SIGNS.has(name(1))
-  return chart.add('Observation', key, {
+  const [time, text] = [times.dateTime(obx, 14), notesAfter(group, 'OBX')]
+  const observation = {
+    identifier: [entityIdentifier(obx.first(21), chart.facility, 'observation')],
     partOf: [heading.partOf],
     status: state,
     category: [standardConcept('observation-category', isVital ? 'vital-signs' : heading.category)],
     code,
     subject,
     encounter,
-    effectiveDateTime: times.dateTime(obx, 14) ?? heading.effective,
+    effectiveDateTime: time ?? heading.effective,
     issued: times.instant(obx, 19),
-    performer: [...obx.all(16).map(clinician), { display: obx.get(23) }],
+    performer: obx.cleared(16) ?? [...obx.all(16).map(clinician), { display: obx.get(23) }],
     ...(values.length === 1 && values[0]),
     dataAbsentReason:
       values.length === 0 ? standardConcept('data-absent-reason', 'unknown') : undefined,
-    interpretation: obx.all(8).map(interpretation),
-    note: [{ text: notesAfter(group, 'OBX') }],
-    bodySite: concept(obx.first(20)),
-    method: concept(obx.first(17)),
+    interpretation: obx.cleared(8) ?? obx.all(8).map(interpretation),
+    note: text ? [{ text }] : notesCleared(group, 'OBX'),
+    bodySite: obx.cleared(20) ?? concept(obx.first(20)),
+    method: obx.cleared(17) ?? concept(obx.first(17)),
     specimen: heading.specimen,
-    referenceRange: [referenceRange(obx)],
+    referenceRange: obx.cleared(7) ?? [referenceRange(obx)],
     component: values.length > 1 ? values.map((value) => ({ code, ...value })) : [],
-  })
+  }
+  const value = isStatusOnly ? undefined : obx.cleared(5)
+  const cleared = clearedPaths({ ...observation, value, unit: obx.cleared(6) })
+  const defaults = time === undefined ? ['effectiveDateTime'] : []
+  return chart.add('Observation', key, observation, [], { ...hints, cleared, defaults })
 }
 
 function interpretation(flag: Value): Element | undefined {

@@ -69,7 +69,7 @@ function numbersOf({ facility }: Chart, order: readonly Segment[]): Identifier[]
   )
 }
 
-function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolean): void {
+export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolean): void {
   const [[orc], [obr], diagnoses] = [named(order, 'ORC'), named(order, 'OBR'), named(order, 'DG1')]
   const identifier = numbersOf(chart, order)
   const control = orc?.get(1).toUpperCase() ?? 'NW'

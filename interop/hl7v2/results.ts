@@ -1,10 +1,11 @@
-/** Maps an ORU message: a DiagnosticReport for each OBR, with its Observations and Specimens. */
+/** Maps an ORU or OUL message: a DiagnosticReport for each OBR, with its Observations and Specimens. */
 import type { Chart, Reference } from './chart.ts'
 import { concept, conceptKey, UNKNOWN } from './codes.ts'
 import { entityIdentifier, identifierKey, type Identifier } from './datatypes.ts'
 import { table } from './json.ts'
 import { cutBefore, cutOrders, named, type Segment } from './message.ts'
-import { addObservations, notesAfter } from './observations.ts'
+import { addObservations, notesAfter, notesCleared } from './observations.ts'
+import { addOrder } from './orders.ts'
 
 const reportStatus = table({
   registered: 'O I S',
@@ -20,17 +21,49 @@ const category = table({
   imaging: 'CT CUS NMR NMS OUS RAD RUS RX VUS XRC',
 })
 
+const isCancellation = (orc: Segment | undefined): boolean =>
+  /^(?:CA|OC|CR)$/i.test(orc?.get(1) ?? '')
+
 export function mapResults(chart: Chart): void {
   const [beforeOrders, ...orders] = cutOrders(chart.segments, 'OBR')
   addObservations(chart, beforeOrders, {})
   for (const order of orders) {
     const at = order.findIndex(({ name }) => name === 'OBR')
+    const [orc] = named(order, 'ORC')
     addObservations(chart, at < 0 ? order : order.slice(0, at), {})
-    if (at >= 0) addReport(chart, order.slice(at), named(order, 'ORC')[0])
+    if (at >= 0) addReport(chart, order.slice(at), orc)
+    else if (isCancellation(orc)) addOrder(chart, [orc!], false)
+  }
+}
+
+/** R22 and R23 have a specimen before its orders, R24 before an order's results. ORC follows OBR. */
+export function mapLabResults(chart: Chart): void {
+  const { segments } = chart
+  const firstOf = (...names: string[]): string | undefined =>
+    segments.find(({ name }) => names.includes(name))?.name
+  const ordersIn = (list: readonly Segment[]): [Segment[], ...Segment[][]] =>
+    firstOrder === 'ORC' ? cutOrders(list, 'OBR') : cutBefore(list, ({ name }) => name === 'OBR')
+  const [firstOrder, isBySpecimen] = [firstOf('ORC', 'OBR'), firstOf('SPM', 'OBR') === 'SPM']
+  for (const group of cutBefore(segments, ({ name }) => isBySpecimen && name === 'SPM')) {
+    const [head, ...orders] = ordersIn(group)
+    let specimen = head[0]?.name === 'SPM' && named(group, 'OBR').length > 0 ? head : []
+    if (specimen.length === 0) addObservations(chart, head, {})
+    for (const order of orders) {
+      const own = order.filter(({ name }) => name !== 'ORC')
+      const at = own.findIndex(({ name }) => name === 'OBR')
+      addObservations(chart, at < 0 ? own : own.slice(0, at), {})
+      if (at < 0) continue
+      const from = own.findIndex(({ name }) => name === 'SPM')
+      const to = own.findLastIndex(({ name }) => name === 'SPM' || name === 'SAC')
+      const inner = from > at ? own.splice(from, to + 1 - from) : []
+      addReport(chart, [...own.slice(at), ...inner, ...specimen], named(order, 'ORC')[0])
+      specimen = specimen.slice(0, 1)
+    }
   }
 }
 
 function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | undefined): void {
+  const countBefore = chart.added.length
   const { times, facility } = chart
   const obr = segments[0]!
   const number = (field: number, type: string): Identifier | undefined => {
@@ -48,8 +81,11 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
   const key = JSON.stringify([order, conceptKey(obr.first(4)), obr.get(26, 1), obr.get(26, 2)])
   const [results, ...specimenGroups] = cutBefore(segments, ({ name }) => name === 'SPM')
   const specimens = specimenGroups.map(([spm]) => addSpecimen(chart, spm!, key))
+  const cancels = isCancellation(orc) || reportStatus(obr.get(25)) === 'cancelled'
+  const recorded = times.instant(obr, 22)
   const heading = {
     key,
+    recorded,
     effective: times.dateTime(obr, 7),
     status: resultStatus(obr.get(25)),
     category: category(obr.get(24)) ?? (specimens.length > 0 ? 'laboratory' : undefined),
@@ -57,21 +93,30 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
   }
   const result = addObservations(chart, results, heading)
   specimenGroups.forEach((group, at) => {
-    addObservations(chart, group, { ...heading, key: `${key} SPM`, specimen: specimens[at] })
+    addObservations(chart, group, {
+      ...heading,
+      key: `${key} SPM`,
+      specimen: specimens[at],
+      subId: `SPM ${at} `,
+    })
   })
-  chart.add('DiagnosticReport', [key], {
+  const members = chart.added.slice(countBefore)
+  const report = {
     identifier: [placer, filler],
-    status: reportStatus(obr.get(25)) ?? 'unknown',
+    status: cancels ? 'cancelled' : (reportStatus(obr.get(25)) ?? 'unknown'),
     category: [concept(obr.first(24), 'HL70074')],
     code: concept(obr.first(4)) ?? UNKNOWN,
     subject: chart.subject,
     encounter: chart.encounter,
     effectiveDateTime: heading.effective,
-    issued: times.instant(obr, 22),
+    issued: recorded,
     specimen: specimens,
     result,
-    conclusion: notesAfter(segments, 'OBR'),
-  })
+    conclusion: notesAfter(segments, 'OBR') || notesCleared(segments, 'OBR'),
+  }
+  const subId = `${obr.get(26, 1)} ${obr.get(26, 2)}`.trim()
+  const hints = { recorded, cancels, subId, isPartial: result.length === 0 }
+  chart.adopt(chart.add('DiagnosticReport', [key], report, [], hints), members)
 }
 
 function addSpecimen(chart: Chart, spm: Segment, orderKey: string): Reference {

@@ -1,0 +1,65 @@
+/** Maps AL1 and IAM segments, which agree in their first five fields, to AllergyIntolerances. */
+import type { Chart } from './chart.ts'
+import { concept, conceptKey, standardConcept, UNKNOWN } from './codes.ts'
+import { entityIdentifier } from './datatypes.ts'
+import { clearedPaths, table, type Element } from './json.ts'
+import type { Segment } from './message.ts'
+
+const category = table({ medication: 'DA', food: 'FA', environment: 'EA AA PA LA' })
+const severity = table({ severe: 'SV', moderate: 'MO', mild: 'MI' })
+/** HL7 tables 0436 and 0438. */
+const kind = table({ allergy: 'AL', intolerance: 'IN' })
+const verification = table({ confirmed: 'C I', unconfirmed: 'U P S D', 'entered-in-error': 'E' })
+
+export function addAllergies(chart: Chart): void {
+  for (const segment of chart.segments) {
+    if (segment.name === 'AL1' || segment.name === 'IAM') addAllergy(chart, segment)
+  }
+}
+
+function addAllergy(chart: Chart, segment: Segment): void {
+  const iam = segment.name === 'IAM' ? segment : undefined
+  const code = concept(segment.first(3))
+  if (code === undefined && !iam?.get(7))
+    return void chart.warnings.add(`an ${segment.name} without an allergen was left out`)
+  const manifestation = segment
+    .all(5)
+    .map((reaction) => ({ text: reaction(2) || reaction(1) || 'unknown' }))
+  const level = severity(segment.get(4))
+  const hasReaction = manifestation.length > 0 || level !== undefined
+  const onset = iam ? 11 : 6
+  const allergy = {
+    clinicalStatus: standardConcept('allergyintolerance-clinical', 'active'),
+    category: segment.cleared(2) ?? [category(segment.get(2))],
+    code,
+    patient: chart.subject,
+    onsetDateTime: segment.cleared(onset) ?? chart.times.dateTime(segment, onset),
+    reaction: hasReaction
+      ? [{ manifestation: manifestation.length > 0 ? manifestation : [UNKNOWN], severity: level }]
+      : [],
+    ...(iam && detailsOf(chart, iam)),
+  }
+  const reaction = { severity: segment.cleared(4), manifestation: segment.cleared(5) }
+  chart.add('AllergyIntolerance', [conceptKey(segment.first(3)) || iam?.get(7)], allergy, [], {
+    cleared: clearedPaths({ ...allergy, reaction }),
+    isChange: /^U$/i.test(iam?.get(6) ?? ''),
+    isPartial: iam !== undefined,
+    defaults: iam && /^X$/i.test(iam.get(6)) && !iam.get(17) ? ['clinicalStatus'] : [],
+  })
+}
+
+function detailsOf({ times, facility }: Chart, iam: Segment): Element {
+  const verdict = /^D$/i.test(iam.get(6)) ? 'entered-in-error' : verification(iam.get(17))
+  const status = [6, 17].some((field) => /^I$/i.test(iam.get(field))) ? 'inactive' : 'active'
+  return {
+    identifier: [entityIdentifier(iam.first(7), facility, 'allergy')],
+    clinicalStatus: standardConcept(
+      'allergyintolerance-clinical',
+      verdict === 'entered-in-error' ? undefined : status,
+    ),
+    verificationStatus: standardConcept('allergyintolerance-verification', verdict),
+    type: iam.cleared(9) ?? kind(iam.get(9)),
+    recordedDate: times.dateTime(iam, 13),
+    note: iam.cleared(8) ?? [{ text: iam.first(8).text() }],
+  }
+}

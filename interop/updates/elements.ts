@@ -1,0 +1,85 @@
+/** Reads the elements that identify a resource, whatever its type. */
+import { asText, valuesAt } from '../fhir/json.ts'
+import type { Resource } from './view.ts'
+
+const CONCEPTS = ['code', 'vaccineCode', 'medicationCodeableConcept', 'relationship', 'type']
+const TIMES = ['effective', 'performed', 'occurrence'].flatMap((name) => [
+  `${name}DateTime`,
+  `${name}Period.start`,
+])
+
+export const typeOf = (resource: Resource): string => resource['resourceType'] as string
+export const idOf = (resource: Resource): string => resource['id'] as string
+export const isEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
+
+/** The first text on any of the paths, or an empty one. */
+export function textAt(value: unknown, ...paths: string[]): string {
+  for (const path of paths) {
+    const text = asText(valuesAt(value, path)[0])
+    if (text !== undefined) return text
+  }
+  return ''
+}
+
+/** The sender's own code, or else its words. A specimen has its number instead. */
+export function codeOf(resource: Resource): string {
+  if (typeOf(resource) === 'Specimen') return textAt(resource, 'identifier.value')
+  const name = CONCEPTS.find((each) => each in resource) ?? 'description'
+  return textAt(resource, `${name}.coding.code`) || textAt(resource, `${name}.text`).toLowerCase()
+}
+
+export const timeOf = (resource: Resource): string => textAt(resource, ...TIMES, 'period.start')
+export const msOf = (time = ''): number | undefined => Date.parse(time) || undefined
+
+/** A time without an offset is stored as UTC until its sender gets a time zone. */
+export function isSameTime(a: Resource, b: Resource): boolean {
+  const [one, other] = [timeOf(a), timeOf(b)]
+  if (msOf(one) === msOf(other)) return true
+  return one.endsWith('Z') !== other.endsWith('Z') && one.slice(0, 19) === other.slice(0, 19)
+}
+
+/** A placer and a filler may count in one namespace, so the kind is part of the number. */
+export function numberOf(identifier: unknown): string {
+  const kind = /^(?:PLAC|FILL)$/.exec(textAt(identifier, 'type.coding.code'))?.[0] ?? ''
+  const number = `${kind}${textAt(identifier, 'system')}|${textAt(identifier, 'value')}`
+  // Release 0.2.0 stored a C-CDA id under 2.25 without a system.
+  return number.replace(/^\|(2\.25\.[\d.]+):/, 'urn:oid:$1|')
+}
+
+export const numbersOf = (resource: Resource): string[] =>
+  ['identifier', 'masterIdentifier'].flatMap((name) => valuesAt(resource, name)).map(numberOf)
+
+/** Whether both have numbers that begin with `kind`, and share none. */
+export function haveOtherNumbers(a: Resource, b: Resource, kind = ''): boolean {
+  const of = (each: Resource): string[] => numbersOf(each).filter((one) => one.startsWith(kind))
+  const [own, other] = [of(a), new Set(of(b))]
+  return own.length > 0 && other.size > 0 && !own.some((number) => other.has(number))
+}
+
+export const isValue = (name: string): boolean => /^(?:value[A-Z]|component$)/.test(name)
+
+/** An Observation's value, as text to compare. */
+export function valueOf(resource: Resource): string {
+  const parts = Object.entries(resource).filter(([name]) => isValue(name))
+  return parts.length === 0 ? '' : JSON.stringify(parts)
+}
+
+export const isVitalSign = (resource: Resource): boolean =>
+  textAt(resource, 'category.coding.code') === 'vital-signs'
+
+export const citedIds = (resource: Resource, path: string): string[] =>
+  valuesAt(resource, path).map((each) => textAt(each, 'reference').replace(/^.*[:/]/, ''))
+
+export const statusConcept = (system: string, code: string): Resource => ({
+  coding: [{ system: `http://terminology.hl7.org/CodeSystem/${system}`, code }],
+})
+
+/** JSON with the top-level members in order. */
+export const canonical = (resource: Resource): string =>
+  JSON.stringify(
+    Object.fromEntries(
+      Object.keys(resource)
+        .sort()
+        .map((key) => [key, resource[key]]),
+    ),
+  )

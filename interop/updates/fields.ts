@@ -1,0 +1,60 @@
+/** Splits a resource into the fields that a message can change separately, and joins them again. */
+import { groupBy } from '../../primitives/group-by.ts'
+import { asList, asObject } from '../fhir/json.ts'
+import { isValue, textAt, typeOf } from './elements.ts'
+import { originOf } from './keys.ts'
+import type { Resource } from './view.ts'
+
+/** Each field is a part of the resource, such as `{ period: { end } }` under `period.end`. */
+export type Fields = Map<string, Resource>
+
+const CHOICE = /^(effective|onset|performed|occurrence|medication|asNeeded)[A-Z]/
+const STATUS = /^(?:clinicalStatus|statusReason|abatement[A-Z]\w+)$/
+const UNKNOWN =
+  /^\{"\w+":[[{]*(?:"\w+":[[{]*)?"extension":\[\{"url":"[^"]*\/data-absent-reason"[^{]*$/
+
+export function fieldOf(name: string): string {
+  if (isValue(name) || name === 'dataAbsentReason') return 'value'
+  if (name === 'contained' || name === 'supportingInformation') return 'medication'
+  return STATUS.test(name) ? 'status' : (CHOICE.exec(name)?.[1] ?? name)
+}
+
+export function split(resource: Resource): Fields {
+  const fields: Fields = new Map()
+  const isMessage = originOf(resource) !== 'document'
+  for (const [name, value] of Object.entries(resource)) {
+    if (value === undefined || /^(?:resourceType|id|meta|identifier)$/.test(name)) continue
+    const hasParts =
+      /^(?:period|hospitalization|facts|reaction|dispenseRequest)$/.test(name) ||
+      (name === 'context' && typeOf(resource) === 'DocumentReference')
+    if (isMessage && name === 'participant') {
+      for (const [role, list] of groupBy(asList(value), (each) => textAt(each, 'type.coding.code')))
+        fields.set(`${name}.${role}`, { [name]: list })
+    } else if (isMessage && hasParts && asList(value).length === 1) {
+      for (const [key, part] of Object.entries(asObject(asList(value)[0]) ?? {}))
+        fields.set(`${name}.${key}`, { [name]: { [key]: part } })
+    } else fields.set(fieldOf(name), { ...fields.get(fieldOf(name)), [name]: value })
+  }
+  return fields
+}
+
+export function join(fields: Fields): Record<string, unknown> {
+  const body: Record<string, unknown> = {}
+  for (const [name, value] of [...fields.values()].flatMap((part) => Object.entries(part))) {
+    if (!Object.hasOwn(body, name)) body[name] = value
+    else if (Array.isArray(value)) body[name] = [...asList(body[name]), ...value]
+    else body[name] = { ...asObject(body[name]), ...asObject(value) }
+  }
+  const reaction = asObject(body['reaction'])
+  if (reaction) body['reaction'] = [{ manifestation: [{ text: 'unknown' }], ...reaction }]
+  return body
+}
+
+/** Whether a converter wrote it only because FHIR requires something there. */
+export function isPlaceholder(field: Resource): boolean {
+  return (
+    textAt(field, 'status', 'occurrenceString', 'dataAbsentReason.coding.code') === 'unknown' ||
+    textAt(field, 'class.code') === 'UNK' ||
+    UNKNOWN.test(JSON.stringify(field))
+  )
+}

@@ -1,0 +1,168 @@
+/** Finds the record that a report, an order, a visit or another independent resource continues. */
+import { CANDIDATES_MAX, distinct, type Draft, type Item } from './draft.ts'
+import {
+  citedIds,
+  codeOf,
+  haveOtherNumbers,
+  idOf,
+  isEqual,
+  isSameTime,
+  numbersOf,
+  textAt,
+  timeOf,
+  typeOf,
+  valueOf,
+} from './elements.ts'
+import { DOCUMENTS_KEY, EVENTS, identityKeys, numberKeys, originOf, visitKey } from './keys.ts'
+import { inferState } from './merge.ts'
+import { stateOf, withState } from './state.ts'
+import { RANK, rankOf } from './versions.ts'
+import type { Resource } from './view.ts'
+
+/** Enough to tell the reports of one order from a series. */
+const REPORTS_MAX = 32
+
+const agree = (a: string, b: string): boolean => a === '' || b === '' || a === b
+const sharesNumber = (a: Resource, b: Resource): boolean =>
+  numbersOf(a).length > 0 && numbersOf(b).length > 0 && !haveOtherNumbers(a, b)
+
+/** For two that share a number. One placer number may cover several tests, or several fillers'. */
+export const isSameOrder = (a: Resource, b: Resource): boolean =>
+  !haveOtherNumbers(a, b, 'FILL') && agree(codeOf(a), codeOf(b))
+
+/** Sets `stored` or `doubts`. `isReused` tells the keys that the input gives several resources. */
+export async function identify(
+  draft: Draft,
+  item: Item,
+  isReused: (key: string) => boolean,
+): Promise<void> {
+  const { resource, state } = item
+  const type = typeOf(resource)
+  const keys = identityKeys(resource)
+  const [byKey, byId] = await Promise.all([
+    draft.find(type, state.name ? [state.name, ...keys] : keys, CANDIDATES_MAX),
+    draft.get(type, draft.idsOf(item)),
+  ])
+  const isFree = (each: Resource): boolean => !draft.taken.has(idOf(each))
+  const candidates = distinct([...byId, ...byKey]).filter(isFree)
+  if (type === 'DiagnosticReport' && originOf(resource) === 'message')
+    return identifyReport(draft, item, candidates)
+  if (originOf(resource) === 'message') {
+    const fitting = candidates.filter((each) => fits(item, each))
+    item.stored =
+      fitting.find((each) => textAt(each, 'content.attachment.data')) ??
+      fitting.find((each) => sharesNumber(resource, each) && codeOf(each) === codeOf(resource)) ??
+      fitting.find((each) => sharesNumber(resource, each)) ??
+      fitting[0]
+  } else {
+    const isPlain = candidates.length === 1 && !keys.some(isReused)
+    const found = candidates.find((each) => isPlain || isEqual(detailOf(each), detailOf(resource)))
+    item.stored = found && (await withDocumentTime(draft, found))
+    if (!found && !keys.some(isReused)) item.doubts = candidates
+  }
+  const mayBeRecoded =
+    originOf(resource) === 'document'
+      ? !EVENTS.test(type)
+      : type === 'AllergyIntolerance' || item.hints.isChange
+  if (item.stored || !mayBeRecoded || numberKeys(resource).some(isReused)) return
+  const others = await draft.find(type, numberKeys(resource), 2)
+  if (others.length === 1 && visitKey(others[0]!) === visitKey(resource)) item.doubts = others
+}
+
+/** What tells apart the entries that a vendor gave one id and one code. */
+const detailOf = (entry: Resource): unknown[] => [
+  valueOf(entry),
+  timeOf(entry),
+  ...['onsetDateTime', 'bodySite', 'condition', 'dosage', 'dosageInstruction'].map(
+    (name) => entry[name],
+  ),
+]
+
+/** An entry without a state has the time of the newest document that lists it. */
+async function withDocumentTime(draft: Draft, entry: Resource): Promise<Resource> {
+  if (stateOf(entry)) return entry
+  const [time] = (await draft.find('DocumentReference', [DOCUMENTS_KEY], CANDIDATES_MAX))
+    .filter((each) => citedIds(each, 'context.related').includes(idOf(entry)))
+    .map((each) => textAt(each, 'content.attachment.creation'))
+    .sort((a, b) => Date.parse(b) - Date.parse(a))
+  return withState(entry, inferState(entry, time))
+}
+
+function fits({ resource, hints, state }: Item, other: Resource): boolean {
+  const isSameCode = agree(codeOf(resource), codeOf(other))
+  const isNamed = sharesNumber(resource, other)
+  const isChange = isNamed && hints.isChange === true
+  const both = (path: string): [string, string] => [
+    textAt(resource, path).toLowerCase(),
+    textAt(other, path).toLowerCase(),
+  ]
+  const isSameDay = agree(timeOf(resource).slice(0, 10), timeOf(other).slice(0, 10))
+  switch (typeOf(resource)) {
+    case 'AllergyIntolerance': {
+      if (isNamed) return isChange || isSameCode
+      // A local code may mean another substance elsewhere, or stand for any free text.
+      const [system, otherSystem] = both('code.coding.system')
+      const isStandard = system === otherSystem && /^(?:http|urn:oid)/.test(system)
+      return (
+        isSameCode &&
+        !haveOtherNumbers(resource, other) &&
+        (isStandard || agree(...both('code.text')))
+      )
+    }
+    case 'Condition':
+    case 'Procedure': {
+      if (visitKey(resource) !== visitKey(other) || haveOtherNumbers(resource, other)) return false
+      const hasTimes = timeOf(resource) !== '' && timeOf(other) !== ''
+      const isByNumber = isNamed || (!isSameCode && numbersOf(resource).length > 0)
+      return isByNumber || (isSameCode && (!hasTimes || isSameTime(resource, other)))
+    }
+    case 'Immunization': {
+      if (isNamed) return isSameCode && (isChange || isSameDay)
+      const isSameSender = agree(state.sender ?? '', stateOf(other)?.sender ?? '')
+      const isSameKind =
+        hints.isChange === true ||
+        other['status'] === 'entered-in-error' ||
+        agree(...both('status'))
+      const hasSameDay = timeOf(resource).slice(0, 10) === timeOf(other).slice(0, 10)
+      return isSameSender && isSameKind && hasSameDay && !haveOtherNumbers(resource, other)
+    }
+    case 'DocumentReference':
+      return (state.subId ?? '') === (stateOf(other)?.subId ?? '')
+    case 'ServiceRequest':
+      return isSameOrder(resource, other)
+    default:
+      return !haveOtherNumbers(resource, other, 'FILL')
+  }
+}
+
+async function identifyReport(
+  draft: Draft,
+  item: Item,
+  candidates: readonly Resource[],
+): Promise<void> {
+  const { resource, state, stamp } = item
+  const isOwn = (other: Resource): boolean => {
+    const known = stateOf(other)
+    const isSameParent = known
+      ? known.subId === state.subId && known.group === undefined
+      : !state.subId || draft.idsOf(item).includes(idOf(other))
+    return isSameParent && isSameOrder(resource, other)
+  }
+  item.stored = candidates.find((each) => isOwn(each) && isSameTime(resource, each))
+  if (item.stored) return
+  const others = (await draft.find('DiagnosticReport', numberKeys(resource), REPORTS_MAX)).filter(
+    isOwn,
+  )
+  const [only] = others
+  if (only === undefined || draft.taken.has(idOf(only))) return
+  if (others.length > 1) {
+    if (!timeOf(resource) && stamp.rank === RANK.corrected) item.doubts = others
+    return
+  }
+  // Until the specimen is taken, OBR-7 is absent or only a plan.
+  const isPlan = (each: Resource): boolean => rankOf(each) === RANK.registered && !each['result']
+  const [time, otherTime] = [timeOf(resource), timeOf(only)]
+  if (time.startsWith(otherTime) || otherTime.startsWith(time) || isPlan(only) || isPlan(resource))
+    item.stored = only
+  else if ((stamp.rank ?? 0) >= RANK.corrected) item.doubts = others
+}

@@ -1,0 +1,84 @@
+/** The keys under which the rules look resources up. A view indexes each resource by `keysOf`. */
+import {
+  citedIds,
+  codeOf,
+  idOf,
+  msOf,
+  numberOf,
+  numbersOf,
+  textAt,
+  timeOf,
+  typeOf,
+} from './elements.ts'
+import { valuesAt } from '../fhir/json.ts'
+import { stateOf } from './state.ts'
+import type { Resource } from './view.ts'
+
+const NUMBERS_MAX = 8
+/** These happen at a time. Problems, allergies and medicines last. */
+export const EVENTS = /^(?:Observation|DiagnosticReport|Encounter|Procedure|Immunization)$/
+export const DOCUMENTS_KEY = 'documents'
+
+/** The converter that made a resource shows in the layout of its id. */
+export function originOf(resource: Resource): 'message' | 'document' | undefined {
+  const version = /^[\da-f]{8}-[\da-f]{4}-([58])[\da-f]{3}-8/.exec(idOf(resource))?.[1]
+  if (version === '8') return 'document'
+  return version && (textAt(resource, 'meta.lastUpdated') || stateOf(resource))
+    ? 'message'
+    : undefined
+}
+
+/** An original, or a party of a document. It is named by its content, and has no versions. */
+export function isFixed(resource: Resource): boolean {
+  if (!('subject' in resource || 'patient' in resource)) return true
+  if (typeOf(resource) !== 'DocumentReference') return false
+  const system = textAt(resource, 'type.coding.system')
+  return originOf(resource) === 'document' || system === 'urn:stele:hl7v2:message-type'
+}
+
+export const codeKey = (scope: string, resource: Resource): string => `${scope} ${codeOf(resource)}`
+export const timeKey = (scope: string, resource: Resource): string =>
+  `${codeKey(scope, resource)} ${msOf(timeOf(resource)) ?? ''}`
+export const numberKeys = (resource: Resource): string[] =>
+  numbersOf(resource)
+    .slice(0, NUMBERS_MAX)
+    .map((number) => `${originOf(resource)} ${number}`)
+export const visitKey = (resource: Resource): string => `visit ${citedIds(resource, 'encounter')}`
+
+/** The number keys of the documents that it replaces. */
+export const replacedKeys = (resource: Resource): string[] =>
+  valuesAt(resource, 'relatesTo')
+    .filter((each) => textAt(each, 'code') === 'replaces')
+    .flatMap((each) => valuesAt(each, 'target.identifier'))
+    .map((identifier) => `message ${numberOf(identifier)}`)
+
+/** The keys that another version of it is likely to share. They need no state. */
+export function identityKeys(resource: Resource): string[] {
+  const [type, numbers] = [typeOf(resource), numberKeys(resource)]
+  if (originOf(resource) === 'document' || type === 'DiagnosticReport')
+    return numbers.map((number) => (EVENTS.test(type) ? timeKey : codeKey)(number, resource))
+  if (/^(?:AllergyIntolerance|Immunization)$/.test(type)) return [...numbers, codeKey('', resource)]
+  if (/^(?:Condition|Procedure)$/.test(type))
+    return [...numbers, codeKey(visitKey(resource), resource)]
+  return numbers
+}
+
+export function keysOf(resource: Resource): string[] {
+  const [type, origin] = [typeOf(resource), originOf(resource)]
+  if (origin === 'document' && type === 'DocumentReference') return [DOCUMENTS_KEY]
+  if (origin === undefined || isFixed(resource)) return []
+  const { group, name, rival } = stateOf(resource) ?? {}
+  if (group !== undefined) {
+    const instances = numberKeys(resource).map((number) => codeKey(group + number, resource))
+    const own = rival ? [rival] : [codeKey(group, resource), timeKey(group, resource), ...instances]
+    return [group, ...own]
+  }
+  const keys = [
+    ...(name === undefined ? [] : [name]),
+    ...numberKeys(resource),
+    ...identityKeys(resource),
+    ...replacedKeys(resource).map((key) => `replaces ${key}`),
+    ...(/^(?:Condition|Procedure)$/.test(type) && origin === 'message' ? [visitKey(resource)] : []),
+  ]
+  return [...new Set(keys)]
+}

@@ -1,0 +1,155 @@
+/** Merges a version into a record, field by field. Each field keeps its newest writer's stamp. */
+import { groupBy } from '../../primitives/group-by.ts'
+import type { Hints } from '../conversion.ts'
+import { asObject, valuesAt } from '../fhir/json.ts'
+import { isValue, msOf, numberOf, textAt, typeOf, valueOf } from './elements.ts'
+import { fieldOf, isPlaceholder, join, split, type Fields } from './fields.ts'
+import { originOf } from './keys.ts'
+import { stateOf, withState, type Stamp, type State } from './state.ts'
+import { compareStamps, newest, RANK, rankOf } from './versions.ts'
+import type { Resource } from './view.ts'
+import { factsOf, settleVisit } from './visits.ts'
+
+export interface Version {
+  readonly resource: Resource
+  readonly stamp: Stamp
+  readonly hints?: Hints
+  /** Its keys. */
+  readonly state?: State
+  readonly isSnapshot?: boolean
+}
+
+/** A snapshot writes this, which stands for every field that it does not name. */
+export const ALL_FIELDS = '*'
+
+/** The state of a record, or what can be told without one. `recorded` is its source's time. */
+export function inferState(resource: Resource, recorded = textAt(resource, 'issued')): State {
+  const known = stateOf(resource)
+  if (known !== undefined) return known
+  const sent = msOf(textAt(resource, 'meta.lastUpdated'))
+  const stamp = { rank: rankOf(resource), recorded: msOf(recorded), sent, isInferred: true }
+  const isVisit = typeOf(resource) === 'Encounter' && originOf(resource) === 'message'
+  const facts = isVisit ? factsOf(resource) : undefined
+  const names = [...split({ ...resource, facts })].flatMap(([name, field]) =>
+    isPlaceholder(field) ? [] : name,
+  )
+  const cancelled = stamp.rank === RANK.void ? stamp : undefined
+  return { written: [[stamp, names]], facts, cancelled, isInherited: true }
+}
+
+export const stampOf = (resource: Resource, field: string): Stamp | undefined =>
+  inferState(resource).written?.find(([, names]) => names.includes(field))?.[0]
+
+export function mergeVersion(stored: Resource | undefined, version: Version): Resource {
+  const { resource, stamp, hints = {}, isSnapshot = false } = version
+  const before = stored ? inferState(stored) : {}
+  const stamps = new Map(before.written?.flatMap(([at, names]) => names.map((name) => [name, at])))
+  const fields = split({ ...stored, facts: before.facts })
+  const given = split({ ...resource, facts: hints.facts })
+  const [last, floor] = [stamps.get('status'), stamps.get(ALL_FIELDS)]
+  const isLatest = last === undefined || compareStamps(stamp, last) >= 0
+  const wins = (name: string): boolean => {
+    const other = stamps.get(name) ?? (name.startsWith('facts.') ? undefined : floor)
+    return !other || compareStamps(stamp, other) >= 0 || (isLatest && last?.rank === RANK.void)
+  }
+  const cleared = new Set([
+    ...(hints.cleared ?? []).map(fieldOf),
+    ...impliedClearings(fields, version),
+  ])
+  if (isSnapshot) {
+    for (const name of [ALL_FIELDS, ...fields.keys(), ...stamps.keys()])
+      if (!given.has(name) && !name.startsWith('facts.')) cleared.add(name)
+  }
+  if (!isSnapshot && !cleared.has('unit')) shareUnit(fields, given)
+  for (const name of tiedToValue(fields, given)) {
+    if (!wins('value')) given.delete(name)
+    else if (wins(name) && fields.delete(name)) stamps.delete(name)
+  }
+  for (const name of new Set([...given.keys(), ...cleared])) {
+    const field = given.get(name)
+    const isDefault = hints.defaults?.map(fieldOf).includes(name) || (field && isPlaceholder(field))
+    if (field && isDefault && !cleared.has(name)) {
+      const own = fields.get(name)
+      if (!stamps.has(name) && (!own || isPlaceholder(own))) fields.set(name, field)
+    } else if (wins(name)) {
+      if (field) fields.set(name, field)
+      else fields.delete(name)
+      stamps.set(name, stamp)
+    }
+  }
+  const { facts, ...body } = join(fields)
+  const merged = { ...headOf(stored, resource), ...body }
+  const byStamp = groupBy([...stamps.keys()].sort(), (name) => {
+    const { rank, occurred, recorded, sent } = stamps.get(name)!
+    return [rank, occurred, recorded, sent].join()
+  })
+  return withState(facts ? settleVisit(merged, facts as Resource) : merged, {
+    ...version.state,
+    ...before,
+    ...(isLatest && version.state),
+    written: [...byStamp.values()].map((names) => [stamps.get(names[0]!)!, names]),
+    facts: facts as State['facts'],
+    cancelled: newest([
+      before.cancelled,
+      hints.cancels ? { ...stamp, rank: RANK.void } : undefined,
+    ]),
+  })
+}
+
+/** Where an absent field does say something. */
+function impliedClearings(stored: Fields, { resource, stamp, hints }: Version): string[] {
+  // A normal result has no flag, so a correction can remove one only by leaving it out.
+  if (stamp.rank === RANK.corrected && valueOf(resource)) return ['interpretation', 'note']
+  const verdict = (from: unknown): string => textAt(from, 'verificationStatus.coding.code')
+  // FHIR allows no clinical status beside this one.
+  if (verdict(resource) === 'entered-in-error') return ['status']
+  if (!/^(?:Condition|AllergyIntolerance)$/.test(typeOf(resource))) return []
+  if (hints?.defaults?.includes('clinicalStatus')) return []
+  // To list it says that it is neither deleted nor refuted.
+  const isAffirmed = /confirmed|provisional/.test(verdict(stored.get('verificationStatus')))
+  return isAffirmed ? [] : ['verificationStatus']
+}
+
+/** The fields that describe one value, and must not be shown beside another. */
+function tiedToValue(stored: Fields, given: Fields): string[] {
+  const [a, b] = [stored.get('value') ?? {}, given.get('value') ?? {}]
+  if (!valueOf(a) || !valueOf(b) || valueOf(a) === valueOf(b)) return []
+  const scale = (of: Resource): string =>
+    Object.keys(of).find(isValue) + textAt(of, 'valueQuantity.unit')
+  return ['interpretation', 'note', ...(scale(a) === scale(b) ? [] : ['referenceRange'])]
+}
+
+/** The unit is a field of its own in HL7 v2, so an absent one is unchanged. */
+function shareUnit(...versions: Fields[]): void {
+  const quantities = versions.map((each) => asObject(each.get('value')?.['valueQuantity']))
+  const { unit, system, code } = quantities.find((each) => each?.['unit']) ?? {}
+  quantities.forEach((own, at) => {
+    if (!unit || !own || own['unit']) return
+    const valueQuantity = { ...own, unit, ...(code !== undefined && { system, code }) }
+    versions[at]!.set('value', { ...versions[at]!.get('value'), valueQuantity })
+  })
+}
+
+/** The elements that only accumulate. */
+function headOf(stored: Resource | undefined, incoming: Resource): Resource {
+  const all = (path: string): unknown[] =>
+    [stored, incoming].flatMap((each) => valuesAt(each, path))
+  const union = (path: string, keyOf: (item: unknown) => string): unknown[] =>
+    [...groupBy(all(path), keyOf).values()].map(([first]) => first)
+  const security = union('meta.security', (each) => JSON.stringify(each))
+  const identifier = union('identifier', numberOf)
+  const [lastUpdated] = all('meta.lastUpdated')
+    .map(String)
+    .sort((a, b) => Date.parse(b) - Date.parse(a))
+  const { resourceType, id, meta } = stored ?? incoming
+  return {
+    resourceType,
+    id,
+    meta: {
+      ...asObject(meta),
+      ...(lastUpdated && { lastUpdated }),
+      ...(security.length > 0 && { security }),
+    },
+    ...(identifier.length > 0 && { identifier }),
+  }
+}

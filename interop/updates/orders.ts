@@ -1,0 +1,164 @@
+/** Carries a change from an order to its reports, and from a report to its results. */
+import { CANDIDATES_MAX, distinct, type Draft, type Item } from './draft.ts'
+import { citedIds, codeOf, idOf, isEqual, isVitalSign, timeOf, typeOf } from './elements.ts'
+import { isSameOrder } from './identity.ts'
+import { numberKeys } from './keys.ts'
+import { ALL_FIELDS, inferState, stampOf } from './merge.ts'
+import { inheritedResults } from './results.ts'
+import { digestOf, stateOf, withState, type Stamp } from './state.ts'
+import { compareStamps, newest, RANK } from './versions.ts'
+import type { Resource } from './view.ts'
+
+const RESULTS_MAX = 200
+
+const isBare = (request: Resource): boolean =>
+  typeOf(request) === 'ServiceRequest' && !codeOf(request)
+
+async function findOfOrder(
+  draft: Draft,
+  type: string,
+  order: Resource,
+  limit?: number,
+): Promise<Resource[]> {
+  return (await draft.find(type, numberKeys(order), limit)).filter((each) =>
+    isSameOrder(order, each),
+  )
+}
+
+/** The stored requests that an ORC without a service or a drug is about. */
+export async function targetsOf(draft: Draft, { resource }: Item): Promise<Resource[]> {
+  if (!isBare(resource)) return []
+  const types = ['ServiceRequest', 'MedicationRequest']
+  return (
+    await Promise.all(types.map((type) => findOfOrder(draft, type, resource, CANDIDATES_MAX)))
+  ).flat()
+}
+
+/** Gives a request the status, numbers and labels of a bare ORC. */
+export function amendRequest(
+  draft: Draft,
+  request: Resource,
+  { resource, stamp, hints }: Omit<Item, 'state'>,
+): void {
+  const { status, identifier, meta } = resource
+  const isEndOfDrug = typeOf(request) === 'MedicationRequest' && status === 'revoked'
+  const own = isEndOfDrug ? (hints.cancels ? 'cancelled' : 'stopped') : status
+  draft.amend(request, { meta, identifier, status: own }, stamp, hints)
+}
+
+export async function settleRequest(draft: Draft, request: Resource): Promise<void> {
+  for (const resource of (
+    await findOfOrder(draft, 'ServiceRequest', request, CANDIDATES_MAX)
+  ).filter(isBare)) {
+    const [stamp, cancels] = [stampOf(resource, 'status'), !!stateOf(resource)?.cancelled]
+    if (stamp && idOf(resource) !== idOf(request))
+      amendRequest(draft, request, { resource, stamp, hints: { cancels } })
+  }
+  const order = draft.current(request)
+  const cancelled = stateOf(order)?.cancelled
+  if (cancelled) await cancelReports(draft, order, cancelled)
+}
+
+async function cancelReports(draft: Draft, order: Resource, stamp: Stamp): Promise<void> {
+  for (const report of await findOfOrder(draft, 'DiagnosticReport', order)) {
+    withdraw(draft, await membersOf(draft, report), 'cancelled', stamp)
+    draft.amend(report, { status: 'cancelled' }, stamp, { cancels: true })
+  }
+}
+
+async function membersOf(draft: Draft, parent: Resource): Promise<Resource[]> {
+  const keys = [digestOf(idOf(parent))]
+  const lists = ['Observation', 'DocumentReference', 'DiagnosticReport'].map((type) =>
+    draft.find(type, keys),
+  )
+  return (await Promise.all([...lists, inheritedResults(draft, parent)])).flat()
+}
+
+function withdraw(draft: Draft, members: readonly Resource[], status: string, at: Stamp): void {
+  const stamp = { ...at, rank: RANK.void }
+  for (const member of members.filter((each) => typeOf(each) !== 'Specimen')) {
+    const isError =
+      typeOf(member) === 'DocumentReference' ||
+      draft.current(member)['status'] === 'entered-in-error'
+    draft.amend(member, { status: isError ? 'entered-in-error' : status }, stamp)
+  }
+}
+
+/** For a report or an immunization, once it and its incoming `members` are merged. */
+export async function settleMembers(
+  draft: Draft,
+  item: Item,
+  members: readonly Item[],
+): Promise<void> {
+  const { resource, stored, stamp, hints } = item
+  const isReport = typeOf(resource) === 'DiagnosticReport'
+  const incoming = members.map((each) => each.resource)
+  if (isReport) {
+    const orders = await findOfOrder(
+      draft,
+      'ServiceRequest',
+      draft.current(resource),
+      CANDIDATES_MAX,
+    )
+    const ofOrder = newest(orders.map((each) => stateOf(each)?.cancelled))
+    if (ofOrder) draft.amend(resource, { status: 'cancelled' }, ofOrder, { cancels: true })
+    if (hints.cancels && !timeOf(resource)) await cancelReports(draft, resource, stamp)
+  }
+  const cancelled = stateOf(draft.current(resource))?.cancelled
+  if (cancelled) {
+    const isNews = stored && (hints.cancels || !isEqual(cancelled, inferState(stored).cancelled))
+    const all = distinct([...(isNews ? await membersOf(draft, stored) : []), ...incoming])
+    withdraw(draft, all, isReport ? 'cancelled' : 'entered-in-error', cancelled)
+  }
+  if (isReport && stored) await listResults(draft, item, stored, members)
+}
+
+async function listResults(
+  draft: Draft,
+  item: Item,
+  stored: Resource,
+  members: readonly Item[],
+): Promise<void> {
+  const [before, given] = [citedIds(stored, 'result'), citedIds(item.resource, 'result')]
+  const cite = (ids: readonly string[]): unknown =>
+    ids.length > 0 ? ids.map((id) => ({ reference: `urn:uuid:${id}` })) : undefined
+  const group = digestOf(idOf(stored))
+  const hasParts = (await draft.find('DiagnosticReport', [group], 1)).length > 0
+  const fresh = new Set(members.flatMap((each) => (each.stored ? [] : idOf(each.resource))))
+  let ids = [...new Set([...before, ...given.filter((id) => !hasParts || fresh.has(id))])]
+  if (item.isSnapshot) {
+    const last = stampOf(stored, ALL_FIELDS)
+    const isLate = last !== undefined && compareStamps(item.stamp, last) < 0
+    const [own, incoming] = [
+      await draft.get('Observation', before),
+      members.map((each) => each.resource),
+    ]
+    const [newer, older] = isLate ? [own, incoming] : [incoming, own]
+    const [kept, times, codes] = [idOf, timeOf, codeOf].map((read) => new Set(newer.map(read)))
+    // A reading of another time belongs to a series, which no message repeats.
+    const isCovered = (each: Resource): boolean =>
+      times!.has(timeOf(each)) || !(codes!.has(codeOf(each)) || isVitalSign(each))
+    const gone = older.filter(
+      (each) => typeOf(each) === 'Observation' && !kept!.has(idOf(each)) && isCovered(each),
+    )
+    withdraw(draft, gone, 'entered-in-error', isLate ? last : item.stamp)
+    const goneIds = new Set(gone.map(idOf))
+    ids = ids.filter((id) => !goneIds.has(id))
+  }
+  const report = draft.current(stored)
+  const specimen = cite([
+    ...new Set([stored, item.resource].flatMap((each) => citedIds(each, 'specimen'))),
+  ])
+  if (
+    before.length >= RESULTS_MAX &&
+    given.length < RESULTS_MAX &&
+    ids.some((id) => fresh.has(id))
+  ) {
+    const part = { ...report, result: cite(ids.filter((id) => !fresh.has(id))) }
+    // Once unlisted, they can be found only by their keys.
+    for (const each of await inheritedResults(draft, stored)) draft.put(draft.current(each))
+    draft.put(withState({ ...part, id: await draft.freeId(part) }, { ...stateOf(report), group }))
+    ids = ids.filter((id) => fresh.has(id))
+  }
+  draft.put({ ...report, specimen, result: cite(ids) })
+}

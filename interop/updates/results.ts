@@ -1,0 +1,214 @@
+/** Finds the records that the results, attachments and specimens of one report continue. */
+import { groupBy } from '../../primitives/group-by.ts'
+import { CANDIDATES_MAX, type Draft, type Item } from './draft.ts'
+import {
+  citedIds,
+  codeOf,
+  haveOtherNumbers,
+  idOf,
+  isSameTime,
+  isVitalSign,
+  textAt,
+  timeOf,
+  typeOf,
+  valueOf,
+} from './elements.ts'
+import { codeKey, numberKeys, timeKey } from './keys.ts'
+import { inferState, stampOf } from './merge.ts'
+import { digestOf, stateOf, withState, type State } from './state.ts'
+import { compareStamps, RANK, rankOf } from './versions.ts'
+import type { Resource } from './view.ts'
+
+/** Enough to tell the results of one code from a series. */
+const EQUALS_MAX = 16
+
+/** The results that a report lists and that have no state, each with the state it would have. */
+export async function inheritedResults(
+  draft: Draft,
+  report: Resource | undefined,
+): Promise<Resource[]> {
+  if (!report || !inferState(report).isInherited) return []
+  const issued = stateOf(report) ? '' : textAt(report, 'issued')
+  const group = digestOf(idOf(report))
+  return (await draft.get('Observation', citedIds(report, 'result'))).flatMap((each, at) =>
+    stateOf(each) ? [] : withState(each, { ...inferState(each, issued), group, setId: at + 1 }),
+  )
+}
+
+/** Sets `stored` or `doubts` of each item. All have one `state.group`. */
+export async function identifyResults(
+  draft: Draft,
+  items: readonly Item[],
+  parent: Item | undefined,
+): Promise<void> {
+  const group = items[0]!.state.group!
+  if (parent && !parent.stored) return doubtWithReport(draft, items, parent.doubts ?? [])
+  const inherited = groupBy(await inheritedResults(draft, parent?.stored), codeOf)
+  const setIds = new Set(items.map(({ state }) => state.setId))
+  const isFree = (each: Resource): boolean => !draft.taken.has(idOf(each))
+  for (const item of items) {
+    const keys = numberKeys(item.resource).map((number) => codeKey(group + number, item.resource))
+    const [named, second] = await draft.find(typeOf(item.resource), keys, 2)
+    if (named && !second && isFree(named)) take(draft, item, named)
+  }
+  const kindOf = ({ resource, state }: Item): string =>
+    codeKey(`${typeOf(resource)} ${state.subId}`, resource)
+  for (const kind of groupBy(
+    items.filter(({ stored }) => !stored),
+    kindOf,
+  ).values()) {
+    const byTime = groupBy(kind, ({ resource }) => timeOf(resource))
+    for (const equals of byTime.values()) {
+      const { resource, state } = equals[0]!
+      const type = typeOf(resource)
+      const old = await oldCandidates(draft, equals, parent, inherited.get(codeOf(resource)) ?? [])
+      const isOpen = (each: Resource): boolean =>
+        isFree(each) &&
+        !haveOtherNumbers(resource, each) &&
+        (old.includes(each) || stateOf(each)?.subId === state.subId)
+      const found = await draft.find(
+        type,
+        [timeKey(group, resource)],
+        CANDIDATES_MAX + equals.length,
+      )
+      let pool = [...old.filter((each) => isSameTime(resource, each)), ...found].filter(isOpen)
+      if (pool.length === 0 && byTime.size === 1) {
+        const ofCode = await draft.find(type, [codeKey(group, resource)], EQUALS_MAX)
+        const others = [...old, ...ofCode].filter(isOpen)
+        const isSeries = new Set(others.map(timeOf)).size > 1
+        if (!isSeries) pool = others.filter((each) => mayMove(equals[0]!, each))
+        // The correction says too little to be placed: it lacks the time, or one side lacks OBX-4.
+        const isVague = (each: Resource): boolean =>
+          isOpen(each) ? !hasOwnTime(equals[0]!) : !state.subId !== !stateOf(each)?.subId
+        for (const item of equals) if (isChange(item)) item.doubts = ofCode.filter(isVague)
+      }
+      pair(draft, equals, pool, setIds)
+    }
+  }
+  for (const item of items) {
+    item.doubts = item.stored ? [] : (item.doubts ?? []).filter(isFree)
+    await separateRival(draft, item)
+  }
+}
+
+const hasOwnTime = ({ hints }: Item): boolean => !hints.defaults?.includes('effectiveDateTime')
+const isChange = ({ hints, stamp }: Item): boolean =>
+  hints.isChange === true || (stamp.rank ?? 0) >= RANK.corrected
+
+function take(draft: Draft, item: Item, stored: Resource): void {
+  item.stored = stored
+  draft.taken.add(idOf(stored))
+}
+
+async function doubtWithReport(
+  draft: Draft,
+  items: readonly Item[],
+  reports: readonly Resource[],
+): Promise<void> {
+  const results = await draft.get(
+    'Observation',
+    reports.flatMap((each) => citedIds(each, 'result')),
+  )
+  const byCode = groupBy(results, codeOf)
+  for (const item of items.filter(isChange)) item.doubts = byCode.get(codeOf(item.resource)) ?? []
+}
+
+/** Of a result without a state, only the id tells its OBX-4, and its report may no longer list it. */
+async function oldCandidates(
+  draft: Draft,
+  equals: readonly Item[],
+  parent: Item | undefined,
+  listed: readonly Resource[],
+): Promise<Resource[]> {
+  if (parent?.stored && !inferState(parent.stored).isInherited) return []
+  const { resource, state } = equals[0]!
+  const ids = equals.flatMap((item) => draft.idsOf(item))
+  const tellsIds = !parent?.stored || draft.idsOf(parent).includes(idOf(parent.stored))
+  const own = listed.filter(
+    (each) =>
+      typeOf(each) === typeOf(resource) && (!state.subId || !tellsIds || ids.includes(idOf(each))),
+  )
+  const listedIds = new Set(own.map(idOf))
+  const unlisted = await draft.get(
+    typeOf(resource),
+    ids.filter((id) => !listedIds.has(id)),
+  )
+  return [...own, ...unlisted.filter((each) => !stateOf(each) && isSameTime(resource, each))]
+}
+
+/** Whether two times can be of one result, because one is absent or is the time of reporting. */
+function mayMove(item: Item, other: Resource): boolean {
+  const [rank, otherRank] = [item.stamp.rank ?? RANK.final, rankOf(other) ?? RANK.final]
+  const isLater = Date.parse(timeOf(item.resource)) > Date.parse(timeOf(other))
+  if (!hasOwnTime(item) || !stampOf(other, 'effective')) return true
+  if (isVitalSign(other)) return false
+  if (rank === otherRank)
+    return rank === RANK.corrected || (rank < RANK.final && !other['valueQuantity'])
+  return isLater === rank > otherRank
+}
+
+/** Pairs results that agree in code, OBX-4 and time, from the strongest evidence to the weakest. */
+function pair(
+  draft: Draft,
+  items: readonly Item[],
+  pool: readonly Resource[],
+  setIds: ReadonlySet<unknown>,
+): void {
+  type Side = { readonly resource: Resource; readonly state: State }
+  const stored = pool.map((resource): Side => ({ resource, state: stateOf(resource) ?? {} }))
+  const left = (): Side[] => stored.filter(({ resource }) => !draft.taken.has(idOf(resource)))
+  const by = (keyOf: (side: Side) => unknown): void => {
+    const waiting = groupBy(left().reverse(), keyOf)
+    for (const item of items.filter((each) => !each.stored && keyOf(each))) {
+      const found = waiting.get(keyOf(item))?.pop()
+      if (found) take(draft, item, found.resource)
+    }
+  }
+  const keepsSetIds = [...items, ...stored].some(({ state }) => state.keepsSetIds)
+  if (items.length === 1 && stored.length === 1) {
+    const [item, { resource, state }] = [items[0]!, stored[0]!]
+    const values = [valueOf(item.resource), valueOf(resource)]
+    const isNextVersion =
+      'valueQuantity' in resource && (isChange(item) || item.stamp.rank !== rankOf(resource))
+    // As a second organism, which comes alone under the next set id.
+    const mayBeAnother =
+      keepsSetIds &&
+      state.setId !== undefined &&
+      !setIds.has(state.setId) &&
+      !values.includes('') &&
+      values[0] !== values[1]
+    by(() => !mayBeAnother || isNextVersion)
+  } else {
+    by(({ resource, state }) => `${state.setId} ${valueOf(resource)}`)
+    if (!keepsSetIds) by(({ resource }) => rankOf(resource) !== RANK.corrected && valueOf(resource))
+    stored.sort((a, b) => (a.state.setId ?? 0) - (b.state.setId ?? 0))
+    if (!keepsSetIds && items.length >= stored.length) by(() => true)
+    by(({ state }) => state.setId)
+    // A message that has them all shows that the set ids have shifted.
+    if (items.length === stored.length && items.every(({ state }) => !state.keepsSetIds))
+      by(() => true)
+  }
+  const rest = left()
+    .slice(0, EQUALS_MAX)
+    .map(({ resource }) => resource)
+  if (rest.length > 0) for (const item of items) item.doubts = item.isSnapshot ? [] : rest
+}
+
+/** Two values with equal status and times both stay. A newer version replaces both. */
+async function separateRival(draft: Draft, item: Item): Promise<void> {
+  const { resource, stored, stamp } = item
+  const last = stored && stampOf(stored, 'value')
+  if (!last || !valueOf(resource) || !valueOf(stored)) return
+  const rival = digestOf(`rival ${idOf(stored)}`)
+  const rivals = await draft.find('Observation', [rival], CANDIDATES_MAX)
+  const order = compareStamps(stamp, last)
+  const shown = (of: Resource): string => valueOf(of).replace(/,"unit":[^}]*/, '')
+  if (order > 0 && rivals.length > 0) {
+    for (const each of rivals) draft.amend(each, { status: 'entered-in-error' }, stamp)
+    draft.mark(stored, false)
+  } else if (order === 0 && stamp.rank !== RANK.void && shown(resource) !== shown(stored)) {
+    item.state.rival = rival
+    item.stored = rivals.find((each) => shown(each) === shown(resource))
+    item.doubts = [stored]
+  }
+}

@@ -1,0 +1,70 @@
+/** What a record remembers of the messages that made it. It is kept in an extension of `meta`. */
+import { sha256Hex } from '../../primitives/hash.ts'
+import { asObject, asText, valuesAt } from '../fhir/json.ts'
+import { canonical, textAt } from './elements.ts'
+import type { Resource } from './view.ts'
+
+export const UPDATE_URI = 'urn:stele:update'
+
+type Optional<T> = { [Key in keyof T]?: T[Key] | undefined }
+
+/** The status of a version, and its times in milliseconds. */
+export type Stamp = Optional<{
+  rank: number
+  occurred: number
+  recorded: number
+  sent: number
+  /** Read from a record that has no state, and may not show when it was recorded. */
+  isInferred: boolean
+}>
+
+export type State = Optional<{
+  /** The fields that each version last set or cleared. Any other field holds a default. */
+  written: [Stamp, string[]][]
+  facts: Resource
+  /** The last cancellation of an order or a report. */
+  cancelled: Stamp
+  /** These five are digests. `group` stands for a result's report, `rival` for one it contradicts. */
+  sender: string
+  name: string
+  subId: string
+  group: string
+  rival: string
+  setId: number
+  keepsSetIds: boolean
+  /** It was first stored without a state, as its results may still be. */
+  isInherited: boolean
+}>
+
+const isFlat = (value: unknown): boolean =>
+  asObject(value) !== undefined && Object.values(value!).every((each) => typeof each !== 'object')
+
+function isWellFormed({ written = [], facts = {}, cancelled = {}, ...rest }: Resource): boolean {
+  const isRow = (row: unknown): boolean =>
+    Array.isArray(row) && isFlat(row[0]) && Array.isArray(row[1]) && row[1].every(asText)
+  return [facts, cancelled, rest].every(isFlat) && Array.isArray(written) && written.every(isRow)
+}
+
+const isState = (extension: unknown): boolean => textAt(extension, 'url') === UPDATE_URI
+
+/** A FHIR client can write the extension too, so one that is not well formed counts as absent. */
+export function stateOf(resource: Resource | undefined): State | undefined {
+  const text = textAt(valuesAt(resource, 'meta.extension').find(isState), 'valueString')
+  try {
+    const state = asObject(text && JSON.parse(text))
+    return state && isWellFormed(state) ? state : undefined
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
+  }
+}
+
+export function withState(resource: Resource, state: State): Resource {
+  const others = valuesAt(resource, 'meta.extension').filter((each) => !isState(each))
+  const own = { url: UPDATE_URI, valueString: canonical(state) }
+  return { ...resource, meta: { ...asObject(resource['meta']), extension: [...others, own] } }
+}
+
+/** Made of digits, in which the labeller finds no word. */
+export const digestOf = (text: string): string =>
+  BigInt(`0x${sha256Hex(Buffer.from(text)).slice(0, 20)}`).toString()
