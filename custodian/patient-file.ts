@@ -74,6 +74,9 @@ export type PatientFile = { readonly identity: PatientIdentity; readonly labels:
 export const NO_LABELS: RememberedLabels = { verdicts: [], resources: [] }
 export const EMPTY_PATIENT_FILE: PatientFile = { identity: NO_IDENTITY, labels: NO_LABELS }
 
+export const hasLabels = ({ labels }: PatientFile): boolean =>
+  labels.verdicts.length + labels.resources.length > 0
+
 /** For a backup copy. */
 export const encodePatientFile = (file: PatientFile): Uint8Array =>
   encode(

@@ -1,4 +1,5 @@
 /** The keys under which the custodian's index lists an account. */
+import { toHex } from '../primitives/bytes.ts'
 import {
   identifierKey,
   identityTerms,
@@ -6,6 +7,14 @@ import {
   sourceIdKey,
   type PatientIdentity,
 } from './patient-identity.ts'
+
+/** Accounts listed under one index key. A key that so many share identifies nobody. */
+export const HOLDERS_MAX = 8
+
+export function distinctAccounts(accounts: readonly Uint8Array[]): Uint8Array[] {
+  const distinct = new Map(accounts.map((account) => [toHex(account), account]))
+  return [...distinct.values()].slice(0, HOLDERS_MAX)
+}
 
 /** An identifier without a system means nothing outside its own account. */
 export function identifierKeys({ identifiers }: PatientIdentity): string[] {

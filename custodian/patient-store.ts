@@ -29,6 +29,7 @@ import {
   EMPTY_PATIENT_FILE,
   encodeIdentityFile,
   encodePatientFile,
+  hasLabels,
   PATIENT_FILE_BYTES_MAX,
 } from './patient-file.ts'
 import type { PatientFile, RememberedLabels } from './patient-file.ts'
@@ -47,6 +48,7 @@ import {
   withNotes,
 } from './patient-identity.ts'
 import type { PatientIdentity } from './patient-identity.ts'
+import { distinctAccounts, HOLDERS_MAX } from './patient-keys.ts'
 import { decisionKeys, identifierKeys, idKeys, indexKeys, termKeys } from './patient-keys.ts'
 import {
   differences,
@@ -57,8 +59,6 @@ import {
   type Candidate,
 } from './patient-matching.ts'
 
-/** Accounts listed under one index key. A key that so many share identifies nobody. */
-const HOLDERS_MAX = 8
 const KEYS_AT_ONCE = 32
 
 export const accountList = array(fixedBytes(32), { max: HOLDERS_MAX })
@@ -398,12 +398,4 @@ export class PatientStore {
     if (accounts.length === 0) await this.#index.delete(id)
     else await this.#index.put(id, encode(accountList, accounts.slice(0, HOLDERS_MAX)))
   }
-}
-
-const hasLabels = ({ labels }: PatientFile): boolean =>
-  labels.verdicts.length + labels.resources.length > 0
-
-function distinctAccounts(accounts: readonly Uint8Array[]): Uint8Array[] {
-  const distinct = new Map(accounts.map((account) => [toHex(account), account]))
-  return [...distinct.values()].slice(0, HOLDERS_MAX)
 }

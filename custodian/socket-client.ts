@@ -181,7 +181,7 @@ export class CustodianDoorClient implements SectionKeyStore {
 
   /** Reads or changes the review queue, or the record of checks at other institutions. */
   async reviews<Kind extends ReviewRequest['kind']>(kind: Kind, asked: RequestOf<Kind>): Promise<AnswerOf<Kind>> {
-    const value = kind === 'open' ? { ...asked, identity: splitNotes((asked as RequestOf<'open'>).identity).identity } : asked
+    const value: unknown = kind === 'open' ? { ...asked, identity: splitNotes((asked as RequestOf<'open'>).identity).identity } : asked
     const answer = await this.#ask({ kind: 'reviews', value: { kind, value } as ReviewRequest }, kind === 'unchecked' || kind === 'claimant' ? REVIEWS_TIMEOUT_MS : TIMEOUT_MS)
     invariant(answer.kind === 'reviews' && answer.value.kind === kind, 'the response fits the request')
     return answer.value.value as AnswerOf<Kind>

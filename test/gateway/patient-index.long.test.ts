@@ -1,10 +1,13 @@
 // Merges that messages ask for, and the identity of FHIR Patients, on a network.
-import { randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import t from 'tap'
 import { mergedAccounts, unmergeAccounts } from '../../client/actions/merges.ts'
 import { resolvePatient } from '../../institution/patient-index/resolve.ts'
+import { claimAccount } from '../../institution/unclaimed.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { fromHex } from '../../primitives/bytes.ts'
+import { createSigner, ed25519KeyId } from '../../primitives/signature.ts'
+import { sealPublicKey } from '../../privacy/seal.ts'
 import { patientMessage, patientOf } from '../helpers/patient-messages.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -56,6 +59,23 @@ await t.test('merges, chains, unmerges and their resends', LONG, async (t) => {
   await unmergeAccounts(client, { from: double.account, into: ida.account })
   t.match(await send('A40', 7, ida.pid, double.mrg), { doubt: { reason: 'merge-undone' } })
 })
+
+await t.test(
+  'two claimed accounts wait for their wallets, and the feed goes on',
+  LONG,
+  async (t) => {
+    const [one, two] = await Promise.all([IDA, IDA].map(admit))
+    for (const { account } of [one, two]) {
+      const secret = new Uint8Array(randomBytes(32))
+      const signKey = ed25519KeyId(createSigner(secret).publicKey)
+      await claimAccount(client, { account, signKey, sealKey: sealPublicKey(secret) })
+    }
+    t.match(await send('A40', 2, one.pid, two.mrg), { warnings: [/both wallets/] })
+    t.equal(await sizeOf(one), 1)
+    t.same((await send('R01', 3, two.pid)).account, two.account)
+    t.match(await send('A37', 4, one.pid, `PID|2||${two.pid}`), { merges: [{ action: 'unmerge' }] })
+  },
+)
 
 await t.test('FHIR twins stay apart, and only an update by id corrects', LONG, async (t) => {
   const coding = [{ system: 'http://terminology.hl7.org/CodeSystem/v2-0203', code: 'SN' }]
