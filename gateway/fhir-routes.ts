@@ -19,7 +19,10 @@ const PARTS: readonly Part[] = [
   serveSmart,
   serveMetadata,
   serveReads,
-  serveWrites,
+  (app, context) =>
+    serveWrites(app, context, async (request, reply) =>
+      (await import('./feed/ingest.ts')).ingest(context, request, reply),
+    ),
   serveExport,
   serveBeacon,
   serveSubscriptions,

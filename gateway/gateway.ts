@@ -11,6 +11,7 @@ import type { KdfParameters } from '../keystore/format.ts'
 import { noMetrics, type Logger, type MetricsRegister } from '../primitives/ports.ts'
 import type { GatewayConfig } from './config/config.ts'
 import { GatewayContext } from './core/context.ts'
+import { watchFeed } from './feed/statistics.ts'
 import { serveFhir } from './fhir-routes.ts'
 import { gatewayHealth } from './health.ts'
 import { createListener, listen } from './core/listener.ts'
@@ -64,6 +65,7 @@ export async function startGateway(
     // A broken list must stop the start. Without lists, the labeller loads on first use.
     if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)
 
+    undo.push(await watchFeed(context, metrics))
     const services = [
       ['portal', config.portal, servePortal],
       ['fhir', config.fhir, serveFhir],

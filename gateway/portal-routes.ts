@@ -7,6 +7,7 @@ import { serveClaims } from './claims/routes.ts'
 import type { GatewayContext } from './core/context.ts'
 import { serveCredentials } from './credentials/routes.ts'
 import { serveDevices } from './devices/routes.ts'
+import { serveFeed } from './feed/routes.ts'
 import { serveProofs } from './record-proofs/routes.ts'
 import { serveDrugs } from './drugs/routes.ts'
 import { notFound, refusalOf } from './core/refusal.ts'
@@ -42,6 +43,7 @@ const PARTS: readonly Part[] = [
   serveWalletCopies,
   //
   serveImports,
+  serveFeed,
   serveMerges,
   serveStudies,
   serveCredentials,

@@ -327,6 +327,11 @@ const DRUG_HANDLERS: Row = [...DRUG_MAKERS, 'nurse', 'technician', 'clerk']
 /** `POST /api/METHOD` at the portal's listener. */
 const portal: Rows = {
   invitePatient: OFFICE,
+  'feed.senders': OFFICE,
+  'feed.held': OFFICE,
+  'feed.message': OFFICE,
+  'feed.decide': OFFICE,
+  'feed.decisions': OFFICE,
   inviteStaff: ADMINISTRATORS,
   listInvitations: OFFICE,
   cancelInvitation: [...ADMINISTRATORS, "(and a clerk, for a patient's)"],

@@ -168,6 +168,7 @@ const GATEWAY_ROWS = [
   ['portal-routes.ts', 'fhir-routes.ts', 'health.ts', 'metrics.ts'],
   Object.keys(ADD_ONS),
   ['credentials', 'mllp'],
+  ['feed'],
   ['portal', 'fhir'],
   ['auth'],
   ['core'],

@@ -40,6 +40,8 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_custodian_keys_missing: '1: page ([runbook](../operators/runbooks.md#stelecustodiankeysmissing)).',
   stele_service_check_ok: '0 for 2 min: page ([probes](../operators/runbooks.md#probes)).',
   stele_gateway_requests_total: 'Over 5 % with status `5xx` for 5 min: warn.',
+  stele_gateway_sender_silent: '1: warn ([runbook](../operators/runbooks.md#stelesendersilent)).',
+  stele_gateway_held_oldest_seconds: 'Above 3,600: warn ([runbook](../operators/runbooks.md#stelemessagesheld)).',
   stele_erasures_waiting: 'Above 0: page. Undo the erasures that your institution did not ask for ([runbook](../operators/runbooks.md#steleerasurewaiting)).',
   stele_key_recovery_open: '1: page. Cancel the recovery unless your institution started it ([runbook](../operators/keys.md#recover-a-lost-custodian)).',
   stele_account_claims_alarm: '1: page. The operator key may be stolen ([runbook](../operators/runbooks.md#stelemanyclaims)).',

@@ -16,6 +16,8 @@ export const GATEWAY_ERRORS = {
   GATEWAY_RATE_LIMITED: 'The caller sent too many requests. Wait, and try again.',
   GATEWAY_UNAVAILABLE:
     'The network or the custodian is not available. It is safe to send the request again.',
+  GATEWAY_QUEUE_FULL:
+    'A message must be held, but the review queue has no room. Decide on held messages in the portal, or upgrade from protocol 2, and send it again.',
   GATEWAY_KEYS_UNAVAILABLE:
     'The gateway could not fetch the public keys of a client or of the identity provider. The message and the log name the cause, such as a certificate that is not trusted.',
   GATEWAY_STORE_TOO_NEW:

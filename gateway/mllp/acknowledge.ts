@@ -1,5 +1,5 @@
 /** Chooses the acknowledgements of a message, in HL7's original and enhanced modes. */
-import { buildAck, type AckCode, type Header } from '../../interop/hl7v2/ack.ts'
+import { buildAck, type AckCode, type AckOptions, type Header } from '../../interop/hl7v2/ack.ts'
 
 export interface Failure {
   readonly code: string
@@ -11,16 +11,20 @@ export interface Failure {
 }
 
 /** Call it once the message is committed, or has failed. */
-export function acknowledgementsOf(header: Header | undefined, failure?: Failure): Uint8Array[] {
+export function acknowledgementsOf(
+  header: Header | undefined,
+  failure?: Failure,
+  warning?: AckOptions['warning'],
+): Uint8Array[] {
   return codesOf(header, failure).map((code) =>
-    buildAck(header, { code, ...(failure && { error: failure }) }),
+    buildAck(header, { code, warning, ...(failure && { error: failure }) }),
   )
 }
 
 /** The codes of the accept acknowledgement and of the application acknowledgement. */
 function outcomeCodes(failure: Failure | undefined): [AckCode, AckCode] {
   if (failure === undefined) return ['CA', 'AA']
-  if (failure.isSenderBarred === true) return ['CR', 'AR']
+  if (failure.isSenderBarred === true || failure.code === 'HL7_PROCESSING_ID') return ['CR', 'AR']
   return failure.isPassing ? ['CE', 'AR'] : ['CR', 'AE']
 }
 

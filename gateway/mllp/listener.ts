@@ -13,7 +13,6 @@ import { HANDSHAKE_MS_MAX, isLoopback } from '../core/listener.ts'
 import type { MllpConfig } from '../config/mllp.ts'
 import { frameOf, FrameReader } from './frames.ts'
 import { FRAME_BYTES_MAX, receive } from './receive.ts'
-import { forgetOldMessages } from './resends.ts'
 
 const CONNECTIONS_MAX = 32
 /** Without a complete frame, so a trickle of bytes does not keep a connection either. */
@@ -51,7 +50,6 @@ export async function serveMllp(
     const message = 'the gateway could not open its port'
     throw new SteleError({ code: 'GATEWAY_LISTEN_FAILED', message, details, cause })
   })
-  forgetOldMessages(context)
   return async () => {
     const closed = once(server.close(), 'close')
     for (const socket of sockets) socket.destroy()

@@ -5,9 +5,11 @@ import { SteleError } from '../../primitives/error.ts'
 import { callerOf, type Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { refusalOf } from '../core/refusal.ts'
+import type { Incoming, Outcome } from '../feed/pipeline.ts'
+import { originOf, SenderStatistics } from '../feed/statistics.ts'
+import { asRefusal } from '../fhir/write/refusals.ts'
 import { acknowledgementsOf, type Failure } from './acknowledge.ts'
 import type { Frame } from './frames.ts'
-import { unlessStored } from './resends.ts'
 
 export const FRAME_BYTES_MAX = 32 * 1024 * 1024
 
@@ -17,21 +19,24 @@ export async function* receive(
   grant: Grant,
   frame: Frame,
 ): AsyncGenerator<Uint8Array> {
+  const statistics = context.service(SenderStatistics)
+  const answer = (bytes: Uint8Array, failure?: Failure, warning?: Outcome['notice']) => {
+    statistics.count(originOf(context, grant, bytes).heading, { failure, warning })
+    return acknowledgementsOf(readHeader(bytes), failure, warning)
+  }
   let messages: Uint8Array[]
   try {
     messages = messagesOf(frame)
   } catch (error) {
-    return yield* acknowledgementsOf(readHeader(frame.bytes), failureOf(context, error))
+    return yield* answer(frame.bytes, failureOf(context, error))
   }
-  for (const message of messages) {
-    const header = readHeader(message)
+  for (const bytes of messages) {
     // Answering an acknowledgement could start an endless exchange.
-    if (header?.type === 'ACK') continue
-    const failure = await store(context, grant, message).then(
-      () => undefined,
-      (error: unknown) => failureOf(context, error),
+    if (readHeader(bytes)?.type === 'ACK') continue
+    yield* await store(context, grant, originOf(context, grant, bytes)).then(
+      (warning) => answer(bytes, undefined, warning),
+      (error: unknown) => answer(bytes, failureOf(context, error)),
     )
-    yield* acknowledgementsOf(header, failure)
   }
 }
 
@@ -45,23 +50,24 @@ function messagesOf({ bytes, isTooLarge }: Frame): Uint8Array[] {
   return isBatch ? splitMessages(bytes).map((each) => each.bytes) : [bytes]
 }
 
-async function store(context: GatewayContext, grant: Grant, message: Uint8Array): Promise<void> {
-  const [{ convertMessage }, { storeConverted }] = await Promise.all([
-    import('../../interop/hl7v2/convert.ts'),
-    import('../fhir/write/store-converted.ts'),
-  ])
-  const { conversions } = convertMessage(message)
-  const caller = await callerOf(context, grant)
-  await unlessStored(context, message, async () => {
-    for (const { bundle } of conversions) await storeConverted(context, caller, bundle)
-  })
+/** Returns the warning for the acknowledgement, if there is one. */
+async function store(
+  context: GatewayContext,
+  grant: Grant,
+  message: Omit<Incoming, 'parts'>,
+): Promise<Outcome['notice']> {
+  const { accept, partsOf, requireScopes } = await import('../feed/pipeline.ts')
+  const parts = await partsOf(context, message.bytes, message.client, true)
+  const [incoming, caller] = [{ ...message, parts }, await callerOf(context, grant)]
+  requireScopes(caller, incoming)
+  let warning: Outcome['notice']
+  for await (const { notice } of accept(context, caller, incoming, 'hold'))
+    if (warning?.code !== 'MESSAGE_HELD') warning = notice ?? warning
+  return warning
 }
 
 function failureOf({ logger }: GatewayContext, error: unknown): Failure {
-  const isMalformed = error instanceof SteleError && error.code.startsWith('HL7_')
-  const { code, message, status, details } = isMalformed
-    ? { code: error.code, message: error.message, status: 400, details: {} }
-    : refusalOf(error, logger)
+  const { code, message, status, details } = asRefusal(error) ?? refusalOf(error, logger)
   // A sender may have asked for no acknowledgement, so the operator must be able to see it too.
   logger.warn({ code }, 'an HL7 v2 message was not stored')
   const isPassing = status === 429 || status >= 500

@@ -1,17 +1,7 @@
 /** Forgets that erased patients were cases of a series, or opted out of a study. */
-import { listErasures } from '../../client/actions/erase.ts'
-import { fromHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { isErased } from '../core/erased.ts'
 import { studyFiles } from './stores.ts'
-
-/** Asking the custodian is cheap, but it also lacks a tag key after a restore. */
-export async function isErased({ institution }: GatewayContext, account: string): Promise<boolean> {
-  const subject = fromHex(account)
-  if ((await institution.door.tagKey(subject)) !== undefined) return false
-  return (await listErasures(institution.client, { subject })).some(
-    ({ all, waiting }) => all && !waiting,
-  )
-}
 
 export async function forgetErased(context: GatewayContext): Promise<void> {
   const erasedAmong = async (accounts: readonly string[]): Promise<Set<string>> => {

@@ -5,7 +5,7 @@ import { studyError } from '../../datasets/studies/errors.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { listOffers } from './approvals.ts'
-import { isErased } from './erased.ts'
+import { isErased } from '../core/erased.ts'
 import { readLedger } from './ledger.ts'
 import { offeredStudies, optOutKey, studyFiles, studyOf, type Offered } from './stores.ts'
 

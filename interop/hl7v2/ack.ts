@@ -26,6 +26,8 @@ export interface AckOptions {
   readonly code: AckCode
   /** A `SteleError` fits. The sender sees its message. */
   readonly error?: { readonly code: string; readonly message: string }
+  /** For an accepted message, such as one that is held. */
+  readonly warning?: AckOptions['error']
   readonly now?: Date
   /** Of the acknowledgement itself; random by default. */
   readonly controlId?: string
@@ -36,6 +38,7 @@ const HEADER_BYTES_MAX = 8192
 const CONDITIONS: ReadonlyMap<string, readonly [string, string]> = new Map([
   ['HL7_MALFORMED', ['100', 'Segment sequence error']],
   ['HL7_NO_PATIENT', ['101', 'Required field missing']],
+  ['HL7_PROCESSING_ID', ['202', 'Unsupported processing id']],
   ['PATIENT_NO_ACCOUNT', ['204', 'Unknown key identifier']],
 ])
 
@@ -69,7 +72,7 @@ export function readHeader(bytes: Uint8Array): Header | undefined {
 
 /** An ACK in UTF-8, without MLLP framing. Give no header if the message had none. */
 export function buildAck(header: Header | undefined, options: AckOptions): Uint8Array {
-  const { code, error, now = new Date(), controlId = randomBytes(10).toString('hex') } = options
+  const { code, now = new Date(), controlId = randomBytes(10).toString('hex') } = options
   const field = (parts: readonly string[] = []): string => parts.map(escapeText).join('^')
   const version = header?.version || '2.5.1'
   const msh = [
@@ -87,14 +90,19 @@ export function buildAck(header: Header | undefined, options: AckOptions): Uint8
   ]
   const msa = ['MSA', code, escapeText(header?.controlId ?? '')]
   const segments = [msh, msa]
+  const error = options.error ?? options.warning
   if (error !== undefined) {
-    const condition = [...(CONDITIONS.get(error.code) ?? ['207', 'Application error']), 'HL70357']
+    const [severity, ...usual] = options.error
+      ? ['E', '207', 'Application error']
+      : ['W', '0', 'Message accepted']
+    const condition = [...(CONDITIONS.get(error.code) ?? usual), 'HL70357']
     const text = escapeText(error.message.slice(0, 250))
     // Before version 2.5, ERR has one field and the text is in MSA-3.
     if (/^2\.[1-4](?!\d)/.test(version)) {
       msa.push(escapeText(error.message.slice(0, 80)))
       segments.push(['ERR', `^^^${condition.join('&')}`])
-    } else segments.push(['ERR', '', '', field(condition), 'E', field([error.code]), '', '', text])
+    } else
+      segments.push(['ERR', '', '', field(condition), severity, field([error.code]), '', '', text])
   }
   if (/\P{ASCII}/u.test(segments.join())) msh.push('', '', '', '', '', 'UNICODE UTF-8')
   return Buffer.from(segments.map((fields) => `${fields.join('|')}\r`).join(''))

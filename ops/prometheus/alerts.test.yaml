@@ -208,3 +208,26 @@ tests:
             exp_annotations:
               summary: less than 10 GiB free; the node exits when the disk is full
               runbook_url: docs/operators/runbooks.md#stelediskfilling
+
+  - name: the feed's alerts hold while the gateway restarts
+    interval: 1m
+    input_series:
+      - { series: 'stele_gateway_sender_silent{instance="a",sender="lab"}', values: '0 1 stale _ 1' }
+      - { series: 'stele_gateway_held_oldest_seconds{instance="a"}', values: '3590 3650 stale 0' }
+    alert_rule_test:
+      - { eval_time: 0m, alertname: SteleSenderSilent, exp_alerts: [] }
+      - { eval_time: 0m, alertname: SteleMessagesHeld, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: SteleSenderSilent
+        exp_alerts:
+          - exp_labels: { severity: warn, instance: a, sender: lab }
+            exp_annotations:
+              summary: lab has stopped sending to a
+              runbook_url: docs/operators/runbooks.md#stelesendersilent
+      - eval_time: 3m
+        alertname: SteleMessagesHeld
+        exp_alerts:
+          - exp_labels: { severity: warn, instance: a }
+            exp_annotations:
+              summary: messages have been held at a for over an hour
+              runbook_url: docs/operators/runbooks.md#stelemessagesheld

@@ -3,6 +3,7 @@ export const menus = {
   invite: 'Invite',
   import: 'Import',
   merges: 'Merges',
+  feed: 'Feed',
   staff: 'Staff',
   reviews: 'Reviews',
   proposals: 'Proposals',

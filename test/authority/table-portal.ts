@@ -10,6 +10,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { textHash } from '../../primitives/calls/drugs.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { eventually } from '../helpers/dev.ts'
+import { newNumber, pid, resultOf, sendAll } from '../helpers/feed.ts'
 
 const example = (path) => readFileSync(new URL(`../../examples/${path}`, import.meta.url))
 const random = (length = 32) => toHex(randomBytes(length))
@@ -403,4 +404,27 @@ async function* trials(scene) {
   for (const name of ['trial_report', 'trial_data']) yield sponsor(name, { trial })
 }
 
-export const PORTAL_CASES = [office, people, patients, credentials, studies, claims, drugs, trials]
+async function* feed(scene) {
+  const call = gatewayOf(scene, 1)
+  const number = newNumber()
+  const people = [pid(number, 'Marlowe^Ida', '19610203'), pid(number, 'Okonkwo^Rita', '19990909')]
+  await sendAll(scene.fhir.mllpPort, ...people.map((each, at) => resultOf(each, at)))
+  yield call('feed.senders')
+  const [{ id }] = (yield call('feed.held')).items
+  yield call('feed.message', { id })
+  // The message stays in doubt, so that later callers are refused only for who they are.
+  yield call('feed.decide', { id, choice: 'retry' }, { by: 'administrator' })
+  yield call('feed.decisions')
+}
+
+export const PORTAL_CASES = [
+  office,
+  people,
+  patients,
+  credentials,
+  studies,
+  claims,
+  drugs,
+  feed,
+  trials,
+]

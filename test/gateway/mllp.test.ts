@@ -63,12 +63,31 @@ t.test('MSH-15 and MSH-16 choose the acknowledgements', async (t) => {
   }
 })
 
+t.test('a warning accepts, and a wrong processing id rejects with 202', async (t) => {
+  const answers = (text, ...outcome) =>
+    acknowledgementsOf(readHeader(Buffer.from(text)), ...outcome).map((ack) =>
+      String(ack).split('\r').slice(1, -1).join(' '),
+    )
+  const held = [undefined, { code: 'MESSAGE_HELD', message: 'held' }]
+  const warning = 'ERR|||0^Message accepted^HL70357|W|MESSAGE_HELD|||held'
+  t.same(answers(header('1'), ...held), [`MSA|AA|1 ${warning}`])
+  t.same(answers(header('1', 'AL|AL'), ...held), [`MSA|CA|1 ${warning}`, `MSA|AA|1 ${warning}`])
+  t.match(answers(header('1').replace(/2\.5[.\d]*/, '2.3'), ...held), ['MSA|AA|1|held ERR|^^^0&'])
+  const training = { code: 'HL7_PROCESSING_ID', message: 'training', isPassing: false }
+  t.match(answers(header('1'), training), ['MSA|AR|1 ERR|||202^'])
+  t.match(answers(header('1', 'AL|AL'), training), ['MSA|CR|1 ERR|||202^'])
+})
+
 async function listen(t, mllp = {}, config = {}) {
   const [port] = await freePorts(1)
   const clients = [{ id: 'engine', name: 'Engine', scopes: 'system/*.c' }]
   const logger = createLogger('error')
   const settings = { clients, dataDir, file: (path) => path, ...config }
-  const context = new GatewayContext(settings, { logger, masterKey: new Uint8Array(32) })
+  const context = new GatewayContext(settings, {
+    institution: { senders: [] },
+    logger,
+    masterKey: new Uint8Array(32),
+  })
   const close = await serveMllp(context, { host: '127.0.0.1', port, client: 'engine', ...mllp })
   t.teardown(() => close().then(() => context.stop()))
   return port

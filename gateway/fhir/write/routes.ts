@@ -51,7 +51,11 @@ function checkHeaders({ headers }: FastifyRequest, accepted: Accepted): void {
     throw tooLarge(`the body may have at most ${accepted.bytesMax / 2 ** 20} MiB`)
 }
 
-export async function serveWrites(app: FastifyInstance, context: GatewayContext): Promise<void> {
+export async function serveWrites(
+  app: FastifyInstance,
+  context: GatewayContext,
+  ingest: Handler,
+): Promise<void> {
   context.every('transactions', JOURNAL_PAUSE_MS, () => context.service(Journal).finish())
   context.every('mismatches', MISMATCH_SWEEP_MS, () => dropOldMismatches(context))
   const load = new WriteLoad()
@@ -94,9 +98,7 @@ export async function serveWrites(app: FastifyInstance, context: GatewayContext)
     }
     app.route({ method: ['DELETE', 'PATCH'], url, onRequest: refuse, handler: refuse })
   }
-  route(app, ['POST', '/$ingest'], CONVERTED, async (request, reply) =>
-    (await import('./store-converted.ts')).ingest(context, request, reply),
-  )
+  route(app, ['POST', '/$ingest'], CONVERTED, ingest)
   route(app, ['POST', '/Patient/$merge'], RESOURCE, async (request, reply) =>
     (await import('./merge-operation.ts')).mergeOperation(context, request, reply),
   )

@@ -1,0 +1,76 @@
+/** The senders of an institution's feed and its held messages, for administrators and clerks. */
+import type { Client } from '../create-client.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
+
+export interface MessageHeading {
+  readonly sender: string
+  readonly type: string
+  readonly controlId: string
+}
+
+export interface FeedSender {
+  readonly name: string
+  readonly last?: { readonly atMs: number; readonly type: string }
+  readonly lastHour: number
+  /** Refused messages by error code. */
+  readonly errors: Readonly<Record<string, { readonly count: number; readonly atMs: number }>>
+  readonly held: number
+  readonly isSilent: boolean
+}
+
+export interface HeldMessage extends MessageHeading {
+  readonly id: string
+  readonly heldAtMs: number
+  readonly state: 'doubt' | 'failed' | 'applying'
+  readonly reason: string
+  /** Later messages that wait for this one. */
+  readonly behind: number
+}
+
+export interface HeldPerson {
+  readonly names: readonly string[]
+  readonly birthDates: readonly string[]
+  readonly identifiers: readonly { readonly system: string; readonly value: string }[]
+}
+
+export interface HeldDetails {
+  /** The segments that identify the patient. Of the others, only their names. */
+  readonly text: string
+  readonly patient: HeldPerson
+  readonly candidates: readonly (HeldPerson & { readonly account: string })[]
+}
+
+export type HeldChoice =
+  | { readonly choice: 'patient'; readonly account: string }
+  | { readonly choice: 'new' | 'discard' | 'retry' }
+
+export interface HeldDecision extends MessageHeading {
+  /** `erased`: the gateway destroyed the message, because its patient was erased. */
+  readonly choice: HeldChoice['choice'] | 'erased'
+  readonly account?: string
+  readonly by?: { readonly account: string; readonly name: string }
+  readonly atMs: number
+}
+
+export const listFeedSenders = (client: Client, at: PortalAddress) =>
+  callPortalSigned<{ items: FeedSender[] }>(client, at, 'feed.senders', {})
+
+/** The first message of each patient, for the oldest 200. `total` counts every held message. */
+export const listHeldMessages = (client: Client, at: PortalAddress) =>
+  callPortalSigned<{ total: number; items: HeldMessage[] }>(client, at, 'feed.held', {})
+
+/** With `search` (a name, record number or account), the candidates are the patients found. */
+export const getHeldMessage = (client: Client, at: PortalAddress, id: string, search = '') =>
+  callPortalSigned<HeldDetails>(client, at, 'feed.message', { id, search })
+
+/** Resolves once the decision is durable. The gateway then applies the messages in order. */
+export const decideHeldMessage = (
+  client: Client,
+  at: PortalAddress,
+  id: string,
+  choice: HeldChoice,
+) => callPortalSigned<object>(client, at, 'feed.decide', { id, ...choice })
+
+/** Twenty decisions, newest first, after the newest `skip`. */
+export const listHeldDecisions = (client: Client, at: PortalAddress, skip = 0) =>
+  callPortalSigned<{ items: HeldDecision[] }>(client, at, 'feed.decisions', { skip })

@@ -1,0 +1,109 @@
+/**
+ * Keeps held messages and the decisions on them as internal entries of the institution's own chart.
+ * A message has one id, which follows the prefix in the entry keys of both.
+ */
+import { createHmac } from 'node:crypto'
+import { HELD_LIMITS } from '../../custodian/held-messages.ts'
+import { hasChartLimit } from '../../institution/chart-room.ts'
+import { appendEntries, changeChart, sendChartCall } from '../../institution/chart-writes.ts'
+import type { Institution } from '../../institution/institution.ts'
+import { latestVersion } from '../../institution/stored-chart.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import { concatBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { isInternalOf, newestOf, type QueuePrefix } from '../../primitives/calls/chart-log.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
+
+const LABELS = { class: 'clinical', confidentiality: 'V', summary: false, internal: true } as const
+const idIn = (key: Uint8Array): string => toHex(key.subarray(4, 16))
+
+export const queueFull = (): Refusal =>
+  new Refusal(503, 'GATEWAY_QUEUE_FULL', 'the review queue is full; send the message again later')
+const unreadable = (): Refusal =>
+  new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian cannot open the review queue')
+
+export class HeldStore {
+  readonly #institution: Institution
+  readonly #signal: AbortSignal
+  readonly #subject: Uint8Array
+
+  constructor({ institution, signal }: GatewayContext) {
+    this.#signal = signal
+    this.#institution = institution
+    this.#subject = institution.client.signer().id
+  }
+
+  /** The same for a resend. It is keyed, because the ledger shows it. */
+  async idOf(message: Uint8Array, part: number): Promise<string> {
+    const { directoryTagKey } = await import('../../institution/directory.ts')
+    const key = await directoryTagKey(this.#institution, this.#subject)
+    if (key === undefined) throw unreadable()
+    const text = Buffer.from(message)
+      .toString('latin1')
+      .replaceAll(/[\r\n]+/g, '\r')
+      .trim()
+    return idIn(createHmac('sha256', key).update(`stele/held/v1 ${part} ${text}`).digest())
+  }
+
+  /** Oldest first. */
+  async list(prefix: QueuePrefix): Promise<{ id: string; atMs: number }[]> {
+    const { chart, rows } = await followChartLog(this.#institution.client, this.#subject, {
+      signal: this.#signal,
+    })
+    return chart.entries
+      .filter(
+        (each) => each.state === 'live' && isInternalOf(prefix, each) && newestOf(each) === each,
+      )
+      .map(({ key, position }) => ({ id: idIn(key), atMs: Number(rows[position]!.timeMs) }))
+  }
+
+  /** Leaves out what the custodian cannot open. */
+  async describe<T>(prefix: QueuePrefix, ids: readonly string[]): Promise<Map<string, T>> {
+    const found = new Map<string, T>()
+    const left = ids.map((id) => this.#recordOf(prefix, id))
+    while (left.length > 0) {
+      const asked = { records: left.splice(0, HELD_LIMITS.perRequest), isContent: false }
+      for (const { record, bytes } of await this.#institution.door.readHeld(asked))
+        found.set(idIn(record), JSON.parse(new TextDecoder().decode(bytes)) as T)
+    }
+    return found
+  }
+
+  async message(id: string): Promise<Uint8Array> {
+    const asked = { records: [this.#recordOf('held', id)], isContent: true }
+    const [found] = await this.#institution.door.readHeld(asked)
+    if (found === undefined) throw unreadable()
+    return found.bytes
+  }
+
+  /** A message is stored once, and false means that it is gone. A decision gets a new version. */
+  put(prefix: QueuePrefix, id: string, about: object, content: Uint8Array): Promise<boolean> {
+    const record = this.#recordOf(prefix, id)
+    return changeChart(this.#institution, this.#subject, async (chart) => {
+      const found = chart.byId(record)
+      if (prefix === 'held' && found.packed.length > 0) return found.packed[0]!.state === 'live'
+      // Under protocol 2 a chart can fill up, and decisions and the directory need the rest.
+      const isLarge = prefix === 'held' && chart.log.head.bytes > CHART_LIMITS.bytesMax / 2
+      if (isLarge && (await hasChartLimit(this.#institution.client))) throw queueFull()
+      const [version, descriptor] = [latestVersion(found) + 1, utf8Bytes(JSON.stringify(about))]
+      const entries = [{ ...LABELS, tags: [], record, version, descriptor, content }]
+      await appendEntries(this.#institution, chart, { kinds: [], entries, onStored() {} })
+      return true
+    })
+  }
+
+  /** Safe to repeat. */
+  destroy(id: string): Promise<void> {
+    const [subject, record] = [this.#subject, this.#recordOf('held', id)]
+    return changeChart(this.#institution, subject, async (chart) => {
+      if (chart.byId(record).packed[0]?.state !== 'live') return
+      await sendChartCall(this.#institution.client, 'erase', { subject, records: [record] })
+    })
+  }
+
+  #recordOf(prefix: QueuePrefix, id: string): Uint8Array {
+    return idInChart(this.#subject, concatBytes(utf8Bytes(prefix), fromHex(id)))
+  }
+}

@@ -1,0 +1,116 @@
+/** The portal's methods for senders and held messages. */
+import { Type } from 'typebox'
+import type {
+  HeldDecision,
+  HeldDetails,
+  HeldMessage,
+  HeldPerson,
+} from '../../client/portal/feed.ts'
+import { charsetOf } from '../../interop/hl7v2/encoding.ts'
+import { looksLikeHl7v2 } from '../../interop/hl7v2/split.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { CLOSED } from '../../primitives/closed-object.ts'
+import { entryOf } from '../auth/enrolled.ts'
+import type { PortalApi } from '../core/api.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { isErased } from '../core/erased.ts'
+import { findPatientAccount } from '../core/own-patients.ts'
+import { badRequest } from '../core/refusal.ts'
+import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
+import { asRefusal, unknownPatient } from '../fhir/write/refusals.ts'
+import { HeldStore } from './held-store.ts'
+import { isInDoubt, ReviewQueue } from './review-queue.ts'
+import { SenderStatistics } from './statistics.ts'
+
+const SHOWN = { held: 200, decisions: 20, candidates: 20, characters: 16_384 } as const
+const ID = Type.String({ pattern: '^[0-9a-f]{24}$' })
+const NOTHING = Type.Object({}, CLOSED)
+const MESSAGE = Type.Object(
+  { id: ID, search: Type.Optional(Type.String({ maxLength: 200 })) },
+  CLOSED,
+)
+const DECISION = Type.Object(
+  {
+    id: ID,
+    choice: Type.Enum(['patient', 'new', 'discard', 'retry']),
+    account: Type.Optional(Type.String({ pattern: '^[0-9a-f]{64}$' })),
+  },
+  CLOSED,
+)
+const PAGE = Type.Object({ skip: Type.Optional(Type.Integer({ minimum: 0 })) }, CLOSED)
+
+export function serveFeed(api: PortalApi, context: GatewayContext): void {
+  const method = methodsFor(RECORDS_OFFICE, api)
+  const queue = (): ReviewQueue => context.service(ReviewQueue)
+
+  method('feed.senders', NOTHING, async () => ({ items: context.service(SenderStatistics).list() }))
+
+  method('feed.held', NOTHING, async () => {
+    const lines = await queue().lines()
+    const firsts = [...lines.all.values()].filter((held) => lines.isFirst(held))
+    const items = firsts.slice(0, SHOWN.held).map((held): HeldMessage => ({
+      ...held.heading,
+      id: held.id,
+      heldAtMs: held.atMs,
+      state: held.failure ? 'failed' : isInDoubt(held) ? 'doubt' : 'applying',
+      reason: held.failure?.message ?? held.doubt?.reason ?? '',
+      behind: lines.behind(held),
+    }))
+    return { total: lines.all.size, items }
+  })
+
+  method('feed.message', MESSAGE, async ({ id, search = '' }): Promise<HeldDetails> => {
+    const { door } = context.institution
+    const held = await queue().first(id)
+    const { message, part } = await queue()
+      .open(held)
+      .catch((error: unknown) => Promise.reject(asRefusal(error) ?? error))
+    const accounts = search.trim()
+      ? (await door.searchPatients(search.trim().toWellFormed())).map((each) => toHex(each.account))
+      : (held.doubt?.candidates ?? held.accounts)
+    const candidates = accounts
+      .slice(0, SHOWN.candidates)
+      .map(async (account) => ({ account, ...personOf(await door.identity(fromHex(account))) }))
+    const { claimOf } = await import('../../institution/patient-index/claim.ts')
+    const patient = personOf(claimOf(part))
+    return { text: identifyingText(message), patient, candidates: await Promise.all(candidates) }
+  })
+
+  method('feed.decide', DECISION, async ({ id, ...chosen }, signer) => {
+    const { choice, account } = chosen
+    if ((choice === 'patient') !== (account !== undefined))
+      throw badRequest('the choice `patient` needs an account, and no other takes one')
+    if (
+      account &&
+      (!(await findPatientAccount(context.institution, account)) ||
+        (await isErased(context, account)))
+    )
+      throw unknownPatient()
+    const { name = '' } = (await entryOf(context, signer.account)) ?? {}
+    await queue().decide(id, { ...chosen, by: { account: toHex(signer.account), name } })
+    return {}
+  })
+
+  method('feed.decisions', PAGE, async ({ skip = 0 }) => {
+    const store = context.service(HeldStore)
+    const ids = (await store.list('seen')).map(({ id }) => id).reverse()
+    const found = await store.describe<HeldDecision>('seen', ids.splice(skip, SHOWN.decisions))
+    return { items: [...found.values()] }
+  })
+}
+
+const personOf = ({ names, birthDates, identifiers }: HeldPerson): HeldPerson => ({
+  names,
+  birthDates,
+  identifiers,
+})
+
+/** No consent covers this view, and no trail shows it, so clinical segments give only their name. */
+function identifyingText(message: Uint8Array): string {
+  if (!looksLikeHl7v2(message)) return ''
+  const text = new TextDecoder(charsetOf(message, '').charset).decode(message)
+  return (text.match(/(?<=^\v?)[A-Z][A-Z0-9]{2}[^\w\s].*/gm) ?? [])
+    .map((line) => (/^(?:MSH|EVN|PID|MRG|NK1)/.test(line) ? line : `${line.slice(0, 4)}…`))
+    .join('\n')
+    .slice(0, SHOWN.characters)
+}

@@ -1,0 +1,142 @@
+/** What each sender has sent. It is counted in memory, and saved now and then. */
+import type { FeedSender, MessageHeading } from '../../client/portal/feed.ts'
+import { readHeader } from '../../interop/hl7v2/ack.ts'
+import { senderOf } from '../../interop/senders.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { noMetrics, type MetricsRegister } from '../../primitives/ports.ts'
+import type { Grant } from '../auth/caller.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { createFeedMetrics } from './metrics.ts'
+import { ReviewQueue } from './review-queue.ts'
+
+const [MINUTE_MS, PAUSE_MS] = [60_000, 30_000]
+/** Further senders without settings count as one. */
+const SENDERS_MAX = 200
+const OTHER = 'other'
+
+interface Tally {
+  /** When the gateway first knew of the sender, which may never have sent anything. */
+  readonly sinceMs: number
+  last?: NonNullable<FeedSender['last']>
+  /** Pairs of a minute since 1970 and its messages, newest first. */
+  readonly minutes: [number, number][]
+  readonly errors: Record<string, FeedSender['errors'][string]>
+}
+
+type Coded = { readonly code: string } | undefined
+
+/** Never throws, however broken the message is. */
+export function originOf({ institution }: GatewayContext, { profile }: Grant, bytes: Uint8Array) {
+  const client = profile.kind === 'service' ? profile.id.replace(/^client /, '') : undefined
+  const header = readHeader(bytes)
+  const origin = {
+    application: header?.sendingApplication,
+    facility: header?.sendingFacility,
+    client,
+  }
+  const heading: MessageHeading = {
+    sender: senderOf(institution.senders, origin).name,
+    type: header ? `${header.type}^${header.event}`.slice(0, 20) : 'document',
+    controlId: header?.controlId.slice(0, 199) ?? '',
+  }
+  return { bytes, client, heading }
+}
+
+export class SenderStatistics {
+  readonly #context: GatewayContext
+  readonly #tallies = new Map<string, Tally>()
+  /** For how many minutes each configured sender may be silent. */
+  readonly #configured = new Map<string, number>()
+  #metrics = createFeedMetrics(noMetrics)
+  #isChanged = false
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+    for (const each of context.institution.senders ?? [])
+      this.#configured.set(senderOf([each], each).name, each.silentAfterMinutes ?? Infinity)
+  }
+
+  async start(register: MetricsRegister, nowMs = Date.now()): Promise<void> {
+    this.#metrics = createFeedMetrics(register)
+    for (const [name, tally] of (await (await this.#store()).get('all')) ?? [])
+      this.#tallies.set(name, tally)
+    for (const name of this.#configured.keys()) this.#change(name, nowMs)
+    this.#metrics.silent.set(0, { sender: OTHER })
+  }
+
+  count(
+    { sender, type }: MessageHeading,
+    { failure, warning }: { failure?: Coded; warning?: Coded },
+    atMs = Date.now(),
+  ): void {
+    const hasRoom = this.#tallies.has(sender) || this.#tallies.size < SENDERS_MAX
+    const tally = this.#change(hasRoom ? sender : OTHER, atMs)
+    const [{ minutes, errors }, minute] = [tally, Math.floor(atMs / MINUTE_MS)]
+    tally.last = { atMs, type }
+    if (minutes[0]?.[0] === minute) minutes[0][1]++
+    else if (minutes.unshift([minute, 1]) > 60) minutes.pop()
+    if (failure) errors[failure.code] = { count: (errors[failure.code]?.count ?? 0) + 1, atMs }
+    const outcome = (failure ?? warning)?.code ?? 'stored'
+    this.#metrics.messages.inc({ sender: this.#configured.has(sender) ? sender : OTHER, outcome })
+  }
+
+  list(nowMs = Date.now()): FeedSender[] {
+    const held = groupBy(this.#context.service(ReviewQueue).held, ({ heading }) => heading.sender)
+    const fromMinute = nowMs / MINUTE_MS - 60
+    return [...this.#tallies].map(([name, { sinceMs, minutes, ...shown }]) => ({
+      name,
+      ...shown,
+      lastHour: minutes.reduce(
+        (sum, [minute, count]) => sum + (minute > fromMinute ? count : 0),
+        0,
+      ),
+      held: held.get(name)?.length ?? 0,
+      isSilent:
+        nowMs - (shown.last?.atMs ?? sinceMs) >
+        MINUTE_MS * (this.#configured.get(name) ?? Infinity),
+    }))
+  }
+
+  /** Sets the gauges, and saves what has changed. */
+  async publish(nowMs = Date.now()): Promise<void> {
+    const [metrics, { held }] = [this.#metrics, this.#context.service(ReviewQueue)]
+    for (const { name: sender, last, isSilent } of this.list(nowMs)) {
+      if (!this.#configured.has(sender)) continue
+      metrics.last.set((last?.atMs ?? 0) / 1000, { sender })
+      metrics.silent.set(Number(isSilent), { sender })
+    }
+    metrics.held.set(held.length)
+    metrics.oldest.set((nowMs - (held[0]?.atMs ?? nowMs)) / 1000)
+    if (!this.#isChanged) return
+    this.#isChanged = false
+    await (await this.#store()).put('all', [...this.#tallies])
+  }
+
+  #change(name: string, sinceMs: number): Tally {
+    this.#isChanged = true
+    if (!this.#tallies.has(name)) this.#tallies.set(name, { sinceMs, minutes: [], errors: {} })
+    return this.#tallies.get(name)!
+  }
+
+  #store() {
+    return this.#context.store<[string, Tally][]>('senders', 8 * 1024 * 1024)
+  }
+}
+
+/** Starts the feed's background work. Returns the function that saves the figures a last time. */
+export async function watchFeed(
+  context: GatewayContext,
+  register: MetricsRegister,
+): Promise<() => Promise<void>> {
+  const [statistics, queue] = [context.service(SenderStatistics), context.service(ReviewQueue)]
+  await statistics.start(register)
+  context.every("senders' statistics", PAUSE_MS, () => statistics.publish())
+  context.every('the review queue', PAUSE_MS, () =>
+    queue.sweep().catch((error: unknown) => {
+      // Protocol 1 has no charts, and so no queue.
+      if (errorCode(error) !== 'UPGRADE_VOTE_MISSING') throw error
+    }),
+  )
+  return () => statistics.publish()
+}

@@ -1,0 +1,75 @@
+/** The two steps that a live message and a held one share: converting it, and charting a part. */
+import type { Authorship } from '../../client/packs/descriptor.ts'
+import type { HeldDecision } from '../../client/portal/feed.ts'
+import { recordNumbersOf } from '../../institution/patient-index/claim.ts'
+import { resolvePatient } from '../../institution/patient-index/resolve.ts'
+import { storeUpdate, type StoredUpdate } from '../../institution/updates/store-update.ts'
+import { looksLikeCcda } from '../../interop/ccda/detect.ts'
+import type { Conversion } from '../../interop/conversion.ts'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
+import { looksLikeHl7v2 } from '../../interop/hl7v2/split.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import type { Caller } from '../auth/caller.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { labellerOf } from '../core/labeller.ts'
+import { chartLock, enrolmentLocks, withLocks } from '../core/locks.ts'
+import { recordMerge } from '../core/merges.ts'
+import { resolveFor } from '../fhir/write/mismatches.ts'
+
+export interface Doubt {
+  readonly reason: string
+  readonly candidates: readonly string[]
+}
+
+export type Charted = StoredUpdate & { readonly account: string }
+
+interface Author {
+  readonly by: Authorship
+  /** For a live message, whose sender's guesses at a patient's details are limited. */
+  readonly caller?: Caller
+  readonly decision?: HeldDecision | undefined
+}
+
+/** One part for each patient. */
+export async function partsOf(
+  { institution: { senders } }: GatewayContext,
+  bytes: Uint8Array,
+  client: string | undefined,
+  isHl7v2 = !looksLikeCcda(bytes.subarray(0, 16 * 1024)),
+): Promise<readonly Conversion[]> {
+  if (isHl7v2 || looksLikeHl7v2(bytes))
+    return convertMessage(bytes, senders, { client }).conversions
+  return [(await import('../../interop/ccda/convert.ts')).convertCcda(bytes, senders, { client })]
+}
+
+export async function chartPart(
+  context: GatewayContext,
+  part: Conversion,
+  { by, caller, decision: chosen }: Author,
+): Promise<Charted | { readonly doubt: Doubt; readonly refusal: unknown }> {
+  const { institution, locks } = context
+  const decision = chosen?.account
+    ? { account: fromHex(chosen.account) }
+    : chosen?.choice === 'new' && 'new'
+  const found = await withLocks(locks, enrolmentLocks(recordNumbersOf(part)), () =>
+    caller
+      ? resolveFor(context, caller, part)
+      : resolvePatient(institution, part, decision ? { decision } : {}),
+  )
+  if ('doubt' in found) {
+    const { message: reason, candidates } = found.doubt
+    return { doubt: { reason, candidates }, refusal: 'refusal' in found && found.refusal }
+  }
+  for (const merge of found.merges)
+    await recordMerge(context, { ...merge, by: { account: by.writerAccount!, name: by.writer! } })
+  const stored = await storeUpdate(institution, found.account, found.conversion, {
+    labeller: labellerOf(context),
+    by,
+    lock: (accounts, run) => withLocks(locks, accounts.map(chartLock), run),
+  })
+  return {
+    ...stored,
+    account: toHex(found.account),
+    warnings: [...found.warnings, ...stored.warnings],
+  }
+}

@@ -1,0 +1,182 @@
+// Held messages on a network: their order, the staff's decisions, kills, and a lost disk.
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { listWaitingErasures, skipErasureDelay } from '../../client/actions/waiting-erasures.ts'
+import * as feed from '../../client/portal/feed.ts'
+import { loadGatewayConfig } from '../../gateway/config/config.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
+import { sendChartCall } from '../../institution/chart-writes.ts'
+import { readKeys } from '../../keystore/keys.ts'
+import { bytesToText, fromHex, toHex } from '../../primitives/bytes.ts'
+import { isInternalOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { eventually } from '../helpers/dev.ts'
+import { newNumber, pid, resultOf, sendAll, settledQueue } from '../helpers/feed.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+const HELD = 'AA MESSAGE_HELD'
+
+const { fhir, folderOf, gateway, institution, person, restartGateway } = await startSampleNetwork(t)
+const [port] = await freePorts(1)
+await restartGateway(1, { mllp: { port, client: 'development' } })
+const { client: office, door } = institution()
+const adler = await person('adler')
+const staff = [adler.client, { member: 1, portal: gateway().portal }]
+const send = (...messages) => sendAll(port, ...messages)
+const ingest = (...messages) =>
+  fhir(1, 'POST', '$ingest', messages.join('\r'), { 'content-type': 'x-application/hl7-v2+er7' })
+
+/** Earlier files may have left messages of other senders. */
+const held = async () =>
+  (await settledQueue(...staff)).items.filter(({ sender }) => /North/.test(sender))
+const decide = async (choice, account) =>
+  feed.decideHeldMessage(...staff, (await held())[0].id, { choice, ...(account && { account }) })
+const accountOf = async (text) => toHex((await door.searchPatients(text.split('^')[0]))[0].account)
+async function valuesOf(account) {
+  const { json } = await fhir(1, 'GET', `Observation?patient=${account}`)
+  return json.entry.map(({ resource }) => resource.valueQuantity.value).sort((a, b) => a - b)
+}
+async function entryOf(id) {
+  const { chart } = await getChartLog(office, office.signer().id)
+  const entry = chart.entries.find(
+    (each) => isInternalOf('held', each) && toHex(each.key).endsWith(id),
+  )
+  return { entry, record: recordIdOf(chart, entry) }
+}
+
+const [north, south, other] = [newNumber(), newNumber('South'), newNumber()]
+const ida = (numbers) => pid(numbers, 'Marlowe^Ida', '19610203')
+const uma = pid(other, 'Petrakis^Uma', '19750607')
+const doubtful = resultOf(pid(north, 'Okonkwo^Rita', '19990909'), 2)
+const correction = (value) => resultOf(ida(south), value, { order: 'order-3', status: 'C' })
+
+t.test('a doubt holds that patient under all her numbers, and nobody else', LONG, async (t) => {
+  const both = await ingest(resultOf(ida(`${north}~${south}`), 1), resultOf(uma, 10))
+  t.equal(both.text.match(/stored [1-9]\d* new versions/g).length, 2, 'a body of two patients')
+  const cut = await ingest(resultOf(uma, 11), doubtful, resultOf(uma, 99))
+  t.match(cut, { status: 409, text: /only up to the message at line 5/ })
+  t.same(await held(), [], '$ingest holds no doubt')
+
+  t.same(await send(doubtful, `${doubtful}\r`, resultOf(uma, 12)), [HELD, HELD, 'AA'])
+  t.same(await send(resultOf(ida(south), 3), correction(4)), [HELD, HELD])
+  t.match(await ingest(correction(5)), { status: 202, text: /held for review/ })
+  t.same(await valuesOf(await accountOf(north)), [1])
+  t.same(await valuesOf(await accountOf(other)), [10, 11, 12])
+
+  const [first, ...rest] = await held()
+  t.hasStrict([first, rest.length], [{ controlId: '2', state: 'doubt', behind: 3 }, 0])
+  const shown = await feed.getHeldMessage(...staff, first.id)
+  t.match(shown, { text: /Okonkwo/, candidates: [{ names: ['Ida Marlowe'] }] })
+  t.notMatch(JSON.stringify(shown), /Glucose/)
+})
+
+t.test('acknowledgements, the page and the metrics say what was not charted', LONG, async (t) => {
+  const training = resultOf(uma, 98).replace('|P|', '|T|')
+  const booking = resultOf(uma, 97).replace('ORU^R01', 'SIU^S12')
+  t.same(await send(training, booking), ['AR HL7_PROCESSING_ID', 'AA MESSAGE_NOT_CHARTED'])
+  t.equal((await ingest(resultOf(uma, 96), training)).status, 422)
+  t.same(await valuesOf(await accountOf(other)), [10, 11, 12])
+  const { items } = await feed.listFeedSenders(...staff)
+  const errors = { HL7_PROCESSING_ID: { count: 2 }, PATIENT_MISMATCH: { count: 1 } }
+  t.hasStrict(
+    items.find(({ name }) => /North/.test(name)),
+    { held: 4, lastHour: 13, errors },
+  )
+  const { admin } = loadGatewayConfig(gateway().config)
+  const metrics = await (await fetch(`http://127.0.0.1:${admin.port}/metrics`)).text()
+  t.match(metrics, /messages_total\{sender="other",outcome="MESSAGE_HELD"\} 5/)
+})
+
+t.test(
+  "the queue outlives the gateway's folder, and a decision outlives a kill",
+  LONG,
+  async (t) => {
+    const [{ id }] = await held()
+    gateway().child.process.kill('SIGKILL')
+    await gateway().child.exited
+    rmSync(join(folderOf(1), 'gateway'), { recursive: true })
+    await restartGateway(1)
+    t.same(await send(correction(6), doubtful), [HELD, HELD])
+    t.hasStrict(await held(), [{ id, state: 'doubt', behind: 4 }])
+
+    const account = await accountOf(north)
+    await t.rejects(decide('patient', toHex(adler.id)), { code: 'GATEWAY_NO_PATIENT' })
+    await decide('patient', account)
+    await restartGateway(1)
+    t.same(await held(), [])
+    t.same(await valuesOf(account), [1, 2, 6])
+    const by = { account: toHex(adler.id), name: 'Kim Adler' }
+    t.hasStrict((await feed.listHeldDecisions(...staff)).items[0], { controlId: '2', account, by })
+    t.same(await door.readHeld({ records: [(await entryOf(id)).record], isContent: true }), [])
+    const waiting = await listWaitingErasures(office, 1)
+    t.notOk(
+      waiting.some(({ subject }) => toHex(subject) === toHex(office.signer().id)),
+      'no alarm',
+    )
+  },
+)
+
+t.test('a discarded message stays out, and a new patient gets her own chart', LONG, async (t) => {
+  const account = await accountOf(other)
+  const wrong = resultOf(pid(other, 'Test^Tess', '20000101'), 20)
+  const vera = pid(other, 'Szabolcs^Vera', '19400404')
+  t.same(await send(wrong, resultOf(vera, 21), resultOf(vera, 22)), [HELD, HELD, HELD])
+  await decide('discard')
+  t.match(await held(), [{ controlId: '21', state: 'doubt' }])
+  t.same(await send(wrong), ['AA MESSAGE_SETTLED'])
+  await decide('new')
+  t.same(await held(), [])
+  t.same(await valuesOf(await accountOf('Szabolcs')), [21, 22])
+  t.same(await valuesOf(account), [10, 11, 12])
+})
+
+t.test('a message that fails stays visible, until its patient is erased', LONG, async (t) => {
+  const number = newNumber()
+  const wen = pid(number, 'Halloran^Wen', '19820808')
+  const wrong = resultOf(pid(number, 'Brandt^Xenia', '19330303'), 31)
+  t.same(await send(resultOf(wen, 30), wrong, resultOf(wen, 32)), ['AA', HELD, HELD])
+  const account = await accountOf(number)
+
+  const settings = join(folderOf(1), 'custodian.yaml')
+  const before = readFileSync(settings)
+  await setYamlValue(
+    settings,
+    ['senders'],
+    [{ name: 'North lab', application: 'LAB', processingIds: ['T'] }],
+  )
+  await restartGateway(1).finally(() => writeFileSync(settings, before))
+  await decide('patient', account)
+  const [failed] = await held()
+  t.match(failed, { controlId: '31', state: 'failed', reason: /processing/, behind: 1 })
+
+  const { entry } = await entryOf(failed.id)
+  const passphrase = readFileSync(join(folderOf(1), 'passphrase'), 'utf8').trim()
+  const { governance } = await readKeys(
+    join(folderOf(1), 'governance.json'),
+    'governance',
+    passphrase,
+  )
+  const { transaction } = await sendChartCall(office, 'eraseAll', { subject: fromHex(account) })
+  await skipErasureDelay(office, transaction, { governanceKey: governance })
+  await eventually(
+    () => door.tagKey(fromHex(account)),
+    (key) => key === undefined,
+  )
+  await restartGateway(1)
+  await eventually(held, ({ length }) => length === 0)
+  t.match((await feed.listHeldDecisions(...staff)).items, [
+    { choice: 'erased' },
+    { choice: 'erased' },
+  ])
+  t.same(await door.searchPatients('Halloran'), [], 'her message did not enrol her again')
+  const { chart } = await getChartLog(office, office.signer().id)
+  t.ok(
+    chart.waiting.has(bytesToText(recordIdOf(chart, entry))) ||
+      (await entryOf(failed.id)).entry.state === 'erased',
+    'its key is due to be destroyed',
+  )
+})

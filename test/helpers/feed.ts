@@ -1,0 +1,31 @@
+// Messages of made-up patients, and a staff member's view of the review queue.
+import { randomUUID } from 'node:crypto'
+import { listHeldMessages } from '../../client/portal/feed.ts'
+import { eventually } from './dev.ts'
+import { obx, segment } from './hl7v2.ts'
+import { exchange, framed } from './mllp.ts'
+
+export const newNumber = (site = 'North') => `${randomUUID().slice(0, 13)}^^^${site}^MR`
+export const pid = (numbers, name, born) => `PID|1||${numbers}||${name}||${born}|F`
+
+/** A glucose result, with its value as the control id. All have one time, so only order counts. */
+export const resultOf = (person, value, { order = `order-${value}`, status = 'F' } = {}) =>
+  [
+    `MSH|^~\\&|LAB|North|Stele|Hub|20250301120000+0000||ORU^R01|${value}|P|2.5.1`,
+    person,
+    segment('OBR', { 3: order, 4: '2345-7^Glucose^LN', 7: '202503010815+0000', 25: status }),
+    obx('NM', String(value), { 1: '1', 11: status }),
+  ].join('\r')
+
+/** Sends on a new connection. Each answer is like `AA` or `AA MESSAGE_HELD`. */
+export async function sendAll(port, ...messages) {
+  const acks = await exchange(port, Buffer.concat(messages.map(framed)))
+  return acks.map(({ code, text }) => `${code} ${/\|[EW]\|(\w+)/.exec(text)?.[1] ?? ''}`.trim())
+}
+
+/** The queue, once nothing is being applied. */
+export const settledQueue = (client, at) =>
+  eventually(
+    () => listHeldMessages(client, at),
+    ({ items }) => items.every(({ state }) => state !== 'applying'),
+  )

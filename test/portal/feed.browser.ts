@@ -1,0 +1,71 @@
+// The records office resolves a held message, merges two patients and undoes that, in Chromium.
+import t from 'tap'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import { newNumber, pid, resultOf, sendAll } from '../helpers/feed.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+t.setTimeout(0)
+
+await t.test('a held message, a merge and its undo', { timeout: 1_200_000 }, async (t) => {
+  const { fhir, gateway, institution, restartGateway } = await startSampleNetwork(t)
+  const [port] = await freePorts(1)
+  await restartGateway(1, { mllp: { port, client: 'development' } })
+  const numbers = [newNumber(), newNumber()]
+  const [kept, duplicate] = numbers.map((each) => each.split('^')[0])
+  const ida = pid(numbers[0], 'Marlowe^Ida', '19610203')
+  const answers = await sendAll(
+    port,
+    resultOf(ida, 1),
+    resultOf(pid(numbers[0], 'Marlowe^Ida', '19160203'), 2),
+    resultOf(ida, 3),
+    resultOf(pid(numbers[1], 'Penhale^Ida', '19610203'), 4),
+    resultOf(ida, 5).replace('|P|', '|T|'),
+  )
+  t.same(answers, ['AA', 'AA MESSAGE_HELD', 'AA MESSAGE_HELD', 'AA', 'AR HL7_PROCESSING_ID'])
+  const [{ account }] = await institution().door.searchPatients(kept)
+  const values = async () => {
+    const { json } = await fhir(1, 'GET', `Observation?patient=${toHex(account)}`)
+    return json.entry.map(({ resource }) => resource.valueQuantity.value).sort()
+  }
+
+  const page = await (await startBrowser(t))(gateway(1).portal, DESKTOP)
+  const press = (name, within = page) => within.getByRole('button', { name, exact: true }).click()
+  const dialog = page.getByRole('dialog')
+  await signInAs(page, 'Kim Adler')
+  await goTo(page, '/feed')
+  await see(page, '1 waiting behind it')
+  await see(page, 'HL7_PROCESSING_ID: 1')
+  await checkScreen(t, page, 'feed')
+  await press(/ORU\^R01 2 from LAB at North/)
+  await see(page, '1916-02-03')
+  await see(page, '1961-02-03')
+  await checkScreen(t, page, 'feed-held')
+  await press('This patient: Ida Marlowe')
+  await press('Confirm', dialog)
+  await see(page, 'No message is held')
+  await see(page, 'Filed under a known patient')
+  t.same(await values(), [1, 2, 3])
+
+  await goTo(page, '/merges')
+  for (const [name, number, found] of [
+    ['Duplicate', duplicate, 'Ida Penhale'],
+    ['Patient to keep', kept, 'Ida Marlowe'],
+  ]) {
+    await page.getByRole('searchbox', { name }).fill(number)
+    await page.keyboard.press('Enter')
+    await see(page, found)
+  }
+  await press('Compare')
+  await see(page, 'Are these the same person?')
+  await checkScreen(t, page, 'merge-compare')
+  await press('Merge', dialog)
+  await see(page, 'The patients are merged.')
+  t.same(await values(), [1, 2, 3, 4])
+  await checkScreen(t, page, 'merges')
+  await press(/^Undo: /)
+  await press('Undo merge', dialog)
+  await see(page, 'The merge is undone.')
+  t.same(await values(), [1, 2, 3])
+})
