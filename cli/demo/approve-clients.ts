@@ -19,11 +19,14 @@ const HANDLED = 'read-back-clients.json'
 export async function approveDevClients(
   config: GatewayConfig,
   masterKey: Uint8Array,
+  isNewKey = false,
 ): Promise<void> {
   const custodianPath = config.file(config.custodian)
   const inFolder = (name: string): string => join(dirname(custodianPath), name)
   const path = inFolder(HANDLED)
-  const handled: string[] = existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : []
+  // Under a new key, every client has a new account.
+  const handled: string[] =
+    !isNewKey && existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : []
   const fresh = config.clients.filter(({ id, readBack }) => readBack && !handled.includes(id))
   if (fresh.length === 0) return
   const custodian = loadCustodianConfig(custodianPath)

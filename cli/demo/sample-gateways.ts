@@ -97,9 +97,11 @@ export async function configureGateways(
 export async function startDevGateway(folder: string, signal?: AbortSignal): Promise<DevGateway> {
   const config = pathIn(folder)
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8').trim()
+  const settings = loadGatewayConfig(config)
+  const isNewKey = !existsSync(join(settings.file(settings.dataDir), 'key.json'))
   // The passphrase is stored next to the key, so a slow key derivation would protect nothing.
-  const key = await gatewayKeyOf(loadGatewayConfig(config), read('passphrase'), KEYSTORE_TEST_COST)
-  await approveDevClients(loadGatewayConfig(config), key)
+  const key = await gatewayKeyOf(settings, read('passphrase'), KEYSTORE_TEST_COST)
+  await approveDevClients(settings, key, isNewKey)
   const args = ['gateway', '--config', config, '--json']
   const child = await startChild('gateway', args, folder, { signal, tied: true })
   const { member, portal, fhir } = child.ready as Pick<DevGateway, 'member' | 'portal' | 'fhir'>

@@ -5,7 +5,7 @@ import { allowsReadBack } from '../../primitives/calls/read-back.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { forbidden } from '../core/refusal.ts'
+import { Refusal } from '../core/refusal.ts'
 
 /** The ledger refuses records at once. This bounds how long trails and consents are still served. */
 const APPROVAL_CACHE_MS = 2_000
@@ -32,8 +32,11 @@ export class ReadBackApprovals {
     const reason = await this.#reasonToRefuse(account)
     if (reason !== undefined) {
       const command = `stele identity read-back approve --account ${id} --config custodian.yaml --governance governance.json`
-      throw forbidden(
+      throw new Refusal(
+        403,
+        'GATEWAY_FORBIDDEN',
         `this client has readBack, but ${reason}; the operator must run \`${command}\``,
+        { needsApproval: true },
       )
     }
     this.#approvedAtMs.set(id, askedAtMs)

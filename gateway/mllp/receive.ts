@@ -71,5 +71,10 @@ function failureOf({ logger }: GatewayContext, error: unknown): Failure {
   // A sender may have asked for no acknowledgement, so the operator must be able to see it too.
   logger.warn({ code }, 'an HL7 v2 message was not stored')
   const isPassing = status === 429 || status >= 500
-  return { code, message, isPassing, isSenderBarred: 'barred' in details }
+  return {
+    code,
+    message,
+    isPassing,
+    isSenderBarred: 'barred' in details || 'needsApproval' in details,
+  }
 }

@@ -69,7 +69,9 @@ export class NodeIndex implements IndexPort {
     const reader = this.#readerFor(caller)
     const items = ids.map((hex) => {
       const row = reader.get(packs, fromHex(hex))
-      if (!row || !indexedPatient(reader, caller.member, row.subject)) return null
+      // The institution's own chart has its held messages.
+      const isOwn = row !== undefined && toHex(row.subject) === caller.account
+      if (!row || !(isOwn || indexedPatient(reader, caller.member, row.subject))) return null
       const moved = compactionOf(reader, fromHex(hex))
       if (moved?.state !== 'final') return blobOf(row)
       return { ...blobOf(row), compacted: blobOf(reader.get(packs, moved.pack)!) }

@@ -239,6 +239,21 @@ t.test("replaced backup copies wait quietly, but follow a patient's erasure at o
   t.equal(erase(newest), 'alarm', 'the newest copy is not replaced')
 })
 
+t.test("only held messages in the institution's own chart wait quietly", async (t) => {
+  const { world, subject: patient, send } = scene()
+  const own = world.hospital.account
+  const isQuiet = (subject, prefix, ...versions) => {
+    const record = idInChart(subject, concatBytes(Buffer.from(prefix), world.fresh(12)))
+    for (const internal of versions) world.store([{ record, internal }], { subject })
+    const { tx } = send(world.hospital, 'erase', { subject, records: [record] })
+    return world.reader.get(tables.announced, tx).quiet
+  }
+  t.equal(isQuiet(own, 'held', true), true)
+  t.equal(isQuiet(own, 'seen', true), false, 'a decision')
+  t.equal(isQuiet(own, 'held', false, true), false, 'a record under an internal version')
+  t.equal(isQuiet(patient, 'held', true), false)
+})
+
 t.test('new labels cannot hide a record as internal', async (t) => {
   const { world, send } = scene()
   const labels = world.labels([{ name: 'a', internal: true }])

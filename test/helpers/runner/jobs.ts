@@ -34,8 +34,9 @@ const GROUPS = [
     'fhir-write',
     'lifetime',
     'crashes',
+    'review-queue',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
-  ['journey', 'join', 'second-file', 'devices', 'staff'].map(
+  ['journey', 'join', 'second-file', 'devices', 'staff', 'feed'].map(
     (name) => `test/portal/${name}.browser.ts`,
   ),
   ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
