@@ -47,6 +47,7 @@ import {
   storedForm,
   withNotes,
 } from './patient-identity.ts'
+import { joinedNumberLookup, withSplitNumbers } from './joined-numbers.ts'
 import type { PatientIdentity } from './patient-identity.ts'
 import { distinctAccounts, HOLDERS_MAX } from './patient-keys.ts'
 import { decisionKeys, identifierKeys, idKeys, indexKeys, termKeys } from './patient-keys.ts'
@@ -108,6 +109,7 @@ export class PatientStore {
   readonly labels: LabelStore
   readonly #files: EncryptedFiles
   readonly #index: EncryptedFiles
+  readonly #joined: ReturnType<typeof joinedNumberLookup>
   readonly #locks = new KeyedLock()
 
   constructor({ directory }: { readonly directory: string }, masterKey: Uint8Array) {
@@ -115,6 +117,7 @@ export class PatientStore {
       { directory: join(directory, 'patients'), valueBytesMax: PATIENT_FILE_BYTES_MAX },
       masterKey,
     )
+    this.#joined = joinedNumberLookup(this.#files)
     this.#index = new EncryptedFiles(
       { directory: join(directory, 'patient-index'), appended: true },
       masterKey,
@@ -137,7 +140,7 @@ export class PatientStore {
 
   /** Empty for an account that the custodian knows nothing about. */
   async identity(account: Uint8Array): Promise<PatientIdentity> {
-    return (await this.#file(account)).identity
+    return withSplitNumbers((await this.#file(account)).identity)
   }
 
   /** The identity and every label. */
@@ -378,7 +381,7 @@ export class PatientStore {
     const keysByAccount = new Map<string, readonly string[]>()
     const holders: Uint8Array[][] = []
     for (const key of keys) {
-      const listed = await this.#listed(key)
+      const listed = distinctAccounts([...(await this.#listed(key)), ...(await this.#joined(key))])
       for (const account of listed) {
         if (keysByAccount.has(toHex(account))) continue
         keysByAccount.set(toHex(account), indexKeys(await this.identity(account)))

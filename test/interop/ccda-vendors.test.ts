@@ -1,5 +1,7 @@
 // Goal: the ways in which vendors write statuses, sides, roots and allergens keep their meaning.
 import t from 'tap'
+import { toIdentity } from '../../custodian/patient-identity.ts'
+import { PatientStore } from '../../custodian/patient-store.ts'
 import { ccda, convert, problem, section, SNOMED, template } from '../helpers/ccda.ts'
 
 const one = (type, code, entry) => convert(ccda(section(code, [entry]))).of(type)[0]
@@ -53,6 +55,22 @@ t.test('an OID made from a UUID is a system', async (t) => {
     'Patient',
   )
   t.same(identifier, [{ system: 'urn:oid:2.25.8812345678901234567890', value: 'B-100' }])
+})
+
+t.test('a patient who was enrolled as root:extension is still found', async (t) => {
+  const store = new PatientStore({ directory: t.testdir() }, new Uint8Array(32).fill(7))
+  await store.start()
+  const account = new Uint8Array(32).fill(1)
+  const known = (system, value) =>
+    toIdentity({ identifiers: [{ system, value }], names: ['Zoë Aldous'] })
+  const now = known('urn:oid:2.25.881', 'B:1')
+  await store.claim(account, known('', '2.25.881:B:1'), 'add')
+  t.same(await store.find(now), [account])
+  t.same(await store.find(known('urn:oid:2.25.882', 'B:1')), [])
+  t.same((await store.match(now))[0].identity.identifiers.at(-1), now.identifiers[0])
+  t.same((await store.claim(account, now, 'add')).differing, [])
+  await store.erase([account], t.error)
+  t.same(await store.find(now), [])
 })
 
 t.test('a reaction does not name the allergen', async (t) => {
