@@ -1,7 +1,7 @@
 /** Makes DocumentReferences: of the document in an MDM message, and of every original message. */
 import type { Header } from './ack.ts'
 import type { Chart } from './chart.ts'
-import { clinicalSystem, concept, localUri } from './codes.ts'
+import { clinicalSystem, concept, localUri, mappedCodings } from './codes.ts'
 import { clinician, entityIdentifier, identifierKey } from './datatypes.ts'
 import { table, type Element } from './json.ts'
 import { named } from './message.ts'
@@ -105,6 +105,10 @@ function clinicalCodes({ segments }: Chart): Element[] {
         const code = system && value(at).replace(/\s+/g, ' ')
         if (code) found.set(`${system}|${code}`, { coding: [{ system, code }] })
       }
+      // A lone letter or small number is a flag or a set id.
+      const isCoded = value.sender.codes !== undefined && !/^(?:.|\d\d)$/.test(value.text())
+      for (const { system, code } of isCoded ? mappedCodings(value) : [])
+        found.set(`${system}|${code}`, { coding: [{ system, code }] })
       position++
     }
   }

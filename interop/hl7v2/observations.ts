@@ -1,6 +1,14 @@
 /** Maps OBX segments, with the NTE segments after them, to Observations and documents. */
 import type { Chart, Reference } from './chart.ts'
-import { concept, conceptKey, clinicalSystem, LOINC, standardConcept, UNKNOWN } from './codes.ts'
+import {
+  concept,
+  conceptKey,
+  clinicalSystem,
+  LOINC,
+  mappedCodings,
+  standardConcept,
+  UNKNOWN,
+} from './codes.ts'
 import { clinician, entityIdentifier } from './datatypes.ts'
 import { clearedPaths, table, type Element } from './json.ts'
 import { cutBefore, named, type Segment, type Value } from './message.ts'
@@ -144,7 +152,9 @@ function addObservation(
           },
         ]
       : valuesOf(chart, obx)
-  const isVital = clinicalSystem(name(3)) === LOINC && VITAL_SIGNS.has(name(1))
+  const isVital = [{ system: clinicalSystem(name(3)), code: name(1) }, ...mappedCodings(name)].some(
+    (each) => each.system === LOINC && VITAL_SIGNS.has(each.code),
+  )
   const [time, text] = [times.dateTime(obx, 14), notesAfter(group, 'OBX')]
   const observation = {
     identifier: [entityIdentifier(obx.first(21), chart.facility, 'observation')],

@@ -1,4 +1,5 @@
 /** Maps order and pharmacy messages: a request for each order, in the state that ORC gives it. */
+import { addAllergies } from './allergies.ts'
 import type { Chart } from './chart.ts'
 import { concept, conceptKey } from './codes.ts'
 import { RESTRICTED } from './confidentiality.ts'
@@ -33,6 +34,7 @@ const DETAILS = ['OBR', 'RXO', 'RXE', 'ODS', 'ODT', 'RQD']
 export function mapOrders(chart: Chart): void {
   const [head, ...orders] = cutOrders(chart.segments, 'OBR')
   const isPharmacy = /^(?:RDE|OMP)$/i.test(head[0]!.get(9))
+  addAllergies(chart)
   addObservations(chart, head, {})
   let orc: Segment | undefined
   for (const order of orders) {
@@ -109,7 +111,21 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
     note: [detail['note'], notes.map((text) => ({ text }))].flat(),
   }
   const labels = diagnoses.some((dg1) => /^Y/i.test(dg1.get(18))) ? [RESTRICTED] : []
-  chart.add(isDrug ? 'MedicationRequest' : 'ServiceRequest', key, request, labels)
+  chart.add(isDrug ? 'MedicationRequest' : 'ServiceRequest', key, request, labels, {
+    recorded: orc && chart.times.instant(orc, 9),
+    cancels: status === 'cancelled',
+    // A change of state often repeats only a part of the order.
+    ...(!isNew &&
+      !/^(?:XO|XX|XR|RE|SC|)$/.test(control) && {
+        isPartial: true,
+        defaults: [
+          'medicationCodeableConcept',
+          'dosageInstruction',
+          'occurrenceTiming',
+          'requester',
+        ],
+      }),
+  })
   addObservations(chart, order, { key: JSON.stringify(['order', key]) })
 }
 

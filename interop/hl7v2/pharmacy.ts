@@ -137,7 +137,11 @@ export function addAdministrations(
     const [start, end] = [times.dateTime(rxa, 3), times.dateTime(rxa, 4)]
     const status = statusOf(chart, rxa)
     const reasons = rxa.all(18).map((reason) => concept(reason))
-    const key = [identifierKey(number), conceptKey(rxa.first(5)), start ?? chart.digest]
+    const key = [
+      identifierKey(number),
+      conceptKey(rxa.first(5)),
+      start ? String(Date.parse(start)) : chart.digest,
+    ]
     chart.add('MedicationAdministration', key, {
       status,
       statusReason:

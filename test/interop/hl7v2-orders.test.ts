@@ -2,7 +2,8 @@
 import t from 'tap'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
-import { convert, EDGE_CASES, message } from '../helpers/hl7v2.ts'
+import { convert, EDGE_CASES, message, segment } from '../helpers/hl7v2.ts'
+import { MemoryChart } from '../helpers/memory-chart.ts'
 
 const coded = (code) => ({ coding: [{ code }] })
 const dosageOf = (...segments) =>
@@ -85,7 +86,7 @@ t.test('what is not understood in full stays text', async (t) => {
 })
 
 t.test('a numbered unit is shown by its name', async (t) => {
-t.same(dosageOf('RXE||A|5||17^mg').doseAndRate, [{ doseQuantity: { value: 5, unit: 'mg' } }])
+  t.same(dosageOf('RXE||A|5||17^mg').doseAndRate, [{ doseQuantity: { value: 5, unit: 'mg' } }])
 })
 
 t.test('a dose that was refused or left out does not read as given', async (t) => {
@@ -118,6 +119,45 @@ t.test('a conversion says if only the original was kept', async (t) => {
   t.same(
     inputs.map((text) => convertMessage(Buffer.from(text)).conversions[0].isCharted),
     [true, true, false, false],
+  )
+})
+
+t.test('the life of a prescription gives one record, in either order of arrival', async (t) => {
+  const life = [
+    ['ORM^O01', 'NW', '', 'RXO|A|1||g'],
+    ['RDE^O11', 'XO', 'F1', 'RXE|^BID|A|2||g', 'RXR|IV', 'RXC|B|NS|100|mL'],
+    ['RDE^O11', 'HD', 'F1', 'RXE|^^^^20240302|A'],
+    ['RDE^O11', 'DC', 'F1'],
+  ].map(([type, control, filler, ...rest], at) =>
+    message(
+      type,
+      segment('ORC', { 1: control, 2: 'P1', 3: filler, 9: `202403010${at}00` }),
+      ...rest,
+    ),
+  )
+  for (const messages of [life, life.toReversed()]) {
+    const chart = new MemoryChart()
+    await chart.send(...messages)
+    const [request, ...others] = chart.list('MedicationRequest')
+    t.same(others, [])
+    t.match(request, {
+      status: 'stopped',
+      contained: [{ id: 'mixture' }],
+      dosageInstruction: [
+        { timing: { repeat: { frequency: 2 } }, doseAndRate: [{ doseQuantity: { value: 2 } }] },
+      ],
+    })
+  }
+})
+
+t.test('the doses of an order stay apart, and a deletion finds its own', async (t) => {
+  const dose = (time, action = '') =>
+    message('RAS^O17', 'ORC|RE|P1', segment('RXA', { 3: time, 5: 'A', 6: '1', 21: action }))
+  const chart = new MemoryChart()
+  await chart.send(dose('202403010600'), dose('202403011000'), dose('202403010900+0000', 'D'))
+  t.same(
+    chart.list('MedicationAdministration').map(({ status }) => status),
+    ['completed', 'entered-in-error'],
   )
 })
 

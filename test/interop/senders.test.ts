@@ -6,6 +6,7 @@ import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { senderOf } from '../../interop/senders.ts'
 import { offsetIn } from '../../interop/time-zone.ts'
 import { ccda, convert as convertDocument, result, section } from '../helpers/ccda.ts'
+import { planOf } from '../helpers/fhir-files.ts'
 import { convert, message, obr, obx } from '../helpers/hl7v2.ts'
 
 const BASE = 'version: 1\nmember: 1\ngenesis: g\nrpc: http://localhost\noperator: o\ndataDir: d'
@@ -114,4 +115,17 @@ t.test('a local code or unit stays, beside the standard one', async (t) => {
   }
   t.equal(sent('GLU').referenceRange[0].high.code, 'mg/dL')
   t.equal(sent('GLU^^SCT').code.coding.length, 1)
+})
+
+t.test('labels see a mapped code, also in a message that is only kept', async (t) => {
+  const senders = parse(
+    '{codes: [{code: X9, to: {system: "http://snomed.info/sct", code: "86406008"}}]}',
+  )
+  const levels = async (type, settings) => {
+    const plan = await planOf(convert(message(type, 'DG1|1||X9'), settings).text)
+    return [...plan.summaries()].map(({ confidentiality }) => confidentiality).join('')
+  }
+  t.notMatch(await levels('ADT^A08', []), /V/)
+  t.equal(await levels('ADT^A08', senders), 'NVV')
+  t.equal(await levels('DFT^P03', senders), 'NV')
 })
