@@ -2,6 +2,7 @@
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { HeldDecision, MessageHeading } from '../../client/portal/feed.ts'
 import type { Conversion } from '../../interop/conversion.ts'
+import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { isErased } from '../core/erased.ts'
 import { notFound, Refusal, refusalOf } from '../core/refusal.ts'
@@ -139,7 +140,11 @@ export class ReviewQueue {
   }
 
   async #rebuild(): Promise<void> {
-    const listed = await this.#store.list('held')
+    const listed = await this.#store.list('held').catch((error: unknown) => {
+      // Protocol 1 has no charts, and so no queue.
+      if (['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN'].includes(errorCode(error) ?? '')) return []
+      throw error
+    })
     const known = new Map([...this.#lines.all].filter(([, held]) => !isUnreadable(held)))
     const ids = listed.map(({ id }) => id).filter((id) => !known.has(id))
     const abouts = await this.#store.describe<About>('held', ids)

@@ -59,8 +59,11 @@ export class SenderStatistics {
 
   async start(register: MetricsRegister, nowMs = Date.now()): Promise<void> {
     this.#metrics = createFeedMetrics(register)
-    for (const [name, tally] of (await (await this.#store()).get('all')) ?? [])
-      this.#tallies.set(name, tally)
+    const saved = await (await this.#store()).get('all').catch((error: unknown) => {
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      this.#context.logger.warn({}, "the senders' statistics are damaged, and start anew")
+    })
+    for (const [name, tally] of saved ?? []) this.#tallies.set(name, tally)
     for (const name of this.#configured.keys()) this.#change(name, nowMs)
     this.#metrics.silent.set(0, { sender: OTHER })
   }
@@ -132,11 +135,6 @@ export async function watchFeed(
   const [statistics, queue] = [context.service(SenderStatistics), context.service(ReviewQueue)]
   await statistics.start(register)
   context.every("senders' statistics", PAUSE_MS, () => statistics.publish())
-  context.every('the review queue', PAUSE_MS, () =>
-    queue.sweep().catch((error: unknown) => {
-      // Protocol 1 has no charts, and so no queue.
-      if (errorCode(error) !== 'UPGRADE_VOTE_MISSING') throw error
-    }),
-  )
+  context.every('the review queue', PAUSE_MS, () => queue.sweep())
   return () => statistics.publish()
 }

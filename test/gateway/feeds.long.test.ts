@@ -253,8 +253,6 @@ t.test('a subscriber hears of each permitted match, in order, and of no other', 
 
 const MESSAGES = corpusPath('hl7v2/messages')
 const WITH_CORPUS = { ...LONG, skip: MESSAGES === undefined && CORPUS_ABSENT }
-/** It gives the social security number of the first message's patient to a man born in 1961. */
-const REFUSED = ['ADT01-28.hl7']
 /** It asks for no acknowledgement, and is about two patients. */
 const SILENT = 'ADT-A40-02.hl7'
 
@@ -274,14 +272,11 @@ t.test('the corpus arrives over MLLP, and a resend stores nothing', WITH_CORPUS,
       answered.map((name) => String(bytesOf(name)).split('|')[9]),
     )
     t.same(
-      answered.filter((_, at) => !['AA', 'CA'].includes(acks[at].code)),
-      REFUSED,
+      answered.filter(
+        (_, at) => !['AA', 'CA'].includes(acks[at].code) || /MESSAGE_HELD/.test(acks[at].text),
+      ),
+      [],
     )
-    for (const { text } of acks.filter(({ code }) => code === 'AE')) {
-      t.match(text, /PATIENT_MISMATCH/)
-      // The acknowledgement's own control id is random hex.
-      t.notMatch(text.replace(/\|[0-9a-f]{20}\|/, '||'), /EVERYMAN|1961|123456789/i)
-    }
   }
   await send()
   const stored = await exported(1, '$export?_type=DocumentReference')
@@ -290,7 +285,7 @@ t.test('the corpus arrives over MLLP, and a resend stores nothing', WITH_CORPUS,
   )
   t.same(
     answered.filter((name) => !originals.includes(String(bytesOf(name)).trim())),
-    REFUSED,
+    [],
   )
   const { json: found } = await fhir(1, 'GET', 'Patient?identifier=D26376273')
   t.match(found.entry, [{ resource: { birthDate: '2007-07-06' } }])

@@ -10,10 +10,11 @@ import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { sendChartCall } from '../../institution/chart-writes.ts'
 import { readKeys } from '../../keystore/keys.ts'
-import { bytesToText, fromHex, toHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { isInternalOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { eventually } from '../helpers/dev.ts'
 import { newNumber, pid, resultOf, sendAll, settledQueue } from '../helpers/feed.ts'
+import { exchange, framed } from '../helpers/mllp.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
@@ -52,6 +53,8 @@ const [north, south, other] = [newNumber(), newNumber('South'), newNumber()]
 const ida = (numbers) => pid(numbers, 'Marlowe^Ida', '19610203')
 const uma = pid(other, 'Petrakis^Uma', '19750607')
 const doubtful = resultOf(pid(north, 'Okonkwo^Rita', '19990909'), 2)
+/** The id of the first message that left the queue. */
+let applied
 const correction = (value) => resultOf(ida(south), value, { order: 'order-3', status: 'C' })
 
 t.test('a doubt holds that patient under all her numbers, and nobody else', LONG, async (t) => {
@@ -66,6 +69,9 @@ t.test('a doubt holds that patient under all her numbers, and nobody else', LONG
   t.match(await ingest(correction(5)), { status: 202, text: /held for review/ })
   t.same(await valuesOf(await accountOf(north)), [1])
   t.same(await valuesOf(await accountOf(other)), [10, 11, 12])
+
+  const [{ text }] = await exchange(port, framed(doubtful))
+  t.notMatch(text, /Marlowe|Okonkwo|1961-?02/, 'an acknowledgement names nobody')
 
   const [first, ...rest] = await held()
   t.hasStrict([first, rest.length], [{ controlId: '2', state: 'doubt', behind: 3 }, 0])
@@ -84,11 +90,11 @@ t.test('acknowledgements, the page and the metrics say what was not charted', LO
   const errors = { HL7_PROCESSING_ID: { count: 2 }, PATIENT_MISMATCH: { count: 1 } }
   t.hasStrict(
     items.find(({ name }) => /North/.test(name)),
-    { held: 4, lastHour: 13, errors },
+    { held: 4, lastHour: 14, errors },
   )
   const { admin } = loadGatewayConfig(gateway().config)
   const metrics = await (await fetch(`http://127.0.0.1:${admin.port}/metrics`)).text()
-  t.match(metrics, /messages_total\{sender="other",outcome="MESSAGE_HELD"\} 5/)
+  t.match(metrics, /messages_total\{sender="other",outcome="MESSAGE_HELD"\} 6/)
 })
 
 t.test(
@@ -96,6 +102,7 @@ t.test(
   LONG,
   async (t) => {
     const [{ id }] = await held()
+    applied = id
     gateway().child.process.kill('SIGKILL')
     await gateway().child.exited
     rmSync(join(folderOf(1), 'gateway'), { recursive: true })
@@ -122,9 +129,14 @@ t.test(
 
 t.test('a discarded message stays out, and a new patient gets her own chart', LONG, async (t) => {
   const account = await accountOf(other)
-  const wrong = resultOf(pid(other, 'Test^Tess', '20000101'), 20)
+  const wrong = resultOf(pid(other, 'Test^Tess', '20000101'), 20) + `\rZPD|${'x'.repeat(2 ** 20)}`
   const vera = pid(other, 'Szabolcs^Vera', '19400404')
   t.same(await send(wrong, resultOf(vera, 21), resultOf(vera, 22)), [HELD, HELD, HELD])
+  t.match(
+    await feed.getHeldMessage(...staff, (await held())[0].id),
+    { text: /ZPD\|…$/ },
+    'a large one',
+  )
   await decide('discard')
   t.match(await held(), [{ controlId: '21', state: 'doubt' }])
   t.same(await send(wrong), ['AA MESSAGE_SETTLED'])
@@ -153,7 +165,6 @@ t.test('a message that fails stays visible, until its patient is erased', LONG, 
   const [failed] = await held()
   t.match(failed, { controlId: '31', state: 'failed', reason: /processing/, behind: 1 })
 
-  const { entry } = await entryOf(failed.id)
   const passphrase = readFileSync(join(folderOf(1), 'passphrase'), 'utf8').trim()
   const { governance } = await readKeys(
     join(folderOf(1), 'governance.json'),
@@ -173,10 +184,14 @@ t.test('a message that fails stays visible, until its patient is erased', LONG, 
     { choice: 'erased' },
   ])
   t.same(await door.searchPatients('Halloran'), [], 'her message did not enrol her again')
-  const { chart } = await getChartLog(office, office.signer().id)
-  t.ok(
-    chart.waiting.has(bytesToText(recordIdOf(chart, entry))) ||
-      (await entryOf(failed.id)).entry.state === 'erased',
-    'its key is due to be destroyed',
+  t.not((await entryOf(failed.id)).entry.state, 'live')
+})
+
+t.test("an applied message's key is destroyed after the delay", LONG, async (t) => {
+  const { entry } = await entryOf(applied)
+  await eventually(
+    () => door.packNotes(entry.pack.pack),
+    ({ length }) => length === 0,
   )
+  t.equal((await entryOf(applied)).entry.state, 'erased')
 })
