@@ -40,6 +40,8 @@ export function mapOrders(chart: Chart): void {
   for (const order of orders) {
     const start = order[0]!
     if (start.name === 'ORC') orc = start
+    // An ORC is read again for each of its tests, which must not take quadratic time.
+    else chart.spend(32 * (orc?.source.length ?? 0))
     // Without an ORC of its own, an OBR is a further test of the order, or a prior result.
     const isPrior = start !== orc && /^[FC]$/.test(start.get(25))
     const details = DETAILS.filter((name) => named(order, name).length > 0).join()

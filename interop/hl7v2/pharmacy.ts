@@ -30,7 +30,7 @@ export function prescriptionOf(chart: Chart, order: readonly Segment[]): Element
   const [rxr] = [...named(own, 'RXR'), ...named(asked, 'RXR')]
   const ownSteps = schedulesOf(chart, own)
   const steps = ownSteps.length > 0 ? ownSteps : schedulesOf(chart, asked)
-  const instructions = at.instructions.flatMap((field) => wordsOf(rx, field))
+  const instructions = at.instructions.flatMap((field) => wordsOf(rx, field)).filter(Boolean)
   const [dose, route] = [doseOf(chart, rx, at.drug + 1), routeOf(rxr)]
   const rateQuantity = quantity(rx.get(at.rate), rx.first(at.rate + 1))
   let sequence = 1
@@ -130,10 +130,10 @@ export function addAdministrations(
   const { times } = chart
   const [head, ...doses] = cutBefore(order, ({ name }) => name === 'RXA')
   // One RXR may follow several RXA segments.
-  let rxr = named(head, 'RXR').at(-1)
-  const routes = doses.toReversed().map((group) => (rxr = named(group, 'RXR')[0] ?? rxr))
+  let next = routeOf(named(head, 'RXR').at(-1))
+  const routes = doses.toReversed().map((group) => (next = routeOf(named(group, 'RXR')[0]) ?? next))
   for (const group of doses) {
-    const [rxa, route] = [group[0]!, routeOf(routes.pop())]
+    const [rxa, route] = [group[0]!, routes.pop()]
     const [start, end] = [times.dateTime(rxa, 3), times.dateTime(rxa, 4)]
     const status = statusOf(chart, rxa)
     const reasons = rxa.all(18).map((reason) => concept(reason))

@@ -161,6 +161,13 @@ t.test('the doses of an order stay apart, and a deletion finds its own', async (
   )
 })
 
+t.test('a long ORC that thousands of tests share is refused', async (t) => {
+  const orc = segment('ORC', { 1: 'NW', 7: '~'.repeat(9000) })
+  t.throws(() => convert(message('ORM^O01', orc + '\rOBR|1'.repeat(2000))), {
+    code: 'HL7_TOO_LARGE',
+  })
+})
+
 t.test('all of it is valid', async (t) => {
   const validator = await loadValidator()
   for (const name of ['orders', 'prescriptions', 'doses']) {
