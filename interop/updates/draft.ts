@@ -72,6 +72,10 @@ export class Draft {
     return id
   }
 
+  isFree(resource: Resource): boolean {
+    return !this.taken.has(idOf(resource))
+  }
+
   current(resource: Resource): Resource {
     return this.#changes.get(idOf(resource))?.after ?? resource
   }

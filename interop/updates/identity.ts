@@ -43,8 +43,7 @@ export async function identify(
     draft.find(type, state.name ? [state.name, ...keys] : keys, CANDIDATES_MAX),
     draft.get(type, draft.idsOf(item)),
   ])
-  const isFree = (each: Resource): boolean => !draft.taken.has(idOf(each))
-  const candidates = distinct([...byId, ...byKey]).filter(isFree)
+  const candidates = distinct([...byId, ...byKey]).filter((each) => draft.isFree(each))
   if (type === 'DiagnosticReport' && originOf(resource) === 'message')
     return identifyReport(draft, item, candidates)
   if (originOf(resource) === 'message') {
@@ -54,8 +53,10 @@ export async function identify(
       fitting.find((each) => sharesNumber(resource, each) && codeOf(each) === codeOf(resource)) ??
       fitting.find((each) => sharesNumber(resource, each)) ??
       fitting[0]
+    // One came with the placer's number alone, and one with the filler's.
+    if (type.endsWith('Request')) item.doubts = fitting.filter((each) => codeOf(each) && haveOtherNumbers(each, item.stored!))
   } else {
-    const isPlain = candidates.length === 1 && !keys.some(isReused)
+    const isPlain = candidates.length === 1 && !keys.some(isReused) && mayContinue(resource, candidates[0]!)
     const found = candidates.find((each) => isPlain || isEqual(detailOf(each), detailOf(resource)))
     item.stored = found && (await withDocumentTime(draft, found))
     if (!found && !keys.some(isReused)) item.doubts = candidates
@@ -69,11 +70,18 @@ export async function identify(
   if (others.length === 1 && visitKey(others[0]!) === visitKey(resource)) item.doubts = others
 }
 
+/** Not if a result has no time to go by, or if one episode ended before the other began. */
+function mayContinue(entry: Resource, other: Resource): boolean {
+  const precedes = (a: Resource, b: Resource): boolean =>
+    Date.parse(textAt(a, 'abatementDateTime', 'effectivePeriod.end')) < Date.parse(textAt(b, 'onsetDateTime', 'effectivePeriod.start'))
+  return !(valueOf(entry) && !timeOf(entry)) && !precedes(entry, other) && !precedes(other, entry)
+}
+
 /** What tells apart the entries that a vendor gave one id and one code. */
 const detailOf = (entry: Resource): unknown[] => [
   valueOf(entry),
   timeOf(entry),
-  ...['onsetDateTime', 'bodySite', 'condition', 'dosage', 'dosageInstruction'].map(
+  ...['category', 'onsetDateTime', 'bodySite', 'condition', 'dosage', 'dosageInstruction'].map(
     (name) => entry[name],
   ),
 ]
@@ -148,7 +156,9 @@ async function identifyReport(
       : !state.subId || draft.idsOf(item).includes(idOf(other))
     return isSameParent && isSameOrder(resource, other)
   }
-  item.stored = candidates.find((each) => isOwn(each) && isSameTime(resource, each))
+  const same = candidates.filter((each) => isOwn(each) && isSameTime(resource, each))
+  item.stored = same[0]
+  item.doubts = same.filter((each) => haveOtherNumbers(each, same[0]!))
   if (item.stored) return
   const others = (await draft.find('DiagnosticReport', numberKeys(resource), REPORTS_MAX)).filter(
     isOwn,

@@ -43,6 +43,8 @@ export const numberKeys = (resource: Resource): string[] =>
   numbersOf(resource)
     .slice(0, NUMBERS_MAX)
     .map((number) => `${originOf(resource)} ${number}`)
+export const instanceKeys = (group: string, result: Resource): string[] =>
+  typeOf(result) === 'Observation' ? numberKeys(result).map((number) => codeKey(group + number, result)) : []
 export const visitKey = (resource: Resource): string => `visit ${citedIds(resource, 'encounter')}`
 
 /** The number keys of the documents that it replaces. */
@@ -69,7 +71,7 @@ export function keysOf(resource: Resource): string[] {
   if (origin === undefined || isFixed(resource)) return []
   const { group, name, rival } = stateOf(resource) ?? {}
   if (group !== undefined) {
-    const instances = numberKeys(resource).map((number) => codeKey(group + number, resource))
+    const instances = instanceKeys(group, resource)
     const own = rival ? [rival] : [codeKey(group, resource), timeKey(group, resource), ...instances]
     return [group, ...own]
   }

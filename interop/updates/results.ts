@@ -13,7 +13,7 @@ import {
   typeOf,
   valueOf,
 } from './elements.ts'
-import { codeKey, numberKeys, timeKey } from './keys.ts'
+import { codeKey, instanceKeys, timeKey } from './keys.ts'
 import { inferState, stampOf } from './merge.ts'
 import { digestOf, stateOf, withState, type State } from './state.ts'
 import { compareStamps, RANK, rankOf } from './versions.ts'
@@ -36,67 +36,64 @@ export async function inheritedResults(
 }
 
 /** Sets `stored` or `doubts` of each item. All have one `state.group`. */
-export async function identifyResults(
-  draft: Draft,
-  items: readonly Item[],
-  parent: Item | undefined,
-): Promise<void> {
-  const group = items[0]!.state.group!
+export async function identifyResults(draft: Draft, items: readonly Item[], parent: Item | undefined): Promise<void> {
   if (parent && !parent.stored) return doubtWithReport(draft, items, parent.doubts ?? [])
   const inherited = groupBy(await inheritedResults(draft, parent?.stored), codeOf)
   const setIds = new Set(items.map(({ state }) => state.setId))
-  const isFree = (each: Resource): boolean => !draft.taken.has(idOf(each))
-  for (const item of items) {
-    const keys = numberKeys(item.resource).map((number) => codeKey(group + number, item.resource))
-    const [named, second] = await draft.find(typeOf(item.resource), keys, 2)
-    if (named && !second && isFree(named)) take(draft, item, named)
+  const byNumber = groupBy(items, ({ resource, state }) => instanceKeys(state.group!, resource).join())
+  for (const [key, [item, twin]] of byNumber) {
+    const [named, second] = key && !twin ? await draft.find('Observation', [key], 2) : []
+    if (named && !second && draft.isFree(named)) take(draft, item!, named)
   }
-  const kindOf = ({ resource, state }: Item): string =>
-    codeKey(`${typeOf(resource)} ${state.subId}`, resource)
-  for (const kind of groupBy(
-    items.filter(({ stored }) => !stored),
-    kindOf,
-  ).values()) {
+  const rest = items.filter(({ stored }) => !stored)
+  const kindOf = ({ resource, state }: Item): string => codeKey(`${typeOf(resource)} ${state.subId}`, resource)
+  for (const kind of groupBy(rest, kindOf).values()) {
     const byTime = groupBy(kind, ({ resource }) => timeOf(resource))
+    const listed = inherited.get(codeOf(kind[0]!.resource)) ?? []
     for (const equals of byTime.values()) {
-      const { resource, state } = equals[0]!
-      const type = typeOf(resource)
-      const old = await oldCandidates(draft, equals, parent, inherited.get(codeOf(resource)) ?? [])
-      const isOpen = (each: Resource): boolean =>
-        isFree(each) &&
-        !haveOtherNumbers(resource, each) &&
-        (old.includes(each) || stateOf(each)?.subId === state.subId)
-      const found = await draft.find(
-        type,
-        [timeKey(group, resource)],
-        CANDIDATES_MAX + equals.length,
-      )
-      let pool = [...old.filter((each) => isSameTime(resource, each)), ...found].filter(isOpen)
-      if (pool.length === 0 && byTime.size === 1) {
-        const ofCode = await draft.find(type, [codeKey(group, resource)], EQUALS_MAX)
-        const others = [...old, ...ofCode].filter(isOpen)
-        const isSeries = new Set(others.map(timeOf)).size > 1
-        if (!isSeries) pool = others.filter((each) => mayMove(equals[0]!, each))
-        // The correction says too little to be placed: it lacks the time, or one side lacks OBX-4.
-        const isVague = (each: Resource): boolean =>
-          isOpen(each) ? !hasOwnTime(equals[0]!) : !state.subId !== !stateOf(each)?.subId
-        for (const item of equals) if (isChange(item)) item.doubts = ofCode.filter(isVague)
-      }
-      pair(draft, equals, pool, setIds)
+      const old = await oldCandidates(draft, equals, parent, listed)
+      pair(draft, equals, await candidatesFor(draft, equals, old, byTime.size > 1 ? undefined : parent), setIds)
     }
   }
   for (const item of items) {
-    item.doubts = item.stored ? [] : (item.doubts ?? []).filter(isFree)
+    item.doubts = item.stored ? [] : (item.doubts ?? []).filter((each) => draft.isFree(each))
     await separateRival(draft, item)
   }
 }
 
+/** Those of the same time. With `parent`, failing those, the ones whose time may have changed. */
+async function candidatesFor(draft: Draft, equals: readonly Item[], old: readonly Resource[], parent: Item | undefined): Promise<Resource[]> {
+  const item = equals[0]!
+  const { resource, state } = item
+  const [type, group] = [typeOf(resource), state.group!]
+  const isOpen = (each: Resource): boolean =>
+    draft.isFree(each) && !haveOtherNumbers(resource, each) && (old.includes(each) || stateOf(each)?.subId === state.subId)
+  const found = await draft.find(type, [timeKey(group, resource)], CANDIDATES_MAX + equals.length)
+  const pool = [...old.filter((each) => isSameTime(resource, each)), ...found].filter(isOpen)
+  // Only MSH-7 tells such readings apart.
+  if (!timeOf(resource) && isVitalSign(resource) && !isChange(item))
+    return pool.filter((each) => stampOf(each, 'code')?.sent === item.stamp.sent)
+  if (pool.length > 0 || !parent) return pool
+  const ofCode = [...old, ...(await draft.find(type, [codeKey(group, resource)], EQUALS_MAX))]
+  const others = ofCode.filter(isOpen)
+  const isSeries = new Set(others.map(timeOf)).size > 1
+  const doubts = ofCode.filter((each) => {
+    const isAdvance = isChange(item) || (item.stamp.rank ?? 0) > (rankOf(each) ?? RANK.final)
+    if (isOpen(each)) return isAdvance && !(isSeries && hasOwnTime(item))
+    return isAdvance && isSameTime(resource, each) && !state.subId !== !stateOf(each)?.subId
+  })
+  for (const each of equals) each.doubts = doubts
+  return isSeries ? [] : others.filter((each) => mayMove(item, each, parent.resource))
+}
+
+const isCorrected = (result: Resource): boolean => (rankOf(result) ?? 0) >= RANK.corrected
 const hasOwnTime = ({ hints }: Item): boolean => !hints.defaults?.includes('effectiveDateTime')
-const isChange = ({ hints, stamp }: Item): boolean =>
-  hints.isChange === true || (stamp.rank ?? 0) >= RANK.corrected
+const isChange = ({ hints, resource }: Item): boolean => hints.isChange || isCorrected(resource)
 
 function take(draft: Draft, item: Item, stored: Resource): void {
   item.stored = stored
+  const hasTime = hasOwnTime(item) && isSameTime(item.resource, stored)
+  if (hasTime && isCorrected(item.resource) !== isCorrected(stored)) item.state.keepsTime = true
   draft.taken.add(idOf(stored))
 }
 
@@ -120,7 +117,6 @@ async function oldCandidates(
   parent: Item | undefined,
   listed: readonly Resource[],
 ): Promise<Resource[]> {
-  if (parent?.stored && !inferState(parent.stored).isInherited) return []
   const { resource, state } = equals[0]!
   const ids = equals.flatMap((item) => draft.idsOf(item))
   const tellsIds = !parent?.stored || draft.idsOf(parent).includes(idOf(parent.stored))
@@ -137,14 +133,18 @@ async function oldCandidates(
 }
 
 /** Whether two times can be of one result, because one is absent or is the time of reporting. */
-function mayMove(item: Item, other: Resource): boolean {
-  const [rank, otherRank] = [item.stamp.rank ?? RANK.final, rankOf(other) ?? RANK.final]
-  const isLater = Date.parse(timeOf(item.resource)) > Date.parse(timeOf(other))
-  if (!hasOwnTime(item) || !stampOf(other, 'effective')) return true
-  if (isVitalSign(other)) return false
-  if (rank === otherRank)
-    return rank === RANK.corrected || (rank < RANK.final && !other['valueQuantity'])
-  return isLater === rank > otherRank
+function mayMove(item: Item, other: Resource, report: Resource): boolean {
+  const { resource } = item
+  const rank = (each: Resource): number => rankOf(each) ?? RANK.final
+  if (!hasOwnTime(item) || !stampOf(other, 'effective'))
+    return isChange(item) || rank(resource) !== rank(other) || valueOf(resource) === valueOf(other)
+  const isLater = Date.parse(timeOf(resource)) > Date.parse(timeOf(other))
+  const [first, second] = isLater ? [other, resource] : [resource, other]
+  if (isVitalSign(other) || stateOf(other)?.keepsTime || second['status'] === 'cancelled') return false
+  if (isCorrected(second) || rank(first) === RANK.registered) return rank(second) >= rank(first)
+  // A series usually begins at OBR-7, and a time of reporting comes after it.
+  const isReported = timeOf(report) !== '' && !isSameTime(first, report)
+  return isReported && rank(first) < RANK.final && (rank(second) === RANK.final || !first['valueQuantity'])
 }
 
 /** Pairs results that agree in code, OBX-4 and time, from the strongest evidence to the weakest. */
@@ -156,7 +156,7 @@ function pair(
 ): void {
   type Side = { readonly resource: Resource; readonly state: State }
   const stored = pool.map((resource): Side => ({ resource, state: stateOf(resource) ?? {} }))
-  const left = (): Side[] => stored.filter(({ resource }) => !draft.taken.has(idOf(resource)))
+  const left = (): Side[] => stored.filter(({ resource }) => draft.isFree(resource))
   const by = (keyOf: (side: Side) => unknown): void => {
     const waiting = groupBy(left().reverse(), keyOf)
     for (const item of items.filter((each) => !each.stored && keyOf(each))) {

@@ -32,6 +32,8 @@ export type State = Optional<{
   rival: string
   setId: number
   keepsSetIds: boolean
+  /** A correction left its time as it was, so that is no time of reporting. */
+  keepsTime: boolean
   /** It was first stored without a state, as its results may still be. */
   isInherited: boolean
 }>
