@@ -28,10 +28,11 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
   if (patient === undefined) return { resources: incoming, unchanged: [], warnings: [] }
   const patients = await view.all('Patient')
   const draft = new Draft(view, [patient, ...patients])
+  const source = { time: conversion.recorded, ...conversion.patient }
   const known = patients.at(-1)
   const id = idOf(known ?? patient) ?? idOf(patient)
   const ids: Ids = new Map([[idOf(patient), id]])
-  draft.put({ ...mergePatient(known, patient, conversion.patient ?? {}), id }, known)
+  draft.put({ ...mergePatient(known, patient, source), id }, known)
 
   const isMessage = conversion.type !== 'CDA'
   const items: Item[] = []

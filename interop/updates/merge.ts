@@ -54,7 +54,7 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
   }
   const cleared = new Set([
     ...(hints.cleared ?? []).map(fieldOf),
-    ...impliedClearings(fields, version),
+    ...impliedClearings(version),
   ])
   if (isSnapshot) {
     for (const name of [ALL_FIELDS, ...fields.keys(), ...stamps.keys()])
@@ -73,9 +73,9 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
       if (!stamps.has(name) && (!own || isPlaceholder(own))) fields.set(name, field)
     } else if (wins(name)) {
       if (field) fields.set(name, field)
-      else fields.delete(name)
+      else if (!isAffirmed(fields.get(name))) fields.delete(name)
       stamps.set(name, stamp)
-    }
+    } else if (field && isAffirmed(field) && !fields.has(name)) fields.set(name, field)
   }
   const { facts, ...body } = join(fields)
   const merged = { ...headOf(stored, resource), ...body }
@@ -97,18 +97,19 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
 }
 
 /** Where an absent field does say something. */
-function impliedClearings(stored: Fields, { resource, stamp, hints }: Version): string[] {
+function impliedClearings({ resource, stamp, hints }: Version): string[] {
   // A normal result has no flag, so a correction can remove one only by leaving it out.
-  if (stamp.rank === RANK.corrected && valueOf(resource)) return ['interpretation', 'note']
-  const verdict = (from: unknown): string => textAt(from, 'verificationStatus.coding.code')
+  if ((stamp.rank === RANK.corrected && valueOf(resource)) || hints?.cleared?.includes('value')) return ['interpretation', 'note']
   // FHIR allows no clinical status beside this one.
   if (verdict(resource) === 'entered-in-error') return ['status']
   if (!/^(?:Condition|AllergyIntolerance)$/.test(typeOf(resource))) return []
   if (hints?.defaults?.includes('clinicalStatus')) return []
-  // To list it says that it is neither deleted nor refuted.
-  const isAffirmed = /confirmed|provisional/.test(verdict(stored.get('verificationStatus')))
-  return isAffirmed ? [] : ['verificationStatus']
+  // To list it says that it is neither deleted nor refuted. Another verdict stays.
+  return ['verificationStatus']
 }
+
+const verdict = (from: unknown): string => textAt(from, 'verificationStatus.coding.code')
+const isAffirmed = (from: unknown): boolean => /confirmed|provisional/.test(verdict(from))
 
 /** The fields that describe one value, and must not be shown beside another. */
 function tiedToValue(stored: Fields, given: Fields): string[] {

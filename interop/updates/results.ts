@@ -6,6 +6,7 @@ import {
   codeOf,
   haveOtherNumbers,
   idOf,
+  isEqual,
   isSameTime,
   isVitalSign,
   textAt,
@@ -92,7 +93,8 @@ const isChange = ({ hints, resource }: Item): boolean => hints.isChange || isCor
 
 function take(draft: Draft, item: Item, stored: Resource): void {
   item.stored = stored
-  const hasTime = hasOwnTime(item) && isSameTime(item.resource, stored)
+  const isStated = isEqual(stampOf(stored, 'effective'), stampOf(stored, 'status'))
+  const hasTime = isStated && hasOwnTime(item) && isSameTime(item.resource, stored)
   if (hasTime && isCorrected(item.resource) !== isCorrected(stored)) item.state.keepsTime = true
   draft.taken.add(idOf(stored))
 }

@@ -51,8 +51,8 @@ export function lines(chart: MemoryChart, type: string): string[] {
     (each.period?.end ?? each.abatementDateTime) && 'ended',
     code(each.reaction?.[0].manifestation[0]),
     each.reaction?.[0].severity,
-    each.meta.security?.map((label) => label.code).join(),
-    each.meta.tag ? '?' : each.note?.[0].text,
+    each.meta?.security?.map((label) => label.code).join(),
+    each.meta?.tag ? '?' : each.note?.[0].text,
   ]
   const charted = chart.list(type).filter((each) => each.type?.text !== 'HL7 v2 message')
   return charted.map((each) => words(each).filter(Boolean).join(' ')).sort()

@@ -147,7 +147,7 @@ t.test('a long stay under one order costs each message the same', async (t) => {
 })
 
 t.test('records of release 0.2.0 are continued', async (t) => {
-  // The inputs, and the resources that the converters of commit 4deff9f4 made of them.
+  // Inputs, and what commit 4deff9f4 converted them to, without the original messages.
   const { resources } = JSON.parse(readFileSync(new URL('updates-0.2.0.json', import.meta.url), 'utf8'))
   const later = [
     lab(3, 'oralis', 'C', { 1: '2' }),
