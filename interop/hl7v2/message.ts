@@ -88,7 +88,7 @@ export class Segment {
   cleared(field: number): typeof CLEARED | undefined {
     const hasNull = this.#parsed.getField(field)?.components[0]?.[0]?.trim() === '""'
     const isEmpty = (value: Value): boolean => !/[^\s^&"]/.test(value.text())
-    return hasNull && this.#peek(field).every(isEmpty) ? CLEARED : undefined
+    return hasNull && [...this.#peek(field)].every(isEmpty) ? CLEARED : undefined
   }
 
   /** Every value of the segment. This does not count as reading them. */

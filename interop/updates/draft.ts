@@ -30,6 +30,8 @@ export class Draft {
   readonly warnings = new Set<string>()
   /** The ids of the records that incoming resources have got. */
   readonly taken = new Set<string>()
+  /** The cancellations that are done, since a message may repeat one many times. */
+  readonly cancelled = new Set<string>()
   readonly #numbers: readonly string[]
   readonly #changes = new Map<string, { before: Resource | undefined; after: Resource }>()
   readonly #lookups = new Map<string, Promise<readonly Resource[]>>()

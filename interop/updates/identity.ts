@@ -54,9 +54,11 @@ export async function identify(
       fitting.find((each) => sharesNumber(resource, each)) ??
       fitting[0]
     // One came with the placer's number alone, and one with the filler's.
-    if (type.endsWith('Request')) item.doubts = fitting.filter((each) => codeOf(each) && haveOtherNumbers(each, item.stored!))
+    if (type.endsWith('Request'))
+      item.doubts = fitting.filter((each) => codeOf(each) && haveOtherNumbers(each, item.stored!))
   } else {
-    const isPlain = candidates.length === 1 && !keys.some(isReused) && mayContinue(resource, candidates[0]!)
+    const isPlain =
+      candidates.length === 1 && !keys.some(isReused) && mayContinue(resource, candidates[0]!)
     const found = candidates.find((each) => isPlain || isEqual(detailOf(each), detailOf(resource)))
     item.stored = found && (await withDocumentTime(draft, found))
     if (!found && !keys.some(isReused)) item.doubts = candidates
@@ -73,7 +75,8 @@ export async function identify(
 /** Not if a result has no time to go by, or if one episode ended before the other began. */
 function mayContinue(entry: Resource, other: Resource): boolean {
   const precedes = (a: Resource, b: Resource): boolean =>
-    Date.parse(textAt(a, 'abatementDateTime', 'effectivePeriod.end')) < Date.parse(textAt(b, 'onsetDateTime', 'effectivePeriod.start'))
+    Date.parse(textAt(a, 'abatementDateTime', 'effectivePeriod.end')) <
+    Date.parse(textAt(b, 'onsetDateTime', 'effectivePeriod.start'))
   return !(valueOf(entry) && !timeOf(entry)) && !precedes(entry, other) && !precedes(other, entry)
 }
 

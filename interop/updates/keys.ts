@@ -44,7 +44,9 @@ export const numberKeys = (resource: Resource): string[] =>
     .slice(0, NUMBERS_MAX)
     .map((number) => `${originOf(resource)} ${number}`)
 export const instanceKeys = (group: string, result: Resource): string[] =>
-  typeOf(result) === 'Observation' ? numberKeys(result).map((number) => codeKey(group + number, result)) : []
+  typeOf(result) === 'Observation'
+    ? numberKeys(result).map((number) => codeKey(group + number, result))
+    : []
 export const visitKey = (resource: Resource): string => `visit ${citedIds(resource, 'encounter')}`
 
 /** The number keys of the documents that it replaces. */

@@ -52,10 +52,7 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
     const other = stamps.get(name) ?? (name.startsWith('facts.') ? undefined : floor)
     return !other || compareStamps(stamp, other) >= 0 || (isLatest && last?.rank === RANK.void)
   }
-  const cleared = new Set([
-    ...(hints.cleared ?? []).map(fieldOf),
-    ...impliedClearings(version),
-  ])
+  const cleared = new Set([...(hints.cleared ?? []).map(fieldOf), ...impliedClearings(version)])
   if (isSnapshot) {
     for (const name of [ALL_FIELDS, ...fields.keys(), ...stamps.keys()])
       if (!given.has(name) && !name.startsWith('facts.')) cleared.add(name)
@@ -99,7 +96,8 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
 /** Where an absent field does say something. */
 function impliedClearings({ resource, stamp, hints }: Version): string[] {
   // A normal result has no flag, so a correction can remove one only by leaving it out.
-  if ((stamp.rank === RANK.corrected && valueOf(resource)) || hints?.cleared?.includes('value')) return ['interpretation', 'note']
+  if ((stamp.rank === RANK.corrected && valueOf(resource)) || hints?.cleared?.includes('value'))
+    return ['interpretation', 'note']
   // FHIR allows no clinical status beside this one.
   if (verdict(resource) === 'entered-in-error') return ['status']
   if (!/^(?:Condition|AllergyIntolerance)$/.test(typeOf(resource))) return []

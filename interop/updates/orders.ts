@@ -60,6 +60,9 @@ export async function settleRequest(draft: Draft, request: Resource): Promise<vo
 }
 
 async function cancelReports(draft: Draft, order: Resource, stamp: Stamp): Promise<void> {
+  const key = JSON.stringify([numberKeys(order), codeOf(order), stamp])
+  if (draft.cancelled.has(key)) return
+  draft.cancelled.add(key)
   for (const report of await findOfOrder(draft, 'DiagnosticReport', order)) {
     withdraw(draft, await membersOf(draft, report), 'cancelled', stamp)
     draft.amend(report, { status: 'cancelled' }, stamp, { cancels: true })

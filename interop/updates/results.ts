@@ -32,28 +32,40 @@ export async function inheritedResults(
   const issued = stateOf(report) ? '' : textAt(report, 'issued')
   const group = digestOf(idOf(report))
   return (await draft.get('Observation', citedIds(report, 'result'))).flatMap((each, at) =>
-    stateOf(each) ? [] : withState(each, { ...inferState(each, issued), group, setId: at + 1 }),
+    stateOf(each) ? [] : [withState(each, { ...inferState(each, issued), group, setId: at + 1 })],
   )
 }
 
 /** Sets `stored` or `doubts` of each item. All have one `state.group`. */
-export async function identifyResults(draft: Draft, items: readonly Item[], parent: Item | undefined): Promise<void> {
+export async function identifyResults(
+  draft: Draft,
+  items: readonly Item[],
+  parent: Item | undefined,
+): Promise<void> {
   if (parent && !parent.stored) return doubtWithReport(draft, items, parent.doubts ?? [])
   const inherited = groupBy(await inheritedResults(draft, parent?.stored), codeOf)
   const setIds = new Set(items.map(({ state }) => state.setId))
-  const byNumber = groupBy(items, ({ resource, state }) => instanceKeys(state.group!, resource).join())
+  const byNumber = groupBy(items, ({ resource, state }) =>
+    instanceKeys(state.group!, resource).join(),
+  )
   for (const [key, [item, twin]] of byNumber) {
     const [named, second] = key && !twin ? await draft.find('Observation', [key], 2) : []
     if (named && !second && draft.isFree(named)) take(draft, item!, named)
   }
   const rest = items.filter(({ stored }) => !stored)
-  const kindOf = ({ resource, state }: Item): string => codeKey(`${typeOf(resource)} ${state.subId}`, resource)
+  const kindOf = ({ resource, state }: Item): string =>
+    codeKey(`${typeOf(resource)} ${state.subId}`, resource)
   for (const kind of groupBy(rest, kindOf).values()) {
     const byTime = groupBy(kind, ({ resource }) => timeOf(resource))
     const listed = inherited.get(codeOf(kind[0]!.resource)) ?? []
     for (const equals of byTime.values()) {
       const old = await oldCandidates(draft, equals, parent, listed)
-      pair(draft, equals, await candidatesFor(draft, equals, old, byTime.size > 1 ? undefined : parent), setIds)
+      pair(
+        draft,
+        equals,
+        await candidatesFor(draft, equals, old, byTime.size > 1 ? undefined : parent),
+        setIds,
+      )
     }
   }
   for (const item of items) {
@@ -63,12 +75,19 @@ export async function identifyResults(draft: Draft, items: readonly Item[], pare
 }
 
 /** Those of the same time. With `parent`, failing those, the ones whose time may have changed. */
-async function candidatesFor(draft: Draft, equals: readonly Item[], old: readonly Resource[], parent: Item | undefined): Promise<Resource[]> {
+async function candidatesFor(
+  draft: Draft,
+  equals: readonly Item[],
+  old: readonly Resource[],
+  parent: Item | undefined,
+): Promise<Resource[]> {
   const item = equals[0]!
   const { resource, state } = item
   const [type, group] = [typeOf(resource), state.group!]
   const isOpen = (each: Resource): boolean =>
-    draft.isFree(each) && !haveOtherNumbers(resource, each) && (old.includes(each) || stateOf(each)?.subId === state.subId)
+    draft.isFree(each) &&
+    !haveOtherNumbers(resource, each) &&
+    (old.includes(each) || stateOf(each)?.subId === state.subId)
   const found = await draft.find(type, [timeKey(group, resource)], CANDIDATES_MAX + equals.length)
   const pool = [...old.filter((each) => isSameTime(resource, each)), ...found].filter(isOpen)
   // Only MSH-7 tells such readings apart.
@@ -142,11 +161,16 @@ function mayMove(item: Item, other: Resource, report: Resource): boolean {
     return isChange(item) || rank(resource) !== rank(other) || valueOf(resource) === valueOf(other)
   const isLater = Date.parse(timeOf(resource)) > Date.parse(timeOf(other))
   const [first, second] = isLater ? [other, resource] : [resource, other]
-  if (isVitalSign(other) || stateOf(other)?.keepsTime || second['status'] === 'cancelled') return false
+  if (isVitalSign(other) || stateOf(other)?.keepsTime || second['status'] === 'cancelled')
+    return false
   if (isCorrected(second) || rank(first) === RANK.registered) return rank(second) >= rank(first)
   // A series usually begins at OBR-7, and a time of reporting comes after it.
   const isReported = timeOf(report) !== '' && !isSameTime(first, report)
-  return isReported && rank(first) < RANK.final && (rank(second) === RANK.final || !first['valueQuantity'])
+  return (
+    isReported &&
+    rank(first) < RANK.final &&
+    (rank(second) === RANK.final || !first['valueQuantity'])
+  )
 }
 
 /** Pairs results that agree in code, OBX-4 and time, from the strongest evidence to the weakest. */

@@ -11,13 +11,26 @@ export const order = (status: string, more: Fields = {}) =>
   segment('OBR', { 3: 'F1', 4: 'PANEL', 7: at(1), 25: status, ...more })
 export const oru = (hour: number, ...segments: string[]) => sent('ORU^R01', hour, ...segments)
 export const result = (value: string, status = 'F', more: Fields = {}) =>
-  segment('OBX', { 1: '1', 2: /^[a-z]/.test(value) ? 'ST' : 'NM', 3: 'CA', 5: value, 11: status, ...more })
+  segment('OBX', {
+    1: '1',
+    2: /^[a-z]/.test(value) ? 'ST' : 'NM',
+    3: 'CA',
+    5: value,
+    11: status,
+    ...more,
+  })
 export const adt = (event: string, hour: number, pv1: Fields = {}, ...segments: string[]) =>
   sent(`ADT^${event}`, hour, segment('PV1', { 2: 'I', 19: 'V1', ...pv1 }), ...segments)
 export const mdm = (event: string, hour: number, txa: Fields, text = '') =>
   sent(`MDM^${event}`, hour, segment('TXA', { 2: 'DS', 12: 'D1', ...txa }), text && result(text))
 export const vxu = (hour: number, rxa: Fields, ...segments: string[]) =>
-  sent('VXU^V04', hour, 'ORC|RE||S1', segment('RXA', { 3: '20240201', 5: '03^MMR^CVX', ...rxa }), ...segments)
+  sent(
+    'VXU^V04',
+    hour,
+    'ORC|RE||S1',
+    segment('RXA', { 3: '20240201', 5: '03^MMR^CVX', ...rxa }),
+    ...segments,
+  )
 
 export const problem = (code: string, end = '') => `<entry><act>
   <templateId root="2.16.840.1.113883.10.20.22.4.3"/><statusCode code="active"/>
@@ -26,7 +39,10 @@ export const problem = (code: string, end = '') => `<entry><act>
   <effectiveTime><low value="20240105"/>${end && `<high value="${end}"/>`}</effectiveTime>
   <value code="${code}" codeSystem="2.16.840.1.113883.6.96"/>
   </observation></entryRelationship></act></entry>`
-export const summary = (hour: number, ...entries: string[]) => `<ClinicalDocument xmlns="urn:hl7-org:v3">
+export const summary = (
+  hour: number,
+  ...entries: string[]
+) => `<ClinicalDocument xmlns="urn:hl7-org:v3">
   <effectiveTime value="${at(hour)}"/><recordTarget><patientRole>
   <id root="2.16.840.1.113883.19.5" extension="B-100"/><telecom value="tel:555-01${hour}"/>
   </patientRole></recordTarget><component><structuredBody><component><section>
@@ -47,7 +63,10 @@ export function lines(chart: MemoryChart, type: string): string[] {
     code(each.interpretation?.[0]),
     each.referenceRange?.[0].text,
     each.location?.[0].location.display,
-    each.participant?.map(({ individual }) => individual.display).sort().join('+'),
+    each.participant
+      ?.map(({ individual }) => individual.display)
+      .sort()
+      .join('+'),
     (each.period?.end ?? each.abatementDateTime) && 'ended',
     code(each.reaction?.[0].manifestation[0]),
     each.reaction?.[0].severity,

@@ -5,77 +5,373 @@ import t from 'tap'
 import { isStale } from '../../interop/updates/versions.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { corpusPath } from '../helpers/corpus.ts'
-import { adt, at, lines, mdm, order, oru, problem, result, sent, summary, vxu } from '../helpers/feed-messages.ts'
+import {
+  adt,
+  at,
+  lines,
+  mdm,
+  order,
+  oru,
+  problem,
+  result,
+  sent,
+  summary,
+  vxu,
+} from '../helpers/feed-messages.ts'
 import { segment } from '../helpers/hl7v2.ts'
 import { MemoryChart } from '../helpers/memory-chart.ts'
 
 type Story = [name: string, inputs: string[], chart: Record<string, string[]>]
 
 const PULSE = '8867-4^Pulse^LN'
-const lab = (hour, value, status, obx = {}, obr = {}) => oru(hour, order(status, obr), result(value, status, obx))
+const lab = (hour, value, status, obx = {}, obr = {}) =>
+  oru(hour, order(status, obr), result(value, status, obx))
 const iam = (hour, fields) => sent('ADT^A60', hour, segment('IAM', { 7: 'A1', ...fields }))
 const withEvn = (text, fields) => text.replace('\rPID', `\r${segment('EVN', fields)}\rPID`)
 const organisms = oru(2, order('F'), result('coli'), result('mitis', 'F', { 1: '2' }))
 
 const IN_ANY_ORDER: Story[] = [
-  ['a series by OBR-7', [2, 3, 4].map((hour) => lab(hour, `${hour}`, 'F', {}, { 7: at(hour) })), { Observation: ['2 final', '3 final', '4 final'] }],
-  ['a series by OBX-14', [2, 3, 4].map((hour) => lab(hour, '7', 'F', { 14: at(hour) })), { DiagnosticReport: ['PANEL final 3'] }],
-  ['vital signs without any time', [2, 3].map((hour) => lab(hour, `${hour}`, 'F', { 3: PULSE }, { 7: '' })), { Observation: ['2 final', '3 final'] }],
-  ['OBX-14 as the time of reporting', ['P', 'F', 'C'].map((status, i) => lab(2 + i, `${i}`, status, { 14: at(2 + i) })), { Observation: ['2 corrected'] }],
-  ['a correction without times', [lab(2, '1', 'F', { 14: at(2) }), lab(3, '2', 'C', {}, { 7: '' })], { Observation: ['2 corrected'] }],
-  ['equal codes by set id', [organisms, lab(3, 'oralis', 'C', { 1: '2' })], { Observation: ['coli final', 'oralis corrected'], DiagnosticReport: ['PANEL corrected 2'] }],
-  ...[4, 21].map((field): Story => [`equal codes by OBX-${field}`, [oru(2, order('F'), result('1', 'F', { [field]: 'a' }), result('2', 'F', { 1: '2', [field]: 'b' })), lab(3, '3', 'C', { [field]: 'b' })], { Observation: ['1 final', '3 corrected'] }]),
-  ['a renumbered partial correction', [oru(2, order('F'), result('1', 'F', { 3: 'MG' }), result('2', 'F', { 1: '2' })), lab(3, '3', 'C')], { Observation: ['1 final', '3 corrected'] }],
-  ['pending, preliminary, then final without a value', [lab(2, '', 'I'), lab(3, '3', 'P', { 8: 'H' }), oru(4, order('F'), result('', 'U'))], { Observation: ['3 final H'] }],
-  ['status and OBR-22 before MSH-7', [lab(9, '1', 'P'), lab(8, '2', 'C', {}, { 22: at(3) }), lab(5, '3', 'C', {}, { 22: at(4) })], { Observation: ['3 corrected'] }],
-  ...['D', 'W', 'X'].map((code): Story => [`OBX-11 ${code}`, [lab(2, '1', 'F'), oru(3, order('C'), result('', code))], { Observation: [code === 'X' ? '1 cancelled' : '1 entered-in-error'] }]),
-  ['a new value keeps unit and range only', [`${lab(2, '9', 'P', { 6: 'mg', 7: '1-3', 8: 'H' })}\rNTE|1||Phoned`, lab(3, '2', 'F')], { Observation: ['2 mg final 1-3'] }],
-  ['another type of value', [lab(2, '9', 'F', { 7: '1-3', 8: 'H' }), lab(3, 'clotted', 'C')], { Observation: ['clotted corrected'] }],
-  ['a corrected flag, and a cleared range', [lab(2, '9', 'F', { 7: '1-3', 8: 'H' }), lab(3, '9', 'C', { 7: '""' })], { Observation: ['9 corrected'] }],
-  ['a cleared value', [lab(2, '9', 'F', { 8: 'H' }), lab(3, '""', 'C')], { Observation: ['corrected'] }],
-  ['placer first, filler later', [lab(2, '1', 'P', {}, { 2: 'P1', 3: '' }), lab(3, '2', 'F', {}, { 2: 'P1' })], { Observation: ['2 final'] }],
-  ['one placer, two fillers', ['F1', 'F2'].map((filler) => lab(2, '1', 'F', {}, { 2: 'P1', 3: filler })), { Observation: ['1 final', '1 final'] }],
-  ['a cancelled report', [lab(2, '1', 'F'), oru(3, order('X', { 7: '' }))], { Observation: ['1 cancelled'], DiagnosticReport: ['PANEL cancelled 1'] }],
-  ['a result after a cancellation', [lab(2, '1', 'F', { 3: 'MG' }), oru(3, order('X')), lab(4, '2', 'F')], { Observation: ['1 cancelled', '2 final'] }],
-  ...['CA', 'DC'].map((control): Story => [`ORC-1 ${control}`, [sent('ORM^O01', 1, 'ORC|NW|P1|F1', order('')), lab(2, '1', 'P'), sent('ORM^O01', 3, `ORC|${control}|P1`)], { ServiceRequest: ['PANEL revoked'], Observation: [control === 'CA' ? '1 cancelled' : '1 preliminary'] }]),
-  ['equal times', [lab(2, '1', 'F'), lab(2, '2', 'F')], { Observation: ['1 final ?', '2 final ?'] }],
-  ['labels, across a change of number', [oru(2, segment('ORC', { 28: 'R' }), order('F'), result('1')), lab(3, '2', 'C').replace('B-100', 'B-7')], { Observation: ['2 corrected R'] }],
-  ['a discharge stays', [adt('A01', 1, { 3: 'W1', 7: 'Ash', 8: 'Elm', 9: 'Fir' }), adt('A03', 2, { 45: at(2) }), adt('A08', 3, { 7: 'Oak', 9: '""', 44: at(1) }), adt('A02', 4, { 3: 'W2' })], { Encounter: ['finished W2 Elm+Oak ended'] }],
-  ['A13', [adt('A01', 1), adt('A03', 2, { 45: at(2) }), adt('A13', 3, { 45: at(2) })], { Encounter: ['in-progress'] }],
-  ['A11', [adt('A01', 1), adt('A11', 2), adt('A08', 3, { 44: at(1) })], { Encounter: ['cancelled'] }],
-  ['A12, whose EVN-6 is that of the transfer', [withEvn(adt('A02', 9, { 3: 'W2' }), { 2: at(3), 6: at(2) }), withEvn(adt('A12', 4, { 3: 'W1' }), { 2: at(4), 6: at(2) })], { Encounter: ['in-progress W1'] }],
-  ['a transfer that is recorded late', [2, 3].map((hour) => withEvn(adt('A02', 9 - hour, { 3: `W${hour}` }), { 2: at(9 - hour), 6: at(hour) })), { Encounter: ['in-progress W3'] }],
-  ['A27 and A52 in a visit', ['A04', 'A14', 'A27', 'A21', 'A52'].map((event, hour) => adt(event, hour)), { Encounter: ['in-progress'] }],
+  [
+    'a series by OBR-7',
+    [2, 3, 4].map((hour) => lab(hour, `${hour}`, 'F', {}, { 7: at(hour) })),
+    { Observation: ['2 final', '3 final', '4 final'] },
+  ],
+  [
+    'a series by OBX-14',
+    [2, 3, 4].map((hour) => lab(hour, '7', 'F', { 14: at(hour) })),
+    { DiagnosticReport: ['PANEL final 3'] },
+  ],
+  [
+    'vital signs without any time',
+    [2, 3].map((hour) => lab(hour, `${hour}`, 'F', { 3: PULSE }, { 7: '' })),
+    { Observation: ['2 final', '3 final'] },
+  ],
+  [
+    'OBX-14 as the time of reporting',
+    ['P', 'F', 'C'].map((status, i) => lab(2 + i, `${i}`, status, { 14: at(2 + i) })),
+    { Observation: ['2 corrected'] },
+  ],
+  [
+    'a correction without times',
+    [lab(2, '1', 'F', { 14: at(2) }), lab(3, '2', 'C', {}, { 7: '' })],
+    { Observation: ['2 corrected'] },
+  ],
+  [
+    'equal codes by set id',
+    [organisms, lab(3, 'oralis', 'C', { 1: '2' })],
+    { Observation: ['coli final', 'oralis corrected'], DiagnosticReport: ['PANEL corrected 2'] },
+  ],
+  ...[4, 21].map((field): Story => [
+    `equal codes by OBX-${field}`,
+    [
+      oru(
+        2,
+        order('F'),
+        result('1', 'F', { [field]: 'a' }),
+        result('2', 'F', { 1: '2', [field]: 'b' }),
+      ),
+      lab(3, '3', 'C', { [field]: 'b' }),
+    ],
+    { Observation: ['1 final', '3 corrected'] },
+  ]),
+  [
+    'a renumbered partial correction',
+    [
+      oru(2, order('F'), result('1', 'F', { 3: 'MG' }), result('2', 'F', { 1: '2' })),
+      lab(3, '3', 'C'),
+    ],
+    { Observation: ['1 final', '3 corrected'] },
+  ],
+  [
+    'pending, preliminary, then final without a value',
+    [lab(2, '', 'I'), lab(3, '3', 'P', { 8: 'H' }), oru(4, order('F'), result('', 'U'))],
+    { Observation: ['3 final H'] },
+  ],
+  [
+    'status and OBR-22 before MSH-7',
+    [lab(9, '1', 'P'), lab(8, '2', 'C', {}, { 22: at(3) }), lab(5, '3', 'C', {}, { 22: at(4) })],
+    { Observation: ['3 corrected'] },
+  ],
+  ...['D', 'W', 'X'].map((code): Story => [
+    `OBX-11 ${code}`,
+    [lab(2, '1', 'F'), oru(3, order('C'), result('', code))],
+    { Observation: [code === 'X' ? '1 cancelled' : '1 entered-in-error'] },
+  ]),
+  [
+    'a new value keeps unit and range only',
+    [`${lab(2, '9', 'P', { 6: 'mg', 7: '1-3', 8: 'H' })}\rNTE|1||Phoned`, lab(3, '2', 'F')],
+    { Observation: ['2 mg final 1-3'] },
+  ],
+  [
+    'another type of value',
+    [lab(2, '9', 'F', { 7: '1-3', 8: 'H' }), lab(3, 'clotted', 'C')],
+    { Observation: ['clotted corrected'] },
+  ],
+  [
+    'a corrected flag, and a cleared range',
+    [lab(2, '9', 'F', { 7: '1-3', 8: 'H' }), lab(3, '9', 'C', { 7: '""' })],
+    { Observation: ['9 corrected'] },
+  ],
+  [
+    'a cleared value',
+    [lab(2, '9', 'F', { 8: 'H' }), lab(3, '""', 'C')],
+    { Observation: ['corrected'] },
+  ],
+  [
+    'placer first, filler later',
+    [lab(2, '1', 'P', {}, { 2: 'P1', 3: '' }), lab(3, '2', 'F', {}, { 2: 'P1' })],
+    { Observation: ['2 final'] },
+  ],
+  [
+    'one placer, two fillers',
+    ['F1', 'F2'].map((filler) => lab(2, '1', 'F', {}, { 2: 'P1', 3: filler })),
+    { Observation: ['1 final', '1 final'] },
+  ],
+  [
+    'a cancelled report',
+    [lab(2, '1', 'F'), oru(3, order('X', { 7: '' }))],
+    { Observation: ['1 cancelled'], DiagnosticReport: ['PANEL cancelled 1'] },
+  ],
+  [
+    'a result after a cancellation',
+    [lab(2, '1', 'F', { 3: 'MG' }), oru(3, order('X')), lab(4, '2', 'F')],
+    { Observation: ['1 cancelled', '2 final'] },
+  ],
+  ...['CA', 'DC'].map((control): Story => [
+    `ORC-1 ${control}`,
+    [
+      sent('ORM^O01', 1, 'ORC|NW|P1|F1', order('')),
+      lab(2, '1', 'P'),
+      sent('ORM^O01', 3, `ORC|${control}|P1`),
+    ],
+    {
+      ServiceRequest: ['PANEL revoked'],
+      Observation: [control === 'CA' ? '1 cancelled' : '1 preliminary'],
+    },
+  ]),
+  [
+    'equal times',
+    [lab(2, '1', 'F'), lab(2, '2', 'F')],
+    { Observation: ['1 final ?', '2 final ?'] },
+  ],
+  [
+    'labels, across a change of number',
+    [
+      oru(2, segment('ORC', { 28: 'R' }), order('F'), result('1')),
+      lab(3, '2', 'C').replace('B-100', 'B-7'),
+    ],
+    { Observation: ['2 corrected R'] },
+  ],
+  [
+    'a discharge stays',
+    [
+      adt('A01', 1, { 3: 'W1', 7: 'Ash', 8: 'Elm', 9: 'Fir' }),
+      adt('A03', 2, { 45: at(2) }),
+      adt('A08', 3, { 7: 'Oak', 9: '""', 44: at(1) }),
+      adt('A02', 4, { 3: 'W2' }),
+    ],
+    { Encounter: ['finished W2 Elm+Oak ended'] },
+  ],
+  [
+    'A13',
+    [adt('A01', 1), adt('A03', 2, { 45: at(2) }), adt('A13', 3, { 45: at(2) })],
+    { Encounter: ['in-progress'] },
+  ],
+  [
+    'A11',
+    [adt('A01', 1), adt('A11', 2), adt('A08', 3, { 44: at(1) })],
+    { Encounter: ['cancelled'] },
+  ],
+  [
+    'A12, whose EVN-6 is that of the transfer',
+    [
+      withEvn(adt('A02', 9, { 3: 'W2' }), { 2: at(3), 6: at(2) }),
+      withEvn(adt('A12', 4, { 3: 'W1' }), { 2: at(4), 6: at(2) }),
+    ],
+    { Encounter: ['in-progress W1'] },
+  ],
+  [
+    'a transfer that is recorded late',
+    [2, 3].map((hour) =>
+      withEvn(adt('A02', 9 - hour, { 3: `W${hour}` }), { 2: at(9 - hour), 6: at(hour) }),
+    ),
+    { Encounter: ['in-progress W3'] },
+  ],
+  [
+    'A27 and A52 in a visit',
+    ['A04', 'A14', 'A27', 'A21', 'A52'].map((event, hour) => adt(event, hour)),
+    { Encounter: ['in-progress'] },
+  ],
   ['A38', [adt('A05', 1), adt('A38', 2)], { Encounter: ['cancelled'] }],
-  ['no known allergy', ['DA|NKDA', 'FA|NKFA', 'DA|SULFA', '|^No Known Allergies', 'DA|^NKDA but iodine'].map((al1, hour) => adt('A08', hour, {}, `AL1|1|${al1}`)), { AllergyIntolerance: ['NKDA but iodine active', 'NKDA inactive', 'NKFA active', 'No Known Allergies inactive', 'SULFA active'] }],
-  ['one code for any free text', ['Egg', 'Kiwi'].map((text) => adt('A08', 1, {}, `AL1|1|FA|0^${text}`)), { AllergyIntolerance: ['0 active', '0 active'] }],
-  ['IAM updates', [iam(1, { 3: 'EGG', 4: 'MI', 5: 'Rash', 6: 'A' }), iam(2, { 3: 'EGG', 4: 'SV', 6: 'U', 17: 'I' })], { AllergyIntolerance: ['EGG inactive Rash severe'] }],
-  ['IAM deletes by id', [iam(1, { 3: 'EGG', 6: 'A' }), iam(2, { 6: 'D' })], { AllergyIntolerance: ['EGG entered-in-error'] }],
-  ['action codes', [adt('A08', 1, {}, segment('DG1', { 3: 'J18', 6: 'W', 20: 'G1' }), segment('PR1', { 3: 'X1', 5: at(1) })), adt('A08', 2, {}, segment('DG1', { 3: 'J15', 20: 'G1', 21: 'U' }), segment('PR1', { 3: 'X1', 20: 'D' }))], { Condition: ['J15 provisional'], Procedure: ['X1 entered-in-error'] }],
-  ['a diagnosis that is deleted and added again', ['A', 'D', 'A'].map((action, hour) => adt('A08', hour, {}, segment('DG1', { 3: 'J18', 21: action }))), { Condition: ['J18'] }],
-  ['a document is signed and replaced', [mdm('T02', 1, { 17: 'PA' }, 'old'), mdm('T03', 2, { 17: 'AU' }), mdm('T10', 3, { 12: 'D2', 13: 'D1' }, 'new')], { DocumentReference: ['new current', 'old superseded final'] }],
-  ['a cancelled document', [mdm('T02', 1, {}, 'text'), mdm('T11', 2, {})], { DocumentReference: ['text entered-in-error'] }],
-  ['an addendum under the same number', [mdm('T02', 1, {}, 'text'), mdm('T06', 2, {}, 'more')], { DocumentReference: ['more current', 'text current'] }],
-  ['a dose is updated and deleted', [vxu(1, { 15: 'L1' }, result('1')), vxu(2, { 15: 'L2', 21: 'U' }), vxu(3, { 21: 'D' })], { Immunization: ['entered-in-error L2'], Observation: ['1 entered-in-error'] }],
-  ['two doses of one order', [vxu(1, {}), vxu(2, { 3: '20240301' })], { Immunization: ['completed', 'completed'] }],
-  ['a problem returns', [summary(1, problem('1')), summary(2, problem('1', '20240201')), summary(3, problem('1'))], { Condition: ['1 active'] }],
-  ['one entry id for all problems', [summary(1, problem('1'), problem('2')), summary(2, problem('2', '20240201'), problem('3'))], { Condition: ['1 active', '2 resolved ended', '3 active'] }],
-  ['an entry id with another code', [summary(1, problem('1')), summary(2, problem('2'))], { Condition: ['1 active ?', '2 active ?'] }],
+  [
+    'no known allergy',
+    ['DA|NKDA', 'FA|NKFA', 'DA|SULFA', '|^No Known Allergies', 'DA|^NKDA but iodine'].map(
+      (al1, hour) => adt('A08', hour, {}, `AL1|1|${al1}`),
+    ),
+    {
+      AllergyIntolerance: [
+        'NKDA but iodine active',
+        'NKDA inactive',
+        'NKFA active',
+        'No Known Allergies inactive',
+        'SULFA active',
+      ],
+    },
+  ],
+  [
+    'one code for any free text',
+    ['Egg', 'Kiwi'].map((text) => adt('A08', 1, {}, `AL1|1|FA|0^${text}`)),
+    { AllergyIntolerance: ['0 active', '0 active'] },
+  ],
+  [
+    'IAM updates',
+    [
+      iam(1, { 3: 'EGG', 4: 'MI', 5: 'Rash', 6: 'A' }),
+      iam(2, { 3: 'EGG', 4: 'SV', 6: 'U', 17: 'I' }),
+    ],
+    { AllergyIntolerance: ['EGG inactive Rash severe'] },
+  ],
+  [
+    'IAM deletes by id',
+    [iam(1, { 3: 'EGG', 6: 'A' }), iam(2, { 6: 'D' })],
+    { AllergyIntolerance: ['EGG entered-in-error'] },
+  ],
+  [
+    'action codes',
+    [
+      adt(
+        'A08',
+        1,
+        {},
+        segment('DG1', { 3: 'J18', 6: 'W', 20: 'G1' }),
+        segment('PR1', { 3: 'X1', 5: at(1) }),
+      ),
+      adt(
+        'A08',
+        2,
+        {},
+        segment('DG1', { 3: 'J15', 20: 'G1', 21: 'U' }),
+        segment('PR1', { 3: 'X1', 20: 'D' }),
+      ),
+    ],
+    { Condition: ['J15 provisional'], Procedure: ['X1 entered-in-error'] },
+  ],
+  [
+    'a diagnosis that is deleted and added again',
+    ['A', 'D', 'A'].map((action, hour) =>
+      adt('A08', hour, {}, segment('DG1', { 3: 'J18', 21: action })),
+    ),
+    { Condition: ['J18'] },
+  ],
+  [
+    'a document is signed and replaced',
+    [
+      mdm('T02', 1, { 17: 'PA' }, 'old'),
+      mdm('T03', 2, { 17: 'AU' }),
+      mdm('T10', 3, { 12: 'D2', 13: 'D1' }, 'new'),
+    ],
+    { DocumentReference: ['new current', 'old superseded final'] },
+  ],
+  [
+    'a cancelled document',
+    [mdm('T02', 1, {}, 'text'), mdm('T11', 2, {})],
+    { DocumentReference: ['text entered-in-error'] },
+  ],
+  [
+    'an addendum under the same number',
+    [mdm('T02', 1, {}, 'text'), mdm('T06', 2, {}, 'more')],
+    { DocumentReference: ['more current', 'text current'] },
+  ],
+  [
+    'a dose is updated and deleted',
+    [vxu(1, { 15: 'L1' }, result('1')), vxu(2, { 15: 'L2', 21: 'U' }), vxu(3, { 21: 'D' })],
+    { Immunization: ['entered-in-error L2'], Observation: ['1 entered-in-error'] },
+  ],
+  [
+    'two doses of one order',
+    [vxu(1, {}), vxu(2, { 3: '20240301' })],
+    { Immunization: ['completed', 'completed'] },
+  ],
+  [
+    'a problem returns',
+    [summary(1, problem('1')), summary(2, problem('1', '20240201')), summary(3, problem('1'))],
+    { Condition: ['1 active'] },
+  ],
+  [
+    'one entry id for all problems',
+    [summary(1, problem('1'), problem('2')), summary(2, problem('2', '20240201'), problem('3'))],
+    { Condition: ['1 active', '2 resolved ended', '3 active'] },
+  ],
+  [
+    'an entry id with another code',
+    [summary(1, problem('1')), summary(2, problem('2'))],
+    { Condition: ['1 active ?', '2 active ?'] },
+  ],
 ]
 
 const SNAPSHOTS: Story[] = [
-  ['results', [oru(2, order('F'), result('1', 'F', { 3: 'MG' }), result('2', 'F', { 1: '2', 7: '1-3' })), lab(3, '3', 'C')], { Observation: ['1 entered-in-error', '3 corrected'], DiagnosticReport: ['PANEL corrected 1'] }],
-  ['a visit', [adt('A03', 2, { 3: 'W1', 45: at(2) }), adt('A08', 3, { 44: at(1) })], { Encounter: ['in-progress'] }],
-  ['lists', [adt('A08', 1, {}, 'AL1|1|FA|EGG', 'DG1|1||J18'), adt('A08', 2, {}, 'AL1|1|FA|KIWI', 'DG1|1||J15'), adt('A08', 3, {}, 'AL1|1||NKA')], { AllergyIntolerance: ['EGG inactive', 'KIWI active', 'NKA inactive'], Condition: ['J15', 'J18 entered-in-error'] }],
+  [
+    'results',
+    [
+      oru(2, order('F'), result('1', 'F', { 3: 'MG' }), result('2', 'F', { 1: '2', 7: '1-3' })),
+      lab(3, '3', 'C'),
+    ],
+    { Observation: ['1 entered-in-error', '3 corrected'], DiagnosticReport: ['PANEL corrected 1'] },
+  ],
+  [
+    'a visit',
+    [adt('A03', 2, { 3: 'W1', 45: at(2) }), adt('A08', 3, { 44: at(1) })],
+    { Encounter: ['in-progress'] },
+  ],
+  [
+    'lists',
+    [
+      adt('A08', 1, {}, 'AL1|1|FA|EGG', 'DG1|1||J18'),
+      adt('A08', 2, {}, 'AL1|1|FA|KIWI', 'DG1|1||J15'),
+      adt('A08', 3, {}, 'AL1|1||NKA'),
+    ],
+    {
+      AllergyIntolerance: ['EGG inactive', 'KIWI active', 'NKA inactive'],
+      Condition: ['J15', 'J18 entered-in-error'],
+    },
+  ],
 ]
 
 const IN_ORDER: Story[] = [
-  ['a correction with another OBR-7', [lab(2, '1', 'F'), lab(3, '2', 'C', {}, { 7: at(2) })], { Observation: ['1 final ?', '2 corrected ?'] }],
-  ['a correction that fits two', [organisms, lab(3, 'oralis', 'C', { 1: '' })], { Observation: ['coli final ?', 'mitis final ?', 'oralis corrected ?'] }],
-  ['a second organism alone', [lab(2, 'coli', 'F'), lab(3, 'mitis', 'F', { 1: '2' })], { Observation: ['coli final ?', 'mitis final ?'] }],
-  ['a correction ends a doubt', [lab(2, '1', 'F'), lab(2, '2', 'F'), lab(3, '3', 'C')], { Observation: ['2 entered-in-error ?', '3 corrected'] }],
-  ['a late reading before a corrected one', [lab(3, '2', 'F', { 14: at(3) }), lab(4, '3', 'C', { 14: at(3) }), lab(2, '1', 'F', { 14: at(2) })], { Observation: ['1 final', '3 corrected'] }],
-  ['a corrected day of a dose', [vxu(1, { 15: 'L1' }), vxu(2, { 3: '20240202', 21: 'U' })], { Immunization: ['completed L1'] }],
+  [
+    'a correction with another OBR-7',
+    [lab(2, '1', 'F'), lab(3, '2', 'C', {}, { 7: at(2) })],
+    { Observation: ['1 final ?', '2 corrected ?'] },
+  ],
+  [
+    'a correction that fits two',
+    [organisms, lab(3, 'oralis', 'C', { 1: '' })],
+    { Observation: ['coli final ?', 'mitis final ?', 'oralis corrected ?'] },
+  ],
+  [
+    'a second organism alone',
+    [lab(2, 'coli', 'F'), lab(3, 'mitis', 'F', { 1: '2' })],
+    { Observation: ['coli final ?', 'mitis final ?'] },
+  ],
+  [
+    'a correction ends a doubt',
+    [lab(2, '1', 'F'), lab(2, '2', 'F'), lab(3, '3', 'C')],
+    { Observation: ['2 entered-in-error ?', '3 corrected'] },
+  ],
+  [
+    'a late reading before a corrected one',
+    [
+      lab(3, '2', 'F', { 14: at(3) }),
+      lab(4, '3', 'C', { 14: at(3) }),
+      lab(2, '1', 'F', { 14: at(2) }),
+    ],
+    { Observation: ['1 final', '3 corrected'] },
+  ],
+  [
+    'a corrected day of a dose',
+    [vxu(1, { 15: 'L1' }), vxu(2, { 3: '20240202', 21: 'U' })],
+    { Immunization: ['completed L1'] },
+  ],
 ]
 
 let seed = 7
@@ -88,9 +384,13 @@ function shuffled<T>(items: T[]): T[] {
 for (const [title, stories] of Object.entries({ IN_ANY_ORDER, SNAPSHOTS, IN_ORDER })) {
   t.test(title.toLowerCase().replaceAll('_', ' '), async (t) => {
     for (const [name, inputs, expected] of stories) {
-      const others = Array.from({ length: 5 * inputs.length - 8 }, () => shuffled([...inputs, ...inputs]))
+      const others = Array.from({ length: 5 * inputs.length - 8 }, () =>
+        shuffled([...inputs, ...inputs]),
+      )
       const outcomes = new Set<string>()
-      for (const arrivals of stories === IN_ORDER ? [inputs] : [inputs, inputs.toReversed(), ...others]) {
+      for (const arrivals of stories === IN_ORDER
+        ? [inputs]
+        : [inputs, inputs.toReversed(), ...others]) {
         const chart = new MemoryChart([{ snapshots: stories === SNAPSHOTS }])
         await chart.send(...arrivals)
         const found = Object.keys(expected).map((type) => lines(chart, type))
@@ -110,21 +410,31 @@ t.test('each field of a visit ends as its last writer left it', async (t) => {
     const chart = new MemoryChart()
     await chart.send(...shuffled([...inputs, ...inputs]))
     const last = [3, 7].map((field) => versions.findLast((each) => each[field])?.[field])
-    t.same(lines(chart, 'Encounter'), [['in-progress', ...last.filter((each) => each?.[0] === 'x')].join(' ')])
+    t.same(lines(chart, 'Encounter'), [
+      ['in-progress', ...last.filter((each) => each?.[0] === 'x')].join(' '),
+    ])
   }
 })
 
 t.test('OUL gives each order its results and its specimen', async (t) => {
   const [spm, orc, obr] = ['SPM|1|S1', 'ORC|SC||F9', order('F', { 3: '' })]
   const obx = [result('1'), 'TCD|CA', 'NTE|1||Diluted']
-  const layouts = { R21: ['SAC|1', orc, obr, ...obx], R22: [spm, obr, orc, ...obx], R23: [spm, 'SAC|1', obr, orc, ...obx], R24: [obr, orc, spm, 'SAC|1', ...obx] }
+  const layouts = {
+    R21: ['SAC|1', orc, obr, ...obx],
+    R22: [spm, obr, orc, ...obx],
+    R23: [spm, 'SAC|1', obr, orc, ...obx],
+    R24: [obr, orc, spm, 'SAC|1', ...obx],
+  }
   for (const [event, first] of Object.entries(layouts)) {
     const chart = new MemoryChart()
     const second = first.map((each) => each.replace('F9', 'F1').replace('S1', 'S2'))
     await chart.send(sent(`OUL^${event}`, 2, ...first, ...second), lab(3, '2', 'C'))
     t.same(lines(chart, 'Observation'), ['1 final Diluted', '2 corrected'], event)
     t.same(lines(chart, 'DiagnosticReport'), ['PANEL corrected 1', 'PANEL final 1'])
-    t.same(chart.list('Observation').flatMap(({ specimen }) => specimen?.reference ?? []), chart.list('Specimen').map(({ id }) => `urn:uuid:${id}`))
+    t.same(
+      chart.list('Observation').flatMap(({ specimen }) => specimen?.reference ?? []),
+      chart.list('Specimen').map(({ id }) => `urn:uuid:${id}`),
+    )
   }
 })
 
@@ -136,7 +446,8 @@ t.test('a decimal keeps its digits through a merge', async (t) => {
 t.test('a long stay under one order costs each message the same', async (t) => {
   const chart = new MemoryChart()
   const reading = (i, status = 'F') => result(`${i}`, status, { 3: PULSE, 14: `${1500 + i}0101` })
-  for (let i = 0; i < 450; i += 50) await chart.send(oru(2, order('F'), ...Array.from({ length: 50 }, (_, j) => reading(i + j))))
+  for (let i = 0; i < 450; i += 50)
+    await chart.send(oru(2, order('F'), ...Array.from({ length: 50 }, (_, j) => reading(i + j))))
   chart.reads = 0
   await chart.send(oru(3, order('F'), reading(450)), oru(4, order('F'), reading(3, 'C')))
   t.ok(chart.reads < 50, `${chart.reads} reads`)
@@ -148,7 +459,9 @@ t.test('a long stay under one order costs each message the same', async (t) => {
 
 t.test('records of release 0.2.0 are continued', async (t) => {
   // Inputs, and what commit 4deff9f4 converted them to, without the original messages.
-  const { resources } = JSON.parse(readFileSync(new URL('updates-0.2.0.json', import.meta.url), 'utf8'))
+  const { resources } = JSON.parse(
+    readFileSync(new URL('updates-0.2.0.json', import.meta.url), 'utf8'),
+  )
   const later = [
     lab(3, 'oralis', 'C', { 1: '2' }),
     lab(3, '5', 'C', { 1: '4', 3: 'MG', 4: 'b' }),
@@ -169,14 +482,24 @@ t.test('records of release 0.2.0 are continued', async (t) => {
   for (const number of ['the same', 'changed', 'lost']) {
     const chart = new MemoryChart()
     chart.store(resources.filter((each) => number !== 'lost' || each.resourceType !== 'Patient'))
-    await chart.send(...later.map((each) => (number === 'the same' ? each : each.replace('B-100', 'B-7'))))
-    t.same(Object.keys(expected).map((type) => lines(chart, type)), Object.values(expected), `the patient's number is ${number}`)
+    await chart.send(
+      ...later.map((each) => (number === 'the same' ? each : each.replace('B-100', 'B-7'))),
+    )
+    t.same(
+      Object.keys(expected).map((type) => lines(chart, type)),
+      Object.values(expected),
+      `the patient's number is ${number}`,
+    )
     t.ok(lines(chart, 'DocumentReference').includes('text entered-in-error'))
   }
 })
 
 t.test('a FHIR write is stale by status, then by issued', async (t) => {
-  const version = (status, day = 1) => ({ resourceType: 'Observation', status, issued: `2024-03-0${day}T00:00:00Z` })
+  const version = (status, day = 1) => ({
+    resourceType: 'Observation',
+    status,
+    issued: `2024-03-0${day}T00:00:00Z`,
+  })
   t.ok(isStale(version('preliminary', 2), version('final')))
   t.ok(isStale(version('final'), version('corrected', 2)))
   t.notOk(isStale(version('final'), version('final')))
@@ -186,7 +509,9 @@ t.test('a FHIR write is stale by status, then by issued', async (t) => {
 
 const folder = corpusPath('hl7v2/simulated-hospital')
 t.test('Simulated Hospital gives all its results', { skip: !folder && 'no corpus' }, async (t) => {
-  const inputs = readdirSync(folder).filter((name) => name.endsWith('.hl7')).flatMap((name) => readFileSync(join(folder, name), 'utf8').split(/^(?=MSH\|)/m))
+  const inputs = readdirSync(folder)
+    .filter((name) => name.endsWith('.hl7'))
+    .flatMap((name) => readFileSync(join(folder, name), 'utf8').split(/^(?=MSH\|)/m))
   const results = []
   for (const own of groupBy(inputs, (text) => /^PID\|.*?\|(\d+)\^/m.exec(text)[1]).values()) {
     const chart = new MemoryChart([{ processingIds: ['T'] }])
