@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { isStale } from '../../interop/updates/versions.ts'
+import { loadValidator } from '../../interop/validation/validate.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { corpusPath } from '../helpers/corpus.ts'
 import {
@@ -401,6 +402,22 @@ for (const [title, stories] of Object.entries({ IN_ANY_ORDER, SNAPSHOTS, IN_ORDE
     }
   })
 }
+
+t.test('merged records are valid FHIR', async (t) => {
+  const validator = await loadValidator()
+  for (const [name, inputs] of [...IN_ANY_ORDER, ...IN_ORDER]) {
+    const chart = new MemoryChart()
+    await chart.send(...inputs)
+    const issues = [...chart.records.values()].flatMap(({ text }) =>
+      validator.validate(JSON.parse(text)),
+    )
+    t.same(
+      issues.filter(({ severity }) => severity === 'error'),
+      [],
+      name,
+    )
+  }
+})
 
 t.test('each field of a visit ends as its last writer left it', async (t) => {
   for (let round = 0; round < 20; round++) {
