@@ -2,6 +2,7 @@
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Hints } from '../conversion.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
+import { shareDosage } from './dosage.ts'
 import { isValue, msOf, numberOf, textAt, typeOf, valueOf } from './elements.ts'
 import { fieldOf, isPlaceholder, join, split, type Fields } from './fields.ts'
 import { originOf } from './keys.ts'
@@ -58,6 +59,7 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
       if (!given.has(name) && !name.startsWith('facts.')) cleared.add(name)
   }
   if (!isSnapshot && !cleared.has('unit')) shareUnit(fields, given)
+  if (!isSnapshot && originOf(resource) === 'message') shareDosage(fields, given)
   for (const name of tiedToValue(fields, given)) {
     if (!wins('value')) given.delete(name)
     else if (wins(name) && fields.delete(name)) stamps.delete(name)

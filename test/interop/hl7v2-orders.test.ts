@@ -150,6 +150,22 @@ t.test('the life of a prescription gives one record, in either order of arrival'
   }
 })
 
+t.test('a new dose keeps route and timing, and a new drug does not', async (t) => {
+  const changed = async (rxe) => {
+    const chart = new MemoryChart()
+    await chart.send(
+      message('RDE^O11', 'ORC|NW|P1', 'RXE|^BID|A|1||g||^Take 1 g', 'RXR|PO'),
+      message('RDE^O11', 'ORC|XO|P1', rxe),
+    )
+    const [{ doseAndRate, timing, route, text }] = chart
+      .list('MedicationRequest')
+      .at(-1).dosageInstruction
+    return [doseAndRate[0].doseQuantity.value, timing?.code.text, route?.coding[0].code, text]
+  }
+  t.same(await changed('RXE||A|2||g'), [2, 'BID', 'PO', undefined])
+  t.same(await changed('RXE||B|2||g'), [2, undefined, undefined, undefined])
+})
+
 t.test('the doses of an order stay apart, and a deletion finds its own', async (t) => {
   const dose = (time, action = '') =>
     message('RAS^O17', 'ORC|RE|P1', segment('RXA', { 3: time, 5: 'A', 6: '1', 21: action }))

@@ -1,0 +1,27 @@
+/** Dose, timing and route are separate fields in HL7 v2, so one that a change omits is unchanged. */
+import { asList } from '../fhir/json.ts'
+import { codeOf } from './elements.ts'
+import type { Fields } from './fields.ts'
+import type { Resource } from './view.ts'
+
+/** Each group is taken over whole. The text may state a dose or a timing, so it is in both. */
+const GROUPS = [
+  /^(?:route|site|method)$/,
+  /^(?:timing|asNeeded\w+|text)$/,
+  /^(?:doseAndRate|text)$/,
+]
+
+/** Completes each of two versions of a drug's only dosage from the other. */
+export function shareDosage(...versions: [Fields, Fields]): void {
+  const lists = versions.map((each) => asList(each.get('dosageInstruction')?.['dosageInstruction']))
+  if (lists.some(({ length }) => length !== 1)) return
+  const [drug, otherDrug] = versions.map((each) => codeOf(each.get('medication') ?? {}))
+  if (drug && otherDrug && drug !== otherDrug) return
+  versions.forEach((fields, at) => {
+    const [own, other] = [lists[at]![0] as Resource, lists[1 - at]![0] as Resource]
+    const stated = GROUPS.filter((group) => Object.keys(own).some((name) => group.test(name)))
+    const rest = Object.entries(other).filter(([name]) => !stated.some((group) => group.test(name)))
+    const dosage = Object.fromEntries([...Object.entries(own), ...rest])
+    fields.set('dosageInstruction', { dosageInstruction: [dosage] })
+  })
+}
