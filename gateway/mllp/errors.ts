@@ -2,4 +2,12 @@
 export const MLLP_ERRORS = {
   MLLP_NOT_FRAMED:
     'A connection sent data outside an MLLP frame, and was closed. Start each message with the byte 0x0B, and end it with 0x1C 0x0D.',
+  MESSAGE_HELD:
+    'A warning: the message is accepted, but waits until staff have confirmed its patient in the portal. Do not send it again.',
+  MESSAGE_SETTLED:
+    'A warning: this message was held before, and has been applied or discarded. To have a discarded one reviewed again, send it with a new control id.',
+  MESSAGE_NOT_CHARTED:
+    'A warning: the message is kept as a document, because its type is not mapped. Do not send it again.',
+  MESSAGE_NOT_COLLECTED:
+    'A warning: the patient has forbidden the collection of some of the message, which is left out. Do not send it again.',
 } as const
