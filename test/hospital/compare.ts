@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { keysFromSeeds } from '../../client/account.ts'
 import { grantConsent } from '../../client/actions/consent.ts'
-import { mergedAccounts } from '../../client/actions/merges.ts'
+import { agreeToMerge, getMergeStatus, mergedAccounts } from '../../client/actions/merges.ts'
 import { createClient } from '../../client/create-client.ts'
 import { claimAccount } from '../../institution/unclaimed.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -25,6 +25,13 @@ async function claimAndConsent({ chain, transport, institution }, account) {
   const patient = createClient({ chain, transport, account: { id: account, ...keys } })
   const terms = { grantee: { member: READER }, purposes: ['TREAT'], days: 2 }
   await grantConsent(patient, terms, createTagDictionary(await door.tagKey(account)))
+  return patient
+}
+
+/** Once two merged accounts are both claimed, they are one only if both wallets agree. */
+async function agree(patient) {
+  const { questions } = await getMergeStatus(patient, patient.signer().id)
+  for (const { other } of questions) await agreeToMerge(patient, { other: fromHex(other) })
 }
 
 async function readAll(net, member, first, fault) {
@@ -56,7 +63,10 @@ async function readChart(net, truth, fault) {
   const [[survivor, accounts]] = groups
   if (accounts.length !== truth.accounts)
     fault(`${accounts.length} accounts, not ${truth.accounts}`)
-  await Promise.all(accounts.map((account) => persist(() => claimAndConsent(net, account))))
+  const wallets = await Promise.all(
+    accounts.map((account) => persist(() => claimAndConsent(net, account))),
+  )
+  for (const wallet of wallets) await persist(() => agree(wallet))
   return readAll(net, READER, `Patient/${survivor}/$everything`, fault)
 }
 

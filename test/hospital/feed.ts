@@ -65,6 +65,8 @@ async function review({ net, stories, counts, fault }) {
 
   async function decide({ id, controlId, state, reason }) {
     const { story, decision } = sent.get(controlId)
+    if (state === 'failed' && reason.includes('try again'))
+      return call('feed.decide', { id, choice: 'retry' })
     if (decision === undefined || state === 'failed') {
       fault(story, `${controlId} was held (${state}): ${reason}`)
       return call('feed.decide', { id, choice: 'discard' })
@@ -85,7 +87,7 @@ async function review({ net, stories, counts, fault }) {
   async function round(isOver) {
     const { total, items } = await call('feed.held', {})
     for (const item of items)
-      if (item.state !== 'applying' && (isOver || item.behind >= 2)) await decide(item)
+      if (item.state !== 'applying' && (isOver || item.behind > 0)) await decide(item)
     return total
   }
 

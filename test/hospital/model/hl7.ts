@@ -1,5 +1,5 @@
 // Writes HL7 v2.5.1. Times are milliseconds, and the hospital is five hours behind UTC.
-export const AUTHORITIES = { MAIN: '2.999.1', CLINIC: '2.999.2', REGION: '2.999.3' }
+export const AUTHORITIES = { MAIN: '2.999.7.1.1', CLINIC: '2.999.7.1.2', REGION: '2.999.7.1.3' }
 
 export const iso = (time) => new Date(time).toISOString()
 export const stamp = (time) =>

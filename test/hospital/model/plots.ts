@@ -145,6 +145,7 @@ export const PLOTS = {
   },
   'doubt: the same patient'(story, care) {
     const patient = story.register()
+    care.give(0.95, patient)
     const report = new Report(story, patient)
     const mistyped = {
       ...patient,
@@ -154,22 +155,24 @@ export const PLOTS = {
     const decision = { choice: 'patient', number: patient.number }
     sendDoubtful(story, misnamed(report.measure('P'), mistyped), decision)
     story.send(report.confirm())
-    care.give(1, patient)
+    care.give(0.05, patient)
   },
   'doubt: a wrong number'(story, care) {
     const patient = story.register()
-    care.give(0.5, patient)
+    care.give(0.95, patient)
     const stranger = { ...patient, ...STRANGER, facts: new Map() }
     sendDoubtful(story, new Report(story, stranger).measure('F'), { choice: 'discard' })
-    care.give(0.5, patient)
+    reported(story, patient)
+    care.give(0.05, patient)
   },
   'doubt: a new patient'(story, care) {
     const patient = story.register({ ...story.person(), regional: story.id('REGION') })
     const stranger = story.add(STRANGER, 'CLINIC')
+    care.give(0.95, patient)
     const report = new Report(story, stranger)
     const mistyped = { ...stranger, number: [stranger.number, patient.regional] }
     sendDoubtful(story, misnamed(report.measure('F'), mistyped), { choice: 'new' })
     story.send(report.correct())
-    care.give(1, patient)
+    care.give(0.05, patient)
   },
 }

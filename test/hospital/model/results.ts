@@ -174,7 +174,7 @@ function* glucose(story, patient) {
     const resource = {
       resourceType: 'Observation',
       id,
-      identifier: [{ system: 'urn:oid:2.999.4', value: id }],
+      identifier: [{ system: 'urn:oid:2.999.7.1.4', value: id }],
       status,
       code: { coding: [{ system: 'http://loinc.org', code: '2339-0' }] },
       subject: { reference: `Patient?identifier=${systemOf(number)}|${number}` },

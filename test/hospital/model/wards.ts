@@ -125,6 +125,11 @@ export const WARDS = {
     yield story.send(story.adt(patient, 'A31'))
     story.send(late)
   },
+  *'wrong address, overtaken by its correction'(story, patient) {
+    const wrong = story.adt({ ...(patient.mergedInto ?? patient), street: '1 Wrong Way' }, 'A31')
+    yield story.send(story.adt(patient, 'A31'))
+    story.send(wrong)
+  },
   *'deleted phone'(story, patient) {
     Object.assign(patient.mergedInto ?? patient, { phone: null })
     yield story.send(story.adt(patient, 'A31'))
