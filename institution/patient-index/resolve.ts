@@ -1,6 +1,6 @@
 /** Finds or enrols the patient of a message, and carries out what it says about her identity. */
 import { isDeepStrictEqual } from 'node:util'
-import { mergedAccounts } from '../../client/actions/merges.ts'
+import { getMergeStatus, mergedAccounts } from '../../client/actions/merges.ts'
 import {
   fold,
   identifying,
@@ -20,7 +20,7 @@ import {
   recordNumbers,
   type Candidate,
 } from '../../custodian/patient-matching.ts'
-import type { Conversion } from '../../interop/conversion.ts'
+import type { Conversion, PatientFacts } from '../../interop/conversion.ts'
 import { senderOf, type Senders } from '../../interop/senders.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -33,6 +33,9 @@ import { hasOtherBirthDate, identify, isLate, mayBeOnePerson, type Statement } f
 import { changeLink, type MergeDone } from './links.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member' | 'senders'>
+
+const REFUSALS_KEPT =
+  'refusals of the other patient still close this chart, also in an emergency; see `stele patient release-refusals`'
 
 export interface ResolveOptions {
   readonly decision?: PatientDecision | undefined
@@ -122,6 +125,13 @@ export async function resolvePatient(
   }
   if (merges.some(({ isWaiting }) => isWaiting))
     warnings.push('the merge waits until the patient has agreed with both wallets')
+  // Each of an unmerge's two parts answers for its own account.
+  if (event === 'A37' && leads) {
+    const { kept } = await getMergeStatus(parts.client, own.account, {
+      consistency: 'linearizable',
+    })
+    if (kept > 0) warnings.push(REFUSALS_KEPT)
+  }
 
   // Each number stays with its account, so that an unmerge has nothing to take back.
   const former = event === 'A37' ? [] : others
@@ -141,12 +151,7 @@ export async function resolvePatient(
   })
   const identifiers = all.identifiers.filter((each) => !isForeign(each))
   const learnt = { ...(isTrusted ? all : NO_IDENTITY), identifiers, notes: notesOf(all) }
-  await remember(
-    parts,
-    own,
-    { ...statement, claim: learnt, leads: leads && isTrusted },
-    facts?.isAlive === true,
-  )
+  await remember(parts, own, { ...statement, claim: learnt, leads: leads && isTrusted }, facts)
   const patient = { ...facts, leads: leads && isTrusted }
   return {
     account: own.account,
@@ -248,7 +253,7 @@ async function remember(
   { door }: Parts,
   { account, identity: known }: Candidate,
   statement: Statement,
-  isAlive: boolean,
+  { isAlive = false, announcesChange = false }: PatientFacts = {},
 ): Promise<void> {
   const { claim, leads, atMs } = statement
   const { asOfMs } = notesOf(known)
@@ -265,7 +270,10 @@ async function remember(
   const corrects = isCurrent && !isResend && (isOtherDate || isOtherName)
   const deceased = claim.deceased && !(isLate(statement, known) && notesOf(known).wasRevived)
   const isNews =
-    corrects || revives || (deceased && !known.deceased) || (isCurrent && asOfMs === 0n)
+    corrects ||
+    revives ||
+    (deceased && !known.deceased) ||
+    (isCurrent && (announcesChange || asOfMs === 0n))
   let learnt = withNotes(
     { ...claim, deceased },
     { asOfMs: BigInt(isNews && leads ? atMs : 0), wasRevived: revives },

@@ -9,6 +9,8 @@ export interface PatientSource {
   readonly leads?: boolean
   /** When the source recorded these details. The default is `meta.lastUpdated`. */
   readonly time?: string | undefined
+  /** It exists only to change the person. If it changes nothing, it may have overtaken what it undoes. */
+  readonly announcesChange?: boolean
   /** The fields that were sent as `""`. */
   readonly cleared?: readonly string[]
   /** An update leads, and drops the fields that it omits unless a message or document set them. */
@@ -55,6 +57,7 @@ export function mergePatient(
     }
     // A field that is only repeated gets its new time if another field makes a version.
     isChanged ||= !last || !isEqual(value, old) || (!fhir && leads && !last.leads)
+    isChanged ||= leads && source.announcesChange === true && atMs > (last?.atMs ?? 0)
     if (value === undefined) fields.delete(name)
     else fields.set(name, value)
     if (!fhir) stamps.set(name, { leads, atMs: atMs || (last?.atMs ?? 0) })

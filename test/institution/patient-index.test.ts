@@ -27,7 +27,11 @@ async function open(t, senders = []) {
     account: institutionAccount(node.chain, 1, seed(1), seed(1)),
   })
   const signKeys = []
-  const answers = { merge_accounts: {}, identity_account: { signKeys } }
+  const answers = {
+    merge_accounts: {},
+    merge_status: { history: [], changes: 0, kept: 1 },
+    identity_account: { signKeys },
+  }
   const client = {
     ...real,
     callSigned: async (method, ...rest) => answers[method] ?? real.callSigned(method, ...rest),
@@ -154,6 +158,16 @@ t.test("a laboratory's patient with another's regional number is in doubt", asyn
   const tom = await who('R01', `2^^^ASH^MR~${regional}`, TOM, { decision: 'new' })
   t.same([await who('R01', '2^^^ASH^MR', TOM), await who('R01', regional, IDA)], [tom, ida])
   t.equal(await who('R01', regional, EVE), 'several')
+})
+
+t.test('an overtaken mistake stays history, and an unmerge warns of kept refusals', async (t) => {
+  const { who, send, door } = await open(t)
+  const ida = await who('A04', own(1), IDA)
+  await who('A31', own(1), IDA, { minute: 30 })
+  await who('A31', own(1), TOM, { minute: 20 })
+  t.same((await door.identity(ida)).birthDates, ['1980-01-02'])
+  const { warnings } = await send('A37', own(1), IDA, { more: [`PID|2||${own(2)}`] })
+  t.match(warnings, [/release-refusals/])
 })
 
 t.test('a change of number keeps the account and both numbers', async (t) => {

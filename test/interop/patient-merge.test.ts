@@ -50,6 +50,12 @@ t.test(
   },
 )
 
+t.test('an A31 that has overtaken the mistake which it undoes still wins', async (t) => {
+  const next = apply(full, ['A31', 30, details])
+  t.equal(apply(next, ['A31', 20, { 11: '^^Stone' }]), next)
+  t.equal(apply(next, ['A31', 30, details]), next)
+})
+
 t.test('a retired number stays retired', async (t) => {
   const next = apply(full, ['A47', 20, { 3: '2^^^OAK^MR' }, 'MRG|1^^^OAK^MR'])
   t.match(next.identifier, [{ value: '2' }, { value: '1', use: 'old' }])
