@@ -55,7 +55,9 @@ const uma = pid(other, 'Petrakis^Uma', '19750607')
 const doubtful = resultOf(pid(north, 'Okonkwo^Rita', '19990909'), 2)
 /** The id of the first message that left the queue. */
 let applied
-const correction = (value) => resultOf(ida(south), value, { order: 'order-3', status: 'C' })
+/** They have equal times, so the comment that stays shows which was applied last. */
+const correction = (comment) =>
+  `${resultOf(ida(south), 6, { order: 'order-3', status: 'C' })}\rNTE|1||${comment}`
 
 t.test('a doubt holds that patient under all her numbers, and nobody else', LONG, async (t) => {
   const both = await ingest(resultOf(ida(`${north}~${south}`), 1), resultOf(uma, 10))
@@ -116,6 +118,11 @@ t.test(
     await restartGateway(1)
     t.same(await held(), [])
     t.same(await valuesOf(account), [1, 2, 6])
+    const { json } = await fhir(1, 'GET', `Observation?patient=${account}`)
+    t.same(
+      json.entry.flatMap(({ resource }) => resource.note ?? []),
+      [{ text: '6' }],
+    )
     const by = { account: toHex(adler.id), name: 'Kim Adler' }
     t.hasStrict((await feed.listHeldDecisions(...staff)).items[0], { controlId: '2', account, by })
     t.same(await door.readHeld({ records: [(await entryOf(id)).record], isContent: true }), [])
