@@ -52,7 +52,8 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
       ...held.heading,
       id: held.id,
       heldAtMs: held.atMs,
-      state: held.failure ? 'failed' : isInDoubt(held) ? 'doubt' : 'applying',
+      // The gateway retries after an outage by itself, so that must not invite a discard.
+      state: held.failure?.retryable === false ? 'failed' : isInDoubt(held) ? 'doubt' : 'applying',
       reason: held.failure?.message ?? held.doubt?.reason ?? '',
       behind: lines.behind(held),
     }))

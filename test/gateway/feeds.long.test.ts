@@ -253,6 +253,8 @@ t.test('a subscriber hears of each permitted match, in order, and of no other', 
 
 const MESSAGES = corpusPath('hl7v2/messages')
 const WITH_CORPUS = { ...LONG, skip: MESSAGES === undefined && CORPUS_ABSENT }
+/** It gives the social security number of the first message's patient to a man born in 1961. */
+const HELD = ['ADT01-28.hl7']
 /** It asks for no acknowledgement, and is about two patients. */
 const SILENT = 'ADT-A40-02.hl7'
 
@@ -272,10 +274,12 @@ t.test('the corpus arrives over MLLP, and a resend stores nothing', WITH_CORPUS,
       answered.map((name) => String(bytesOf(name)).split('|')[9]),
     )
     t.same(
-      answered.filter(
-        (_, at) => !['AA', 'CA'].includes(acks[at].code) || /MESSAGE_HELD/.test(acks[at].text),
-      ),
+      answered.filter((_, at) => !['AA', 'CA'].includes(acks[at].code)),
       [],
+    )
+    t.same(
+      answered.filter((_, at) => /MESSAGE_HELD/.test(acks[at].text)),
+      HELD,
     )
   }
   await send()
@@ -285,7 +289,7 @@ t.test('the corpus arrives over MLLP, and a resend stores nothing', WITH_CORPUS,
   )
   t.same(
     answered.filter((name) => !originals.includes(String(bytesOf(name)).trim())),
-    [],
+    HELD,
   )
   const { json: found } = await fhir(1, 'GET', 'Patient?identifier=D26376273')
   t.match(found.entry, [{ resource: { birthDate: '2007-07-06' } }])

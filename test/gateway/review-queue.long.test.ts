@@ -20,6 +20,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
 const HELD = 'AA MESSAGE_HELD'
+const SENDER = 'LAB at North'
 
 const { fhir, folderOf, gateway, institution, person, restartGateway } = await startSampleNetwork(t)
 const [port] = await freePorts(1)
@@ -33,7 +34,7 @@ const ingest = (...messages) =>
 
 /** Earlier files may have left messages of other senders. */
 const held = async () =>
-  (await settledQueue(...staff)).items.filter(({ sender }) => /North/.test(sender))
+  (await settledQueue(...staff)).items.filter(({ sender }) => sender === SENDER)
 const decide = async (choice, account) =>
   feed.decideHeldMessage(...staff, (await held())[0].id, { choice, ...(account && { account }) })
 const accountOf = async (text) => toHex((await door.searchPatients(text.split('^')[0]))[0].account)
@@ -55,9 +56,7 @@ const uma = pid(other, 'Petrakis^Uma', '19750607')
 const doubtful = resultOf(pid(north, 'Okonkwo^Rita', '19990909'), 2)
 /** The id of the first message that left the queue. */
 let applied
-/** They have equal times, so the comment that stays shows which was applied last. */
-const correction = (comment) =>
-  `${resultOf(ida(south), 6, { order: 'order-3', status: 'C' })}\rNTE|1||${comment}`
+const correction = (value) => resultOf(ida(south), value, { order: 'order-3', status: 'C' })
 
 t.test('a doubt holds that patient under all her numbers, and nobody else', LONG, async (t) => {
   const both = await ingest(resultOf(ida(`${north}~${south}`), 1), resultOf(uma, 10))
@@ -91,7 +90,7 @@ t.test('acknowledgements, the page and the metrics say what was not charted', LO
   const { items } = await feed.listFeedSenders(...staff)
   const errors = { HL7_PROCESSING_ID: { count: 2 }, PATIENT_MISMATCH: { count: 1 } }
   t.hasStrict(
-    items.find(({ name }) => /North/.test(name)),
+    items.find(({ name }) => name === SENDER),
     { held: 4, lastHour: 14, errors },
   )
   const { admin } = loadGatewayConfig(gateway().config)
@@ -118,10 +117,13 @@ t.test(
     await restartGateway(1)
     t.same(await held(), [])
     t.same(await valuesOf(account), [1, 2, 6])
-    const { json } = await fhir(1, 'GET', `Observation?patient=${account}`)
+    const { json: found } = await fhir(1, 'GET', `Observation?patient=${account}`)
+    const { resource: last } = found.entry.find(({ resource }) => resource.status === 'corrected')
+    const { json: history } = await fhir(1, 'GET', `Observation/${last.id}/_history`)
     t.same(
-      json.entry.flatMap(({ resource }) => resource.note ?? []),
-      [{ text: '6' }],
+      history.entry.map(({ resource }) => resource.valueQuantity.value),
+      [6, 5, 4, 3],
+      'in order, and each once',
     )
     const by = { account: toHex(adler.id), name: 'Kim Adler' }
     t.hasStrict((await feed.listHeldDecisions(...staff)).items[0], { controlId: '2', account, by })
@@ -170,7 +172,7 @@ t.test('a message that fails stays visible, until its patient is erased', LONG, 
   await restartGateway(1).finally(() => writeFileSync(settings, before))
   await decide('patient', account)
   const [failed] = await held()
-  t.match(failed, { controlId: '31', state: 'failed', reason: /processing/, behind: 1 })
+  t.match(failed, { controlId: '31', state: 'failed', reason: /MSH-11/, behind: 1 })
 
   const passphrase = readFileSync(join(folderOf(1), 'passphrase'), 'utf8').trim()
   const { governance } = await readKeys(

@@ -8,10 +8,10 @@ import { exchange, framed } from './mllp.ts'
 export const newNumber = (site = 'North') => `${randomUUID().slice(0, 13)}^^^${site}^MR`
 export const pid = (numbers, name, born) => `PID|1||${numbers}||${name}||${born}|F`
 
-/** A glucose result, with its value as the control id. All have one time, so only order counts. */
+/** A glucose result, with its value as the control id. A higher value is sent later. */
 export const resultOf = (person, value, { order = `order-${value}`, status = 'F' } = {}) =>
   [
-    `MSH|^~\\&|LAB|North|Stele|Hub|20250301120000+0000||ORU^R01|${value}|P|2.5.1`,
+    `MSH|^~\\&|LAB|North|Stele|Hub|202503011${Math.floor(value / 10)}0${value % 10}00+0000||ORU^R01|${value}|P|2.5.1`,
     person,
     segment('OBR', { 3: order, 4: '2345-7^Glucose^LN', 7: '202503010815+0000', 25: status }),
     obx('NM', String(value), { 1: '1', 11: status }),
