@@ -8,6 +8,7 @@ import { readEntries, type ReadParts } from './read-entries.ts'
 export const RESOURCES_PER_REQUEST = 512
 const ANSWER_BYTES = 64 * 1024 * 1024
 
+const content = bytes({ max: ANSWER_BYTES })
 const page = { max: RESOURCES_PER_REQUEST }
 export const resourcesRequest = struct({
   subject: fixedBytes(32),
@@ -15,7 +16,7 @@ export const resourcesRequest = struct({
 })
 export const resourcesAnswer = array(
   variant({
-    resource: bytes({ max: ANSWER_BYTES }),
+    resource: struct({ content, fullUrl: content }),
     /** It is closed or no resource, or its key is lost. */
     none: struct({}),
     /** Its blob could not be read, or the answer is full. */
@@ -41,9 +42,10 @@ export async function readResources(
   const found = new Map<unknown, ResourcesAnswer[number]>([[undefined, none]])
   const live = entries.filter((entry) => entry !== undefined)
   let room = ANSWER_BYTES
-  for await (const { entry, bytes: value } of readEntries({ ...parts, signal }, live)) {
+  for await (const { entry, descriptor, bytes: value } of readEntries({ ...parts, signal }, live)) {
     const isResource = value?.[0] === 0x7b && Buffer.from(value).includes('"resourceType"')
-    found.set(entry, isResource ? { kind: 'resource', value } : none)
+    const fullUrl = Buffer.from(descriptor.fullUrl ?? '')
+    found.set(entry, isResource ? { kind: 'resource', value: { content: value, fullUrl } } : none)
     if (isResource && (room -= value.length) < 0) break
   }
   for (const entry of live.filter((each) => !found.has(each))) {

@@ -22,7 +22,7 @@ class LogIndex {
   readonly #closedMs = new Map<string, number>()
   readonly #done = { entries: 0, relabellings: 0, closings: 0 }
 
-  newestTagged({ chart, rows, head }: ChartLog, tag: Uint8Array): ChartEntry | undefined {
+  everTagged({ chart, rows, head }: ChartLog, tag: Uint8Array): readonly ChartEntry[] {
     const done = this.#done
     while (done.entries < chart.entries.length) {
       const entry = chart.entries[done.entries++]!
@@ -33,9 +33,7 @@ class LogIndex {
       if (change.kind === 'relabel') this.#addRelabelled(chart, change.value)
     }
     const found = this.#byTag.get(bytesToText(tag)) ?? []
-    return (Array.isArray(found) ? found : [found]).findLast(
-      (entry) => entry.state === 'live' && (!isRelabelled(entry) || includes(tagsOf(entry), tag)),
-    )
+    return Array.isArray(found) ? found : [found]
   }
 
   closedMs({ rows, head }: ChartLog, record: Uint8Array): number | undefined {
@@ -71,9 +69,15 @@ function indexOf({ chart }: ChartLog): LogIndex {
   return indexes.get(chart)!
 }
 
+/** The entries, in any state, that have or had a tag. The list only grows at its end. */
+export const everTagged = (log: ChartLog, tag: Uint8Array): readonly ChartEntry[] =>
+  indexOf(log).everTagged(log, tag)
+
 /** Of the live entries with a tag, the one that got it last. */
 export const newestTagged = (log: ChartLog, tag: Uint8Array): ChartEntry | undefined =>
-  indexOf(log).newestTagged(log, tag)
+  everTagged(log, tag).findLast(
+    (entry) => entry.state === 'live' && (!isRelabelled(entry) || includes(tagsOf(entry), tag)),
+  )
 
 /** When a withdrawal or an erasure last named a record. */
 export const closedMsOf = (log: ChartLog, record: Uint8Array): number | undefined =>

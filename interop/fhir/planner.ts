@@ -102,6 +102,7 @@ export class Planner {
   /** The rows of each resource that has several versions, under its last row. */
   readonly #versions = new Map<number, number[]>()
   #valueCount = 0
+  #isAllConverted = true
   #refusal: SteleError | undefined
 
   constructor(options: PlannerOptions) {
@@ -138,7 +139,8 @@ export class Planner {
 
   finish(): Decisions {
     const resolved = resolvePatients(this.#mentions.all, this.#options.warn)
-    if (this.#options.isCohort !== true) this.#refusal = resolved.conflict
+    // A message may correct a name, and the patient index judges each message by itself.
+    if (this.#options.isCohort !== true && !this.#isAllConverted) this.#refusal = resolved.conflict
     const patientsOf = (row: number): number[] => {
       const mentions = [this.#firstMentions.get(row), ...(this.#laterMentions.get(row) ?? [])]
       return [...new Set(mentions.flatMap((mention) => resolved.patientOf[mention] ?? []))]
@@ -194,6 +196,7 @@ export class Planner {
     const senderLevel = senderVerdict === undefined ? 0 : packLevel(senderVerdict)
     const versionId = asText(asObject(raw.json['meta'])?.['versionId'])
     const order = orderOf(raw)
+    this.#isAllConverted &&= order === 'converted'
     const head: Head = {
       type,
       entry,
