@@ -46,7 +46,7 @@ export interface Routing {
 /** Finds each patient's account. The custodian remembers nothing. */
 export async function findRoutes(
   { client, door }: Pick<Institution, 'client' | 'door'>,
-  plan: ImportPlan,
+  plan: Pick<ImportPlan, 'patients' | 'requireOnePatient'>,
   { subject: given, source }: RoutingOptions,
 ): Promise<Omit<Routing, 'warnings'>> {
   const routes: Route[] = []
@@ -80,7 +80,7 @@ export async function findRoutes(
  */
 export async function routePatients(
   { client, door }: Pick<Institution, 'client' | 'door'>,
-  plan: ImportPlan,
+  plan: Pick<ImportPlan, 'patients' | 'requireOnePatient'>,
   options: RoutingOptions,
 ): Promise<Routing> {
   const { subject: given, samePerson, source } = options

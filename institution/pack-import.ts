@@ -9,6 +9,7 @@ import { fromHex, toHex } from '../primitives/bytes.ts'
 import { tagsOf } from '../primitives/calls/chart-log.ts'
 import { encodeFlags, LABEL_KINDS } from '../primitives/calls/pack-labels.ts'
 import { SteleError } from '../primitives/error.ts'
+import type { TagMeaning } from '../privacy/tags.ts'
 import { askOnce, type SharedAnswers } from './answers.ts'
 import { appendEntries, changeChart } from './chart-writes.ts'
 import { encodeNote } from './entry-note.ts'
@@ -35,6 +36,15 @@ export interface PackImportOptions {
   readonly describe?: ((resource: FhirResource, entry: EntryInput) => Uint8Array) | undefined
   /** Who writes. Default: the source. */
   readonly by?: Authorship | undefined
+  /** The resources hold only at this revision of the chart. At another, it throws `Overtaken`. */
+  readonly atRevision?: number | undefined
+}
+
+export class Overtaken extends Error {
+  /** Rethrows any other error. */
+  static only(error: unknown): undefined {
+    if (!(error instanceof Overtaken)) throw error
+  }
 }
 
 /** What a request adds to a resource, so that those of several requests can be stored together. */
@@ -42,6 +52,9 @@ export interface WrittenResource extends FhirResource {
   readonly by?: Authorship
   /** It stays out unless this is the newest version of its record. */
   readonly onlyAfter?: number
+  /** The update rules have compared it with the current version, and it replaces that. */
+  readonly isChange?: boolean
+  readonly moreTags?: readonly TagMeaning[]
 }
 
 interface EntryMaker {
@@ -105,7 +118,7 @@ export async function planVersions(
   await forEachBounded(groups, IMPORT_DEFAULTS.atOnce, async ({ versions, isNew, found }) => {
     for (const [at, known] of versions.entries()) {
       const { resource } = known
-      const { onlyAfter = latestVersion(found) }: WrittenResource = resource
+      const { onlyAfter = latestVersion(found), isChange }: WrittenResource = resource
       if (onlyAfter !== latestVersion(found)) continue
       const stored = chart.compare(scope, found, known, resource.isCurrent)
       const planned = versions
@@ -116,7 +129,7 @@ export async function planVersions(
           findKeys: async () => timeOf(clamp(earlier.resource)),
         }))
       const current = { confidentiality: resource.confidentiality, ...timeOf(clamp(resource)) }
-      const isThere = await hasPlace(
+      const isThere = !isChange && await hasPlace(
         current,
         [...stored.live, ...planned].slice(resource.isCurrent === true ? -1 : 0),
         at === versions.length - 1,
@@ -152,12 +165,13 @@ export async function importPacked(
   parts: PackParts,
   scope: RecordScope,
   resources: readonly KnownResource[],
-  { onStored, onClosed, onProgress, resolve: outer, by, describe }: PackImportOptions,
+  { onStored, onClosed, onProgress, resolve: outer, by, describe, atRevision }: PackImportOptions,
 ): Promise<void> {
   const own = resolverOf(resources.map(({ resource }) => resource))
   const resolve: Resolver = (reference) => own(reference) ?? outer?.(reference)
   const { tagOf, entryOf } = entryMakerOf(parts, scope)
   const closed = await changeChart(parts, scope.subject, async (chart) => {
+    if (atRevision !== undefined && atRevision !== chart.log.head.revision) throw new Overtaken()
     const plan = await planVersions(chart, scope, resources, parts.client.nowMs())
     const entries = plan.versions.map(({ changedMs, ...place }) => {
       const { resource, digest } = place.known

@@ -52,7 +52,7 @@ export function typeAndCodes(resourceType: string, codes: readonly Coding[]): Ta
 
 /** With a `source`, it looks for every kind of label. Throws `IMPORT_RESOURCE_TOO_LARGE`. */
 export function resourceEntry(
-  resource: FhirResource,
+  resource: FhirResource & { readonly moreTags?: readonly TagMeaning[] },
   {
     source,
     by = source && { writer: source.value },
@@ -78,6 +78,7 @@ export function resourceEntry(
   const meanings = [
     ...typeAndCodes(resourceType, codes),
     ...facets,
+    ...(resource.moreTags ?? []),
     ...facets.flatMap((facet) => {
       const names = facet.system === REFERENCE_SYSTEM && resource.otherNames?.[facet.value]
       return Array.isArray(names) ? names.map((value: string) => ({ ...facet, value })) : []

@@ -29,6 +29,9 @@ import type { ClosedVersion, StoredVersion } from './version-rules.ts'
 /** Format 1 moves on to the next id of a name when someone else has taken one. */
 const FORMAT_ONE_IDS = 8
 
+/** Why a chart's log cannot be read. A node of release 0.1.0 does not know the method. */
+export const NO_PACKS = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
+
 export interface PackParts extends SharedAnswers {
   readonly client: Client
   readonly door: Pick<CustodianDoorClient, 'findKeys' | 'keepPack' | 'packNotes'>
@@ -69,10 +72,9 @@ export async function canPack(
     return true
   } catch (cause) {
     const code = errorCode(cause) ?? ''
-    // A node of release 0.1.0 does not know the method.
     if (
       !isRequired &&
-      ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND'].includes(code)
+      NO_PACKS.includes(code)
     )
       return false
     if (code !== 'RPC_NOT_FOUND') throw cause

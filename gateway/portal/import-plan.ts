@@ -72,6 +72,7 @@ export interface Matched {
 export async function matchPatients({ door }: Institution, plan: ImportPlan): Promise<Matched[]> {
   const matchOf = async (
     identity: PatientIdentity,
+    mayCorrect: boolean,
   ): Promise<Pick<Matched, 'match' | 'account'>> => {
     const [account, ...others] = await door.findAccounts(identity)
     if (others.length > 0) return { match: 'several' }
@@ -80,12 +81,15 @@ export async function matchPatients({ door }: Institution, plan: ImportPlan): Pr
       return { match: isNamed ? 'none' : 'unidentified' }
     }
     const differs = isContradiction(await door.claimIdentity(account, identity, 'check'))
-    return { match: differs ? 'mismatch' : 'found', account }
+    return { match: differs && !mayCorrect ? 'mismatch' : 'found', account }
   }
+  // Registration may correct a patient, which the import itself judges.
+  const admissions = plan.conversions.filter((each) => each.read().type === 'ADT')
+  const registered = new Set(admissions.map((each) => plan.patientOf(each)))
   const matched: Matched[] = []
   await forEachBounded(plan.patients, PATIENTS_AT_ONCE, async (patient) => {
     const identity = identityOf(patient, IMPORTER.value)
-    matched[patient.index] = { patient, identity, ...(await matchOf(identity)) }
+    matched[patient.index] = { patient, identity, ...(await matchOf(identity, registered.has(patient))) }
   })
   return matched
 }

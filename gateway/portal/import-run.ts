@@ -9,7 +9,10 @@ import type {
 } from '../../client/portal/imports.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
 import type { Institution } from '../../institution/institution.ts'
+import { recordNumbersOf } from '../../institution/patient-index/claim.ts'
+import { resolvePatient } from '../../institution/patient-index/resolve.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
+import { canPack } from '../../institution/stored-chart.ts'
 import { findOrEnrolPatient } from '../../institution/unclaimed.ts'
 import type { ImportPlan } from '../../interop/fhir/plan.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -61,6 +64,8 @@ async function store(
 ): Promise<ImportResult> {
   report({ records: plan.count })
   const matched = account === undefined ? await matchPatients(institution, plan) : []
+  // The patient index enrols the patients of messages, one message at a time.
+  const hasUpdates = plan.conversions.length > 0 && (await canPack(institution.client))
   // Before any account is made for a file that would then be refused.
   if (matched.some(({ match }) => match === 'mismatch'))
     throw new Refusal(422, 'PATIENT_MISMATCH', 'a patient differs from the owner of the account')
@@ -69,7 +74,7 @@ async function store(
   for (const { match, identity, account: found } of matched) {
     signal.throwIfAborted()
     if (found !== undefined) names.set(toHex(found), identity.names[0])
-    if (match !== 'none' || !enrol) continue
+    if (match !== 'none' || !enrol || hasUpdates) continue
     const made = await withLocks(locks, enrolmentLocks(identity), () =>
       findOrEnrolPatient(institution, identity),
     )
@@ -81,6 +86,13 @@ async function store(
     source: IMPORTER,
     by: typeof writer === 'string' ? { writer } : await authorshipOf(institution, toHex(writer)),
     subject: account === undefined ? undefined : fromHex(account),
+    ...(enrol && {
+      enrol(conversion) {
+        enrolled++
+        const keys = enrolmentLocks(recordNumbersOf(conversion))
+        return withLocks(locks, keys, () => resolvePatient(institution, conversion))
+      },
+    }),
     onAccount(_subject, resources) {
       signal.throwIfAborted()
       offered += resources.length

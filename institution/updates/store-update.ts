@@ -1,43 +1,68 @@
 /** Stores one converted message or document in its patient's chart. */
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { Conversion } from '../../interop/conversion.ts'
+import { warningsOf } from '../../interop/fhir/converters.ts'
 import { planImport } from '../../interop/fhir/plan.ts'
 import { memorySpool } from '../../interop/fhir/resource-store.ts'
-import type { Labeller } from '../../interop/labels/labeller.ts'
+import { groupLines, WarningList } from '../../interop/fhir/warnings.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { withAnswers } from '../answers.ts'
-import { importFhir } from '../fhir-import.ts'
-import type { Institution } from '../institution.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { isForDirectory } from '../directory.ts'
+import { requireTagKey } from '../identity-check.ts'
+import { ImportRun } from '../import-run.ts'
 import { IMPORTER } from '../record-lookup.ts'
+import { canPack, NO_PACKS } from '../stored-chart.ts'
+import { applyUpdates, type ApplyOptions } from './apply-updates.ts'
 
-export interface UpdateOptions {
-  readonly labeller: Labeller
+export interface UpdateOptions extends ApplyOptions {
   readonly by: Authorship
-  readonly lock?: <T>(accounts: string[], run: () => Promise<T>) => Promise<T>
+  /** Whether the sender may read the chart, and so gets the warnings that depend on its content. */
+  readonly mayRead?: boolean
 }
 
 export interface StoredUpdate {
+  /** New record versions. */
   readonly stored: number
+  /** Resources that were left out, because the patient has forbidden their collection. */
   readonly refused: number
+  /** They may quote the input, so they are for its sender and never for a log. */
   readonly warnings: readonly string[]
-  readonly isResend: boolean
 }
 
+/** The caller has checked that the account is the patient's. Safe to repeat. */
 export async function storeUpdate(
-  institution: Institution,
+  parts: ImportRun['parts'],
   subject: Uint8Array,
-  { bundle, warnings }: Conversion,
-  { labeller, by, lock = (_accounts, run) => run() }: UpdateOptions,
+  conversion: Conversion,
+  options: UpdateOptions,
 ): Promise<StoredUpdate> {
-  const open = async function* (): AsyncGenerator<Uint8Array> {
-    yield bundle
-  }
-  const files = [{ name: 'the message', inFolder: false, open }]
-  const plan = await planImport(files, { labeller, spool: memorySpool() })
+  const { labeller, by, lock = (_accounts, task) => task() } = options
   let stored = 0
-  const options = { subject, source: IMPORTER, flush: false, by, onStored: () => stored++ }
-  const { refused } = await lock([toHex(subject)], () =>
-    importFhir(withAnswers(institution), plan, options),
-  )
-  return { stored, refused, warnings, isResend: stored + refused === 0 }
+  const onStored = (): number => stored++
+  const run = new ImportRun(parts, { source: IMPORTER, by, indexSoon: true, onStored })
+  const warnings = new WarningList()
+  warningsOf(conversion).forEach(warnings.add)
+  const plan = () => {
+    const open = async function* (): AsyncGenerator<Uint8Array> {
+      yield conversion.bundle
+    }
+    const files = [{ name: 'the message', inFolder: false, open }]
+    return planImport(files, { labeller, spool: memorySpool() })
+  }
+  try {
+    const [drafted] = await applyUpdates(run, subject, [conversion], options)
+    for (const message of (options.mayRead && drafted?.warnings) || []) warnings.add({ kind: 'converted', message })
+    // Also after a resend: the first delivery may have ended before the directory.
+    const shared = (drafted?.planned ?? (await plan()).directory()).filter(
+      (each) => isForDirectory(each) && !run.placed.has(each.name),
+    )
+    const refusal = shared.length === 0 ? undefined : await run.storeDirectory(shared)
+    if (refusal !== undefined) warnings.add({ kind: 'left-out', message: refusal })
+  } catch (error) {
+    if (!NO_PACKS.includes(errorCode(error) ?? '') || (await canPack(parts.client, { subject })))
+      throw error
+    const route = { subject, tagKey: await requireTagKey(parts.door, subject) }
+    await lock([toHex(subject)], async () => run.storeFormatOne(route, (await plan()).allResources()))
+  }
+  return { stored, refused: run.refused, warnings: warnings.groups().flatMap(groupLines) }
 }

@@ -6,7 +6,7 @@ import { looksLikeHl7v2 } from '../hl7v2/split.ts'
 import type { Senders } from '../senders.ts'
 import { readValues, withHead } from './json-values.ts'
 import { parseJson, type BundleLimits, type SourceValue } from './source.ts'
-import type { Warn } from './warnings.ts'
+import type { ImportWarning, Warn } from './warnings.ts'
 
 export interface ConverterOptions extends ConvertOptions {
   readonly senders?: Senders | undefined
@@ -68,10 +68,7 @@ export async function* readOrConvert(
     let index = 0
     for (const conversion of await converter.convert(await readWhole(all, limits), options)) {
       const place = { file, line: conversion.line ?? 1 }
-      for (const message of conversion.warnings) warn({ kind: 'converted', message, ...place })
-      for (const names of joinInLines(conversion.unmapped)) {
-        warn({ kind: 'unmapped', message: `kept only in the original: ${names}`, ...place })
-      }
+      for (const warning of warningsOf(conversion)) warn({ ...warning, ...place })
       options.onConversion?.(conversion)
       const text = new TextDecoder().decode(conversion.bundle)
       yield { ...place, text, json: parseJson(text, place), index: index++, isConverted: true }
@@ -80,6 +77,13 @@ export async function* readOrConvert(
     await chunks.return(undefined)
   }
 }
+
+export const warningsOf = ({ warnings, unmapped }: Conversion): ImportWarning[] => [
+  ...warnings.map((message) => ({ kind: 'converted', message }) as const),
+  ...joinInLines(unmapped).map(
+    (names) => ({ kind: 'unmapped', message: `kept only in the original: ${names}` }) as const,
+  ),
+]
 
 /** A warning is cut off at 400 characters, so a long list takes several. */
 function joinInLines(names: readonly string[]): string[] {

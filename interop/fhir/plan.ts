@@ -188,6 +188,11 @@ export class ImportPlan {
     return this.#counts.get(index) ?? 0
   }
 
+  /** Whether any of the patient's resources came as FHIR, and not from a converter. */
+  hasFhir({ index }: PlannedPatient): boolean {
+    return [...this.#rowsOf(index)].some((row) => this.#decisions.store.head(row).order !== 'converted')
+  }
+
   /** Practitioners and the like may come before the first resource that has a patient. */
   patientOf({ row }: PlannedConversion): PlannedPatient {
     return this.patients[this.#decisions.owners.subarray(row).find((owner) => owner >= 0)!]!

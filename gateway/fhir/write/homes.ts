@@ -1,6 +1,7 @@
 /** Decides which chart each write goes to: a patient's, or the institution's directory. */
 import { asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { linksOf, type Link } from '../../../interop/fhir/links.ts'
+import { fitsDisplay, personOf } from '../../../interop/fhir/person.ts'
 import { SHARED_TYPES } from '../../../interop/fhir/planner.ts'
 import { saysPatient } from '../../../interop/fhir/references.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
@@ -114,6 +115,15 @@ async function storedPatient(
   return found === undefined ? undefined : lookups.patient(found)
 }
 
+/** Whether a subject that is only a name does not fit this Patient. */
+function namesAnother({ resource }: Write, patient: Write): boolean {
+  return subjectsOf(resource).some(({ reference, type = 'Patient', display }) => {
+    if (reference !== undefined || type !== 'Patient' || typeof display !== 'string') return false
+    const person = personOf(patient.resource)
+    return person.names.length > 0 && !fitsDisplay(display, person)
+  })
+}
+
 /** Places the resources that name no patient, by those that they are linked with. */
 async function adopt(
   all: readonly Homed[],
@@ -147,6 +157,7 @@ async function adopt(
   }
   all.forEach(passOn)
 
+  const owners = all.filter(({ write }) => write.type === 'Patient')
   const patients = new Set(all.flatMap(({ homes }) => [...homes]).filter((id) => id !== directory))
   for (const each of homeless) {
     const { type, id } = each.write
@@ -169,6 +180,8 @@ async function adopt(
       add(each, patients)
     if (homes.size > 1 && !isShared(write.type))
       write.refusal = noPatient('the resource is linked with more than one patient')
+    if (owners.some((owner) => homes.has([...owner.homes][0]!) && namesAnother(write, owner.write)))
+      write.refusal = noPatient('its subject names another person than the patient')
     if (homes.size > 0) continue
     const kind = DIRECTORY_TYPES.has(write.type) ? `labelled ${write.type}` : write.type
     write.refusal = noPatient(

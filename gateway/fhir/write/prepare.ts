@@ -4,9 +4,13 @@ import { isForDirectory } from '../../../institution/directory.ts'
 import { previewChart } from '../../../institution/import-preview.ts'
 import type { WrittenResource } from '../../../institution/pack-import.ts'
 import { latestVersion } from '../../../institution/stored-chart.ts'
+import { atLeast, CurrentChart } from '../../../institution/updates/current-chart.ts'
+import { comesLate, mayBeLate } from '../../../institution/updates/fhir-rules.ts'
 import type { StoredVersion } from '../../../institution/version-rules.ts'
 import type { FhirResource } from '../../../interop/fhir/bundle.ts'
+import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { recognise } from '../../../interop/fhir/record.ts'
+import { mergePatient } from '../../../interop/updates/patient.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
@@ -21,7 +25,7 @@ import type { Lookups } from './lookups.ts'
 import type { PatientTarget } from './patients.ts'
 import { resolveReferences } from './references.ts'
 import { noPatient, notCollected } from './refusals.ts'
-import { rewrite } from './rewrite.ts'
+import { rewrite, type Rewritten } from './rewrite.ts'
 import type { Siblings } from './siblings.ts'
 import { findTarget, lastingNames, type Target } from './targets.ts'
 import { refusing, type Write } from './write.ts'
@@ -88,8 +92,15 @@ export class Preparation {
         const { chart, place, id } = target
         const replacements = await resolveReferences(target, parts)
         if (isDry) continue
+        const current = new CurrentChart(chart.institution, chart.stored, chart.scope)
+        // With If-Match, the caller knows the version that it replaces.
+        if (write.ifMatch === undefined && (await comesLate(current, place, write.resource))) {
+          this.#keep(target, 'it does not replace the stored version, which stays')
+          continue
+        }
+        const sent = rewrite(write.resource, { id, lastUpdated }, replacements)
         this.drafts.set(target, {
-          ...rewrite(write.resource, { id, lastUpdated }, replacements),
+          ...(write.type === 'Patient' ? await joined(current, target, sent, lastUpdated) : sent),
           write,
           account: chart.account,
           record: toHex(place.record),
@@ -143,9 +154,25 @@ export class Preparation {
   }
 
   /** Another program may write after the check. A request of one write can still be refused then. */
-  #asWritten<T extends FhirResource>(resource: T, { homed }: Target): T & WrittenResource {
-    const onlyAfter = this.#homed.length === 1 ? homed.write.ifMatch : undefined
-    return { ...resource, by: this.#parts.by, ...(onlyAfter !== undefined && { onlyAfter }) }
+  #asWritten(resource: PlannedResource, target: Target): PlannedResource & WrittenResource {
+    const { write, merged } = this.drafts.get(target)!
+    const version = latestVersion(target.place)
+    const ifMatch = this.#homed.length === 1 ? write.ifMatch : undefined
+    // What was decided from the stored version must not replace a later one.
+    const onlyAfter = merged || (version > 0 && mayBeLate(write.resource)) ? version : ifMatch
+    return {
+      ...atLeast(resource, merged?.level ?? 0),
+      by: this.#parts.by,
+      ...(onlyAfter !== undefined && { onlyAfter }),
+    }
+  }
+
+  #keep(target: Target, warning: string): void {
+    const { write } = target.homed
+    const kept = (each: Target): Target => (each === target ? { ...each, keeps: true } : each)
+    this.targets.set(write, this.targets.get(write)!.map(kept))
+    this.drafts.delete(target)
+    this.warn(write, warning)
   }
 
   /** A create that is sent again must not undo an update that came after it. */
@@ -154,14 +181,11 @@ export class Preparation {
   ): Promise<T[]> {
     const creates = all.filter(({ target }) => !target.homed.write.isUpdate)
     for (const { target, resource } of creates) {
-      const { chart, place, homed } = target
+      const { chart, place } = target
       if (latestVersion(place) < 2) continue
       const { live } = chart.stored.compare(chart.scope, place, recognise([resource])[0]!)
       if (!(await isSuperseded(live))) continue
-      const kept = (each: Target): Target => (each === target ? { ...each, keeps: true } : each)
-      this.targets.set(homed.write, this.targets.get(homed.write)!.map(kept))
-      this.drafts.delete(target)
-      this.warn(homed.write, 'it was stored before and has been updated since; the update stays')
+      this.#keep(target, 'it was stored before and has been updated since; the update stays')
     }
     return all.filter(({ target }) => this.drafts.has(target))
   }
@@ -196,6 +220,23 @@ export class Preparation {
   #isClean(): boolean {
     return this.#homed.every(({ write }) => write.refusal === undefined)
   }
+}
+
+/** It keeps the digest of what was sent: whether it makes a version must not tell what is stored. */
+async function joined(
+  chart: CurrentChart,
+  { place, id, homed }: Target,
+  sent: Rewritten,
+  lastUpdated: string,
+): Promise<Rewritten & Pick<Draft, 'merged'>> {
+  const [stored] = await chart.read(place.packed.slice(-1))
+  if (stored === undefined) return sent
+  const fhir = homed.write.isUpdate ? 'update' : 'create'
+  const patient = mergePatient(stored.resource, sent.resource, { fhir })
+  const asItIs = { references: new Map(), url: () => undefined }
+  const { resource, digest } = rewrite(patient, { id, lastUpdated }, asItIs)
+  const level = digest === sent.digest ? 0 : chart.levelOf(stored.entry)
+  return { resource, digest: sent.digest, merged: { sent: sent.resource, level } }
 }
 
 /** Whether an earlier version has the same content, and the newest has not. */

@@ -1,0 +1,173 @@
+/** Finds the current resources of one account by the tags in its log, which is never late. */
+import { topicFacets } from '../../interop/fhir/facets.ts'
+import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
+import { isClosed, packLevel, unpackLevel } from '../../interop/fhir/spread.ts'
+import { topicsOf } from '../../interop/labels/verdict.ts'
+import { keysOf } from '../../interop/updates/keys.ts'
+import type { Resource } from '../../interop/updates/view.ts'
+import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
+import { newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
+import type { TagMeaning } from '../../privacy/tags.ts'
+import type { Institution } from '../institution.ts'
+import { everTagged } from '../log-index.ts'
+import type { RecordScope } from '../record-lookup.ts'
+import { instanceOf, taggerOf, typeAndCodes, type Tagger } from '../resource-entry.ts'
+import { levelOf, type StoredChart } from '../stored-chart.ts'
+import { readBodies } from './bodies.ts'
+
+const READ_AT_ONCE = 512
+
+/** Part of the format. If `keysOf` changes, so must the version: older entries are then opened. */
+const keyed = (value: string): TagMeaning => ({ kind: 'source', system: 'urn:stele:key:1', value })
+const HAS_KEYS = keyed('all')
+const typed = (type: string): TagMeaning => typeAndCodes(type, [])[0]!
+
+/** What lets a later message find the resource without opening any other. */
+export const keyTagsOf = (resource: Resource): TagMeaning[] => [
+  HAS_KEYS,
+  ...keysOf(resource).map((key) => keyed(`${resource['resourceType']} ${key}`)),
+]
+
+export interface Current {
+  readonly record: Uint8Array
+  readonly entry: ChartEntry
+  readonly resource: Resource
+  readonly fullUrl: string | undefined
+}
+
+/** The key tags that the entries of one type would have, if they were stored without. */
+class Untagged {
+  readonly byTag = new Map<string, ChartEntry[]>()
+  /** The imports with a DocumentReference. No other holds a converted message or document. */
+  readonly imports = new Set<string>()
+  readonly done = { documents: 0, entries: 0 }
+}
+
+/** It lives as long as the followed log, and holds no content. */
+const untagged = new WeakMap<Chart, Map<string, Untagged>>()
+
+export class CurrentChart {
+  readonly stored: StoredChart
+  readonly scope: RecordScope
+  readonly #parts: Pick<Institution, 'client' | 'door'>
+  readonly #tagOf: Tagger
+
+  constructor(parts: Pick<Institution, 'client' | 'door'>, stored: StoredChart, scope: RecordScope) {
+    this.#parts = parts
+    this.stored = stored
+    this.scope = scope
+    this.#tagOf = taggerOf(scope.tags)
+  }
+
+  /** The live records that were stored as `Type/id`. */
+  named(reference: string): ChartEntry[] {
+    return newest([this.#tagged(instanceOf(reference))], 1)
+  }
+
+  ofType(type: string): ChartEntry[] {
+    return newest([this.#tagged(typed(type))], type === 'Patient' ? 1 : Infinity)
+  }
+
+  async withKey(type: string, key: string, limit: number): Promise<ChartEntry[]> {
+    const meaning = keyed(`${type} ${key}`)
+    const older = (await this.#untagged(type)).byTag.get(bytesToText(this.#tagOf(meaning)))
+    return newest([this.#tagged(meaning), older ?? []], limit)
+  }
+
+  /** Also if it was closed since. If its key is lost, it should be stored again. */
+  async wasStored(reference: string): Promise<boolean> {
+    const entry = this.#tagged(instanceOf(reference)).at(-1)
+    if (entry?.state !== 'live') return entry !== undefined
+    return (await this.stored.notesOf(entry.pack.pack)).has(entry.slot)
+  }
+
+  async read(entries: readonly ChartEntry[]): Promise<Current[]> {
+    const { log } = this.stored
+    const bodies = await readBodies(this.#parts, log, entries)
+    return entries.flatMap((entry) => {
+      const { text, fullUrl } = bodies.get(entry) ?? {}
+      const resource = text === undefined ? undefined : resourceIn(text)
+      return resource ? { record: recordIdOf(log.chart, entry), entry, resource, fullUrl } : []
+    })
+  }
+
+  /** The level and topics that the ledger shows now, packed. */
+  levelOf(entry: ChartEntry): number {
+    const sensitivities = (Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[]).filter((each) =>
+      this.#has(entry, topicFacets([each])[0]!),
+    )
+    return packLevel({ confidentiality: levelOf(entry), sensitivities })
+  }
+
+  /** Whether the update rules made this version. */
+  isMerged(entry: ChartEntry): boolean {
+    return this.#has(entry, HAS_KEYS)
+  }
+
+  #has(entry: ChartEntry, meaning: TagMeaning): boolean {
+    const tag = this.#tagOf(meaning)
+    return tagsOf(entry).some((each) => equalBytes(each, tag))
+  }
+
+  #tagged(meaning: TagMeaning): readonly ChartEntry[] {
+    return everTagged(this.stored.log, this.#tagOf(meaning))
+  }
+
+  /** Opens each such entry once. Two calls at once only repeat work. */
+  async #untagged(type: string): Promise<Untagged> {
+    const { chart } = this.stored.log
+    if (!untagged.has(chart)) untagged.set(chart, new Map())
+    const index = untagged.get(chart)!.get(type) ?? new Untagged()
+    untagged.get(chart)!.set(type, index)
+    const { byTag, imports, done } = index
+    const importOf = ({ pack }: ChartEntry): string => bytesToText(pack.import)
+    for (;;) {
+      for (const entry of this.#tagged(typed('DocumentReference')).slice(done.documents)) {
+        if (!this.isMerged(entry)) imports.add(importOf(entry))
+        done.documents++
+      }
+      const from = done.entries
+      const page = this.#tagged(typed(type)).slice(from, from + READ_AT_ONCE)
+      if (page.length === 0) return index
+      const due = page.filter((entry) => imports.has(importOf(entry))).map(newestOf)
+      for (const { entry, resource } of await this.read(due)) {
+        for (const tag of keyTagsOf(resource).slice(1).map(this.#tagOf).map(bytesToText))
+          (byTag.get(tag) ?? byTag.set(tag, []).get(tag)!).push(entry)
+      }
+      done.entries = Math.max(done.entries, from + page.length)
+    }
+  }
+}
+
+/** The current versions of the last so many live records, oldest first. */
+function newest(lists: readonly (readonly ChartEntry[])[], limit: number): ChartEntry[] {
+  const found = new Set<ChartEntry>()
+  for (const list of lists) {
+    for (let at = list.length - 1; at >= 0 && found.size < limit; at--)
+      if (newestOf(list[at]!).state === 'live') found.add(newestOf(list[at]!))
+  }
+  return [...found].reverse()
+}
+
+/** A program may store any bytes under the tag of a type. */
+function resourceIn(text: string): Resource | undefined {
+  try {
+    return parseWithDecimals(text) as Resource
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
+  }
+}
+
+/** Raises a resource to a packed level, and through the custodian all that cites it. */
+export function atLeast<T extends PlannedResource>(resource: T, floor: number): T {
+  const bits = packLevel(resource) | floor
+  if (bits === packLevel(resource)) return resource
+  const level = unpackLevel(bits)
+  const leaves = isClosed(bits) ? resource.citedAs.map((name) => ({ name, ...level })) : []
+  const topics = topicsOf(level.sensitivities)
+  return { ...resource, ...level, topics, leaves: [...resource.leaves, ...leaves] }
+}

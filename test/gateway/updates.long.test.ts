@@ -1,0 +1,211 @@
+// The update rules on stored charts, by message, file and FHIR write.
+import { randomUUID } from 'node:crypto'
+import t from 'tap'
+import { withdrawRecords } from '../../client/actions/all.ts'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { importFhir } from '../../institution/fhir-import.ts'
+import { resolvePatient } from '../../institution/patient-index/resolve.ts'
+import { IMPORTER } from '../../institution/record-lookup.ts'
+import { levelOf } from '../../institution/stored-chart.ts'
+import { storeUpdate } from '../../institution/updates/store-update.ts'
+import { planImport } from '../../interop/fhir/plan.ts'
+import { memorySpool } from '../../interop/fhir/resource-store.ts'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { historyOf, isStoredAsInternal, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { msh, obr, obx } from '../helpers/hl7v2.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 300_000 }
+const { fhir, institution } = await startSampleNetwork(t)
+const hospital = institution(1)
+const labeller = createLabeller()
+const SODIUM = { 3: '2951-2^Sodium^LN' }
+
+let clock = 10
+const newNumber = () => `${randomUUID()}^^^&2.999.40&ISO^MR`
+const message = (type, pid, ...segments) =>
+  [
+    msh(type, `202403011200${clock++}+0000`, `${type.slice(0, 3)}|Birchfield`),
+    `PID|1||${pid.includes('|') ? pid : `${pid}||Okafor^Ife||19790402|F`}`,
+    ...segments,
+  ].join('\r')
+const result = (pid, status, value, more = {}) =>
+  message('ORU^R01', pid, obr(status), obx('NM', value, { 11: status, ...more }))
+const convert = (text) => convertMessage(Buffer.from(text)).conversions[0]
+
+async function send(text, parts = hospital) {
+  const { account, conversion } = await resolvePatient(hospital, convert(text))
+  return { account, ...(await storeUpdate(parts, account, conversion, { labeller, by: {} })) }
+}
+
+async function put(content, options = {}) {
+  const open = async function* () {
+    yield Buffer.from(content)
+  }
+  const plan = await planImport([{ name: 'file', open }], { labeller, spool: memorySpool(), ...options })
+  const stored = []
+  const onStored = (_subject, resource, version) => stored.push({ ...resource, ...version })
+  await importFhir(hospital, plan, { source: IMPORTER, flush: false, onStored, ...options })
+  return stored
+}
+
+const search = async (account, type) =>
+  ((await fhir(1, 'GET', `${type}?patient=${toHex(account)}`)).json.entry ?? [])
+    .map(({ resource }) => resource)
+    .filter(({ resourceType }) => resourceType === type)
+const values = async (account) =>
+  (await search(account, 'Observation')).map((each) => each.valueQuantity?.value).sort()
+const chartOf = async (account) => (await getChartLog(hospital.client, account)).chart
+
+/** The institution, with `before` run ahead of each such request to its custodian. */
+function intercepting(method, before) {
+  const get =
+    (door, name) =>
+    async (...args) => {
+      if (name === method) await before(...args)
+      return door[name](...args)
+    }
+  return { ...hospital, door: new Proxy(hospital.door, { get }) }
+}
+
+t.test('a resend stores nothing, and a withdrawn value is not merged back', LONG, async (t) => {
+  const number = newNumber()
+  const first = result(number, 'P', '6.8')
+  const { account } = await send(first)
+  const unread = intercepting('readResources', () => t.fail('it wrote them itself'))
+  t.equal((await send(result(number, 'F', '', { 11: 'U' }), unread)).stored, 3, 'no new Patient')
+  t.equal((await send(first)).stored, 0)
+  const [final] = await search(account, 'Observation')
+  t.match(final, { status: 'final', valueQuantity: { value: 6.8 } })
+  const records = [fromHex(final.id)]
+  await withdrawRecords(hospital.client, { subject: account, records, reason: 'entered-in-error' })
+  await send(first)
+  await send(result(number, 'F', '', { 11: 'U' }))
+  t.notOk((await values(account)).includes(6.8))
+})
+
+t.test('a writer that is overtaken computes its update again', LONG, async (t) => {
+  const number = newNumber()
+  const { account } = await send(result(number, 'P', '1'))
+  let other
+  const slow = intercepting('keepPack', () => (other ??= put(result(number, 'F', '2', SODIUM))))
+  await send(result(number, 'F', '3', { 3: '2823-3^Potassium^LN' }), slow)
+  t.same((await search(account, 'DiagnosticReport')).map((each) => each.result.length), [3])
+})
+
+t.test('a record without key tags is found under a new number, and stays closed', LONG, async (t) => {
+  const [old, number] = [newNumber(), newNumber()]
+  const conversion = convert(result(old, 'F', '6.9'))
+  const { account } = await resolvePatient(hospital, conversion)
+  const strict = { subject: account, labeller: createLabeller({ minimum: 'R' }) }
+  const { record } = (await put(conversion.bundle, strict)).find((each) => each.resourceType === 'Observation')
+  await send(message('ADT^A47', number, `MRG|${old}`))
+  await send(result(number, 'C', '4.0'))
+  t.same(historyOf(await chartOf(account), record).map(levelOf), ['R', 'R'])
+})
+
+t.test('a correction reaches a merged account, also if it is cut short', LONG, async (t) => {
+  const [old, number] = [newNumber(), newNumber()]
+  const { account: from } = await send(result(old, 'F', '6.9'))
+  const { account } = await send(message('ADT^A04', number))
+  const [{ id }] = await search(from, 'Observation')
+  await send(message('ADT^A40', number, `MRG|${old}`))
+  const correction = `${result(number, 'C', '4')}\r${obx('NM', '5', SODIUM)}`
+  const dying = intercepting('keepPack', ({ subject }) => {
+    if (toHex(subject) === toHex(account)) throw new Error('killed')
+  })
+  await t.rejects(send(correction, dying), /killed/)
+  t.equal((await send(correction)).stored, 2, 'the new result and the original')
+  t.equal(historyOf(await chartOf(from), fromHex(id)).length, 2)
+  t.same(await values(account), [4, 5])
+})
+
+t.test('the messages of a file apply in order, in few packs', LONG, async (t) => {
+  const number = newNumber()
+  const { account } = await send(message('ADT^A01', `${number}||Trauma^Delta||19000101|U`))
+  const others = [...'234567'].map((each) => result(number, 'F', each).replace('|F1|', `|G${each}|`))
+  const file = [
+    message('ADT^A08', number),
+    result(number, 'P', '8'),
+    ...others,
+    result(number, 'F', '', { 11: 'U' }),
+  ].join('\n')
+  const stored = await put(file, { subject: account })
+  t.equal(new Set(stored.map(({ transaction }) => toHex(transaction))).size, 2)
+  t.same(await values(account), [2, 3, 4, 5, 6, 7, 8])
+  t.same(await put(file), [])
+  await put(file, { labeller: createLabeller({ minimum: 'R' }) })
+  const chart = await chartOf(account)
+  t.same(new Set(stored.map(({ record }) => levelOf(historyOf(chart, record).at(-1)))), new Set(['R']))
+})
+
+t.test('FHIR adds to the one Patient, shows a writer nothing, and keeps a final', LONG, async (t) => {
+  const number = newNumber()
+  const { account } = await send(message('ADT^A04', `${number}||Okafor^Ife||19790402|F|||1 Elm Row`))
+  const id = toHex(account)
+  const patient = { resourceType: 'Patient', id, name: [{ family: 'Okafor', given: ['Ife'] }] }
+  const answer = await fhir(1, 'PUT', `Patient/${id}`, { ...patient, active: true })
+  t.match(answer, { status: 200, json: { active: true } })
+  t.notMatch(answer.text, /Elm Row|1979-04|2\.999/)
+  const file = JSON.stringify({ ...patient, id: 'p', telecom: [{ system: 'phone', value: '55' }] })
+  t.match(await put(file, { subject: account }), [{ version: 3 }])
+  t.same(await put(file, { subject: account }), [])
+  t.match((await fhir(1, 'GET', `Patient/${id}`)).json, {
+    active: true,
+    identifier: [{ value: number.split('^')[0] }],
+    address: [{ line: ['1 Elm Row'] }],
+    telecom: [{ value: '55' }],
+  })
+
+  const name = randomUUID()
+  const observation = (status, value) => ({
+    resourceType: 'Observation',
+    id: name,
+    status,
+    code: { text: 'Troponin' },
+    subject: { reference: `Patient/${id}` },
+    valueQuantity: { value },
+  })
+  const write = (body, headers) => fhir(1, 'PUT', `Observation/${name}`, body, headers)
+  await write(observation('final', 2.4))
+  const late = await write(observation('preliminary', 1))
+  t.equal(late.status, 200)
+  t.notMatch(late.text, /valueQuantity|final/)
+  const [{ record }] = await put(JSON.stringify({ ...observation('final', 3), id: 'o' }), { subject: account })
+  await put(JSON.stringify({ ...observation('preliminary', 1), id: 'o' }), { subject: account })
+  t.same(await values(account), [2.4, 3])
+  await write(observation('preliminary', 1), { 'if-match': 'W/"1"' })
+  t.same(await values(account), [1, 3])
+
+  const chart = await chartOf(account)
+  const backup = chart.entries.findLast(isStoredAsInternal)
+  const versions = [
+    { record, version: 1 },
+    { record: recordIdOf(chart, backup), version: backup.version },
+  ]
+  const kinds = async () =>
+    (await hospital.door.readResources({ subject: account, versions })).map(({ kind }) => kind)
+  t.same(await kinds(), ['resource', 'none'])
+  await withdrawRecords(hospital.client, { subject: account, records: [record], reason: 'entered-in-error' })
+  t.same(await kinds(), ['none', 'none'])
+})
+
+t.test("a document's entry that names another person stays out", LONG, async (t) => {
+  const [patient, own, other] = [0, 1, 2].map(() => ({ reference: `urn:uuid:${randomUUID()}` }))
+  const entry = ({ reference }, resourceType, rest) => ({ fullUrl: reference, resource: { resourceType, ...rest } })
+  const { json } = await fhir(1, 'POST', '$ingest', {
+    resourceType: 'Bundle',
+    type: 'document',
+    entry: [
+      entry({}, 'Composition', { subject: patient, section: [{ entry: [own, other] }] }),
+      entry(patient, 'Patient', { name: [{ family: 'Varga', given: ['Pia'] }] }),
+      entry(own, 'Condition', { subject: { display: 'Pia Varga' } }),
+      entry(other, 'Condition', { subject: { display: 'Emil Torvik' } }),
+    ],
+  })
+  const refused = json.issue.filter(({ diagnostics }) => /names another person/.test(diagnostics))
+  t.same(refused.flatMap(({ expression }) => expression), ['Bundle.entry[3]'])
+})
