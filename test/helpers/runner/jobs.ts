@@ -28,6 +28,7 @@ const GROUPS = [
     'fhir-read',
     'visits',
     'merged',
+    'updates',
     'patient-index',
     'people',
     'callers',
