@@ -64,9 +64,14 @@ export async function importFhir(
   const isExported = ({ isConverted }: PlannedResource): boolean => !(hasUpdates && isConverted)
   const patients = plan.patients.filter((each) => !hasUpdates || plan.hasFhir(each))
   const { routes, ...routing } =
-    (hasUpdates && patients.length === 0) || (isPacked && hasOnlyShared && shared.some(isForDirectory))
+    (hasUpdates && patients.length === 0) ||
+    (isPacked && hasOnlyShared && shared.some(isForDirectory))
       ? { routes: [], unrouted: [], warnings: [] }
-      : await routePatients(institution, { patients, requireOnePatient: () => plan.requireOnePatient() }, options)
+      : await routePatients(
+          institution,
+          { patients, requireOnePatient: () => plan.requireOnePatient() },
+          options,
+        )
 
   // A gateway, which names its callers, never flushes. A program does so at its end.
   const indexSoon = options.flush === false && options.by !== undefined

@@ -85,7 +85,11 @@ export class ImportRun {
     this.stillOpen.push(await labels.finish(levels))
   }
 
-  async storePacks(route: Route, selected: readonly PlannedResource[], { parts = this.parts, resolve = this.#resolve, atRevision, onStored }: Basis = {}): Promise<void> {
+  async storePacks(
+    route: Route,
+    selected: readonly PlannedResource[],
+    { parts = this.parts, resolve = this.#resolve, atRevision, onStored }: Basis = {},
+  ): Promise<void> {
     const scope = this.scopeOf(route)
     const own = await this.#withoutDirectory(scope, selected)
     const { labels, resources } = await this.#begin(scope, own, 2, { parts, resolve })
@@ -177,4 +181,3 @@ export class ImportRun {
     }
   }
 }
-

@@ -129,11 +129,13 @@ export async function planVersions(
           findKeys: async () => timeOf(clamp(earlier.resource)),
         }))
       const current = { confidentiality: resource.confidentiality, ...timeOf(clamp(resource)) }
-      const isThere = !isChange && await hasPlace(
-        current,
-        [...stored.live, ...planned].slice(resource.isCurrent === true ? -1 : 0),
-        at === versions.length - 1,
-      )
+      const isThere =
+        !isChange &&
+        (await hasPlace(
+          current,
+          [...stored.live, ...planned].slice(resource.isCurrent === true ? -1 : 0),
+          at === versions.length - 1,
+        ))
       const bar = isThere ? undefined : await findBar(resource, stored.closed, nowMs)
       if (bar !== undefined) closed.push({ resource, state: bar.state })
       isNew[at] = !isThere && bar === undefined

@@ -72,11 +72,7 @@ export async function canPack(
     return true
   } catch (cause) {
     const code = errorCode(cause) ?? ''
-    if (
-      !isRequired &&
-      NO_PACKS.includes(code)
-    )
-      return false
+    if (!isRequired && NO_PACKS.includes(code)) return false
     if (code !== 'RPC_NOT_FOUND') throw cause
     const message =
       'this institution keeps no chart for this account, so it can store only format 1'

@@ -89,7 +89,11 @@ export async function matchPatients({ door }: Institution, plan: ImportPlan): Pr
   const matched: Matched[] = []
   await forEachBounded(plan.patients, PATIENTS_AT_ONCE, async (patient) => {
     const identity = identityOf(patient, IMPORTER.value)
-    matched[patient.index] = { patient, identity, ...(await matchOf(identity, registered.has(patient))) }
+    matched[patient.index] = {
+      patient,
+      identity,
+      ...(await matchOf(identity, registered.has(patient))),
+    }
   })
   return matched
 }

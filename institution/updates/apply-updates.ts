@@ -68,7 +68,7 @@ export async function applyUpdates(
     return drafted
   }
   const { client } = run.parts
-  for (let deadline = Infinity; client.nowMs() < deadline; ) {
+  for (let deadline = Infinity; client.nowMs() < deadline;) {
     const drafted = await lock(accounts, attempt).catch(Overtaken.only)
     if (drafted !== undefined) return drafted
     deadline = Math.min(deadline, client.nowMs() + IMPORT_DEFAULTS.patienceMs)

@@ -54,8 +54,13 @@ export class CurrentChart {
   readonly scope: RecordScope
   readonly #parts: Pick<Institution, 'client' | 'door'>
   readonly #tagOf: Tagger
+  readonly #scans = new Map<string, Promise<Untagged>>()
 
-  constructor(parts: Pick<Institution, 'client' | 'door'>, stored: StoredChart, scope: RecordScope) {
+  constructor(
+    parts: Pick<Institution, 'client' | 'door'>,
+    stored: StoredChart,
+    scope: RecordScope,
+  ) {
     this.#parts = parts
     this.stored = stored
     this.scope = scope
@@ -73,7 +78,8 @@ export class CurrentChart {
 
   async withKey(type: string, key: string, limit: number): Promise<ChartEntry[]> {
     const meaning = keyed(`${type} ${key}`)
-    const older = (await this.#untagged(type)).byTag.get(bytesToText(this.#tagOf(meaning)))
+    if (!this.#scans.has(type)) this.#scans.set(type, this.#untagged(type))
+    const older = (await this.#scans.get(type)!).byTag.get(bytesToText(this.#tagOf(meaning)))
     return newest([this.#tagged(meaning), older ?? []], limit)
   }
 

@@ -8,6 +8,7 @@ import { packLevel } from '../../interop/fhir/spread.ts'
 import { WarningList } from '../../interop/fhir/warnings.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { applyUpdate } from '../../interop/updates/apply.ts'
+import { canonical } from '../../interop/updates/elements.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { atLeast, keyTagsOf } from './current-chart.ts'
@@ -47,13 +48,18 @@ export async function draftUpdate(
     const known = view.known.get(nameOf(each))
     return known?.entry === undefined ? urnOf(each) : (known.fullUrl ?? nameOf(each))
   }
-  const resources = update.resources.map((each) => {
-    if (isPatient(each)) return { ...each, id: patient['id'] }
+  const resources = update.resources.flatMap((each) => {
     const known = view.known.get(nameOf(each))
-    return withSubject(each, subjectOf(known?.resource ?? {}) ?? referenceOf(patient))
+    const own = withSubject(each, subjectOf(known?.resource ?? {}) ?? referenceOf(patient))
+    return known && canonical(known.resource) === canonical(own) ? [] : [own]
   })
   // What is not stored still lends its codes, authors and labels to what cites it.
-  const context = [patient, ...update.unchanged, ...sent.filter((each) => !isPatient(each))]
+  const context = [
+    patient,
+    ...update.resources,
+    ...update.unchanged,
+    ...sent.filter((each) => !isPatient(each)),
+  ]
   const all = [...Map.groupBy([...resources, ...context], nameOf).values()].map(([first]) => first!)
   const planned = plan(all, referenceOf, referenceOf(patient), labeller)
   // The original holds all that was sent, also what the rules set aside.

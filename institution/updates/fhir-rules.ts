@@ -50,7 +50,9 @@ export async function storeExport(
   for (const each of given) {
     // A history of the Patient, or patients that the file links, stay as the file has them.
     const isPatient = each === patients[0] && patients.length === 1
-    const kept = isPatient ? await joined(chart, each, parts.client.nowMs()) : !late.has(each) && each
+    const kept = isPatient
+      ? await joined(chart, each, parts.client.nowMs())
+      : !late.has(each) && each
     if (kept) resources.push(kept)
     else dropped.push(each)
   }
@@ -66,7 +68,10 @@ export async function storeExport(
 }
 
 /** It opens only the results that the files change. */
-async function lateAmong(chart: CurrentChart, given: readonly PlannedResource[]): Promise<Set<PlannedResource>> {
+async function lateAmong(
+  chart: CurrentChart,
+  given: readonly PlannedResource[],
+): Promise<Set<PlannedResource>> {
   const { stored, scope } = chart
   const changed = new Map<PlannedResource, ChartRecord>()
   for (const each of given.filter(({ resourceType }) => RESULTS.includes(resourceType))) {
@@ -108,7 +113,9 @@ async function joined(
   let isOld = (sent.changedMs ?? Infinity) < ((await live.at(-1)?.findKeys())?.changedMs ?? 0)
   for (const each of [...live, ...stored.compare(scope, stored.byId(current.record), sent).live])
     isOld ||= await each.isSame()
-  const merged = isOld ? current.resource : mergePatient(current.resource, incoming, { fhir: isOwn ? 'update' : 'create' })
+  const merged = isOld
+    ? current.resource
+    : mergePatient(current.resource, incoming, { fhir: isOwn ? 'update' : 'create' })
   if (merged === current.resource && !isStricter) return undefined
   const { former: _former, ...raised } = atLeast(sent, floor)
   const id = String(current.resource['id'] ?? toHex(scope.subject))

@@ -59,9 +59,14 @@ export async function importConversions(
       found = await enrol(conversion)
     if (!('doubt' in found)) {
       found.warnings.forEach(warn)
-      await batches.add({ account: subject ?? found.account, conversion: found.conversion, patient })
+      await batches.add({
+        account: subject ?? found.account,
+        conversion: found.conversion,
+        patient,
+      })
     } else if (patient === accepted) await batches.add({ account: subject!, conversion, patient })
-    else if (subject !== undefined || !SKIPPED.includes(found.doubt.reason)) throw errorOf(found.doubt)
+    else if (subject !== undefined || !SKIPPED.includes(found.doubt.reason))
+      throw errorOf(found.doubt)
     else unrouted.set(patient, { patient, accounts: found.doubt.candidates.map(fromHex) })
   }
   await batches.finish()
@@ -126,7 +131,10 @@ class Batches {
   async store(): Promise<void> {
     const storeAll = async (batches: readonly Routed[][]): Promise<void> => {
       for (const batch of batches) {
-        const [{ account, patient }, conversions] = [batch[0]!, batch.map((each) => each.conversion)]
+        const [{ account, patient }, conversions] = [
+          batch[0]!,
+          batch.map((each) => each.conversion),
+        ]
         for (const each of await applyUpdates(this.#run, account, conversions, this.#plan)) {
           each.warnings.forEach(this.#warn)
           for (const { draft } of each.changed) this.#done.get(patient)!.names.push(draft.name)
@@ -155,7 +163,12 @@ class Batches {
       const needs = rest
         .filter((each) => isClosed(packLevel(each)))
         .map((each) => ({ ...each, source: run.options.source.value, keys: [] }))
-      await closeEntries(run.parts, run.scopeOf(route), needs, (count) => (run.relabelled += count)).catch(run.defer)
+      await closeEntries(
+        run.parts,
+        run.scopeOf(route),
+        needs,
+        (count) => (run.relabelled += count),
+      ).catch(run.defer)
     })
   }
 }

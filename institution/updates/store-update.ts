@@ -16,8 +16,6 @@ import { applyUpdates, type ApplyOptions } from './apply-updates.ts'
 
 export interface UpdateOptions extends ApplyOptions {
   readonly by: Authorship
-  /** Whether the sender may read the chart, and so gets the warnings that depend on its content. */
-  readonly mayRead?: boolean
 }
 
 export interface StoredUpdate {
@@ -40,6 +38,7 @@ export async function storeUpdate(
   let stored = 0
   const onStored = (): number => stored++
   const run = new ImportRun(parts, { source: IMPORTER, by, indexSoon: true, onStored })
+  // Without those of the rules: they tell of the chart, which the sender may have no right to read.
   const warnings = new WarningList()
   warningsOf(conversion).forEach(warnings.add)
   const plan = () => {
@@ -51,7 +50,6 @@ export async function storeUpdate(
   }
   try {
     const [drafted] = await applyUpdates(run, subject, [conversion], options)
-    for (const message of (options.mayRead && drafted?.warnings) || []) warnings.add({ kind: 'converted', message })
     // Also after a resend: the first delivery may have ended before the directory.
     const shared = (drafted?.planned ?? (await plan()).directory()).filter(
       (each) => isForDirectory(each) && !run.placed.has(each.name),
@@ -62,7 +60,12 @@ export async function storeUpdate(
     if (!NO_PACKS.includes(errorCode(error) ?? '') || (await canPack(parts.client, { subject })))
       throw error
     const route = { subject, tagKey: await requireTagKey(parts.door, subject) }
-    await lock([toHex(subject)], async () => run.storeFormatOne(route, (await plan()).allResources()))
+    await lock([toHex(subject)], async () =>
+      run.storeFormatOne(route, (await plan()).allResources()),
+    )
   }
+  const closed = run.skipped.withdrawn + run.skipped.erased
+  const message = `${closed} resources were not stored, because their records were withdrawn or erased`
+  if (closed > 0) warnings.add({ kind: 'left-out', message })
   return { stored, refused: run.refused, warnings: warnings.groups().flatMap(groupLines) }
 }

@@ -190,7 +190,9 @@ export class ImportPlan {
 
   /** Whether any of the patient's resources came as FHIR, and not from a converter. */
   hasFhir({ index }: PlannedPatient): boolean {
-    return [...this.#rowsOf(index)].some((row) => this.#decisions.store.head(row).order !== 'converted')
+    return [...this.#rowsOf(index)].some(
+      (row) => this.#decisions.store.head(row).order !== 'converted',
+    )
   }
 
   /** Practitioners and the like may come before the first resource that has a patient. */

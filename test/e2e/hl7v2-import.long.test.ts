@@ -26,7 +26,10 @@ t.test('results are stored, corrected and never rolled back', async (t) => {
   t.same(await put(result), [])
   const later = (text) => text.replace('20240301120000', '20240302120000')
   const second = await put(later(message('ORU^R01', obr('C'), obx('NM', '6.10', { 11: 'C' }))))
-  t.notOk(second.some(({ resourceType }) => resourceType === 'Patient'), 'she is unchanged')
+  t.notOk(
+    second.some(({ resourceType }) => resourceType === 'Patient'),
+    'she is unchanged',
+  )
   for (const type of ['Observation', 'DiagnosticReport']) {
     t.equal(recordOf(second, type), recordOf(first, type), type)
   }

@@ -45,7 +45,11 @@ async function put(content, options = {}) {
   const open = async function* () {
     yield Buffer.from(content)
   }
-  const plan = await planImport([{ name: 'file', open }], { labeller, spool: memorySpool(), ...options })
+  const plan = await planImport([{ name: 'file', open }], {
+    labeller,
+    spool: memorySpool(),
+    ...options,
+  })
   const stored = []
   const onStored = (_subject, resource, version) => stored.push({ ...resource, ...version })
   await importFhir(hospital, plan, { source: IMPORTER, flush: false, onStored, ...options })
@@ -93,19 +97,28 @@ t.test('a writer that is overtaken computes its update again', LONG, async (t) =
   let other
   const slow = intercepting('keepPack', () => (other ??= put(result(number, 'F', '2', SODIUM))))
   await send(result(number, 'F', '3', { 3: '2823-3^Potassium^LN' }), slow)
-  t.same((await search(account, 'DiagnosticReport')).map((each) => each.result.length), [3])
+  t.same(
+    (await search(account, 'DiagnosticReport')).map((each) => each.result.length),
+    [3],
+  )
 })
 
-t.test('a record without key tags is found under a new number, and stays closed', LONG, async (t) => {
-  const [old, number] = [newNumber(), newNumber()]
-  const conversion = convert(result(old, 'F', '6.9'))
-  const { account } = await resolvePatient(hospital, conversion)
-  const strict = { subject: account, labeller: createLabeller({ minimum: 'R' }) }
-  const { record } = (await put(conversion.bundle, strict)).find((each) => each.resourceType === 'Observation')
-  await send(message('ADT^A47', number, `MRG|${old}`))
-  await send(result(number, 'C', '4.0'))
-  t.same(historyOf(await chartOf(account), record).map(levelOf), ['R', 'R'])
-})
+t.test(
+  'a record without key tags is found under a new number, and stays closed',
+  LONG,
+  async (t) => {
+    const [old, number] = [newNumber(), newNumber()]
+    const conversion = convert(result(old, 'F', '6.9'))
+    const { account } = await resolvePatient(hospital, conversion)
+    const strict = { subject: account, labeller: createLabeller({ minimum: 'R' }) }
+    const { record } = (await put(conversion.bundle, strict)).find(
+      (each) => each.resourceType === 'Observation',
+    )
+    await send(message('ADT^A47', number, `MRG|${old}`))
+    await send(result(number, 'C', '4.0'))
+    t.same(historyOf(await chartOf(account), record).map(levelOf), ['R', 'R'])
+  },
+)
 
 t.test('a correction reaches a merged account, also if it is cut short', LONG, async (t) => {
   const [old, number] = [newNumber(), newNumber()]
@@ -126,7 +139,9 @@ t.test('a correction reaches a merged account, also if it is cut short', LONG, a
 t.test('the messages of a file apply in order, in few packs', LONG, async (t) => {
   const number = newNumber()
   const { account } = await send(message('ADT^A01', `${number}||Trauma^Delta||19000101|U`))
-  const others = [...'234567'].map((each) => result(number, 'F', each).replace('|F1|', `|G${each}|`))
+  const others = [...'234567'].map((each) =>
+    result(number, 'F', each).replace('|F1|', `|G${each}|`),
+  )
   const file = [
     message('ADT^A08', number),
     result(number, 'P', '8'),
@@ -139,63 +154,86 @@ t.test('the messages of a file apply in order, in few packs', LONG, async (t) =>
   t.same(await put(file), [])
   await put(file, { labeller: createLabeller({ minimum: 'R' }) })
   const chart = await chartOf(account)
-  t.same(new Set(stored.map(({ record }) => levelOf(historyOf(chart, record).at(-1)))), new Set(['R']))
+  t.same(
+    new Set(stored.map(({ record }) => levelOf(historyOf(chart, record).at(-1)))),
+    new Set(['R']),
+  )
 })
 
-t.test('FHIR adds to the one Patient, shows a writer nothing, and keeps a final', LONG, async (t) => {
-  const number = newNumber()
-  const { account } = await send(message('ADT^A04', `${number}||Okafor^Ife||19790402|F|||1 Elm Row`))
-  const id = toHex(account)
-  const patient = { resourceType: 'Patient', id, name: [{ family: 'Okafor', given: ['Ife'] }] }
-  const answer = await fhir(1, 'PUT', `Patient/${id}`, { ...patient, active: true })
-  t.match(answer, { status: 200, json: { active: true } })
-  t.notMatch(answer.text, /Elm Row|1979-04|2\.999/)
-  const file = JSON.stringify({ ...patient, id: 'p', telecom: [{ system: 'phone', value: '55' }] })
-  t.match(await put(file, { subject: account }), [{ version: 3 }])
-  t.same(await put(file, { subject: account }), [])
-  t.match((await fhir(1, 'GET', `Patient/${id}`)).json, {
-    active: true,
-    identifier: [{ value: number.split('^')[0] }],
-    address: [{ line: ['1 Elm Row'] }],
-    telecom: [{ value: '55' }],
-  })
+t.test(
+  'FHIR adds to the one Patient, shows a writer nothing, and keeps a final',
+  LONG,
+  async (t) => {
+    const number = newNumber()
+    const { account } = await send(
+      message('ADT^A04', `${number}||Okafor^Ife||19790402|F|||1 Elm Row`),
+    )
+    const id = toHex(account)
+    const patient = { resourceType: 'Patient', id, name: [{ family: 'Okafor', given: ['Ife'] }] }
+    const answer = await fhir(1, 'PUT', `Patient/${id}`, { ...patient, active: true })
+    t.match(answer, { status: 200, json: { active: true } })
+    t.notMatch(answer.text, /Elm Row|1979-04|2\.999/)
+    const file = JSON.stringify({
+      ...patient,
+      id: 'p',
+      telecom: [{ system: 'phone', value: '55' }],
+    })
+    t.match(await put(file, { subject: account }), [{ version: 3 }])
+    t.same(await put(file, { subject: account }), [])
+    t.match((await fhir(1, 'GET', `Patient/${id}`)).json, {
+      active: true,
+      identifier: [{ value: number.split('^')[0] }],
+      address: [{ line: ['1 Elm Row'] }],
+      telecom: [{ value: '55' }],
+    })
 
-  const name = randomUUID()
-  const observation = (status, value) => ({
-    resourceType: 'Observation',
-    id: name,
-    status,
-    code: { text: 'Troponin' },
-    subject: { reference: `Patient/${id}` },
-    valueQuantity: { value },
-  })
-  const write = (body, headers) => fhir(1, 'PUT', `Observation/${name}`, body, headers)
-  await write(observation('final', 2.4))
-  const late = await write(observation('preliminary', 1))
-  t.equal(late.status, 200)
-  t.notMatch(late.text, /valueQuantity|final/)
-  const [{ record }] = await put(JSON.stringify({ ...observation('final', 3), id: 'o' }), { subject: account })
-  await put(JSON.stringify({ ...observation('preliminary', 1), id: 'o' }), { subject: account })
-  t.same(await values(account), [2.4, 3])
-  await write(observation('preliminary', 1), { 'if-match': 'W/"1"' })
-  t.same(await values(account), [1, 3])
+    const name = randomUUID()
+    const observation = (status, value) => ({
+      resourceType: 'Observation',
+      id: name,
+      status,
+      code: { text: 'Troponin' },
+      subject: { reference: `Patient/${id}` },
+      valueQuantity: { value },
+    })
+    const write = (body, headers) => fhir(1, 'PUT', `Observation/${name}`, body, headers)
+    await write(observation('final', 2.4))
+    const late = await write(observation('preliminary', 1), { prefer: 'return=OperationOutcome' })
+    t.match(late.text, /does not replace/)
+    t.equal(late.status, 200)
+    t.notMatch(late.text, /valueQuantity|final/)
+    const [{ record }] = await put(JSON.stringify({ ...observation('final', 3), id: 'o' }), {
+      subject: account,
+    })
+    await put(JSON.stringify({ ...observation('preliminary', 1), id: 'o' }), { subject: account })
+    t.same(await values(account), [2.4, 3])
+    await write(observation('preliminary', 1), { 'if-match': 'W/"1"' })
+    t.same(await values(account), [1, 3])
 
-  const chart = await chartOf(account)
-  const backup = chart.entries.findLast(isStoredAsInternal)
-  const versions = [
-    { record, version: 1 },
-    { record: recordIdOf(chart, backup), version: backup.version },
-  ]
-  const kinds = async () =>
-    (await hospital.door.readResources({ subject: account, versions })).map(({ kind }) => kind)
-  t.same(await kinds(), ['resource', 'none'])
-  await withdrawRecords(hospital.client, { subject: account, records: [record], reason: 'entered-in-error' })
-  t.same(await kinds(), ['none', 'none'])
-})
+    const chart = await chartOf(account)
+    const backup = chart.entries.findLast(isStoredAsInternal)
+    const versions = [
+      { record, version: 1 },
+      { record: recordIdOf(chart, backup), version: backup.version },
+    ]
+    const kinds = async () =>
+      (await hospital.door.readResources({ subject: account, versions })).map(({ kind }) => kind)
+    t.same(await kinds(), ['resource', 'none'])
+    await withdrawRecords(hospital.client, {
+      subject: account,
+      records: [record],
+      reason: 'entered-in-error',
+    })
+    t.same(await kinds(), ['none', 'none'])
+  },
+)
 
 t.test("a document's entry that names another person stays out", LONG, async (t) => {
   const [patient, own, other] = [0, 1, 2].map(() => ({ reference: `urn:uuid:${randomUUID()}` }))
-  const entry = ({ reference }, resourceType, rest) => ({ fullUrl: reference, resource: { resourceType, ...rest } })
+  const entry = ({ reference }, resourceType, rest) => ({
+    fullUrl: reference,
+    resource: { resourceType, ...rest },
+  })
   const { json } = await fhir(1, 'POST', '$ingest', {
     resourceType: 'Bundle',
     type: 'document',
@@ -207,5 +245,8 @@ t.test("a document's entry that names another person stays out", LONG, async (t)
     ],
   })
   const refused = json.issue.filter(({ diagnostics }) => /names another person/.test(diagnostics))
-  t.same(refused.flatMap(({ expression }) => expression), ['Bundle.entry[3]'])
+  t.same(
+    refused.flatMap(({ expression }) => expression),
+    ['Bundle.entry[3]'],
+  )
 })
