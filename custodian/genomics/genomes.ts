@@ -102,31 +102,53 @@ export class Genomes {
       .filter((subject) => allowsUse(people.get(subject)!.limits, use, client.nowMs()))
       .sort()
     const refused = await this.#refusals.among(allowed, use.purpose)
+    const groups = await this.#refusals.groupsOf(allowed)
     const result = { carriers: 0, alleles: 0, people: [] as Uint8Array[] }
+    const byPatient = new Map<string, number>()
     const cohort = createHash('sha256')
-    for (const subject of allowed.filter((each) => !refused.has(each))) {
+    for (const [at, subject] of allowed.entries()) {
+      const group = groups[at]!
+      if (refused.has(subject) || group.some((id) => this.#declines(people.get(id), use))) continue
       const found = await this.#copies(subject, people.get(subject)!, query)
       if (found.size === 0) continue
       for (const entry of found.keys()) cohort.update(`${nameOf(entry)} `)
-      // The noise assumes that one person adds at most two.
-      const copies = Math.min(2, Math.max(...found.values()))
-      result.alleles += copies
-      if (copies > 0) result.carriers++
+      // The same noise on the counts before and after a merge would show the patient's genotype.
+      if (byPatient.has(group[0]!)) cohort.update(`with ${group[0]} `)
+      byPatient.set(group[0]!, Math.max(byPatient.get(group[0]!) ?? 0, ...found.values()))
       result.people.push(fromHex(subject))
       await setImmediate(undefined, { signal: this.#stopping.signal })
     }
+    for (const copies of byPatient.values()) {
+      // The noise assumes that one person adds at most two.
+      result.alleles += Math.min(2, copies)
+      if (copies > 0) result.carriers++
+    }
     return { ...result, cohort: new Uint8Array(cohort.digest()) }
+  }
+
+  /** What the patient has chosen at one account also limits those that are merged with it. */
+  #declines(person: Person | undefined, use: DataUse): boolean {
+    return (
+      person?.isOwnChoice === true && !allowsUse(person.limits, use, this.#parts.client.nowMs())
+    )
   }
 
   /**
    * For a study, which checks consents itself. Undefined if the patient's limits do not allow the
    * use, or the patient has no genome of a variant's assembly.
    */
-  carries(account: Uint8Array, queries: readonly VariantQuery[], use: DataUse) {
+  carries(
+    account: Uint8Array,
+    group: readonly string[],
+    queries: readonly VariantQuery[],
+    use: DataUse,
+  ) {
     return this.#lock.run('count', async (): Promise<boolean[] | undefined> => {
       await this.#listPacks()
       const subject = toHex(account)
-      const person = (await this.#current([subject])).get(subject)
+      const people = await this.#current(group)
+      if (group.some((id) => this.#declines(people.get(id), use))) return undefined
+      const person = people.get(subject)
       if (!person || !allowsUse(person.limits, use, this.#parts.client.nowMs())) return undefined
       const answers: boolean[] = []
       for (const query of queries) {

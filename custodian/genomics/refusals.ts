@@ -3,13 +3,17 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client } from '../../client/create-client.ts'
 import { clientError } from '../../client/errors.ts'
 import { directivesAsOf, refusesExport } from '../../contracts/anonymization/person-directives.ts'
+import { inheritedRefusals, isBinderInDoubt } from '../../contracts/consent/inherited.ts'
 import { keyChanges } from '../../contracts/guardians/tables.ts'
 import { accounts, readAccount } from '../../contracts/identity/accounts.ts'
+import { mergeRowOf } from '../../contracts/identity/merges/tables.ts'
+import { groupsOf } from '../../datasets/federated/merged-people.ts'
 import { prefetchDirectives } from '../../datasets/federated/prefetch-directives.ts'
 import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
 import type { ResearchUse } from '../../interop/genomics/data-use.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { PURPOSES, purposeCovers, type Purpose } from '../../primitives/calls/purposes.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 
 const RESEARCH = PURPOSES.filter((each) => purposeCovers('HRESCH', each))
 const HEALTH = RESEARCH.filter((each) => each !== 'POARCH')
@@ -42,18 +46,27 @@ export class Refusals {
       prefetchDirectives(state, people),
     ])
     const asked = { party: {}, level: 'R', timeMs: BigInt(this.#client.nowMs()) } as const
+    const sources = { reader: state.reader, timeMs: asked.timeMs, protocol: AUTHORITY_PROTOCOL }
     const found = await state.read((reader) =>
       people.filter(
         ({ account }) =>
           readAccount(reader, account)?.suspended !== false ||
           // A thief may have lifted a refusal, so this waits for the patient's review.
           (reader.get(keyChanges, account)?.pausedUpTo ?? null) !== null ||
-          directivesAsOf(reader, account, () => false).some(({ terms }) =>
+          isBinderInDoubt(reader, mergeRowOf(reader, account), account) ||
+          [
+            ...directivesAsOf(reader, account, () => false),
+            ...inheritedRefusals(sources, account),
+          ].some(({ terms }) =>
             PURPOSES_OF[use].some((purpose) => refusesExport(terms, { ...asked, purpose })),
           ),
       ),
     )
     return new Set(found.map(({ account }) => toHex(account)))
+  }
+
+  async groupsOf(subjects: readonly string[]): Promise<string[][]> {
+    return groupsOf(await this.#state(), subjects.map(fromHex))
   }
 
   /** A refusal may be final at another node first, so this waits for all that is committed. */

@@ -5,7 +5,8 @@ import type { Study } from '../../client/studies/study-types.ts'
 import type { ReleaseUse } from '../../contracts/anonymization/person-consent.ts'
 import { releaseRequests } from '../../contracts/anonymization/tables.ts'
 import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
-import { findWilling } from '../../datasets/federated/selection.ts'
+import { groupsOf } from '../../datasets/federated/merged-people.ts'
+import { findWillingAccounts } from '../../datasets/federated/selection.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { FACT_TYPES, factsOf, type Fact, type PatientFacts } from '../../datasets/studies/facts.ts'
 import { rowOf } from '../../datasets/studies/row.ts'
@@ -38,11 +39,16 @@ const GENOME_USE = {
 } as const
 
 /** Undefined if the study asks about variants, and may not or cannot read this patient's genome. */
-async function variantsOf({ genomes }: Parts, account: Uint8Array, { columns }: Study) {
+async function variantsOf(
+  { genomes }: Parts,
+  account: Uint8Array,
+  group: string[],
+  { columns }: Study,
+) {
   const variants = columns.flatMap((column) => (column.kind === 'variant' ? [column.variant] : []))
   if (variants.length === 0) return []
   const queries = variants.map((each) => ({ ...parseVariant(each)!, end: null, type: null }))
-  const answers = await genomes.carries(account, queries, GENOME_USE)
+  const answers = await genomes.carries(account, group, queries, GENOME_USE)
   return answers && variants.filter((_, at) => answers[at])
 }
 
@@ -51,11 +57,12 @@ export async function studyRows(parts: Parts, asked: RowsRequest): Promise<RowsA
   const state = remoteState(parts.client, 'final')
   const use = await useOf(parts, state, study, asked.request)
   const people = asked.accounts.map((account) => ({ account, row: [] }))
-  const willing = await findWilling(state, people, use)
+  const willing = await findWillingAccounts(state, people, use)
   const period = { since: asked.since ?? undefined, until: asked.until }
   const answer = { consenting: willing.length, unreadable: 0, cohort: [] as RowsAnswer['cohort'] }
   for (const { person } of willing) {
-    const carried = await variantsOf(parts, person.account, study)
+    const [group] = await groupsOf(state, [person.account])
+    const carried = await variantsOf(parts, person.account, group!, study)
     if (carried === undefined) continue
     const facts = await readChart(parts, person.account, study)
     if (facts === undefined) answer.unreadable++

@@ -14,6 +14,7 @@ import { directiveCounts, listDirectives } from '../../contracts/consent/directi
 import { consents, pairKey, pairs } from '../../contracts/consent/tables.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { oncePerPatient } from './merged-people.ts'
 import { prefetchDirectives } from './prefetch-directives.ts'
 import type { RemoteState } from '../remote-state.ts'
 import type { OpenRequest } from './steps.ts'
@@ -57,6 +58,11 @@ export interface Selected { readonly persons: SelectionFile['persons']; readonly
 
 /** Those whose consent carries the release, in the order of the table. */
 export async function findWilling(state: RemoteState, people: readonly PersonRow[], use: ReleaseUse): Promise<Willing[]> {
+  return oncePerPatient(state, await findWillingAccounts(state, people, use))
+}
+
+/** As `findWilling`, but with every consenting account of a merged patient. */
+export async function findWillingAccounts(state: RemoteState, people: readonly PersonRow[], use: ReleaseUse): Promise<Willing[]> {
   await state.prefetch(people.flatMap(({ account }) => [accounts.keyOf(account), ...granteesOf(use).map((grantee) => pairs.keyOf(...pairKey(account, grantee)))]))
   // Known by now, so that the consents themselves can be fetched many at a time too.
   const given = await state.read((reader) => people.flatMap(({ account }) => granteesOf(use).flatMap((grantee) => reader.get(pairs, ...pairKey(account, grantee)) ?? [])))

@@ -1,5 +1,7 @@
 /** Has the custodian build a study's rows for all patients who have not opted out. */
 import { ACCOUNTS_AT_ONCE, type RowsAnswer } from '../../custodian/studies/messages.ts'
+import { groupsOf, oncePerPatient } from '../../datasets/federated/merged-people.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import type { Period } from '../../datasets/studies/row.ts'
 import { fromHex } from '../../primitives/bytes.ts'
@@ -17,7 +19,9 @@ export async function buildCohort(
   { since, until }: Period,
   request?: Uint8Array,
 ): Promise<Pick<RowsAnswer, 'consenting' | 'cohort'>> {
-  const optedOut = new Set(await (await studyFiles(context, 'optOuts')).get(optOutKey(offered)))
+  const state = remoteState(context.institution.client, 'final', { signal: context.signal })
+  const optOuts = (await (await studyFiles(context, 'optOuts')).get(optOutKey(offered))) ?? []
+  const optedOut = new Set((await groupsOf(state, optOuts.map(fromHex))).flat())
   const patients = (await listPatients(context)).filter((account) => !optedOut.has(account))
   const asked = { study: offered.offer.text, request: request ?? null, since: since ?? null, until }
   const all = { consenting: 0, cohort: [] as RowsAnswer['cohort'] }
@@ -32,7 +36,7 @@ export async function buildCohort(
     if (all.cohort.length > COHORT_MAX)
       throw studyError('STUDY_COHORT_LARGE', `the cohort has more than ${COHORT_MAX} patients`)
   }
-  return all
+  return { ...all, cohort: await oncePerPatient(state, all.cohort) }
 }
 
 /** Unless the study is at fault, the custodian failed to reach its node, and may succeed later. */

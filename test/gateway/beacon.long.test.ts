@@ -18,6 +18,8 @@ import { masterKeyOf } from '../../custodian/master-key.ts'
 import { BeaconBudget } from '../../gateway/genomics/budget.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { gatewayKeyOf, startGateway } from '../../gateway/gateway.ts'
+import { buildCohort } from '../../gateway/studies/cohort.ts'
+import { optOutKey, studyFiles } from '../../gateway/studies/stores.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { buildPortalIfChanged } from '../../host/portal-build.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
@@ -401,6 +403,52 @@ t.test('a refusal, a withdrawal and an erasure each take a patient out', WAIT, a
   await budget.dropErased()
   t.equal(await budget.questionsAbout(erased.account), 0)
   t.ok((await budget.questionsAbout(refuser.account)) > 0)
+})
+
+t.test('merged accounts count once, and a "no" at one holds for both', WAIT, async (t) => {
+  const [old, kept] = [await scene.enrol(), await scene.enrol()]
+  const header = '#CHROM POS ID REF ALT QUAL FILTER INFO FORMAT twice'
+  const lines = [...SMALL.split('\n', 2), header, 'chr3 500 . G C . PASS . GT 1/1', '']
+  const vcf = fileWith('one.vcf', lines.join('\n').replaceAll(' ', '\t'))
+  const patient = JSON.stringify({ resourceType: 'Patient', id: 'twice', gender: 'male' })
+  const files = [join(scene.directory, fileWith('twice.json', patient))]
+  const labeller = await labellerOf({})
+  for (const { account, client, tags } of [old, kept]) {
+    await scene.put(vcf, '--subject', stele.toHex(account), '--limits', 'GRU')
+    const into = { subject: account, source: { system: 'urn:stele:importer', value: 'test' } }
+    await withImportPlan(files, { labeller }, (plan) => importFhir(hospital, plan, into))
+    const terms = { purposes: ['HRESCH'], actions: ['export'], confidentialityMax: 'R', days: 1 }
+    await stele.grantConsent(client, { grantee: { member: 1 }, ...terms }, tags)
+  }
+  const columns = [
+    { name: 'sex', kind: 'sex' },
+    { name: 'carrier', kind: 'variant', variant: 'GRCh38:3:500:G:C' },
+  ]
+  const about = { name: 'twice', title: 'Twice', description: 'Twice', sites: [1] }
+  const text = JSON.stringify({ ...about, columns, privacy: { confidentiality: 'R' } })
+  const offered = { offer: { text, owner: 'researcher' } }
+  const { context } = scene.gateway
+  async function counted() {
+    const site = { referenceName: '3', start: 499, alternateBases: 'C' }
+    const alleles = await count({ ...site, count: 'alleles' })
+    const { cohort } = await buildCohort(context, offered, { until: '2100-01-01' })
+    return { alleles, rows: cohort.filter(({ row }) => row[1] === 'yes').length }
+  }
+  t.same(await counted(), { alleles: 4, rows: 2 })
+  await stele.agreeToMerge(old.client, { other: kept.account })
+  await stele.agreeToMerge(kept.client, { other: old.account })
+  await stele.mergeAccounts(hospital.client, { from: old.account, into: kept.account })
+  t.same(await counted(), { alleles: 2, rows: 1 })
+  await setGenomeLimits(old.client, scene.portal, [])
+  t.same(await counted(), { alleles: 0, rows: 0 }, 'his own limits')
+  await setGenomeLimits(old.client, scene.portal, ['GRU'])
+  await (await studyFiles(context, 'optOuts')).put(optOutKey(offered), [stele.toHex(old.account)])
+  t.same(await counted(), { alleles: 2, rows: 0 }, 'an opt-out of the study')
+  const refusal = { effect: 'deny', purposes: ['HRESCH'] }
+  await actions.setDirective(old.client, stele.compileDirective(refusal, old.tags, Date.now()))
+  t.same(await counted(), { alleles: 0, rows: 0 }, 'a refusal')
+  const erased = await scene.run('patient', 'erase', '--subject', stele.toHex(old.account), '--yes')
+  t.match(erased.stdout, new RegExp(`not erased: ${stele.toHex(kept.account)}`))
 })
 
 t.test('without noise, the counts are the expected ones', WITH_CORPUS, async (t) => {

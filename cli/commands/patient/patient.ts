@@ -1,6 +1,7 @@
 /** `stele patient`: finds a patient, erases everything of an account, and shows the state of erasures. */
 import type { Command } from 'commander'
 import { erasePatient, listErasures } from '../../../client/actions/erase.ts'
+import { mergedAccounts } from '../../../client/actions/merges.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import {
   confirmErasure,
@@ -83,13 +84,17 @@ async function erase(options: ErasureOptions, command: Command): Promise<void> {
         `This erases every record of ${account}, and who the patient is. The account takes no new records.`,
       )
     }
+    const { accounts } = await mergedAccounts(client, subject)
+    const others = accounts.map(toHex).filter((id) => id !== toHex(subject))
     const { isNew, erasures, revoked } = await erasePatient(client, { subject })
     // An erasure that waits may be undone, and the records then need the tag key.
     const isFinal = erasures.some(({ waiting }) => !waiting)
     if (isFinal) await person?.eraseTagKey()
     const first = isNew ? `Erased everything of ${account}.` : `Already erased: ${account}.`
-    const text = [first, ...aftermath(actor, revoked.length, isFinal)].join('\n')
-    await reportErasures(actor, erasures, options, { text, fields: { isNew, revoked } })
+    const left = others.map((id) => `A merged account of this patient is not erased: ${id}`)
+    const text = [first, ...aftermath(actor, revoked.length, isFinal), ...left].join('\n')
+    const fields = { isNew, revoked, ...(others.length > 0 && { merged: others }) }
+    await reportErasures(actor, erasures, options, { text, fields })
   })
 }
 
