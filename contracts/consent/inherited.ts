@@ -1,7 +1,10 @@
 /** The refusals of other accounts that hold for a merged account (docs/reference/spec/merges.md). */
+import { equalBytes } from '../../primitives/bytes.ts'
 import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
 import type { Labelled, Ruling, RuleUse } from '../../primitives/calls/directive-matcher.ts'
-import { isRefusal, type Condition, type Directive } from '../../primitives/calls/directives.ts'
+import { conditionsOf, isRefusal } from '../../primitives/calls/directives.ts'
+import type { Condition, Directive, Rule } from '../../primitives/calls/directives.ts'
+import { CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
 import { isSuspended, type FamilySources } from '../guardians/read.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { bindersIn, memberOf, restatements, storedMergeRow } from '../identity/merges/tables.ts'
@@ -73,20 +76,32 @@ export const isBinderInDoubt = (
 
 /** An entry without labels may meet this condition, and never certainly does. */
 const UNKNOWN: Condition = { levels: [], classes: [], kinds: ['type'], tags: [], doubtful: [] }
+const ALWAYS: Condition = { ...UNKNOWN, levels: [...CONFIDENTIALITIES] }
 const UNLABELLED: Labelled = {
   labels: { kinds: [], tags: [], keys: [], flags: [0], indexes: [[]] },
   at: 0,
 }
 
+const covers = (wider: Condition, { levels, classes, tags }: Condition): boolean =>
+  levels.every((each) => wider.levels.includes(each)) &&
+  classes.every((each) => wider.classes.includes(each)) &&
+  tags.every((tag, at) => at < wider.tags.length && equalBytes(tag, wider.tags[at]!))
+
+/** An exception that repeats a condition of its refusal meets it wherever that refusal holds. */
+function blur(rule: Rule, _: number, rules: readonly Rule[]): Rule {
+  const parent = rules[rule.parent]!
+  const refused = rule.effect === 'permit' && parent.effect === 'deny' ? conditionsOf(parent) : []
+  const blurred = (own: Condition): Condition =>
+    refused.some((each) => covers(own, each)) ? ALWAYS : UNKNOWN
+  return {
+    ...rule,
+    labels: rule.labels && blurred(rule.labels),
+    filters: rule.filters.map(blurred),
+  }
+}
+
 /** For each directive, `deny` if it could refuse this use of any entry at all. */
 export function rulingsOnAnything(listed: readonly Directive[], use: RuleUse): readonly Ruling[] {
-  const blurred = listed.map(({ terms }) => ({
-    ...terms,
-    rules: terms.rules.map((rule) => ({
-      ...rule,
-      labels: rule.labels && UNKNOWN,
-      filters: rule.filters.map(() => UNKNOWN),
-    })),
-  }))
+  const blurred = listed.map(({ terms }) => ({ ...terms, rules: terms.rules.map(blur) }))
   return directiveMatcher(blurred, use).rulingsOn(UNLABELLED)
 }

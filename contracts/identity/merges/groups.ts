@@ -1,12 +1,12 @@
 /** Joins and splits groups of accounts, and tells whose agreement that needs. */
-import { equalBytes } from '../../../primitives/bytes.ts'
+import { bytesToText, equalBytes } from '../../../primitives/bytes.ts'
 import { mergeChanged } from '../../../primitives/calls/merges.ts'
 import type { MergeChange, MergePair } from '../../../primitives/calls/merges.ts'
 import { inheritedRefusals } from '../../consent/inherited.ts'
 import { isSuspended } from '../../guardians/read.ts'
 import { keyChanges } from '../../guardians/tables.ts'
 import { sourcesOf, type ApplyContext, type CheckContext } from '../../runtime/contract.ts'
-import type { Reader } from '../../runtime/table.ts'
+import type { Reader, Table } from '../../runtime/table.ts'
 import { accounts } from '../accounts.ts'
 import { memberOf, MERGE_LIMITS, mergeHistory, mergeRowOf, merges } from './tables.ts'
 import type { Member, MergeRow } from './tables.ts'
@@ -108,12 +108,25 @@ function sidesOf(reader: Reader, { from, into }: MergePair): Member[][] {
 
 export type Split = readonly { group: Member[]; kept: MergeRow['kept'][] }[]
 
+/** All accounts inherit the same directives. Paying for them each time could pass a block's limit. */
+function readingOnce(reader: Reader): Reader {
+  const rows = new Map<string, unknown>()
+  return {
+    get<K extends readonly unknown[], V>(table: Table<K, V>, ...key: K) {
+      const name = bytesToText(table.keyOf(...key))
+      if (!rows.has(name)) rows.set(name, reader.get(table, ...key))
+      return rows.get(name) as V | undefined
+    },
+  }
+}
+
 /** Undefined if an account would have to keep too many refusals. */
 export function planSplit(context: CheckContext, pair: MergePair): Split | undefined {
+  const sources = { ...sourcesOf(context), reader: readingOnce(context) }
   const sides = sidesOf(context, pair).map((group) => ({
     group,
     kept: group.map(({ account }) =>
-      inheritedRefusals(sourcesOf(context), account)
+      inheritedRefusals(sources, account)
         .filter(({ patient }) => memberOf(group, patient)?.waiting !== false)
         .map(({ patient, id, version }) => ({ patient, id, version })),
     ),

@@ -4,6 +4,7 @@ import { recheck } from '../../../contracts/access/recheck.ts'
 import { mayBeReleased } from '../../../contracts/anonymization/person-consent.ts'
 import { oversees, refusalsOf } from '../../../contracts/guardians/oversight.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
+import { findWilling } from '../../../datasets/federated/selection.ts'
 import { nodeMerges } from '../../../node/api/merges.ts'
 import { VisitWatch } from '../../../node/charts/visit-watch.ts'
 import { toHex } from '../../../primitives/bytes.ts'
@@ -348,4 +349,50 @@ t.test('a reader learns only of the accounts that it may open', async (t) => {
   t.same(await told(a, doctor, 'BTG'), both)
   refuseTopic(a)
   t.equal(await told(a, doctor, 'BTG'), undefined)
+})
+
+t.test('an exception for all that a rule refuses keeps break-glass open', async (t) => {
+  for (const [refused, excepted, expected] of [
+    [tagged('a'), tagged('a'), NORMAL],
+    [levels('R'), levels('R', 'V'), NORMAL],
+    [tagged('a'), tagged('b'), 'deny'],
+    [levels('R', 'V'), levels('R'), 'deny'],
+  ]) {
+    const { world, a, b, merge, direct, reads, declare } = scene()
+    const exception = ruleOf('permit', { purposes: ['BTG'], labels: excepted })
+    direct(a, [ruleOf('deny', { labels: refused }), exception])
+    merge(a, b)
+    declare(b)
+    t.same([reads(b), reads(b, world.doctor, EMERGENCY)], ['deny', expected])
+  }
+})
+
+t.test('a patient who consents at two accounts is one row of a table', async (t) => {
+  const { world, a, b, mergeAgreed, direct, revoke } = scene('claimed')
+  const [, consent] = [a, b].map((each) => direct(each, [ruleOf('permit')]))
+  const state = { prefetch: async () => {}, read: async (run) => run(world.reader) }
+  const asking = { contributor: 1, requester: world.doctor.account, requesterMember: 2 }
+  async function rows(...patients) {
+    const use = { purpose: 'HRESCH', level: 'N', readAtHeight: world.height, timeMs: world.timeMs }
+    const people = patients.map(({ account, name }) => ({ account, row: [name] }))
+    return (await findWilling(state, people, { ...asking, ...use })).map(({ row }) => row).join()
+  }
+  t.equal(await rows(a, b), 'a,b')
+  mergeAgreed(a, b)
+  t.same([await rows(a, b), await rows(a)], ['b', 'a'])
+  revoke(b, consent)
+  t.equal(await rows(a, b), 'a')
+})
+
+t.test('the largest group with long refusals can be read, and unmerged', async (t) => {
+  const { world, a, b, unclaimed, mergeAgreed, merge, unmerge, direct, reads } = scene('claimed')
+  const tags = Array.from({ length: 170 }, () => world.fresh().subarray(0, 16)).sort(Buffer.compare)
+  const refused = world.staff('refused')
+  const rule = ruleOf('deny', { actors: [person(refused)], labels: { ...tagged('a'), tags } })
+  for (const each of [a, b]) for (let i = 0; i < 32; i++) direct(each, [rule])
+  mergeAgreed(a, b)
+  const others = Array.from({ length: 30 }, (_, i) => unclaimed(`n${i}`))
+  for (const each of others) merge(each, b)
+  t.same([reads(others[0]), reads(others[0], refused)], [NORMAL, 'deny'])
+  t.same([unmerge(others[0], b), unmerge(a, b), unmerge(others[1], b)], ['OK', 'OK', 'OK'])
 })
