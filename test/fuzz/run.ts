@@ -10,6 +10,7 @@ import { compacting } from './moves/compaction.ts'
 import { FEATURE_SETTINGS, featureVote, upgrade } from './moves/governance.ts'
 import { enrolment } from './moves/identity.ts'
 import { isCall, MOVES, THEMES } from './moves/index.ts'
+import { merging } from './moves/merges.ts'
 import { opening } from './moves/payments.ts'
 import { reading } from './moves/reading.ts'
 import { ISSUER, ISSUER_KEYS } from './moves/search.ts'
@@ -87,6 +88,7 @@ export function planOf(seed) {
   const themes = chosen.length > 0 ? chosen : [d.of(...THEMES)[0]]
   // These take no draw, so that the seeds in fixes.ts keep their plans.
   if (seed % 5 === 1) themes.push(compacting)
+  if (seed % 8 === 5) themes.push(merging)
   const isDivided = seed % 3 === 0
   if (isDivided) themes.push(volumes)
   const choices = (moves) =>

@@ -57,6 +57,7 @@ const GOVERNANCE_EFFECTS = {
 }
 
 const EFFECTS = [
+  { 'identity.merge': (facts, { args }) => facts.merged.add(args.from).add(args.into) },
   IDENTITY_EFFECTS,
   PERSON_EFFECTS,
   CONSENT_EFFECTS,
@@ -83,6 +84,8 @@ export class Facts {
   /** Undefined until the members vote one. */
   policy
   readerKeys = new Set()
+  /** The accounts that a merge has ever named. */
+  merged = new Set()
 
   constructor({ v, parameters, members }, accountOf) {
     this.protocol = v

@@ -182,6 +182,8 @@ export function opens(facts, asked, version, bound) {
   if (isWaiting(chartOf(facts, subject), version)) return false
   if (version.state !== 'live' || sections.some((number) => !version.sections[number])) return false
   if (version.sections[0].isInternal) return false
+  // A merge may open nothing. What it closes to others than the patient is beyond the model.
+  if (bound === 'must' && facts.merged.has(subject) && requester !== subject) return false
   const all = labelsOf(version, sections)
   // One consent must cover all the labels together, which the model does not work out.
   if (bound === 'must' && all.length > 1 && requester !== subject) return false

@@ -8,6 +8,7 @@ import { emergencies, family } from './family.ts'
 import { membership, policy } from './governance.ts'
 import { accounts, links, readBack, theft } from './identity.ts'
 import { limits } from './limits.ts'
+import { merging } from './merges.ts'
 import { claims, coin } from './payments.ts'
 import { reading } from './reading.ts'
 import { datasets, trials } from './research.ts'
@@ -42,6 +43,7 @@ export const MOVES = Object.assign(
   {},
   reading,
   compacting,
+  merging,
   volumes,
   ...THEMES.map(([moves]) => moves),
 )
