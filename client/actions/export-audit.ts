@@ -2,6 +2,7 @@
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { attemptInto } from '../audit/attempt.ts'
 import type { AuditGap } from '../audit/attempt.ts'
+import { mergeEventOf, type AuditEvent } from '../audit/audit-event.ts'
 import { loadRequesters } from '../audit/requesters.ts'
 import type { Requester } from '../audit/requesters.ts'
 import { accountingStart, auditedPatients, trailPages } from '../audit/trail-range.ts'
@@ -10,6 +11,7 @@ import { provenPeople, withLinked } from '../staff/people.ts'
 import { describeAudit } from './describe-audit.ts'
 import type { DescribedEntry, DescribeOptions } from './describe-audit.ts'
 import type { AuditEntry, AuditWarning } from './list-audit.ts'
+import { listMergeHistory } from './merges.ts'
 
 export interface ExportedEntry extends DescribedEntry {
   readonly chain: Uint8Array
@@ -30,6 +32,8 @@ export interface ExportOptions extends DescribeOptions {
   readonly onWarning: (warning: AuditWarning) => void
   /** A lookup failed, so some entries say less. */
   readonly onGap: (gap: AuditGap) => void
+  /** Gets each patient's merges and unmerges within the range. They have no proof. */
+  readonly onMerge?: ((event: AuditEvent) => void) | undefined
 }
 
 /** Short trails are described together, so that staff directories are fetched less often. */
@@ -38,7 +42,17 @@ const BATCH = { entries: 200, subjects: 16 } as const
 /** Yields patient by patient, newest first, and holds a few hundred entries at a time. */
 export async function* exportAudit(
   client: Client,
-  { subject, requester, sinceMs, untilMs, onWarning, onGap, tagKey, ...options }: ExportOptions,
+  {
+    subject,
+    requester,
+    sinceMs,
+    untilMs,
+    onWarning,
+    onGap,
+    onMerge,
+    tagKey,
+    ...options
+  }: ExportOptions,
 ): AsyncGenerator<ExportedEntry> {
   const range = {
     sinceMs: Math.max(0, sinceMs ?? accountingStart(client.nowMs())),
@@ -67,8 +81,22 @@ export async function* exportAudit(
     }))
   }
 
+  async function* tellingMerges(tell: (event: AuditEvent) => void): AsyncGenerator<Uint8Array> {
+    const gaps: AuditGap[] = []
+    const attempt = attemptInto(gaps, options.signal)
+    for await (const id of subjects) {
+      yield id
+      for (const each of (await attempt('merges', () => listMergeHistory(client, id, options))) ??
+        [])
+        if (each.timeMs >= range.sinceMs && each.timeMs < range.untilMs)
+          tell(mergeEventOf(client.chain.id, id, each))
+    }
+    gaps.forEach(onGap)
+  }
+
+  const trails = onMerge ? tellingMerges(onMerge) : subjects
   const batch: AuditEntry[] = []
-  for await (const page of trailPages(client, subjects, range, onWarning, options)) {
+  for await (const page of trailPages(client, trails, range, onWarning, options)) {
     batch.push(...page.filter(isWanted))
     const patients = new Set(batch.map(({ decision }) => toHex(decision.subject)))
     if (batch.length >= BATCH.entries || patients.size >= BATCH.subjects)

@@ -3,7 +3,7 @@ import { SteleError } from '../../primitives/error.ts'
 
 /** What the entries say less about, and why. */
 export interface AuditGap {
-  readonly missing: 'requesters' | 'names' | 'roles' | 'records' | 'reasons'
+  readonly missing: 'requesters' | 'names' | 'roles' | 'records' | 'reasons' | 'merges'
   readonly error: SteleError
 }
 

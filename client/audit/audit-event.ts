@@ -1,18 +1,21 @@
 /** Maps an audit entry to a FHIR R4 AuditEvent. */
-import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { concatBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import { groupBy } from '../../primitives/group-by.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
+import type { RpcMergeEntry } from '../../primitives/rpc-types.ts'
 import type { ExportedEntry } from '../actions/export-audit.ts'
 import { CHART_URLS } from '../charts/bundle.ts'
 import { capacityOf, FAMILY_WORDS } from './capacity.ts'
 import type { AuditCapacity } from './capacity.ts'
 import { descriptionOf, oneLine, proofOf, statedReasonOf } from './export-facts.ts'
+import { mergeSentence } from './merge-sentence.ts'
 import type { Requester } from './requesters.ts'
 import { timeOf } from './trail-range.ts'
 
 export interface AuditEvent extends Readonly<Record<string, unknown>> {
   readonly resourceType: 'AuditEvent'
-  /** The request id. */
+  /** For a request, its id. */
   readonly id: string
 }
 
@@ -77,18 +80,47 @@ export function auditEventOf(entry: ExportedEntry): AuditEvent {
       ...(requester === null ? [] : [organization(requester, { text: "requester's institution" })]),
       ...(source === null ? [] : [organization(source, concept('v3-ParticipationType', 'CST'))]),
     ],
-    source: {
-      observer: { ...identified('chain', entry.chain), display: 'Stele ledger' },
-      type: [hl7('security-source-type', '6')],
-    },
+    source: sourceOf(entry.chain),
+    entity: [patientEntity(decision.subject), requestEntity(entry), ...recordEntities(entry)],
+  }
+}
+
+const sourceOf = (chain: Uint8Array): object => ({
+  observer: { ...identified('chain', chain), display: 'Stele ledger' },
+  type: [hl7('security-source-type', '6')],
+})
+
+const patientEntity = (account: Uint8Array): object => ({
+  what: { type: 'Patient', ...identified('account', account) },
+  type: hl7('audit-entity-type', '1'),
+  role: hl7('object-role', '1'),
+})
+
+/** A change is in the trail of each account that it concerns, under an id of its own in each. */
+export function mergeEventOf(
+  chain: Uint8Array,
+  subject: Uint8Array,
+  entry: RpcMergeEntry,
+): AuditEvent {
+  const { change, from, into, height, timeMs } = entry
+  const transaction = fromHex(entry.transaction)
+  return {
+    resourceType: 'AuditEvent',
+    id: sha256Hex(concatBytes(transaction, subject)),
+    type: PATIENT_RECORD,
+    subtype: [{ system: 'urn:stele:merge-change', code: change }],
+    action: 'U',
+    recorded: new Date(timeMs).toISOString(),
+    outcome: '0',
+    outcomeDesc: mergeSentence(entry),
+    agent: [{ role: [concept('v3-ParticipationType', 'CST')], requestor: false }],
+    source: sourceOf(chain),
     entity: [
+      patientEntity(subject),
       {
-        what: { type: 'Patient', ...identified('account', decision.subject) },
-        type: hl7('audit-entity-type', '1'),
-        role: hl7('object-role', '1'),
+        what: identified('transaction', transaction),
+        detail: detailsOf({ block: String(height), from, into }),
       },
-      requestEntity(entry),
-      ...recordEntities(entry),
     ],
   }
 }

@@ -1,13 +1,17 @@
 /** Writes exported audit entries as a FHIR Bundle, as NDJSON or as CSV, piece by piece. */
 import { formatCsvRecord } from '../../primitives/csv-writer.ts'
 import type { ExportedEntry } from '../actions/export-audit.ts'
-import { auditEventOf } from './audit-event.ts'
+import { auditEventOf, type AuditEvent } from './audit-event.ts'
 import { DISCLOSURE_COLUMNS, disclosureOf } from './disclosures.ts'
 
 export const AUDIT_FORMATS = ['fhir', 'ndjson', 'csv'] as const
 export type AuditFormat = (typeof AUDIT_FORMATS)[number]
 
-type Entries = AsyncIterable<ExportedEntry> | Iterable<ExportedEntry>
+type Entry = ExportedEntry | AuditEvent
+type Entries = AsyncIterable<Entry> | Iterable<Entry>
+
+const isEvent = (entry: Entry): entry is AuditEvent => 'resourceType' in entry
+const eventOf = (entry: Entry): AuditEvent => (isEvent(entry) ? entry : auditEventOf(entry))
 
 /** The pieces of one file. Nothing is yielded before the first entry, or the end, has been read. */
 export function formatAudit(entries: Entries, format: AuditFormat): AsyncGenerator<string> {
@@ -18,7 +22,7 @@ async function* bundle(entries: Entries): AsyncGenerator<string> {
   const head = '{"resourceType":"Bundle","type":"collection"'
   let isEmpty = true
   for await (const entry of entries) {
-    const resource = auditEventOf(entry)
+    const resource = eventOf(entry)
     // A UUID of version 8 (RFC 9562), the same in every export.
     const fullUrl = resource.id.replace(
       /^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*$/,
@@ -32,7 +36,7 @@ async function* bundle(entries: Entries): AsyncGenerator<string> {
 }
 
 async function* ndjson(entries: Entries): AsyncGenerator<string> {
-  for await (const entry of entries) yield `${JSON.stringify(auditEventOf(entry))}\n`
+  for await (const entry of entries) yield `${JSON.stringify(eventOf(entry))}\n`
 }
 
 /** In some locales a spreadsheet splits the line at semicolons, which would start a new cell. */
@@ -41,7 +45,7 @@ const AFTER_SEMICOLON = /;(?=[\s"]*[=+\-@\uff1d\uff0b\uff0d\uff20])/g
 async function* csv(entries: Entries): AsyncGenerator<string> {
   let heading = formatCsvRecord(DISCLOSURE_COLUMNS)
   for await (const entry of entries) {
-    const row = disclosureOf(entry)
+    const row = isEvent(entry) ? undefined : disclosureOf(entry)
     if (row === undefined) continue
     const cells = DISCLOSURE_COLUMNS.map((column) => row[column].replaceAll(AFTER_SEMICOLON, ";'"))
     yield heading + formatCsvRecord(cells)

@@ -5,6 +5,7 @@ import { isContradiction } from '../../custodian/patient-store.ts'
 import type { Claim } from '../../interop/claims/model.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { closedAmong } from '../core/ledger.ts'
 import { OpenChart } from '../fhir/write/chart.ts'
 import { importFile } from '../portal/import-run.ts'
 import { refusal } from './errors.ts'
@@ -23,10 +24,11 @@ export const resourceIdOf = (claim: string): string => claim.slice(0, 32)
 
 /** `given` is a record number or an account id. The claim must not contradict the patient. */
 export async function chartOf(
-  { institution }: GatewayContext,
-  { patient }: Claim,
+  context: GatewayContext,
+  claim: Claim,
   given: string | undefined,
 ): Promise<OpenChart> {
+  const [{ institution }, { patient }] = [context, claim]
   const { door: custodian } = institution
   const name = `${patient.given} ${patient.family}`.trim()
   const identity = toIdentity({ names: [name], birthDates: [patient.birthDate] })
@@ -40,9 +42,27 @@ export async function chartOf(
     const result = await custodian.claimIdentity(chart.scope.subject, identity, 'check')
     if (!isContradiction(result)) charts.push(chart)
   }
-  if (charts.length === 1) return charts[0]!
+  const survivors = new Set(charts.map((each) => each.stored.log.merged?.[0] ?? each.account))
+  if (survivors.size === 1) return holderOfServices(context, charts[0]!, claim)
   const message = `${charts.length === 0 ? 'no patient matches' : 'several patients match'} the claim; check its name and date of birth${given === undefined ? ', or give the record number' : ''}`
   throw refusal('CLAIM_PATIENT_UNKNOWN', message)
+}
+
+/** The payer reads one account, so a merged patient's claim goes to the one with its services. */
+async function holderOfServices(
+  context: GatewayContext,
+  named: OpenChart,
+  claim: Claim,
+): Promise<OpenChart> {
+  const { merged } = named.stored.log
+  if (merged === undefined) return named
+  const closed = await closedAmong(context, merged)
+  for (const account of merged.filter((each) => !closed.has(each))) {
+    const chart = await OpenChart.open(named.institution, account)
+    const services = await servicesIn(chart, claim)
+    if (claim.lines.every(({ records }) => records.some((each) => services.has(each)))) return chart
+  }
+  return named
 }
 
 /** The record ids, in hex, of the cited services that the chart has. By reference. */

@@ -459,5 +459,10 @@ t.test('merged accounts: agreement, collection, signing again, and both trails',
       (await mia.attempt('audit', '--relation', relation)).stdout,
       /undid the merge[^]*merged account/,
     )
+  for (const relation of ['0', '1'])
+    t.match(
+      (await mia.attempt('audit', 'export', '--relation', relation)).stdout,
+      /"code":"merged"[^]*"code":"unmerged"/,
+    )
   t.match((await mia.attempt('notices')).stdout, /Your institution undid the merge/)
 })

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import t from 'tap'
 import { breakGlass, extendBreakGlass } from '../../client/actions/break-glass.ts'
 import * as stele from '../../client/index.ts'
+import { chartOf } from '../../gateway/claims/chart.ts'
 import { enrol } from '../../institution/enrolment.ts'
 import { awaitIndex } from '../../institution/flush-index.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -65,6 +66,12 @@ async function newPatient(number, family) {
 }
 
 const [kept, old] = [await newPatient('K4471', 'Marchetti'), await newPatient('T9032', 'Trauma')]
+const visit = await send(1, 'POST', 'Encounter', {
+  resourceType: 'Encounter',
+  status: 'finished',
+  class: { system, code: 'EMER' },
+  subject: { reference: old.reference },
+})
 const both = ids([kept.result, old.result])
 const allergy = await send(1, 'POST', 'AllergyIntolerance', {
   resourceType: 'AllergyIntolerance',
@@ -127,13 +134,21 @@ await t.test('both hospitals serve one patient under either id or number', LONG,
         patient,
       ])
       const [first, ...rest] = await all(member, `Patient/${id}/$everything?_count=2`)
-      t.same([first, ids(rest)], [patient, [...both, allergy.id].sort()])
+      t.same([first, ids(rest)], [patient, [...both, allergy.id, visit.id].sort()])
     }
   }
   const served = ids(await all(1, `AuditEvent?patient=${kept.id}`))
   for (const { client } of [kept, old]) {
     const { entries } = await stele.listAudit(client, { limit: 500 })
     t.ok(served.includes(toHex(entries.at(-1).decision.request)), "each account's trail")
+    const merges = []
+    const onMerge = (event) => merges.push(event)
+    await Array.fromAsync(stele.exportAudit(client, { onMerge, onWarning() {}, onGap: t.fail }))
+    const lines = await Array.fromAsync(stele.formatAudit(merges, 'ndjson'))
+    t.same(
+      lines.map((line) => JSON.parse(line).subtype[0].code),
+      ['asked', 'merged'],
+    )
   }
 })
 
@@ -230,6 +245,13 @@ await t.test('a write reaches the record in the other account', LONG, async (t) 
   await send(1, 'PUT', `Observation?${condition}`, { ...again, status: 'corrected' })
   t.same(await results(1, kept), both)
   t.equal((await get(1, path)).status, 'corrected')
+})
+
+await t.test('a bill finds its service in the other account', LONG, async (t) => {
+  const records = [`Encounter/${visit.id}`]
+  const patient = { given: '', family: 'Marchetti', birthDate: '', reference: kept.reference }
+  const claim = { patient, records, lines: [{ records }] }
+  t.equal((await chartOf({ institution: net.institution() }, claim)).account, old.id)
 })
 
 await t.test('staff undo the merge, and the next request shows two patients', LONG, async (t) => {

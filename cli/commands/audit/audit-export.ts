@@ -4,6 +4,7 @@ import { Option } from 'commander'
 import type { Command } from 'commander'
 import { exportAudit } from '../../../client/actions/export-audit.ts'
 import type { ExportedEntry, ExportOptions } from '../../../client/actions/export-audit.ts'
+import type { AuditEvent } from '../../../client/audit/audit-event.ts'
 import { disclosureOf } from '../../../client/audit/disclosures.ts'
 import { AUDIT_FORMATS, formatAudit } from '../../../client/audit/format.ts'
 import type { AuditFormat } from '../../../client/audit/format.ts'
@@ -37,7 +38,7 @@ const PROGRESS_ENTRIES = 1_000
 
 const HELP = `
 Formats:
-  fhir     a FHIR R4 Bundle with one AuditEvent for each request, allowed or refused
+  fhir     a FHIR R4 Bundle with one AuditEvent for each request, allowed or refused, and each merge
   ndjson   the same AuditEvents, one on each line
   csv      an accounting of disclosures: one row whenever records were opened to someone else
 
@@ -106,17 +107,22 @@ async function run(options: ExportCommandOptions, command: Command): Promise<voi
     said.add(text)
     complete &&= !isIncomplete
   }
+  const merges: AuditEvent[] = []
+  const hasMerges = format !== 'csv' && options.requester === undefined
   const trails = trailsOf(person, options, {
     ...range,
     onWarning: (warning) => warn(warningText(warning), warning.kind === 'differs'),
     onGap: (gap) => warn(gapText(gap), true),
+    onMerge: hasMerges ? (event) => merges.push(event) : undefined,
   })
-  async function* counting(): AsyncGenerator<ExportedEntry> {
+  async function* counting(): AsyncGenerator<ExportedEntry | AuditEvent> {
     for await (const entry of trails) {
       if (format === 'csv' && disclosureOf(entry) === undefined) continue
       if (++count % PROGRESS_ENTRIES === 0 && process.stderr.isTTY) say(`exported ${count} so far`)
       yield entry
     }
+    count += merges.length
+    yield* merges
   }
 
   const file = await openNewFile(out)

@@ -83,7 +83,7 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
     else if (entries.length === 0) print('no access requests')
     else if (showsVisits(options)) print(groupVisits(entries).map((visit) => visitText(visit, wallet.account(relation).id)).join('\n\n'))
     else print(entries.map(request === undefined ? entryText : openedEntryText).join('\n\n'))
-    if (options.json !== true && request === undefined) await printMerges(signingAs(client, wallet, relation), subject)
+    if (request === undefined) await printMerges(signingAs(client, wallet, relation), options, subject)
     if (entries.length === 0 && subject === undefined && !allHospitals) await hintToAuditor(client)
     const chosen = options.for !== undefined ? ` --for ${toHex(subject!).slice(0, 12)}` : hospital === undefined ? '' : ` --relation ${hospital}`
     if (next !== undefined) say(`there are older entries: see them with --to ${next}${chosen}`)
@@ -95,10 +95,13 @@ async function run(options: AuditOptions, command: Command): Promise<void> {
   if (isOneOfSeveral && !isRelationGiven(command)) say('note: this is the trail of your first account only; --all-hospitals shows them all')
 }
 
-async function printMerges(client: Client, subject = client.signer().id): Promise<void> {
+async function printMerges(client: Client, { json }: AuditOptions, subject = client.signer().id): Promise<void> {
   const history = await attempt(() => listMergeHistory(client, subject), { attempts: 1 })
   if (history instanceof SteleError) return say(`warning: merges of this account could not be listed (${history.code})`)
-  if (history.length > 0) print('\nMerges:')
+  if (history.length === 0) return
+  // Programs expect a decision in every item of the JSON.
+  if (json === true) return say('note: this list has only requests; `stele audit export` also has the merges of this account')
+  print('\nMerges:')
   for (const entry of history.reverse()) print(`${timeText(entry.timeMs)}  ${mergeSentence(entry)}`)
 }
 

@@ -2,11 +2,10 @@
 import { keysFromSeeds } from '../../../client/account.ts'
 import { getAuditors, setAuditors } from '../../../client/actions/auditors.ts'
 import { exportAudit } from '../../../client/actions/export-audit.ts'
-import { auditEventOf } from '../../../client/audit/audit-event.ts'
-import { timeOf } from '../../../client/audit/trail-range.ts'
+import { auditEventOf, type AuditEvent } from '../../../client/audit/audit-event.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { enrol } from '../../../institution/enrolment.ts'
-import { equalBytes, toHex } from '../../../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { unlessUnknown } from './consents.ts'
@@ -42,13 +41,22 @@ export async function auditEventsOf(reading: Reading, subject: Uint8Array): Prom
     return []
   }
   if (!(await mayOversee(reading, subject, 'AuditEvent'))) return []
+  const events: Served[] = []
+  function add(event: AuditEvent): void {
+    const [patient, ...others] = event['entity'] as { readonly what: object }[]
+    const what = { ...patient!.what, reference: `Patient/${toHex(subject)}` }
+    const json = { ...event, entity: [{ ...patient, what }, ...others] }
+    const timeMs = Date.parse(event['recorded'] as string)
+    events.push(fromLedger(json, { subject, id: fromHex(event.id), version: 1, timeMs }))
+  }
   const entries = exportAudit(await auditorOf(context), {
     subject,
     signal: context.signal,
     onWarning: ({ kind }) => reading.warn('incomplete', `a node's list of the trail: ${kind}`),
     onGap: () => reading.warn('incomplete', 'a lookup failed, so some events say less'),
+    // A refusal may keep the other account from a caller with read-back.
+    onMerge: role === AUDIT_ROLE ? add : undefined,
   })
-  const events: Served[] = []
   const collect = async (): Promise<void> => {
     for await (const entry of entries) {
       if (events.length === AUDIT_EVENTS_MAX)
@@ -56,12 +64,7 @@ export async function auditEventsOf(reading: Reading, subject: Uint8Array): Prom
           'too-costly',
           `only the newest ${AUDIT_EVENTS_MAX} events were searched`,
         )
-      const event = auditEventOf(entry)
-      const [patient, ...others] = event['entity'] as { readonly what: object }[]
-      const what = { ...patient!.what, reference: `Patient/${toHex(subject)}` }
-      const json = { ...event, entity: [{ ...patient, what }, ...others] }
-      const item = { subject, id: entry.decision.request, version: 1, timeMs: timeOf(entry) }
-      events.push(fromLedger(json, item))
+      add(auditEventOf(entry))
     }
   }
   await collect().catch(unlessUnknown)

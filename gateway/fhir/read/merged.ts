@@ -1,6 +1,6 @@
 /** Serves the Patients of merged accounts as one. Each stored Patient stays as it is. */
 import { CHART_URLS } from '../../../client/charts/bundle.ts'
-import { asList, asObject } from '../../../interop/fhir/json.ts'
+import { asList, asObject, valuesAt } from '../../../interop/fhir/json.ts'
 import type { FhirJson } from '../json.ts'
 import type { Chart } from './chart.ts'
 import type { Served } from './served.ts'
@@ -33,6 +33,19 @@ function identifierName(identifier: unknown): string {
   return JSON.stringify([system, value])
 }
 
+const DEATH = ['deceasedDateTime', 'deceasedBoolean']
+
+/** Another account's, if the survivor says nothing. The mark repeats it, so that a change shows. */
+function joinedDeath(own: FhirJson, others: readonly Served[]): object {
+  if (DEATH.some((name) => name in own)) return {}
+  for (const name of DEATH) {
+    const value = others.map(({ json }) => json[name]).find(Boolean)
+    const extension = [{ url: JOINED.url, valueString: String(value) }]
+    if (value) return { [name]: value, [`_${name}`]: { extension } }
+  }
+  return {}
+}
+
 /** The Patient under the id of `chart`. The survivor's has the identifiers of each permitted one. */
 export async function patientAt(
   chart: Chart,
@@ -49,7 +62,11 @@ export async function patientAt(
     names.add(identifierName(each))
     identifier.push({ ...each, extension: [...asList(each['extension']), JOINED] })
   }
-  const json = { ...first.json, ...(identifier.length > 0 && { identifier }) }
+  const json = {
+    ...first.json,
+    ...joinedDeath(first.json, others),
+    ...(identifier.length > 0 && { identifier }),
+  }
   return withMergeLinks({ ...first, id: chart.hex, json }, charts)
 }
 
@@ -57,6 +74,11 @@ export async function patientAt(
 export function dropJoined(patient: FhirJson): void {
   const links = asList(patient['link']).filter(isJoined)
   if (links.some((each) => asObject(each)?.['type'] === 'replaced-by')) delete patient['active']
+  for (const name of DEATH.filter((each) => isJoined(patient[`_${each}`]))) {
+    const marks = valuesAt(patient, `_${name}.extension.valueString`)
+    if (marks.includes(String(patient[name]))) delete patient[name]
+    delete patient[`_${name}`]
+  }
   for (const name of ['identifier', 'link']) {
     if (!asList(patient[name]).some(isJoined)) continue
     const own = asList(patient[name]).filter((each) => !isJoined(each))
