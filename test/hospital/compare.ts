@@ -30,7 +30,9 @@ async function claimAndConsent({ chain, transport, institution }, account) {
 
 /** Once two merged accounts are both claimed, they are one only if both wallets agree. */
 async function agree(patient) {
-  const { questions } = await getMergeStatus(patient, patient.signer().id)
+  const { questions } = await getMergeStatus(patient, patient.signer().id, {
+    consistency: 'linearizable',
+  })
   for (const { other } of questions) await agreeToMerge(patient, { other: fromHex(other) })
 }
 
