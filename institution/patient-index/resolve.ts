@@ -102,9 +102,10 @@ export async function resolvePatient(
   const notes = { ...notesOf(claim), decided: decision ? notesOf(claim).decided : [] }
   if (found === 'new') {
     if (options.enrols === false) return doubted('unknown')
+    const identifiers = decision && !leads ? ownNumbers(claim, likely) : claim.identifiers
     found = await enrol(
       parts,
-      { ...claim, notes: { ...notes, asOfMs: BigInt(leads ? statement.atMs : 0) } },
+      { ...claim, identifiers, notes: { ...notes, asOfMs: BigInt(leads ? statement.atMs : 0) } },
       likely,
     )
     if (isDoubt(found)) return found
@@ -232,6 +233,14 @@ async function choose(
   const group = await Promise.all(accounts.map((account) => door.patient(account)))
   const identity = group.map((each) => each.identity).reduce(mergeIdentities)
   return isDoubt(identify(statement, [{ ...likely[0]!, identity }])) ? found : likely[0]!
+}
+
+/** A department's slip must not make another patient's number find two people. */
+function ownNumbers(claim: PatientIdentity, others: readonly Candidate[]): readonly Identifier[] {
+  const main = mainNumber(claim)
+  const isTaken = isAmong(others.flatMap(({ identity }) => identifying(identity)))
+  if (main === undefined || isTaken(main)) return claim.identifiers
+  return claim.identifiers.filter((each) => !isTaken(each))
 }
 
 async function enrol(

@@ -157,7 +157,8 @@ t.test("a laboratory's patient with another's regional number is in doubt", asyn
   t.equal(await who('R01', `2^^^ASH^MR~${regional}`, TOM), 'mismatch')
   const tom = await who('R01', `2^^^ASH^MR~${regional}`, TOM, { decision: 'new' })
   t.same([await who('R01', '2^^^ASH^MR', TOM), await who('R01', regional, IDA)], [tom, ida])
-  t.equal(await who('R01', regional, EVE), 'several')
+  t.equal(await who('R01', regional, EVE), 'mismatch', 'the number stays hers alone')
+  t.same(await who('R01', `2^^^ASH^MR~${regional}`, TOM), tom)
 })
 
 t.test('an overtaken mistake stays history, and an unmerge warns of kept refusals', async (t) => {
