@@ -65,8 +65,6 @@ async function review({ net, stories, counts, fault }) {
 
   async function decide({ id, controlId, state, reason }) {
     const { story, decision } = sent.get(controlId)
-    if (state === 'failed' && reason.includes('try again'))
-      return call('feed.decide', { id, choice: 'retry' })
     if (decision === undefined || state === 'failed') {
       fault(story, `${controlId} was held (${state}): ${reason}`)
       return call('feed.decide', { id, choice: 'discard' })

@@ -1,0 +1,26 @@
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import t from 'tap'
+import { bySize } from '../helpers/size.ts'
+
+const SEED = process.env['STELE_TEST_SEED'] ?? 1
+const { messages, kills } = bySize({
+  usual: { messages: 300, kills: 4 },
+  full: { messages: 20_000, kills: 12 },
+})
+
+t.setTimeout(0)
+const args = `--json --seed ${SEED} --messages ${messages} --kills ${kills}`.split(' ')
+const { NODE_OPTIONS: _preloads, ...env } = process.env
+const { error, stdout } = await new Promise((resolve) => {
+  const command = [join(import.meta.dirname, 'main.ts'), ...args]
+  execFile(process.execPath, command, { env }, (error, stdout) => resolve({ error, stdout }))
+})
+if (stdout === '') throw error
+
+const result = JSON.parse(stdout)
+t.strictSame(result.faults, {}, 'every chart equals the truth')
+t.error(error)
+t.ok(result.sent >= messages && result.facts >= messages, 'the charts are full')
+t.ok(result.decided >= 3, 'the clerk decided')
+t.equal(result.killed.length, kills)
