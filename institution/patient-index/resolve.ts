@@ -236,7 +236,7 @@ async function choose(
 }
 
 /** A department's slip must not make another patient's number find two people. */
-function ownNumbers(claim: PatientIdentity, others: readonly Candidate[]): readonly Identifier[] {
+function ownNumbers(claim: PatientIdentity, others: readonly Candidate[]): Identifier[] {
   const main = mainNumber(claim)
   const isTaken = isAmong(others.flatMap(({ identity }) => identifying(identity)))
   if (main === undefined || isTaken(main)) return claim.identifiers
