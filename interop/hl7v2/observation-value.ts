@@ -37,8 +37,15 @@ export function textOf(segment: Segment, field: number): string {
 export function valuesOf(chart: Chart, obx: Segment): Element[] {
   const type = valueType(obx)
   if (!isFilled(obx.first(5))) return []
-  if (TEXT_TYPES.has(type)) return [{ valueString: textOf(obx, 5).trim() }]
   const unit = [1, 2, 3].map((at) => obx.get(6, at))
+  if (TEXT_TYPES.has(type)) {
+    // Many laboratories send their numbers as text, and only the unit shows it.
+    const [text, name] = [textOf(obx, 5).trim(), unit[0] || unit[1]]
+    if (!name || !/\d$/.test(text)) return [{ valueString: text }]
+    const [, comparator, number = text] = BOUND.exec(text) ?? []
+    const valueQuantity = quantity(number, unitOf(obx.first(5), unit), comparator)
+    return [valueQuantity ? { valueQuantity } : { valueString: `${text} ${name}` }]
+  }
   return repetitionsOf(obx).map((value) => {
     const typed = typedValue(chart, type, value, unitOf(value, unit))
     if (typed !== undefined && Object.values(typed)[0] !== undefined) return typed

@@ -163,10 +163,10 @@ const words = (text) =>
     .replaceAll(/\s+/g, ' ')
 
 function sentResult([, , , code, , value, unit, range]) {
-  const isNumber = /^-?[\d.]+$/.test(value)
+  const [, comparator, number] = /^([<>]?)(-?[\d.]+)$/.exec(value) ?? []
   return [
     code.split('^')[0],
-    isNumber ? `${Number(value)} ${unit}` : words(value),
+    number ? `${comparator}${Number(number)} ${unit}` : words(value),
     figuresOf(range),
   ].join('|')
 }
@@ -178,7 +178,9 @@ function storedResult({
   referenceRange: [range] = [],
 }) {
   const bounds = [range?.low, range?.high].flatMap((bound) => bound?.value ?? [])
-  const value = quantity ? `${quantity.value} ${quantity.unit ?? ''}` : words(valueString)
+  const value = quantity
+    ? `${quantity.comparator ?? ''}${quantity.value} ${quantity.unit ?? ''}`
+    : words(valueString)
   return [code.coding[0].code, value, bounds.length > 0 ? bounds : figuresOf(range?.text)].join('|')
 }
 

@@ -8,6 +8,16 @@ const decoded = ({ content }) => Buffer.from(content[0].attachment.data, 'base64
 const levels = async (text) =>
   [...(await planOf(text)).summaries()].map(({ confidentiality }) => confidentiality).join('')
 
+t.test('a number that is sent as text keeps its unit', async (t) => {
+  const valueOf = (type, value, unit = 'mg/L') =>
+    convert(message('ORU^R01', obr(), obx(type, value, { 6: unit }))).one('Observation')
+  t.same(valueOf('', '28').valueQuantity, { value: 28, unit: 'mg/L' })
+  t.same(valueOf('ST', '<0.5').valueQuantity, { value: 0.5, comparator: '<', unit: 'mg/L' })
+  t.equal(valueOf('ST', '3-5', '/HPF').valueString, '3-5 /HPF')
+  t.equal(valueOf('ST', 'Haemolysed').valueString, 'Haemolysed')
+  t.equal(valueOf('ST', '007', '').valueString, '007')
+})
+
 t.test('each value type keeps its meaning and its digits', async (t) => {
   const { all, one, text, warnings } = convert(EDGE_CASES.values)
   t.match(text, '"valueQuantity":{"value":5.10,"unit":"mmol/L"')
