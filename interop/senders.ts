@@ -27,7 +27,7 @@ export interface SenderSettings {
 
 export type Senders = readonly SenderSettings[]
 
-type Defaulted = 'name' | 'processingIds' | 'recordNumbers' | 'registration' | 'snapshots'
+type Defaulted = 'name' | 'processingIds' | 'recordNumbers' | 'snapshots'
 export type Sender = SenderSettings & Required<Pick<SenderSettings, Defaulted>>
 
 /** Where input comes from. A list holds several names of one thing, as MSH-3 and MSH-4 do. */
@@ -45,7 +45,6 @@ export function senderOf(senders: Senders = [], origin: Origin = {}): Sender {
     name: nameOf(entry ?? {}) || nameOf(origin) || 'unknown',
     processingIds: ['P'],
     recordNumbers: [],
-    registration: false,
     snapshots: false,
     ...entry,
   }

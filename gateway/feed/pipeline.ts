@@ -58,6 +58,8 @@ export async function* accept(
 ): AsyncGenerator<Outcome> {
   const { client, door } = context.institution
   const [queue, by] = [context.service(ReviewQueue), authorshipOf(caller)]
+  // As for `Patient/$merge`: whoever holds one merged account can be invited to the other.
+  const mayMerge = caller.scopes.allows('Patient', 'u') && caller.scopes.allows('Patient', 'd')
   for (const [at, part] of parts.entries()) {
     const identity = recordNumbersOf(part)
     const numbers = enrolmentLocks(identity).map((key) =>
@@ -68,7 +70,7 @@ export async function* accept(
       const merged = await Promise.all(owners.map((each) => mergedAccounts(client, each)))
       const keys = [...numbers, ...merged.flatMap(({ accounts }) => accounts.map(toHex))]
       const about = { heading, client: from, by, keys, doubt, accounts: owners.map(toHex) }
-      const isHeld = await queue.hold(bytes, { ...about, part: [at, parts.length] })
+      const isHeld = await queue.hold(bytes, { ...about, mayMerge, part: [at, parts.length] })
       return noticed(isHeld ? 'MESSAGE_HELD' : 'MESSAGE_SETTLED')
     }
     yield await withLocks(context.locks, numbers, async (): Promise<Outcome> => {
@@ -76,7 +78,7 @@ export async function* accept(
         const keys = [...numbers, ...(await door.findAccounts(identity)).map(toHex)]
         if ((await queue.lines()).blocks(keys)) return hold()
       }
-      const charted = await chartPart(context, part, { by, caller })
+      const charted = await chartPart(context, part, { by, mayMerge, caller })
       if ('doubt' in charted)
         return onDoubt === 'hold' ? hold(charted.doubt) : Promise.reject(charted.refusal)
       if (charted.refused > 0) return { charted, ...noticed('MESSAGE_NOT_COLLECTED') }

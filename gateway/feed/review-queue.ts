@@ -18,6 +18,7 @@ export interface About {
   readonly heading: MessageHeading
   readonly client: string | undefined
   readonly by: Authorship
+  readonly mayMerge?: boolean
   /** Which of the message's patients, and of how many. */
   readonly part: readonly [number, number]
   /** Record numbers and accounts. */
@@ -105,6 +106,8 @@ export class ReviewQueue {
   }
 
   async decide(id: string, chosen: Pick<HeldDecision, 'choice' | 'account' | 'by'>): Promise<void> {
+    // The messages behind it must be in doubt too, before the decision lets them go.
+    if (await this.#isErased(await this.first(id))) await this.sweep()
     await this.#context.locks.run(`held ${id}`, async () => {
       const held = await this.first(id)
       if (!isInDoubt(held) && !held.failure) throw notFound('this message needs no decision now')
@@ -118,11 +121,14 @@ export class ReviewQueue {
   /** Destroys the messages of erased patients, and tries again what failed for a passing reason. */
   async sweep(): Promise<void> {
     await this.#context.locks.run('review queue', () => this.#rebuild())
-    const erased = new Map<string, boolean>()
+    const [erased, doubted] = [new Map<string, boolean>(), new Set<string>()]
     for (const held of this.#lines.all.values()) {
       this.#context.signal.throwIfAborted()
       if ((held.failure?.status ?? 0) >= 429) held.isDue = true
-      if (!(await this.#isErased(held, erased))) continue
+      // A message in doubt may be another person's, and so may those behind it.
+      const isDoubted = isInDoubt(held) || held.keys.some((key) => doubted.has(key))
+      if (isDoubted) for (const key of held.keys) doubted.add(key)
+      if (!(await this.#isErased(held, erased)) || isDoubted) continue
       await this.#context.locks.run(`held ${held.id}`, () => this.#remove(held, 'erased'))
     }
     this.#drain()
@@ -208,13 +214,13 @@ export class ReviewQueue {
 
   /** It leaves the queue last. After a kill it is applied again, which changes nothing. */
   async #apply(held: Held): Promise<void> {
-    const { by, decision } = held
+    const { by, mayMerge = false, decision } = held
     if (decision?.choice === 'discard' || decision?.choice === 'erased') return this.#remove(held)
     if (await this.#isErased(held)) return this.#remove(held, 'erased')
     if (!this.#isReady(held)) return
     held.isDue = false
     const [{ part }, { chartPart }] = await Promise.all([this.open(held), import('./steps.ts')])
-    const result = await chartPart(this.#context, part, { by, decision })
+    const result = await chartPart(this.#context, part, { by, mayMerge, decision })
     if (!('doubt' in result)) return this.#remove(held)
     Object.assign(held, { doubt: result.doubt, decision: undefined, failure: undefined })
   }

@@ -25,6 +25,7 @@ export type Charted = StoredUpdate & { readonly account: string }
 
 interface Author {
   readonly by: Authorship
+  readonly mayMerge: boolean
   /** For a live message, whose sender's guesses at a patient's details are limited. */
   readonly caller?: Caller
   readonly decision?: HeldDecision | undefined
@@ -45,7 +46,7 @@ export async function partsOf(
 export async function chartPart(
   context: GatewayContext,
   part: Conversion,
-  { by, caller, decision: chosen }: Author,
+  { by, mayMerge, caller, decision: chosen }: Author,
 ): Promise<Charted | { readonly doubt: Doubt; readonly refusal: unknown }> {
   const { institution, locks } = context
   const decision = chosen?.account
@@ -53,8 +54,8 @@ export async function chartPart(
     : chosen?.choice === 'new' && 'new'
   const found = await withLocks(locks, enrolmentLocks(recordNumbersOf(part)), () =>
     caller
-      ? resolveFor(context, caller, part)
-      : resolvePatient(institution, part, decision ? { decision } : {}),
+      ? resolveFor(context, caller, part, mayMerge)
+      : resolvePatient(institution, part, { mayMerge, decision: decision || undefined }),
   )
   if ('doubt' in found) {
     const { message: reason, candidates } = found.doubt

@@ -21,7 +21,7 @@ import {
   type Candidate,
 } from '../../custodian/patient-matching.ts'
 import type { Conversion, PatientFacts } from '../../interop/conversion.ts'
-import { senderOf, type Senders } from '../../interop/senders.ts'
+import type { Senders } from '../../interop/senders.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { requirePatient, requireTagKey } from '../identity-check.ts'
@@ -41,6 +41,8 @@ export interface ResolveOptions {
   readonly decision?: PatientDecision | undefined
   /** With false, a patient without an account is the doubt `unknown`. */
   readonly enrols?: boolean
+  /** With false, a merge or unmerge of two accounts is a doubt. */
+  readonly mayMerge?: boolean
   /** Hears of each comparison with an account before anything changes, and may throw. */
   readonly onCompared?: (
     account: Uint8Array,
@@ -65,7 +67,7 @@ export async function resolvePatient(
   options: ResolveOptions = {},
 ): Promise<Resolved | Doubted> {
   const { door } = parts
-  const { decision, onCompared } = options
+  const { decision, onCompared, mayMerge = true } = options
   const { event, patient: facts } = conversion
   const sent = claimOf(conversion)
   const candidates = await door.matchPatients(sent)
@@ -116,9 +118,12 @@ export async function resolvePatient(
   const [merges, warnings]: [MergeDone[], string[]] = [[], []]
   for (const { holders: all } of leads ? others : []) {
     const [other, second] = all.filter(isOther)
+    if (other === undefined) continue
     const done = second
       ? doubted('several', all)
-      : other && (await changeLink(parts, statement, own, other))
+      : mayMerge
+        ? await changeLink(parts, statement, own, other)
+        : doubted('merge-forbidden', [own, other])
     if (done === undefined) continue
     if (!isDoubt(done)) merges.push(done)
     else if (decision === undefined) return done
@@ -166,12 +171,7 @@ const isDoubt = (result: object | 'new'): result is Doubted => result !== 'new' 
 
 /** Until the settings name a registration system, it is whoever sends ADT. */
 function isRegistration(senders: Senders, { sender, type }: Conversion): boolean {
-  const isRuledOut = senders.some(
-    (each) =>
-      each.registration === true ||
-      (each.registration === false && senderOf([each], each).name === sender.name),
-  )
-  return sender.registration || (type === 'ADT' && !isRuledOut)
+  return sender.registration ?? (type === 'ADT' && !senders.some((each) => each.registration))
 }
 
 /** The accounts that MRG, or the other PID of an unmerge, names. */

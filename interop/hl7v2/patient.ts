@@ -61,7 +61,7 @@ export function addPatient(chart: Chart, message: Message): PatientFacts {
   checkLimit('patientCountMax', others.length)
   const [evn] = named(segments, 'EVN')
   return {
-    leads: message.header.type === 'ADT' || message.sender.registration,
+    leads: message.header.type === 'ADT' || message.sender.registration === true,
     time: (evn && times.instant(evn, 2)) ?? times.sent,
     announcesChange: chart.event === 'A31',
     cleared,

@@ -49,6 +49,20 @@ async function entryOf(id) {
   )
   return { entry, record: recordIdOf(chart, entry) }
 }
+async function erase(account) {
+  const passphrase = readFileSync(join(folderOf(1), 'passphrase'), 'utf8').trim()
+  const { governance } = await readKeys(
+    join(folderOf(1), 'governance.json'),
+    'governance',
+    passphrase,
+  )
+  const { transaction } = await sendChartCall(office, 'eraseAll', { subject: fromHex(account) })
+  await skipErasureDelay(office, transaction, { governanceKey: governance })
+  await eventually(
+    () => door.tagKey(fromHex(account)),
+    (key) => key === undefined,
+  )
+}
 
 const [north, south, other] = [newNumber(), newNumber('South'), newNumber()]
 const ida = (numbers) => pid(numbers, 'Marlowe^Ida', '19610203')
@@ -174,18 +188,7 @@ t.test('a message that fails stays visible, until its patient is erased', LONG, 
   const [failed] = await held()
   t.match(failed, { controlId: '31', state: 'failed', reason: /MSH-11/, behind: 1 })
 
-  const passphrase = readFileSync(join(folderOf(1), 'passphrase'), 'utf8').trim()
-  const { governance } = await readKeys(
-    join(folderOf(1), 'governance.json'),
-    'governance',
-    passphrase,
-  )
-  const { transaction } = await sendChartCall(office, 'eraseAll', { subject: fromHex(account) })
-  await skipErasureDelay(office, transaction, { governanceKey: governance })
-  await eventually(
-    () => door.tagKey(fromHex(account)),
-    (key) => key === undefined,
-  )
+  await erase(account)
   await restartGateway(1)
   await eventually(held, ({ length }) => length === 0)
   t.match((await feed.listHeldDecisions(...staff)).items, [
@@ -194,6 +197,41 @@ t.test('a message that fails stays visible, until its patient is erased', LONG, 
   ])
   t.same(await door.searchPatients('Halloran'), [], 'her message did not enrol her again')
   t.not((await entryOf(failed.id)).entry.state, 'live')
+})
+
+t.test("a doubtful message outlasts the erasure of its number's owner", LONG, async (t) => {
+  const number = newNumber()
+  const [owner, stranger] = [
+    pid(number, 'Sayer^Vic', '19440404'),
+    pid(number, 'Lund^Yara', '20010101'),
+  ]
+  t.same(await send(resultOf(owner, 40), resultOf(stranger, 41), resultOf(stranger, 42)), [
+    'AA',
+    HELD,
+    HELD,
+  ])
+  await erase(await accountOf(number))
+  await restartGateway(1)
+  for (const controlId of ['41', '42']) {
+    const [first] = await held()
+    t.match(first, { controlId })
+    t.match(await feed.getHeldMessage(...staff, first.id), { text: /Lund/ })
+    await decide('new')
+  }
+  await eventually(held, ({ length }) => length === 0)
+  t.same(await valuesOf(await accountOf('Lund')), [41, 42])
+})
+
+t.test('a client that may only create cannot merge by message', LONG, async (t) => {
+  const { clients } = loadGatewayConfig(gateway().config)
+  await restartGateway(1, { clients: [{ ...clients[0], scopes: 'system/*.c' }] })
+  t.teardown(() => restartGateway(1, { clients }))
+  const numbers = [newNumber(), newNumber()]
+  const [kept, retired] = numbers.map((number) => pid(number, 'Aldous^Zoe', '19700707'))
+  const merge = `MSH|^~\\&|LAB|North|||20260101||ADT^A40|52|P|2.5.1\r${kept}\rMRG|${numbers[1]}`
+  t.same(await send(resultOf(kept, 50), resultOf(retired, 51), merge), ['AA', 'AA', HELD])
+  t.match(await held(), [{ reason: /may not merge/ }])
+  await decide('discard')
 })
 
 t.test("an applied message's key is destroyed after the delay", LONG, async (t) => {

@@ -135,6 +135,12 @@ t.test('the settings name the registration system and the record numbers', async
   t.equal(await who('A47', own(3), IDA, { more: [`MRG|${own(1)}`] }), 'merge-forbidden')
 })
 
+t.test('an entry for all senders can rule out registration', async (t) => {
+  const { who } = await open(t, [{ registration: false }])
+  await who('A04', own(1), IDA)
+  t.equal(await who('A08', own(1), TOM), 'mismatch')
+})
+
 t.test('a decision is remembered, and is safe to repeat', async (t) => {
   const { who, send, door } = await open(t)
   const [ida, tom] = [await who('A04', own(1), IDA), await who('A04', own(2), TOM)]

@@ -52,10 +52,12 @@ export async function resolveFor(
   context: GatewayContext,
   caller: Caller,
   conversion: Conversion,
+  mayMerge: boolean,
 ): Promise<Resolved | (Doubted & { readonly refusal: Refusal })> {
   const compared: { account: Uint8Array }[] = []
   try {
     const result = await resolvePatient(context.institution, conversion, {
+      mayMerge,
       onCompared(account, claim, differs) {
         compared.push({ account })
         return countMismatch(context, caller, account, claim, async () => differs)
