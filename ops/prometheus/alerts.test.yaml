@@ -212,7 +212,10 @@ tests:
   - name: the feed's alerts hold while the gateway restarts
     interval: 1m
     input_series:
-      - { series: 'stele_gateway_sender_silent{instance="a",sender="lab"}', values: '0 1 stale _ 1' }
+      - {
+          series: 'stele_gateway_sender_silent{instance="a",sender="lab"}',
+          values: '0 1 stale _ 1',
+        }
       - { series: 'stele_gateway_held_oldest_seconds{instance="a"}', values: '3590 3650 stale 0' }
     alert_rule_test:
       - { eval_time: 0m, alertname: SteleSenderSilent, exp_alerts: [] }
