@@ -304,6 +304,7 @@ await t.test('local days, a new page size, and the bytes of a Binary', LONG, asy
   const search = `Observation?patient=${ida.id}`
   t.equal((await get(1, `${search}&date=2024-06-30`)).total, 3)
   t.equal((await get(1, `${search}&date=2024-07`)).total, 0)
+  await eventually(() => awaitIndex(net.institution().door), Boolean)
   t.ok(
     ids(await all(2, `Observation?code=${system}|pulse&date=2024-06-30`)).includes(old.result.id),
     'through the index',
