@@ -118,7 +118,9 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     LONG,
     async (t) => {
       const name = [{ given: ['Zoë'], family }]
-      const patient = { resourceType: 'Patient', id: randomUUID(), name, birthDate: '1990-04-05' }
+      // A Patient that adds nothing to the stored one makes no version.
+      const details = { name, birthDate: '1990-04-05', gender: 'female' }
+      const patient = { resourceType: 'Patient', id: randomUUID(), ...details }
       await button(desk, 'Import another file').click()
       await desk
         .getByLabel('File to import')

@@ -37,7 +37,7 @@ const GROUPS = [
     'crashes',
     'review-queue',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
-  ['journey', 'join', 'second-file', 'devices', 'staff', 'feed'].map(
+  ['journey', 'join', 'second-file', 'devices', 'feed', 'staff'].map(
     (name) => `test/portal/${name}.browser.ts`,
   ),
   ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
