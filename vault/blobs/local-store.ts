@@ -242,6 +242,9 @@ export class LocalBlobStore implements BlobStore {
   async #removeComplete(blob: Uint8Array): Promise<boolean> {
     const bytes = await this.#driver.fileBytes(blob)
     if (bytes === undefined) return false
+    // Counted first: once the file is gone, the count can pass its name without taking its lock.
+    if (!this.#first.has(blob)) this.#space.count(bytes)
+    this.#first.add(blob)
     await this.#complete.remove(blob)
     if (this.#first.remove(blob)) this.#space.release(bytes)
     return true

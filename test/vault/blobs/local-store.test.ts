@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { toHex } from '../../../primitives/bytes.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
 import { BLOB_LIMITS } from '../../../privacy/blob.ts'
+import { DiskDriver } from '../../../vault/blobs/disk-driver.ts'
 import { LocalBlobStore } from '../../../vault/blobs/local-store.ts'
 import { BLOB_STORE_DEFAULTS } from '../../../vault/options.ts'
 import type { BlobStore } from '../../../vault/ports.ts'
@@ -296,6 +297,31 @@ t.test('a complete blob survives a restart, is listed, counted and deleted; fini
   await t.rejects(again.getChunk(large.ref.blob, 3), { code: 'VAULT_NOT_FOUND' })
   t.equal(await again.delete(small.ref.blob), true)
   t.equal(await again.has(small.ref.blob), false)
+})
+
+t.test('the count is right if it passes a blob whose removal is not yet synced', async (t) => {
+  const directory = t.testdir({})
+  const before = await createStore(directory)
+  await putAll(before, small)
+  await before.stop()
+  const unlinked = Promise.withResolvers()
+  class SlowToSync extends DiskDriver {
+    async *list(from) {
+      await unlinked.promise
+      yield* super.list(from)
+    }
+    async remove(blob) {
+      await super.remove(blob)
+      unlinked.resolve()
+      await store.counted
+    }
+  }
+  const driver = new SlowToSync(join(directory, 'blobs'))
+  const store = new LocalBlobStore({ ...BLOB_STORE_DEFAULTS, directory }, { clock: createClock(), logger: silentLogger, driver })
+  await store.start()
+  t.teardown(() => store.stop())
+  t.equal(await store.delete(small.ref.blob), true)
+  t.equal(store.usedBytes, 0n)
 })
 
 t.test('a start waits for no count of the blobs, and the count is right whatever comes and goes meanwhile', async (t) => {
