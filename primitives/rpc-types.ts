@@ -346,6 +346,8 @@ export interface RpcChartChanges {
   readonly originals: number
   /** the patient's merged accounts, the survivor first; absent if it is alone */
   readonly merged?: readonly string[]
+  /** the claimed account among `merged` that takes the new records */
+  readonly home?: string
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }

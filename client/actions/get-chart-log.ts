@@ -15,6 +15,8 @@ export interface ChartLog {
   readonly originals: number
   /** In a followed log: the accounts of a merged patient in hex, the survivor first. */
   readonly merged?: readonly string[]
+  /** The claimed one of them that takes the new records, if there is one. */
+  readonly home?: string
 }
 
 /** The newest log of a chart, for its subject or its institution. The node's word, not a proof. */

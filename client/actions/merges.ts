@@ -13,7 +13,7 @@ import type { SendOptions } from './send-transaction.ts'
 import type { ConfirmedReceipt, WaitOptions } from './wait-for-receipt.ts'
 
 export interface MergedAccounts {
-  /** The account that takes new records. For a reader, the first that it may open. */
+  /** The account whose Patient leads. For a reader, the first that it may open. */
   readonly survivor: Uint8Array
   /** The survivor first. */
   readonly accounts: readonly Uint8Array[]

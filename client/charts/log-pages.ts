@@ -16,6 +16,7 @@ export interface FetchedRows {
   readonly rows: readonly string[]
   readonly originals: number
   readonly merged?: readonly string[]
+  readonly home?: string
 }
 
 /** The newest head, and the rows from position `from` on. */
@@ -40,9 +41,9 @@ export async function fetchRows(
   for (;;) {
     const head = answer.head === null ? EMPTY : decode(chartHead, bytesOf('head', answer.head))
     for (const row of answer.rows) rows.push(row)
-    const { originals, merged } = answer
+    const { originals, merged, home } = answer
     if (from + rows.length >= head.revision)
-      return { head, rows, originals, ...(merged && { merged }) }
+      return { head, rows, originals, ...(merged && { merged }), ...(home && { home }) }
     if (answer.rows.length === 0)
       throw clientError('CLIENT_RESPONSE_INVALID', {
         details: { field: 'rows', rule: 'must reach the revision' },

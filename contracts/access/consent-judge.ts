@@ -16,7 +16,12 @@ import type { Basis } from '../consent/basis.ts'
 import { coversUse } from '../consent/coverage.ts'
 import { directives as directiveRows, liveDirectives } from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
-import { inheritedRefusals, isBinderInDoubt, rulingsOnAnything } from '../consent/inherited.ts'
+import {
+  inheritedRefusals,
+  isBinderInDoubt,
+  rulingsOnAnything,
+  withoutStrangers,
+} from '../consent/inherited.ts'
 import { personFacts } from '../consent/person-facts.ts'
 import { consents } from '../consent/tables.ts'
 import { namesPerson } from '../guardians/oversight.ts'
@@ -92,10 +97,12 @@ export function consentJudge(
   // A representative must not share what an inherited refusal closes to them.
   const mayPermit = ({ id, author, patient }: ListedDirective): boolean =>
     mayRestOn(id) && (equalBytes(author, patient) || !namesPerson(sources, inherited, author))
+  const binding =
+    merged && use.scope === 'emergency' ? withoutStrangers(inherited, merged) : inherited
   const judges = [
     grantsJudge(sources, use, mayRestOn),
     directivesJudge(sources, use, directives, mayPermit),
-    inheritedJudge(sources, use, inherited),
+    inheritedJudge(sources, use, binding),
     isOverridden || !mayRestOn(IMPLICIT_BASIS) ? undefined : implicitJudge(sources, use),
   ].filter((each) => each !== undefined)
   const strongest = (verdicts: readonly Verdict[]): Verdict =>

@@ -1,5 +1,5 @@
 /** The refusals of other accounts that hold for a merged account (docs/reference/spec/merges.md). */
-import { equalBytes } from '../../primitives/bytes.ts'
+import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
 import type { Labelled, Ruling, RuleUse } from '../../primitives/calls/directive-matcher.ts'
 import { conditionsOf, isRefusal } from '../../primitives/calls/directives.ts'
@@ -49,6 +49,15 @@ export function inheritedRefusals(sources: FamilySources, subject: Uint8Array): 
     .filter((each) => isRefusal(each.terms) && !isRestated(sources, each, subject))
     .concat(keptRefusals(reader, row))
     .filter(({ terms }) => timeMs < terms.rules[0]!.until)
+}
+
+/** A wrong merge that is undone must not leave a patient closed to break-glass. */
+export function withoutStrangers(
+  inherited: readonly ListedDirective[],
+  { kept }: MergeRow,
+): ListedDirective[] {
+  const foreign = new Set(kept.flatMap(({ id, isOwn }) => (isOwn ? [] : [bytesToText(id)])))
+  return inherited.filter(({ id }) => !foreign.has(bytesToText(id)))
 }
 
 /** Those that name `collect`. None outlasts an unmerge, because what is not stored is lost. */

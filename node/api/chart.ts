@@ -33,7 +33,7 @@ import type { ChartAccess, ChartRecords } from '../../rpc/shapes/chart-reader.ts
 import type { GroupStatus, StagedPacks } from '../../rpc/shapes/chart-group.ts'
 import type { ChartService } from '../charts/chart-service.ts'
 import { custodiansOf, listEnd } from '../charts/erasure-state.ts'
-import { mergedField, mergedWith } from '../charts/merged-accounts.ts'
+import { homeOf, mergedField, mergedWith } from '../charts/merged-accounts.ts'
 import { finalPermit, releaseRefused, requireInForce } from '../charts/permits.ts'
 import type { EntryPermit, PermitParts } from '../charts/permits.ts'
 import { dealingOf } from '../charts/share-holder.ts'
@@ -118,11 +118,14 @@ export class NodeChart implements ChartPort {
     const [reader, id] = [this.#reader, fromHex(subject)]
     if (!this.#mayList(id, caller)) throw notFound()
     const head = reader.get(heads, id)
+    const merged = mergedWith(reader, id)
+    const home = homeOf(reader, id, merged)
     return {
       head: head === undefined ? null : toHex(encode(chartHead, head)),
       rows: listRows(reader, id, from, isPaged),
       originals: recordCount(reader, id),
-      ...mergedField(id, mergedWith(reader, id)),
+      ...mergedField(id, merged),
+      ...(home && { home: toHex(home) }),
       asOf: this.#head.asOf,
     }
   }

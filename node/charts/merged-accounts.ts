@@ -2,8 +2,8 @@
 import { authorityFor, type ChartUse, type UseSources } from '../../contracts/access/authority.ts'
 import { capacityOf } from '../../contracts/access/capacities.ts'
 import { isChartClosed } from '../../contracts/charts/read.ts'
-import { heads } from '../../contracts/charts/tables.ts'
-import { groupOf } from '../../contracts/identity/merges/groups.ts'
+import { closedCharts, heads } from '../../contracts/charts/tables.ts'
+import { groupOf, isClaimed } from '../../contracts/identity/merges/groups.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { refusesBreakGlass } from '../../contracts/search/hits.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
@@ -19,6 +19,20 @@ export function mergedWith(reader: Reader, subject: Uint8Array): Uint8Array[] {
     .filter(({ account, waiting }) => !waiting && reader.get(heads, account)?.erased !== true)
     .map(({ account }) => account)
   return ids.some((id) => equalBytes(id, subject)) ? ids : [subject]
+}
+
+/**
+ * The claimed account among `merged` that takes the new records which are sent for `subject`.
+ * The operator key could claim any other, and read them.
+ */
+export function homeOf(
+  reader: Reader,
+  subject: Uint8Array,
+  merged: readonly Uint8Array[],
+): Uint8Array | undefined {
+  if (merged.length === 1) return undefined
+  if (isClaimed(reader, subject)) return subject
+  return merged.find((id) => isClaimed(reader, id) && reader.get(closedCharts, id) === undefined)
 }
 
 export function mergedForReader(

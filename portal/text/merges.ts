@@ -3,7 +3,10 @@ export const text = {
   title: (place: string): string => `Your files at ${place}`,
   unread: 'We could not check whether a hospital has joined files of yours.',
   unheld: (places: string): string =>
-    `${places} has another file of yours, which may get your new records. Your sharing does not cover it, and you cannot see or erase it here. Anyone you have refused anything is kept out of all of it. To add it, ask the hospital for a new invitation.`,
+    `${places} has another file of yours. ` +
+    'Your sharing does not cover it, and you cannot see or erase it here. ' +
+    'Anyone you have refused anything is kept out of all of it. ' +
+    'To add it, ask the hospital for a new invitation.',
   question: (id: string): string =>
     `The hospital thinks that file ${id} is yours too. Someone has already signed up with it. Was that you?`,
   ownNumber: (id: string): string => `This file has the number ${id}.`,
@@ -14,7 +17,10 @@ export const text = {
   inherited: 'Anyone you have refused anything in one file is kept out of all of the other.',
   apply: 'Use my choices for all files',
   applied: 'Your choices now cover these files.',
-  kept: 'Your file was joined with another, and then separated. Refusals from that file still keep some people out of yours, perhaps also in an emergency.',
+  kept:
+    'Your file was joined with another, and then separated. ' +
+    'Refusals from that file still keep some people out of yours. ' +
+    'In an emergency, they count only if you had agreed to join the files.',
   release: 'End those refusals',
   history: 'Joined files',
   changes: {

@@ -32,7 +32,9 @@ export const text = {
     waiting: 'Both accounts have a wallet. The merge takes effect when both have agreed.',
     separate: 'The merge is undone.',
   },
-  kept: 'Refusals of one patient still close the other’s chart, also in an emergency. The patient or the holder of the governance key can release them.',
+  kept:
+    'Refusals of one patient still close the other’s chart. ' +
+    'The patient or the holder of the governance key can release them.',
   recent: 'Recent merges',
   recentLead: 'To undo one that is not listed, compare its two patients.',
   none: 'No merges yet',

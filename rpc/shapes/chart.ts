@@ -28,6 +28,7 @@ export const chartChanges = record({
   rows: Type.Array(encoded('one encoded row of the log')),
   originals: Type.Integer({ minimum: 0, description: 'how many format 1 records the subject has' }),
   ...mergedAccounts.properties,
+  home: Type.Optional(hash('the claimed account among `merged` that takes the new records')),
   asOf,
 })
 export type ChartChanges = Static<typeof chartChanges>

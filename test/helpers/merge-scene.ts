@@ -1,6 +1,6 @@
 // Patient accounts of one hospital that each hold the same three records, under an open implicit policy.
 import { mergeRowOf } from '../../contracts/identity/merges/tables.ts'
-import { mergedWith } from '../../node/charts/merged-accounts.ts'
+import { homeOf, mergedWith } from '../../node/charts/merged-accounts.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
 import { policyInForce } from '../../contracts/policy/in-force.ts'
@@ -69,6 +69,9 @@ export function mergeScene() {
     revoke: (by, { id }) => world.send(by, 'consent', 'revoke', { seq: ++by.seq, consent: id }),
     reads: ({ account: subject }, by = world.doctor, changes = {}) =>
       String(world.reads(by, { subject, ...changes })),
+    /** Where the new records go that are sent for this account. */
+    home: ({ account }) =>
+      names.get(toHex(homeOf(world.reader, account, mergedWith(world.reader, account)) ?? account)),
     group: ({ account }) =>
       mergedWith(world.reader, account)
         .map((id) => names.get(toHex(id)))

@@ -77,7 +77,7 @@ function report(pair: ComparedPatients, { json }: PortalOptions): void {
   print(`${table([['ACCOUNT', 'NAME', 'BORN', 'NUMBERS'], ...rows])}\n${STATES[pair.state]}`)
   if (pair.keptRefusals > 0)
     say(
-      "warning: one patient's refusals still close the other's chart, also in an emergency; see `stele patient release-refusals`",
+      "warning: one patient's refusals still close the other's chart; see `stele patient release-refusals`",
     )
 }
 

@@ -3,7 +3,7 @@ import { bytesToText, equalBytes } from '../../../primitives/bytes.ts'
 import { mergeChanged } from '../../../primitives/calls/merges.ts'
 import type { MergeChange, MergePair } from '../../../primitives/calls/merges.ts'
 import { inheritedRefusals } from '../../consent/inherited.ts'
-import { isSuspended } from '../../guardians/read.ts'
+import { isSuspended, type FamilySources } from '../../guardians/read.ts'
 import { keyChanges } from '../../guardians/tables.ts'
 import { sourcesOf, type ApplyContext, type CheckContext } from '../../runtime/contract.ts'
 import type { Reader, Table } from '../../runtime/table.ts'
@@ -120,16 +120,26 @@ function readingOnce(reader: Reader): Reader {
   }
 }
 
+/** The refusals that stay on an account when its group shrinks to `rest`. */
+function keptBy(sources: FamilySources, account: Uint8Array, rest: Member[]): MergeRow['kept'] {
+  const { group, kept } = mergeRowOf(sources.reader, account)
+  const isAgreed = (id: Uint8Array): boolean =>
+    memberOf(group, id)?.waiting === false && isClaimed(sources.reader, id)
+  const own = new Set(kept.flatMap(({ id, isOwn }) => (isOwn ? [bytesToText(id)] : [])))
+  return inheritedRefusals(sources, account)
+    .filter(({ patient }) => memberOf(rest, patient)?.waiting !== false)
+    .map(({ patient, id, version }) => {
+      const isOwn = own.has(bytesToText(id)) || (isAgreed(account) && isAgreed(patient))
+      return { patient, id, version, isOwn }
+    })
+}
+
 /** Undefined if an account would have to keep too many refusals. */
 export function planSplit(context: CheckContext, pair: MergePair): Split | undefined {
   const sources = { ...sourcesOf(context), reader: readingOnce(context) }
   const sides = sidesOf(context, pair).map((group) => ({
     group,
-    kept: group.map(({ account }) =>
-      inheritedRefusals(sources, account)
-        .filter(({ patient }) => memberOf(group, patient)?.waiting !== false)
-        .map(({ patient, id, version }) => ({ patient, id, version })),
-    ),
+    kept: group.map(({ account }) => keptBy(sources, account, group)),
   }))
   const fits = sides.every(({ kept }) => kept.every(({ length }) => length <= MERGE_LIMITS.kept))
   return fits ? sides : undefined

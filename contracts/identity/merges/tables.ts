@@ -14,6 +14,9 @@ export const MERGE_LIMITS = { accounts: 32, requests: 8, kept: 128 } as const
 const member = struct({ account: accountId, into: optional(accountId), waiting: boolean })
 export type Member = Infer<typeof member>
 
+/** `isOwn`: both wallets had agreed to the merge, so the refusal is not a stranger's. */
+const keptRefusal = struct({ patient: accountId, id: transactionId, version: u32, isOwn: boolean })
+
 const mergeRow = struct({
   /** A tree, each account after the one that it was merged into. All members hold the same list. */
   group: array(member, { min: 1, max: MERGE_LIMITS.accounts }),
@@ -25,9 +28,7 @@ const mergeRow = struct({
   requests: array(mergePair, { max: MERGE_LIMITS.requests }),
   agreed: array(struct({ account: accountId, height: u64 }), { max: MERGE_LIMITS.accounts }),
   /** The refusals of other accounts that held for this one when they were unmerged. */
-  kept: array(struct({ patient: accountId, id: transactionId, version: u32 }), {
-    max: MERGE_LIMITS.kept,
-  }),
+  kept: array(keptRefusal, { max: MERGE_LIMITS.kept }),
   /** The length of its history. */
   changes: u32,
 })

@@ -1,9 +1,10 @@
 // Seeded runs of merges, unmerges, claims and directives: no change of links opens a record.
 import fc from 'fast-check'
 import t from 'tap'
-import { authorityFor } from '../../../contracts/access/authority.ts'
+import { decideUse } from '../../../contracts/access/authority.ts'
 import { readChart } from '../../../contracts/charts/read.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
+import { toHex } from '../../../primitives/bytes.ts'
 import { levels, person, ruleOf, tagged } from '../../helpers/consent-world.ts'
 import { mergeScene } from '../../helpers/merge-scene.ts'
 import { bySize } from '../../helpers/size.ts'
@@ -27,7 +28,7 @@ function play(steps, counts) {
   const s = mergeScene()
   const { world } = s
   const patients = [s.claimed('a'), s.claimed('b'), s.unclaimed('c'), s.unclaimed('d')]
-  const [wallets, agreed] = [new Set('ab'), new Set()]
+  const [wallets, agreed, authors] = [new Set('ab'), new Set(), new Map()]
   const readers = [world.doctor, world.staff('other')]
   for (const each of patients) s.declare(each)
   const uses = readers.flatMap(({ account }) =>
@@ -36,10 +37,11 @@ function play(steps, counts) {
   const verdicts = () =>
     patients.flatMap(({ name, account: subject }) =>
       uses.flatMap((use) => {
-        const authority = authorityFor(sourcesAt(world.reader, world.timeMs), { ...use, subject })
+        const authority = decideUse(sourcesAt(world.reader, world.timeMs), { ...use, subject })
         return readChart(world.reader, subject).entries.map((entry) => ({
           name,
           use,
+          overall: authority.overall,
           ...authority.verdictOn?.(entry),
         }))
       }),
@@ -65,7 +67,8 @@ function play(steps, counts) {
         if (wallets.has(by.name) && s.answer(by, to) === 'OK') agreed.add(by.name + to.name)
     },
     decline: (a, b) => wallets.has(a.name) && s.answer(a, b, false),
-    direct: (a, _, rules) => wallets.has(a.name) && s.direct(a, rules.map(ruleFor(a))),
+    direct: (a, _, rules) =>
+      wallets.has(a.name) && authors.set(toHex(s.direct(a, rules.map(ruleFor(a))).id), a.name),
   }
   return steps.flatMap(({ act, pair, rules }) => {
     const [[a, b], before] = [pair.map((at) => patients[at]), verdicts()]
@@ -74,9 +77,18 @@ function play(steps, counts) {
     const othersOf = (name) => [...s.group(patients['abcd'.indexOf(name)]).replace(name, '')]
     if (act !== 'direct' && after.some(({ ground }, at) => !ground && before[at].ground))
       counts.closed++
+    // A separation gives break-glass back, but only from the refusal of another account.
+    const isGivenBack = ({ name, use, overall }) =>
+      ['unmerge', 'decline'].includes(act) &&
+      use.capacity === 'emergency' &&
+      overall.cause === 'refusal' &&
+      authors.get(toHex(overall.consent.id)) !== name
     const opened = after.filter(
       ({ name, ground }, at) =>
-        ground && !before[at].ground && (act !== 'direct' || name !== a.name),
+        ground &&
+        !before[at].ground &&
+        (act !== 'direct' || name !== a.name) &&
+        !isGivenBack(before[at]),
     )
     const evaded = after.filter(
       ({ name, use, cause }) =>
@@ -86,7 +98,12 @@ function play(steps, counts) {
     const forced = [...wallets].filter((name) =>
       othersOf(name).some((other) => wallets.has(other) && !agreed.has(name + other)),
     )
-    return [...opened, ...evaded, ...forced]
+    const exposed = patients.filter((each) =>
+      wallets.has(each.name)
+        ? s.home(each) !== each.name
+        : othersOf(each.name).some((other) => wallets.has(other)) && !wallets.has(s.home(each)),
+    )
+    return [...opened, ...evaded, ...forced, ...exposed]
   })
 }
 

@@ -302,6 +302,44 @@ for (const [way, giveKeys] of Object.entries(FIRST_KEYS)) {
   })
 }
 
+t.test('new records go to the claimed account, and never to a later wallet', async (t) => {
+  for (const giveKeys of Object.values(FIRST_KEYS)) {
+    for (const order of ['ab bc', 'ba cb', 'cb ab', 'ac cb']) {
+      const s = scene()
+      s.c = s.unclaimed('c')
+      const homes = () => [s.a, s.b, s.c].map(s.home).join('')
+      for (const [from, into] of order.split(' ')) s.merge(s[from], s[into])
+      t.equal(homes(), 'aaa', order)
+      giveKeys(s)
+      s.answer(s.b, s.a)
+      t.equal(homes(), 'aba')
+    }
+  }
+})
+
+t.test("an unmerge ends a stranger's opt-out of break-glass, and never her own", async (t) => {
+  const cases = {
+    unclaimed: [() => {}, NORMAL],
+    'claimed by a stranger': [(s) => s.claim(s.b), NORMAL],
+    'her own': [(s) => [s.claim(s.b), s.mergeAgreed(s.a, s.b)], 'deny'],
+  }
+  for (const [name, [prepare, expected]] of Object.entries(cases)) {
+    const s = scene()
+    const { world, a, b } = s
+    const urgent = () => [a, b].map((each) => s.reads(each, world.doctor, EMERGENCY))
+    s.direct(a, [ruleOf('deny', { purposes: ['BTG'] })])
+    s.refuseTopic(a)
+    for (const each of [a, b]) s.declare(each)
+    s.merge(a, b)
+    prepare(s)
+    t.same(urgent(), ['deny', 'deny'])
+    for (const other of [a, s.unclaimed('c'), a]) {
+      for (const act of [s.merge, s.unmerge]) act(other, b)
+      t.same([...urgent(), s.reads(b)], ['deny', expected, 'deny'], name)
+    }
+  }
+})
+
 t.test('an unmerge keeps the present refusals until they are released or revoked', async (t) => {
   const { world, a, b, send, merge, unmerge, refuseTopic, revoke, reads } = scene()
   const [later, { account }] = [world.staff('later'), b]
