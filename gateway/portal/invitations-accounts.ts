@@ -1,15 +1,16 @@
 /** What an invitation does on the ledger. Every step is safe to repeat. */
-import { certifyAttribute, getAccount } from '../../client/actions/identity.ts'
+import { certifyAttribute } from '../../client/actions/identity.ts'
 import { mergedAccounts } from '../../client/actions/merges.ts'
 import { publishDirectory } from '../../client/actions/publish-directory.ts'
 import { linkAccounts } from '../../client/actions/staff-links.ts'
 import { resultOf } from '../../client/failed-call.ts'
 import type { Invitee } from '../../client/portal/invitations.ts'
-import { toIdentity } from '../../custodian/patient-identity.ts'
+import { toIdentity, type PatientIdentity } from '../../custodian/patient-identity.ts'
+import { hasSameName } from '../../custodian/patient-matching.ts'
 import { enrol, type EnrolledKind } from '../../institution/enrolment.ts'
 import { claimIdentity } from '../../institution/identity-check.ts'
 import type { Institution } from '../../institution/institution.ts'
-import { claimAccount, findOrEnrolPatient } from '../../institution/unclaimed.ts'
+import { claimAccount, findOrEnrolPatient, isUnclaimed } from '../../institution/unclaimed.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -52,16 +53,30 @@ export async function patientAccount(
     const { fields } = error.details
     throw new Refusal(409, error.code, error.message, fields === undefined ? {} : { fields })
   })
-  if ((await institution.door.identity(account)).deceased) throw notPatient()
-  if ((await closedAmong(context, [toHex(account)])).size > 0) throw notPatient()
-  return nextToClaim(institution, account)
+  const invited = await nextToClaim(institution, account, identity)
+  for (const id of new Set([account, invited])) {
+    if ((await institution.door.identity(id)).deceased) throw notPatient()
+    if ((await closedAmong(context, [toHex(id)])).size > 0) throw notPatient()
+  }
+  return invited
 }
 
-/** A patient who holds one of her merged accounts is invited to the next. */
-async function nextToClaim({ client }: Institution, account: Uint8Array): Promise<Uint8Array> {
+/**
+ * A patient who holds one of her merged accounts is invited to the next. The merge may be wrong, so
+ * that one must have her name, and the birth date that is the invitation's second factor.
+ */
+async function nextToClaim(
+  { client, door }: Institution,
+  account: Uint8Array,
+  invitee: PatientIdentity,
+): Promise<Uint8Array> {
   const { accounts } = await mergedAccounts(client, account)
-  for (const id of accounts.length > 1 ? [account, ...accounts] : [])
-    if ((await getAccount(client, id)).signKeys.length === 0) return id
+  if (accounts.length === 1 || (await isUnclaimed(client, account))) return account
+  for (const id of accounts) {
+    const known = await door.identity(id)
+    const fits = known.birthDates.includes(invitee.birthDates[0]!) && hasSameName(known, invitee)
+    if (fits && (await isUnclaimed(client, id))) return id
+  }
   return account
 }
 
