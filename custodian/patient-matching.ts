@@ -43,12 +43,26 @@ export function hasOtherNumber(known: PatientIdentity, claim: PatientIdentity): 
   return compareIdentities(only(identifying(known)), only(numbers)).differing.length > 0
 }
 
-const STAND_IN =
-  /\b(?:trauma|unknown|unk|unidentified|unnamed|unconscious|anonymous|disaster|newborn|infant|baby(?:boy|girl)?|boy|girl|twin|unbekannt|inconnue?|(?:john|jane) doe)\b/i
+const STAND_IN_WORDS = [
+  'trauma|unknown|unk|unidentified|unnamed|unconscious|anonymous|disaster|(?:john|jane) doe',
+  'newborn|infant|baby(?:boy|girl)?|boy|girl|twin',
+  'unbekannt|inconnue?',
+]
+const STAND_IN = new RegExp(`\\b(?:${STAND_IN_WORDS.join('|')})\\b`, 'i')
+const FILLER_DATE = /^(?:18|190[01]-01-01)/
 
 /** Registered under a stand-in, as trauma patients and newborns are. */
 export const isUnnamed = ({ names: [name], birthDates: [born = ''] }: PatientIdentity): boolean =>
-  name === undefined || STAND_IN.test(name) || /^(?:18|190[01]-01-01)/.test(born)
+  name === undefined || STAND_IN.test(name) || FILLER_DATE.test(born)
+
+/** All real names and birth dates, former ones too. Undefined if the patient was never named. */
+export function realDetails(identity: PatientIdentity): PatientIdentity | undefined {
+  const dates = [...identity.birthDates, ...notesOf(identity).formerBirthDates]
+  const names = identity.names.filter((name) => !STAND_IN.test(name))
+  const birthDates = dates.filter((date) => !FILLER_DATE.test(date))
+  const isNamed = names.length > 0 && (birthDates.length > 0 || dates.length === 0)
+  return isNamed ? { ...NO_IDENTITY, names, birthDates } : undefined
+}
 
 function wordsOf(name: string): string[] {
   const words = fold(name).match(/[\p{L}\p{N}]+/gu) ?? []

@@ -61,7 +61,8 @@ const sender = {
 export const sendersSchema = Type.Array(Type.Object(sender, CLOSED), {
   maxItems: 256,
   description:
-    '[Settings for each system](../integrators/hl7v2-and-ccda.md#settings-for-each-sender) that sends data. The first entry that matches applies.',
+    '[Settings for each system](../integrators/hl7v2-and-ccda.md#settings-for-each-sender) that sends data. ' +
+    'The first entry that matches applies.',
 })
 
 /** Throws `CONFIG_INVALID`. */

@@ -10,6 +10,7 @@ const MESSAGES = {
   unknown: 'the patient has no account',
   review: 'the enrolment is stopped for review, see `stele identity review list`',
   limit: 'the sender has contradicted this patient too often',
+  'correction-forbidden': "this sender may not correct a patient's name or birth date",
   'merge-mismatch': 'the two patients of the merge seem to be different people',
   'merge-undone': 'a merge of these patients was undone or declined before',
   'merge-forbidden': 'this sender may not merge, unmerge or renumber patients',

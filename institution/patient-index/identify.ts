@@ -1,6 +1,8 @@
 /** Decides whom a message is about, from the accounts that hold its numbers. It changes nothing. */
 import {
   compareIdentities,
+  mergeIdentities,
+  NO_IDENTITY,
   notesOf,
   type PatientIdentity,
 } from '../../custodian/patient-identity.ts'
@@ -11,6 +13,7 @@ import {
   holds,
   isUnnamed,
   mainNumber,
+  realDetails,
   type Candidate,
 } from '../../custodian/patient-matching.ts'
 import { doubted, type Doubted } from './doubt.ts'
@@ -29,6 +32,13 @@ const ADMISSION = /^(?:A0[145]|A14|A28)$/
 
 export const isLate = ({ atMs }: Statement, known: PatientIdentity): boolean =>
   atMs > 0 && atMs < notesOf(known).asOfMs
+
+/** Of two messages with one time, the one whose details are history is the resend. */
+export const isResend = ({ claim, atMs }: Statement, known: PatientIdentity): boolean =>
+  atMs > 0 &&
+  BigInt(atMs) === notesOf(known).asOfMs &&
+  differences(known, claim).length === 0 &&
+  known.names.includes(claim.names[0] ?? '')
 
 export const hasOtherBirthDate = (known: PatientIdentity, claim: PatientIdentity): boolean =>
   compareIdentities(known, claim).differing.includes('birthDate')
@@ -75,9 +85,25 @@ export function identify(
   return fields.length === 0 ? found : doubted('mismatch', likely, fields)
 }
 
-/** Duplicates come from typing errors and stand-ins, so a merge allows for those. */
-export function mayBeOnePerson(a: PatientIdentity, b: PatientIdentity): boolean {
-  if (isUnnamed(a) || isUnnamed(b) || hasSameName(a, b)) return true
+/** Whether it gives a name or birth date that a FHIR create would be refused for. */
+export function isCorrection(statement: Statement, known: PatientIdentity): boolean {
+  const { claim, leads } = statement
+  const { differing } = compareIdentities(known, claim)
+  const isHistory =
+    isResend(statement, known) ||
+    (isLate(statement, known) && differences(known, claim).length === 0)
+  return leads && !isHistory && (differing.includes('name') || differing.includes('birthDate'))
+}
+
+/**
+ * Duplicates come from typing errors and stand-ins, so a merge allows for those. Each side is all
+ * the accounts of a patient, and a stand-in hides no name that one of them has had.
+ */
+export function mayBeOnePerson(...sides: [PatientIdentity[], PatientIdentity[]]): boolean {
+  const [a, b] = sides.map((side) =>
+    side.flatMap((each) => realDetails(each) ?? []).reduce(mergeIdentities, NO_IDENTITY),
+  ) as [PatientIdentity, PatientIdentity]
+  if (a.names.length === 0 || b.names.length === 0 || hasSameName(a, b)) return true
   const { differing } = compareIdentities(a, b)
   const fields = differences(a, b)
   if (fields.includes('birthDate') || differing.includes('name')) return false

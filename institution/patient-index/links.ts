@@ -41,7 +41,8 @@ export async function changeLink(
     return undefined
 
   const pair = { from: other.account, into: own.account }
-  const isMerged = (await mergedAccounts(client, own.account)).accounts.map(toHex).includes(from)
+  const { accounts } = await mergedAccounts(client, own.account)
+  const isMerged = accounts.map(toHex).includes(from)
   const last = (await listMergeHistory(client, own.account)).findLast(
     (entry) => entry.change !== 'released' && [entry.from, entry.into].includes(from),
   )?.change
@@ -50,8 +51,11 @@ export async function changeLink(
     const newest = earlier.toSorted((a, b) => Number(a.atMs - b.atMs)).at(-1)
     const isUndone = last === 'declined' || (last === 'unmerged' && newest?.isMerge !== false)
     if (isUndone) return doubted('merge-undone', [own, other])
+    const detailsOf = (ids: readonly Uint8Array[]) =>
+      Promise.all(ids.map(async (id) => (await door.patient(id)).identity))
+    const others = await detailsOf((await mergedAccounts(client, other.account)).accounts)
     // The stored details count too, or a PID with the other's details would merge anybody.
-    if (![own.identity, claim].every((each) => mayBeOnePerson(each, other.identity)))
+    if (![await detailsOf(accounts), [claim]].every((each) => mayBeOnePerson(each, others)))
       return doubted('merge-mismatch', [own, other], ['name', 'birthDate'])
   }
   let isWaiting = false

@@ -1,14 +1,10 @@
 /** Finds or enrols the patient of a message, and carries out what it says about her identity. */
-import { isDeepStrictEqual } from 'node:util'
 import { getMergeStatus, mergedAccounts } from '../../client/actions/merges.ts'
 import {
-  fold,
   identifying,
   mergeIdentities,
   NO_IDENTITY,
   notesOf,
-  storedForm,
-  withNotes,
 } from '../../custodian/patient-identity.ts'
 import type { Identifier, PatientIdentity } from '../../custodian/patient-identity.ts'
 import {
@@ -20,7 +16,7 @@ import {
   recordNumbers,
   type Candidate,
 } from '../../custodian/patient-matching.ts'
-import type { Conversion, PatientFacts } from '../../interop/conversion.ts'
+import type { Conversion } from '../../interop/conversion.ts'
 import type { Senders } from '../../interop/senders.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -29,13 +25,14 @@ import type { Institution } from '../institution.ts'
 import { enrolUnclaimed, isUnclaimed } from '../unclaimed.ts'
 import { claimOf, othersOf, withoutNumbers } from './claim.ts'
 import { doubted, type Doubted, type PatientDecision } from './doubt.ts'
-import { hasOtherBirthDate, identify, isLate, mayBeOnePerson, type Statement } from './identify.ts'
+import { identify, isCorrection, mayBeOnePerson, type Statement } from './identify.ts'
 import { changeLink, type MergeDone } from './links.ts'
+import { remember } from './remember.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member' | 'senders'>
 
 const REFUSALS_KEPT =
-  'refusals of the other patient still close this chart, also in an emergency; see `stele patient release-refusals`'
+  'refusals of the other patient still close this chart; see `stele patient release-refusals`'
 
 export interface ResolveOptions {
   readonly decision?: PatientDecision | undefined
@@ -43,6 +40,10 @@ export interface ResolveOptions {
   readonly enrols?: boolean
   /** With false, a merge or unmerge of two accounts is a doubt. */
   readonly mayMerge?: boolean
+  /** With false, a correction of the name or birth date is a doubt. */
+  readonly mayCorrect?: boolean
+  /** Stores the earlier messages that the caller still holds. It runs before a chart is read. */
+  readonly flush?: () => Promise<void>
   /** Hears of each comparison with an account before anything changes, and may throw. */
   readonly onCompared?: (
     account: Uint8Array,
@@ -67,7 +68,7 @@ export async function resolvePatient(
   options: ResolveOptions = {},
 ): Promise<Resolved | Doubted> {
   const { door } = parts
-  const { decision, onCompared, mayMerge = true } = options
+  const { decision, onCompared, mayMerge = true, mayCorrect = true } = options
   const { event, patient: facts } = conversion
   const sent = claimOf(conversion)
   const candidates = await door.matchPatients(sent)
@@ -81,6 +82,9 @@ export async function resolvePatient(
     notesOf(identity).decided.includes(notesOf(sent).decided[0]!),
   )
   let found = decided ?? (await choose(parts, statement, likely, holders))
+  const known = decided || found === 'new' || isDoubt(found) ? undefined : found
+  if (known && !mayCorrect && isCorrection(statement, known.identity))
+    found = doubted('correction-forbidden', [known], differences(known.identity, claim))
   for (const { account, identity } of decided ? [] : [...likely, ...holders]) {
     const fields = differences(identity, claim)
     await onCompared?.(
@@ -157,7 +161,13 @@ export async function resolvePatient(
   })
   const identifiers = all.identifiers.filter((each) => !isForeign(each))
   const learnt = { ...(isTrusted ? all : NO_IDENTITY), identifiers, notes: notesOf(all) }
-  await remember(parts, own, { ...statement, claim: learnt, leads: leads && isTrusted }, facts)
+  await remember(
+    parts,
+    own,
+    { ...statement, claim: learnt, leads: leads && isTrusted },
+    facts,
+    options.flush,
+  )
   const patient = { ...facts, leads: leads && isTrusted }
   return {
     account: own.account,
@@ -208,7 +218,7 @@ async function choose(
     if (holders.filter(isNamedAsOther).some(isAdded)) return doubted('one-account', holders)
   } else if (others.length > 0 && holders.length === 0 && likely.every(isNamedAsOther)) {
     // Nobody has the new number, so the account of the old one takes it.
-    return mayBeOnePerson(others[0]!.identity, claim)
+    return mayBeOnePerson([others[0]!.identity], [claim])
       ? others[0]!
       : doubted('merge-mismatch', others, ['name', 'birthDate'])
   }
@@ -255,46 +265,4 @@ async function enrol(
     if (errorCode(error) !== 'PATIENT_MISMATCH') throw error
     return doubted('review', likely)
   }
-}
-
-/** Tells the custodian what is new, if anything is. */
-async function remember(
-  { door }: Parts,
-  { account, identity: known }: Candidate,
-  statement: Statement,
-  { isAlive = false, announcesChange = false }: PatientFacts = {},
-): Promise<void> {
-  const { claim, leads, atMs } = statement
-  const { asOfMs } = notesOf(known)
-  const isOtherDate = hasOtherBirthDate(known, claim)
-  const isOtherName = claim.names.length > 0 && fold(claim.names[0]!) !== fold(known.names[0] ?? '')
-  // Of two messages with one time, the one whose details are history is the resend.
-  const isResend =
-    atMs > 0 &&
-    BigInt(atMs) === asOfMs &&
-    differences(known, claim).length === 0 &&
-    known.names.includes(claim.names[0] ?? '')
-  const isCurrent = leads && !isLate(statement, known)
-  const revives = isCurrent && isAlive && known.deceased
-  const corrects = isCurrent && !isResend && (isOtherDate || isOtherName)
-  const deceased = claim.deceased && !(isLate(statement, known) && notesOf(known).wasRevived)
-  const isNews =
-    corrects ||
-    revives ||
-    (deceased && !known.deceased) ||
-    (isCurrent && (announcesChange || asOfMs === 0n))
-  let learnt = withNotes(
-    { ...claim, deceased },
-    { asOfMs: BigInt(isNews && leads ? atMs : 0), wasRevived: revives },
-  )
-  if (isOtherDate && !corrects)
-    learnt = withNotes(
-      { ...learnt, birthDates: [] },
-      { formerBirthDates: leads ? claim.birthDates : [] },
-    )
-  // Another sender's "A Lima" would let every later Ana or Alba Lima pass.
-  if (!leads && known.names.length > 0) learnt = { ...learnt, names: [] }
-  if (revives) await door.claimIdentity(account, NO_IDENTITY, 'alive')
-  if (corrects || !isDeepStrictEqual(storedForm(mergeIdentities(known, learnt)), storedForm(known)))
-    await door.claimIdentity(account, learnt, corrects ? 'correct' : 'confirm')
 }

@@ -9,7 +9,7 @@ export interface PatientSource {
   readonly leads?: boolean
   /** When the source recorded these details. The default is `meta.lastUpdated`. */
   readonly time?: string | undefined
-  /** It exists only to change the person. If it changes nothing, it may have overtaken what it undoes. */
+  /** It is sent to update the person. If it changes nothing, it may have overtaken what it undoes. */
   readonly announcesChange?: boolean
   /** The fields that were sent as `""`. */
   readonly cleared?: readonly string[]
@@ -143,6 +143,12 @@ function stampsOf(patient: JsonObject | undefined): Map<string, Stamp> {
     stamps.set(name!, { leads: source === 'registration', atMs: Number(atMs) || 0 })
   }
   return stamps
+}
+
+/** When registration last stated a field, by its own clock. 0 if it never has. */
+export function registeredMs(patient: JsonObject | undefined, field: string): number {
+  const stamp = stampsOf(patient).get(field)
+  return stamp?.leads ? stamp.atMs : 0
 }
 
 const updatedMs = (patient: JsonObject | undefined): number =>

@@ -28,6 +28,7 @@ async function open(t, senders = []) {
   })
   const signKeys = []
   const answers = {
+    chart_changes: { head: null, rows: [], originals: 0 },
     merge_accounts: {},
     merge_status: { history: [], changes: 0, kept: 1 },
     identity_account: { signKeys },
@@ -120,6 +121,38 @@ t.test('registration corrects, and what comes late still files', async (t) => {
   t.same(decodePatientFile(encodePatientFile(file)), file, 'a backup has the history')
   signKeys.push({ key: 'a' })
   t.equal(await who('A08', own(1), IDA, { minute: 50 }), 'mismatch', 'a claimed account')
+})
+
+t.test('a sender that may not correct leaves that to staff', async (t) => {
+  const { who, door } = await open(t)
+  const limited = (person, more) => who('A08', own(1), person, { mayCorrect: false, ...more })
+  const ida = await who('A04', own(1), IDA, { minute: 10 })
+  const redated = 'Marlow^Ida||19800201'
+  for (const person of [TOM, redated, 'Unknown||19800102'])
+    for (const minute of [5, 20]) t.equal(await limited(person, { minute }), 'correction-forbidden')
+  t.same((await door.identity(ida)).names, ['Ida Marlow'])
+  t.same(await limited('Brook^Ida||19800102', { minute: 21 }), ida, 'as in release 0.2.0')
+  t.same(await limited(redated, { minute: 30, decision: { account: ida } }), ida)
+  t.same(await limited(IDA, { minute: 25 }), ida, 'a late message with her former details')
+  t.equal(await limited(IDA, { minute: 40 }), 'correction-forbidden')
+  t.same((await door.identity(ida)).birthDates, ['1980-02-01'])
+})
+
+t.test('a stand-in does not hide from a merge who a patient was', async (t) => {
+  for (const standIn of ['Unknown||19551130', 'Hartog^Tom||19000101', 'Doe^John||19000101']) {
+    const { who } = await open(t)
+    await who('A04', own(1), IDA)
+    t.same(await who('A04', own(2), TOM), await who('A08', own(2), standIn))
+    for (const [event, kept, person, retired] of [
+      ['A40', 1, IDA, 2],
+      ['A40', 2, standIn, 1],
+      ['A47', 3, IDA, 2],
+    ])
+      t.equal(
+        await who(event, own(kept), person, { more: [`MRG|${own(retired)}`] }),
+        'merge-mismatch',
+      )
+  }
 })
 
 t.test('the settings name the registration system and the record numbers', async (t) => {
