@@ -3,7 +3,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { Hints, Spend } from '../conversion.ts'
 import { securityLabels } from './confidentiality.ts'
-import { identifier, identifierKey, type Identifier } from './datatypes.ts'
+import { identifier, identifierKey, spellingsOf, type Identifier } from './datatypes.ts'
 import { clearedPaths, toJson, type Element } from './json.ts'
 import { checkLimit, named, type Message, type Segment } from './message.ts'
 import { Times } from './times.ts'
@@ -95,7 +95,7 @@ export class Chart {
 
   #push(resourceType: string, id: string, body: Element, security: readonly Element[]): void {
     const meta = { lastUpdated: this.times.sent, security }
-    const resource = { resourceType, id, meta, ...body }
+    const resource = { resourceType, id, meta, ...withSpellings(body) }
     this.#entries.push(toJson({ fullUrl: `urn:uuid:${id}`, resource }, this.spend)!)
   }
 
@@ -103,6 +103,12 @@ export class Chart {
     this.spend(this.#scope.length + name.length)
     return uuidOf(this.#scope + name)
   }
+}
+
+function withSpellings(body: Element): Element {
+  const [masterIdentifier, local] = spellingsOf(body['masterIdentifier'] as Identifier | undefined)
+  const given = [body['identifier'], local].flat() as (Identifier | undefined)[]
+  return { ...body, masterIdentifier, identifier: given.flatMap(spellingsOf) }
 }
 
 /** A UUID with the layout of version 5, from SHA-256. */

@@ -63,6 +63,15 @@ export function universalUri(id: string): string | undefined {
   return /^https?:\/\/[\w.-]+(?:[:/][\w./:%-]*)?$/.test(id) ? id : undefined
 }
 
+/**
+ * The URI of an OID with three arcs, such as one under 2.25. FHIR's validator refuses shorter ones.
+ * Release 0.2.0 gave these a local URI, which stored records and consents have, so both are written.
+ */
+export function shortOidUri(id: string): string | undefined {
+  const oid = /^(?:urn:oid:)?(2\.[1-9]\d{1,9}\.(?:0|[1-9]\d{0,99}))$/.exec(id)?.[1]
+  return oid && `urn:oid:${oid}`
+}
+
 export function standardConcept(system: string, code: string | undefined): Element | undefined {
   return code === undefined ? undefined : { coding: [{ system: `${TERMINOLOGY}/${system}`, code }] }
 }
@@ -73,7 +82,9 @@ export function concept(value: Value, system = ''): Element | undefined {
     const code = value(at).replace(/\s+/g, ' ')
     if (code === '') return []
     const uri = systemUri(value(at + 2) || (at === 1 ? system : ''), code)
-    return { system: uri, code, display: uri?.startsWith(TERMINOLOGY) ? '' : value(at + 1) }
+    const own = { system: uri, code, display: uri?.startsWith(TERMINOLOGY) ? '' : value(at + 1) }
+    const oid = shortOidUri(value(at + 2))
+    return oid ? [{ ...own, system: oid }, own] : own
   })
   for (const to of mappedCodings(value, system)) {
     const isSent = coding.some((each) => each.system === to.system && each.code === to.code)

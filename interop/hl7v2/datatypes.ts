@@ -1,10 +1,13 @@
 /** Turns identifiers, names, addresses, phone numbers and quantities into FHIR's. */
 import { mappedUnit } from '../senders.ts'
-import { isStandardCode, localUri, standardConcept, universalUri } from './codes.ts'
+import { isStandardCode, localUri, shortOidUri, standardConcept, universalUri } from './codes.ts'
 import { Decimal, table, type Element } from './json.ts'
 import type { Value } from './message.ts'
 
+const OID = Symbol('second system')
+
 export type Identifier = {
+  readonly [OID]?: string
   readonly type: Element | undefined
   readonly system: string
   readonly value: string
@@ -24,7 +27,7 @@ export function identifier(cx: Value, facility: string, type = ''): Identifier |
   const kind = cx(5) || type
   const system =
     authorityUri(cx(4, 1), cx(4, 2)) ?? localUri('facility', facility, ...(kind ? [kind] : []))
-  return { type: identifierType(kind), system, value: cx(1) }
+  return { type: identifierType(kind), system, value: cx(1), ...secondSystem(cx(4, 1), cx(4, 2)) }
 }
 
 /** An EI: the number of an order or a document. */
@@ -35,7 +38,19 @@ export function entityIdentifier(
 ): Identifier | undefined {
   if (ei(1) === '') return undefined
   const system = authorityUri(ei(2), ei(3)) ?? localUri('facility', facility, type)
-  return { type: identifierType(type), system, value: ei(1) }
+  return { type: identifierType(type), system, value: ei(1), ...secondSystem(ei(2), ei(3)) }
+}
+
+function secondSystem(namespace: string, universalId: string): Pick<Identifier, typeof OID> {
+  const oid = shortOidUri(universalId || namespace)
+  return oid ? { [OID]: oid } : {}
+}
+
+/** The identifier under each of its systems, that of `shortOidUri` first. */
+export function spellingsOf(found: Identifier | undefined): Identifier[] {
+  if (found === undefined) return []
+  const { [OID]: system, ...local } = found
+  return system ? [{ ...local, system }, local] : [local]
 }
 
 export function identifierKey(found: Identifier | undefined): string | undefined {

@@ -15,6 +15,11 @@ export function clearedPaths(resource: Element): string[] {
   })
 }
 
+/** For an element with several sources: it is cleared if one is `""` and none has a value. */
+export function orCleared(value: unknown, ...sources: unknown[]): unknown {
+  return [value, sources].flat().includes(CLEARED) && toJson(value) === undefined ? CLEARED : value
+}
+
 export class Decimal {
   readonly text: string
 

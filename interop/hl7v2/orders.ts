@@ -4,12 +4,12 @@ import type { Chart } from './chart.ts'
 import { concept, conceptKey } from './codes.ts'
 import { RESTRICTED } from './confidentiality.ts'
 import { clinician, entityIdentifier, identifierKey, type Identifier } from './datatypes.ts'
-import { table, type Element } from './json.ts'
+import { orCleared, table, type Element } from './json.ts'
 import { cutBefore, cutOrders, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
 import { addObservations } from './observations.ts'
 import { addAdministrations, prescriptionOf } from './pharmacy.ts'
-import { priority, schedulesOf } from './schedule.ts'
+import { priority, scheduleCleared, schedulesOf } from './schedule.ts'
 
 /** HL7 table 0119: each request, its notice and its confirmation. */
 const statusByControl = table({
@@ -80,7 +80,7 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
   const isNew = NEW.test(control)
   const status =
     statusByControl(control) ?? statusByState(orc?.get(5) ?? '') ?? (isNew ? 'active' : 'unknown')
-  const group = orc && entityIdentifier(orc.first(4), chart.facility, 'group')
+  const group = orc && (orc.cleared(4) ?? entityIdentifier(orc.first(4), chart.facility, 'group'))
   const reason = orc && concept(orc.first(16))
   const detail = isDrug ? prescriptionOf(chart, order) : serviceOf(chart, order)
   const key = [
@@ -104,13 +104,25 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
     subject: chart.subject,
     encounter: chart.encounter,
     authoredOn: isNew && orc ? chart.times.dateTime(orc, 9) : undefined,
-    requester: (orc && clinician(orc.first(12))) ?? (obr && clinician(obr.first(16))),
+    requester: orCleared(
+      (orc && clinician(orc.first(12))) ?? (obr && clinician(obr.first(16))),
+      orc?.cleared(12),
+      obr?.cleared(16),
+    ),
     ...detail,
-    reasonCode: [
-      detail['reasonCode'],
-      diagnoses.map((dg1) => concept(dg1.first(3), dg1.get(2)) ?? { text: dg1.get(4) }),
-    ].flat(),
-    note: [detail['note'], notes.map((text) => ({ text }))].flat(),
+    reasonCode: orCleared(
+      [
+        detail['reasonCode'],
+        diagnoses.map((dg1) => concept(dg1.first(3), dg1.get(2)) ?? { text: dg1.get(4) }),
+      ].flat(),
+      diagnoses[0]?.cleared(3),
+    ),
+    note: orCleared(
+      [detail['note'], notes.map((text) => ({ text }))].flat(),
+      obr?.cleared(13),
+      named(own, 'NTE')[0]?.cleared(3),
+      !isDrug && orc?.cleared(16),
+    ),
   }
   const labels = diagnoses.some((dg1) => /^Y/i.test(dg1.get(18))) ? [RESTRICTED] : []
   chart.add(isDrug ? 'MedicationRequest' : 'ServiceRequest', key, request, labels, {
@@ -138,14 +150,18 @@ function serviceOf(chart: Chart, order: readonly Segment[]): Element {
     step?.period['start'] ?? (obr && (chart.times.dateTime(obr, 6) ?? chart.times.dateTime(obr, 7)))
   const once = step?.period['end']
     ? { occurrencePeriod: step.period }
-    : { occurrenceDateTime: start }
+    : {
+        occurrenceDateTime:
+          start ?? scheduleCleared(order, 3, 7) ?? obr?.cleared(6) ?? obr?.cleared(7),
+      }
   return {
-    category: [obr && concept(obr.first(24), 'HL70074')],
-    priority: step?.priority ?? priority(obr?.get(5) ?? ''),
+    category: obr?.cleared(24) ?? [obr && concept(obr.first(24), 'HL70074')],
+    priority:
+      step?.priority ?? priority(obr?.get(5) ?? '') ?? scheduleCleared(order, 9) ?? obr?.cleared(5),
     code: obr && concept(obr.first(4)),
     ...(step?.isRepeated ? { occurrenceTiming: step.timing } : once),
-    asNeededBoolean: step?.isAsNeeded || undefined,
-    reasonCode: obr?.all(31).map((reason) => concept(reason)),
+    asNeededBoolean: step?.isAsNeeded || scheduleCleared(order, 3),
+    reasonCode: obr?.cleared(31) ?? obr?.all(31).map((reason) => concept(reason)),
     note: [{ text: step?.condition }, { text: step?.text }],
   }
 }

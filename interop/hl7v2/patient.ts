@@ -3,7 +3,7 @@ import type { PatientFacts, PatientNumbers } from '../conversion.ts'
 import { isListedIn, roleOfType, rolesOf } from '../fhir/patient-numbers.ts'
 import { patientIdentifiers, type Chart } from './chart.ts'
 import { concept } from './codes.ts'
-import { address, humanName, identifier, identifierKey, telecom } from './datatypes.ts'
+import { address, humanName, identifier, identifierKey, spellingsOf, telecom } from './datatypes.ts'
 import { table, toJson, type Element } from './json.ts'
 import { checkLimit, named, type Message, type Segment } from './message.ts'
 
@@ -92,8 +92,15 @@ function numbersIn(segment: Segment, chart: Chart): PatientNumbers {
       if (found === undefined) return []
       const typed = cx(5) || at > 0 ? roleOfType(cx(5).toUpperCase()) : undefined
       const isBorrowed = cx(1) === borrowed[1] || (cx(1) === borrowed[0] && typed !== 'record')
-      const isListed = isListedIn(cx.sender.recordNumbers, cx(4, 1), cx(4, 2), found.system)
-      return { identifier: found, role: hasOwn && isBorrowed ? 'shared' : typed, isListed } as const
+      const spellings = spellingsOf(found).reverse()
+      const systems = spellings.map(({ system }) => system)
+      const isListed = isListedIn(cx.sender.recordNumbers, cx(4, 1), cx(4, 2), ...systems)
+      const role = hasOwn && isBorrowed ? 'shared' : typed
+      // The local spelling decides: release 0.2.0 may have enrolled a patient once under each.
+      const lesser = { role: role === 'shared' ? role : 'secondary', isListed: false } as const
+      return spellings.map(
+        (each, i) => ({ identifier: each, role, isListed, ...(i > 0 && lesser) }) as const,
+      )
     }),
   )
   return { identifiers: numbers.map((each) => each.identifier), roles: rolesOf(numbers) }

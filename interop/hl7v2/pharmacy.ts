@@ -5,7 +5,7 @@ import { clinician, identifierKey, quantity, type Identifier } from './datatypes
 import { table, toJson, type Element } from './json.ts'
 import { cutBefore, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
-import { perTime, schedulesOf, type Schedule } from './schedule.ts'
+import { perTime, scheduleCleared, schedulesOf, type Schedule } from './schedule.ts'
 
 /** The dose's minimum, maximum and unit follow the drug. A unit follows each other amount. */
 const FIELDS = {
@@ -66,15 +66,23 @@ export function prescriptionOf(chart: Chart, order: readonly Segment[]): Element
   const refills = rx.get(at.refills)
   return {
     ...medicationOf(drug, named(own, 'RXC')),
-    priority: steps[0]?.priority,
-    reasonCode: rx.all(at.reason).map((reason) => concept(reason)),
+    priority: steps[0]?.priority ?? scheduleCleared(own, 9),
+    reasonCode: rx.cleared(at.reason) ?? rx.all(at.reason).map((reason) => concept(reason)),
     dosageInstruction: steps.length > 0 ? steps.map(dosage) : [dosage()],
+    // Only for the update rules: none of these reaches the JSON.
+    dosage: {
+      route: rxr?.cleared(1),
+      site: rxr?.cleared(2),
+      timing: scheduleCleared(own, 3),
+      dose: rx.cleared(at.drug + 1),
+      text: at.instructions.map((field) => rx.cleared(field)).find(Boolean),
+    },
     dispenseRequest: {
-      numberOfRepeatsAllowed: /^\d{1,4}$/.test(refills) ? Number(refills) : undefined,
-      quantity: quantity(rx.get(at.dispense), rx.first(at.dispense + 1)),
+      numberOfRepeatsAllowed: /^\d{1,4}$/.test(refills) ? Number(refills) : rx.cleared(at.refills),
+      quantity: rx.cleared(at.dispense) ?? quantity(rx.get(at.dispense), rx.first(at.dispense + 1)),
     },
     substitution:
-      rxo && /^[NGT]$/.test(rxo.get(9)) ? { allowedBoolean: rxo.get(9) !== 'N' } : undefined,
+      rxo && /^[NGT]$/.test(rxo.get(9)) ? { allowedBoolean: rxo.get(9) !== 'N' } : rxo?.cleared(9),
   }
 }
 

@@ -56,6 +56,16 @@ export function schedulesOf(chart: Chart, segments: readonly Segment[]): Schedul
   return steps.map((parts) => scheduleOf(chart, parts))
 }
 
+/** Whether any of these fields of TQ1, or a whole TQ field, was sent as `""`. */
+export function scheduleCleared(
+  segments: readonly Segment[],
+  ...fields: number[]
+): symbol | undefined {
+  return [...fields.map((field) => ['TQ1', field] as const), ...TQ_FIELDS]
+    .map(([name, field]) => named(segments, name)[0]?.cleared(field))
+    .find(Boolean)
+}
+
 /** The time over which an amount is given, such as `H2`, in words. */
 export function perTime(written: string): string {
   const [, unit = '', length] = /^([SMHDWL])(\d+)$/.exec(written) ?? []

@@ -2,7 +2,7 @@
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Hints } from '../conversion.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
-import { shareDosage } from './dosage.ts'
+import { clearDosage, shareDosage } from './dosage.ts'
 import { isValue, msOf, numberOf, textAt, typeOf, valueOf } from './elements.ts'
 import { fieldOf, isPlaceholder, join, split, type Fields } from './fields.ts'
 import { originOf } from './keys.ts'
@@ -59,6 +59,8 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
       if (!given.has(name) && !name.startsWith('facts.')) cleared.add(name)
   }
   if (!isSnapshot && !cleared.has('unit')) shareUnit(fields, given)
+  clearDosage(fields, (part) => cleared.has(part) && wins('dosageInstruction'))
+  clearDosage(given, (part) => stamps.has(part) && !wins(part))
   if (!isSnapshot && originOf(resource) === 'message') shareDosage(fields, given)
   for (const name of tiedToValue(fields, given)) {
     if (!wins('value')) given.delete(name)

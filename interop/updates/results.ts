@@ -1,6 +1,6 @@
 /** Finds the records that the results, attachments and specimens of one report continue. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { CANDIDATES_MAX, type Draft, type Item } from './draft.ts'
+import { CANDIDATES_MAX, isMarked, type Draft, type Item } from './draft.ts'
 import {
   citedIds,
   codeOf,
@@ -16,6 +16,7 @@ import {
 } from './elements.ts'
 import { codeKey, instanceKeys, timeKey } from './keys.ts'
 import { inferState, stampOf } from './merge.ts'
+import { hasOwnTime, isChange, isCorrected, relate } from './series.ts'
 import { digestOf, stateOf, withState, type State } from './state.ts'
 import { compareStamps, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -46,7 +47,7 @@ export async function identifyResults(
   const inherited = groupBy(await inheritedResults(draft, parent?.stored), codeOf)
   const setIds = new Set(items.map(({ state }) => state.setId))
   const byNumber = groupBy(items, ({ resource, state }) =>
-    instanceKeys(state.group!, resource).join(),
+    instanceKeys(state.group!, resource).at(-1),
   )
   for (const [key, [item, twin]] of byNumber) {
     const [named, second] = key && !twin ? await draft.find('Observation', [key], 2) : []
@@ -97,18 +98,17 @@ async function candidatesFor(
   const ofCode = [...old, ...(await draft.find(type, [codeKey(group, resource)], EQUALS_MAX))]
   const others = ofCode.filter(isOpen)
   const isSeries = new Set(others.map(timeOf)).size > 1
+  const relation = (each: Resource): string => relate(item, each, parent.resource)
   const doubts = ofCode.filter((each) => {
     const isAdvance = isChange(item) || (item.stamp.rank ?? 0) > (rankOf(each) ?? RANK.final)
-    if (isOpen(each)) return isAdvance && !(isSeries && hasOwnTime(item))
+    if (isOpen(each) && isSeries && !hasOwnTime(item)) return isAdvance
+    if (isOpen(each))
+      return (!isSeries || (isMarked(each) && isChange(item))) && relation(each) !== 'series'
     return isAdvance && isSameTime(resource, each) && !state.subId !== !stateOf(each)?.subId
   })
   for (const each of equals) each.doubts = doubts
-  return isSeries ? [] : others.filter((each) => mayMove(item, each, parent.resource))
+  return isSeries ? [] : others.filter((each) => relation(each) === 'versions')
 }
-
-const isCorrected = (result: Resource): boolean => (rankOf(result) ?? 0) >= RANK.corrected
-const hasOwnTime = ({ hints }: Item): boolean => !hints.defaults?.includes('effectiveDateTime')
-const isChange = ({ hints, resource }: Item): boolean => hints.isChange || isCorrected(resource)
 
 function take(draft: Draft, item: Item, stored: Resource): void {
   item.stored = stored
@@ -151,26 +151,6 @@ async function oldCandidates(
     ids.filter((id) => !listedIds.has(id)),
   )
   return [...own, ...unlisted.filter((each) => !stateOf(each) && isSameTime(resource, each))]
-}
-
-/** Whether two times can be of one result, because one is absent or is the time of reporting. */
-function mayMove(item: Item, other: Resource, report: Resource): boolean {
-  const { resource } = item
-  const rank = (each: Resource): number => rankOf(each) ?? RANK.final
-  if (!hasOwnTime(item) || !stampOf(other, 'effective'))
-    return isChange(item) || rank(resource) !== rank(other) || valueOf(resource) === valueOf(other)
-  const isLater = Date.parse(timeOf(resource)) > Date.parse(timeOf(other))
-  const [first, second] = isLater ? [other, resource] : [resource, other]
-  if (isVitalSign(other) || stateOf(other)?.keepsTime || second['status'] === 'cancelled')
-    return false
-  if (isCorrected(second) || rank(first) === RANK.registered) return rank(second) >= rank(first)
-  // A series usually begins at OBR-7, and a time of reporting comes after it.
-  const isReported = timeOf(report) !== '' && !isSameTime(first, report)
-  return (
-    isReported &&
-    rank(first) < RANK.final &&
-    (rank(second) === RANK.final || !first['valueQuantity'])
-  )
 }
 
 /** Pairs results that agree in code, OBX-4 and time, from the strongest evidence to the weakest. */

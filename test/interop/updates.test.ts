@@ -49,8 +49,45 @@ const IN_ANY_ORDER: Story[] = [
   ],
   [
     'OBX-14 as the time of reporting',
-    ['P', 'F', 'C'].map((status, i) => lab(2 + i, `${i}`, status, { 14: at(2 + i) })),
+    ['P', 'F', 'C'].map((status, i) =>
+      lab(2 + i, `${i}`, status, { 14: at(2 + i) }, { 22: at(2 + i) }),
+    ),
     { Observation: ['2 corrected'] },
+  ],
+  ...[
+    ['P', 'F', '5 preliminary ?', '9 final ?'],
+    ['F', 'C', '5 final ?', '9 corrected ?'],
+    ['F', 'W', '5 final ?', '9 entered-in-error ?'],
+    ['F', 'P', '5 final', '9 preliminary'],
+  ].map(([first, second, ...Observation]): Story => [
+    `${first}, then ${second} with a later OBX-14`,
+    [lab(3, '5', first, { 14: at(2) }), lab(7, '9', second, { 14: at(6) })],
+    { Observation },
+  ]),
+  ...[
+    ['5', 'F'],
+    ['', 'U'],
+  ].map(([value, status]): Story => [
+    `${status} confirms a value under a later OBX-14`,
+    [lab(3, '5', 'P', { 14: at(2) }), lab(7, value, status, { 14: at(6) })],
+    { Observation: ['5 final'] },
+  ]),
+  [
+    'a correction that is stamped as it is sent',
+    [lab(2, '5', 'F', { 14: at(2) }), lab(6, '9', 'C', { 14: at(6) })],
+    { Observation: ['9 corrected'] },
+  ],
+  [
+    'the stages of a culture',
+    ['none', 'rods', 'coli'].map((value, i) =>
+      lab(5 + i, value, 'PPF'[i], { 14: at(2 + i) }, { 24: 'MB' }),
+    ),
+    { Observation: ['coli final'] },
+  ],
+  [
+    'a reading after a final one without OBX-14',
+    [lab(2, '5', 'F'), lab(7, '9', 'P', { 14: at(6) })],
+    { Observation: ['5 final', '9 preliminary'] },
   ],
   [
     'a correction without times',
@@ -453,6 +490,62 @@ t.test('OUL gives each order its results and its specimen', async (t) => {
       chart.list('Specimen').map(({ id }) => `urn:uuid:${id}`),
     )
   }
+})
+
+t.test('"" clears the fields of an order, and an absent field stays', async (t) => {
+  const ORC = { 4: 'G1', 12: '7^Ash' }
+  const cases = {
+    ServiceRequest: [
+      { ORC, OBR: { 5: 'S', 6: at(4), 13: 'Fasting', 24: 'CH', 31: 'R53' } },
+      'category note occurrenceDateTime priority reasonCode requester requisition',
+    ],
+    MedicationRequest: [
+      {
+        ORC,
+        TQ1: { 3: 'BID', 9: 'S' },
+        RXO: { 2: '5', 7: '^With food', 9: 'N', 11: '20', 13: '2', 20: 'R52' },
+        NTE: { 3: 'Check' },
+        RXR: { 1: 'PO' },
+      },
+      'dispenseRequest dosageInstruction groupIdentifier note priority reasonCode requester substitution',
+    ],
+  }
+  const fixed = { ORC: { 1: 'XO', 2: 'P1' }, OBR: { 4: 'PANEL' }, RXO: { 1: 'DRUG' } }
+  for (const [type, [segments, names]] of Object.entries(cases)) {
+    const [full, absent, cleared] = [undefined, '', '""'].map((text, hour) => {
+      const written = Object.entries(segments).map(([name, fields]) => {
+        const values = Object.entries(fields).map(([field, value]) => [field, text ?? value])
+        return segment(name, { ...Object.fromEntries(values), ...fixed[name] })
+      })
+      return sent('ORM^O01', hour, ...written)
+    })
+    const left = async (...inputs) => {
+      const chart = new MemoryChart()
+      await chart.send(...inputs)
+      return names
+        .split(' ')
+        .filter((name) => name in chart.list(type)[0])
+        .join(' ')
+    }
+    t.same(
+      [await left(full, absent), await left(full, cleared), await left(cleared, full)],
+      [names, '', ''],
+      type,
+    )
+  }
+})
+
+t.test('a three-arc OID is a system, and continues what has only its local name', async (t) => {
+  const chart = new MemoryChart()
+  const under = (oid, ...version) =>
+    lab(...version, {}, { 3: `F1^Lab^${oid}` }).replace(/B-100[^|]*/, `B-100^^^Main&${oid}`)
+  await chart.send(under('', 2, '1', 'F'), under('2.25.81', 3, '2', 'C'))
+  t.same(lines(chart, 'Observation'), ['2 corrected'])
+  for (const [type, name] of Object.entries({ Patient: 'Main', DiagnosticReport: 'Lab' }))
+    t.same(
+      chart.list(type).flatMap(({ identifier }) => identifier.map(({ system }) => system).sort()),
+      ['urn:oid:2.25.81', `urn:stele:hl7v2:authority:${name}`],
+    )
 })
 
 t.test('a decimal keeps its digits through a merge', async (t) => {

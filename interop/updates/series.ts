@@ -1,0 +1,72 @@
+/** Tells whether results of one report and code, but of two times, are versions or a series. */
+import type { Item } from './draft.ts'
+import { isSameTime, isVitalSign, msOf, textAt, timeOf, valueOf } from './elements.ts'
+import { stampOf } from './merge.ts'
+import { stateOf, type Stamp } from './state.ts'
+import { RANK, rankOf } from './versions.ts'
+import type { Resource } from './view.ts'
+
+type Relation = 'versions' | 'series' | 'unknown'
+
+interface Reading {
+  readonly resource: Resource
+  readonly stamp: Stamp
+  readonly rank: number
+  readonly atMs: number
+}
+
+const MINUTE_MS = 60_000
+/** OBR-24 of cultures, pathology and imaging, which report in stages on one specimen or study. */
+const IN_STAGES = /^(?:MB|MCB|MYC|CP|SP|CT|NMR|RAD|RUS|RX)$/
+
+export const isCorrected = (result: Resource): boolean => (rankOf(result) ?? 0) >= RANK.corrected
+export const hasOwnTime = ({ hints }: Item): boolean =>
+  !hints.defaults?.includes('effectiveDateTime')
+export const isChange = ({ hints, resource }: Item): boolean =>
+  hints.isChange || isCorrected(resource)
+
+function readingOf(resource: Resource, stamp: Stamp = {}): Reading {
+  const rank = rankOf(resource) ?? RANK.final
+  return { resource, stamp, rank, atMs: Date.parse(timeOf(resource)) }
+}
+
+export function relate(item: Item, stored: Resource, report: Resource): Relation {
+  const own = readingOf(item.resource, item.stamp)
+  const other = readingOf(stored, stampOf(stored, 'effective') ?? stampOf(stored, 'status'))
+  const [first, second] = own.atMs > other.atMs ? [other, own] : [own, other]
+  if (!hasOwnTime(item) || !stampOf(stored, 'effective')) {
+    const wasFinal = first.rank >= RANK.final && second.atMs > (reportedMs(first) ?? Infinity)
+    const isRepeat = own.rank !== other.rank || valueOf(own.resource) === valueOf(stored)
+    const isNext = wasFinal && second.rank < RANK.corrected
+    return isChange(item) || (isRepeat && !isNext) ? 'versions' : 'series'
+  }
+  const mayMove =
+    !isVitalSign(stored) && !stateOf(stored)?.keepsTime && second.resource['status'] !== 'cancelled'
+  if (mayMove && continues(first, second, report)) return 'versions'
+  return isChange(item) || (mayMove && second.rank > first.rank) ? 'unknown' : 'series'
+}
+
+const reportedMs = ({ stamp }: Reading): number | undefined => stamp.recorded ?? stamp.sent
+
+/** A higher status alone shows nothing: the next reading of a series may have one too. */
+function continues(first: Reading, second: Reading, report: Resource): boolean {
+  const [before, after] = [valueOf(first.resource), valueOf(second.resource)]
+  if (first.rank === RANK.registered && !before) return true
+  const isCorrection = second.rank >= RANK.corrected
+  const isAdvance = second.rank > first.rank
+  const isStage = first.rank < RANK.final && !first.resource['valueQuantity']
+  if (second.rank < first.rank || !(isAdvance || isCorrection || isStage)) return false
+  if (isAdvance && (after ? after === before : !isCorrection)) return true
+  // A series usually begins at OBR-7, and a time of reporting comes after it.
+  if (timeOf(report) === '' || isSameTime(first.resource, report)) return false
+  // A meter sends a reading at once, but not its correction, so MSH-7 counts only for that.
+  const isTimeOfReporting = (each: Reading): boolean =>
+    [
+      msOf(textAt(each.resource, 'issued')),
+      isCorrection ? reportedMs(each) : each.stamp.recorded,
+    ].some((ms) => ms !== undefined && Math.abs(ms - each.atMs) < MINUTE_MS)
+  return (
+    IN_STAGES.test(textAt(report, 'category.coding.code')) ||
+    [first, second].every(isTimeOfReporting)
+  )
+}
