@@ -13,6 +13,7 @@ import { mergeVersion, stampOf } from './merge.ts'
 import { amendRequest, settleMembers, settleRequest, targetsOf } from './orders.ts'
 import { mergePatient } from './patient.ts'
 import { identifyResults } from './results.ts'
+import { seriesKeys } from './series.ts'
 import { digestOf, withState } from './state.ts'
 import { compareStamps, rankOf } from './versions.ts'
 import type { ChartView, Resource, Update } from './view.ts'
@@ -89,8 +90,9 @@ function itemOf(converted: Resource, conversion: Conversion): Item {
 
 /** A converter lists what is cited before what cites it, but a result's identity needs its report's. */
 async function identifyAll(draft: Draft, items: readonly Item[], ids: Ids): Promise<void> {
-  const place = async ({ resource, stored }: Item): Promise<void> => {
-    ids.set(idOf(resource), stored ? idOf(stored) : await draft.freeId(resource))
+  const place = async (item: Item): Promise<void> => {
+    const { resource, stored } = item
+    ids.set(idOf(resource), stored ? idOf(stored) : await draft.freeId(resource, seriesKeys(item)))
     if (stored) draft.taken.add(idOf(stored))
   }
   const keys = items.flatMap(({ resource }) => [

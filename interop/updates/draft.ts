@@ -61,11 +61,16 @@ export class Draft {
     return idUnder ? this.#numbers.map(idUnder) : [idOf(resource)]
   }
 
-  /** The converter's id, or else one of the same layout that no record has. */
-  async freeId(resource: Resource): Promise<string> {
+  /**
+   * The converter's id, or else one of the same layout that no record has. A closed record's id is
+   * what keeps its later versions out, so that is passed over only if `keys` show another thing.
+   */
+  async freeId(resource: Resource, keys?: readonly string[]): Promise<string> {
     let id = idOf(resource)
     let salt = timeOf(resource)
-    while (this.taken.has(id) || (await this.view.get(`${typeOf(resource)}/${id}`))) {
+    const isUsed = async (name: string): Promise<boolean> =>
+      Boolean((await this.view.get(name)) ?? (keys && this.view.isRetired?.(name, keys)))
+    while (this.taken.has(id) || (await isUsed(`${typeOf(resource)}/${id}`))) {
       const hex = sha256Hex(Buffer.from(id + salt))
       id = hex.slice(0, 8) + id.slice(8, 24) + hex.slice(8, 20)
       salt = JSON.stringify(resource)

@@ -11,7 +11,7 @@ import {
   typeOf,
 } from './elements.ts'
 import { valuesAt } from '../fhir/json.ts'
-import { stateOf } from './state.ts'
+import { digestOf, stateOf } from './state.ts'
 import type { Resource } from './view.ts'
 
 const NUMBERS_MAX = 8
@@ -66,6 +66,10 @@ export function identityKeys(resource: Resource): string[] {
     return [...numbers, codeKey(visitKey(resource), resource)]
   return numbers
 }
+
+/** For a record of which some version had the key. */
+export const stillHasKey = (resource: Resource, key: string): boolean =>
+  keysOf(resource).includes(key) || String(stateOf(resource)?.formerKeys).includes(digestOf(key))
 
 export function keysOf(resource: Resource): string[] {
   const [type, origin] = [typeOf(resource), originOf(resource)]

@@ -2,7 +2,7 @@
 import { valuesAt } from '../fhir/json.ts'
 import { distinct, type Draft, type Item } from './draft.ts'
 import { idOf, statusConcept, textAt, typeOf } from './elements.ts'
-import { numberKeys, originOf, replacedKeys, visitKey } from './keys.ts'
+import { numberKeys, replacedKeys, visitKey } from './keys.ts'
 import { ALL_FIELDS, stampOf } from './merge.ts'
 import { stateOf } from './state.ts'
 import { compareStamps, newest } from './versions.ts'
@@ -38,9 +38,9 @@ function deniedBy(allergy: Resource): string | undefined {
   )
 }
 
-const isActive = (allergy: Resource): boolean =>
-  textAt(allergy, 'clinicalStatus.coding.code') === 'active' &&
-  textAt(allergy, 'verificationStatus.coding.code') !== 'refuted'
+export const isActive = (allergy: Resource): boolean =>
+  /^(?:active)?$/.test(textAt(allergy, 'clinicalStatus.coding.code')) &&
+  !/refuted|entered-in-error/.test(textAt(allergy, 'verificationStatus.coding.code'))
 
 /** `items` are the merged resources of one type. */
 export async function settleList(draft: Draft, items: readonly Item[]): Promise<void> {
@@ -73,7 +73,7 @@ async function dropUnlisted(draft: Draft, type: string, items: readonly Item[]):
   }
 }
 
-async function endDenials(draft: Draft, items: readonly Item[]): Promise<void> {
+export async function endDenials(draft: Draft, items: readonly Item[]): Promise<void> {
   const all = [
     ...(await draft.view.all('AllergyIntolerance')),
     ...items.map((item) => item.resource),
@@ -88,7 +88,7 @@ async function endDenials(draft: Draft, items: readonly Item[]): Promise<void> {
         : ['any', ...(each['category'] ? valuesAt(each, 'category') : ['unknown'])],
     ),
   )
-  for (const each of active.filter(originOf)) {
+  for (const each of active) {
     const denied = deniedBy(each)
     if (!denied || !(categories.has(denied) || categories.has('unknown'))) continue
     draft.put({ ...each, ...INACTIVE }, each)

@@ -1,4 +1,5 @@
 /** Carries a change from an order to its reports, and from a report to its results. */
+import { valuesAt } from '../fhir/json.ts'
 import { CANDIDATES_MAX, distinct, type Draft, type Item } from './draft.ts'
 import { citedIds, codeOf, idOf, isEqual, isVitalSign, timeOf, typeOf } from './elements.ts'
 import { isSameOrder } from './identity.ts'
@@ -14,7 +15,7 @@ const RESULTS_MAX = 200
 const isBare = (request: Resource): boolean =>
   typeOf(request) === 'ServiceRequest' && !codeOf(request)
 
-async function findOfOrder(
+export async function findOfOrder(
   draft: Draft,
   type: string,
   order: Resource,
@@ -69,7 +70,7 @@ async function cancelReports(draft: Draft, order: Resource, stamp: Stamp): Promi
   }
 }
 
-async function membersOf(draft: Draft, parent: Resource): Promise<Resource[]> {
+export async function membersOf(draft: Draft, parent: Resource): Promise<Resource[]> {
   const keys = [digestOf(idOf(parent))]
   const lists = ['Observation', 'DocumentReference', 'DiagnosticReport'].map((type) =>
     draft.find(type, keys),
@@ -123,8 +124,15 @@ async function listResults(
   members: readonly Item[],
 ): Promise<void> {
   const [before, given] = [citedIds(stored, 'result'), citedIds(item.resource, 'result')]
+  // A FHIR write may have added results, which it cites in its own way.
+  const cited = new Map(
+    ['result', 'specimen'].flatMap((path) => {
+      const references = valuesAt(stored, path)
+      return citedIds(stored, path).map((id, at) => [id, references[at]] as const)
+    }),
+  )
   const cite = (ids: readonly string[]): unknown =>
-    ids.length > 0 ? ids.map((id) => ({ reference: `urn:uuid:${id}` })) : undefined
+    ids.length > 0 ? ids.map((id) => cited.get(id) ?? { reference: `urn:uuid:${id}` }) : undefined
   const group = digestOf(idOf(stored))
   const hasParts = (await draft.find('DiagnosticReport', [group], 1)).length > 0
   const fresh = new Set(members.flatMap((each) => (each.stored ? [] : idOf(each.resource))))
@@ -160,7 +168,7 @@ async function listResults(
     const part = { ...report, result: cite(ids.filter((id) => !fresh.has(id))) }
     // Once unlisted, they can be found only by their keys.
     for (const each of await inheritedResults(draft, stored)) draft.put(draft.current(each))
-    draft.put(withState({ ...part, id: await draft.freeId(part) }, { ...stateOf(report), group }))
+    draft.put(withState({ ...part, id: await draft.freeId(part, []) }, { ...stateOf(report), group }))
     ids = ids.filter((id) => fresh.has(id))
   }
   draft.put({ ...report, specimen, result: cite(ids) })

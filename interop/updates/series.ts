@@ -1,6 +1,7 @@
 /** Tells whether results of one report and code, but of two times, are versions or a series. */
 import type { Item } from './draft.ts'
-import { isSameTime, isVitalSign, msOf, textAt, timeOf, valueOf } from './elements.ts'
+import { isSameTime, isVitalSign, msOf, textAt, timeOf, typeOf, valueOf } from './elements.ts'
+import { identityKeys, instanceKeys, timeKey } from './keys.ts'
 import { stampOf } from './merge.ts'
 import { stateOf, type Stamp } from './state.ts'
 import { RANK, rankOf } from './versions.ts'
@@ -24,6 +25,17 @@ export const hasOwnTime = ({ hints }: Item): boolean =>
   !hints.defaults?.includes('effectiveDateTime')
 export const isChange = ({ hints, resource }: Item): boolean =>
   hints.isChange || isCorrected(resource)
+
+/** What sets it apart from the others of its series, to which the converter gives the same id. */
+export function seriesKeys(item: Item): string[] | undefined {
+  const { resource, state } = item
+  // A change may be of a closed result, whatever its time.
+  if (isChange(item)) return undefined
+  if (!timeOf(resource)) return isVitalSign(resource) ? [] : undefined
+  if (state.group) return [timeKey(state.group, resource), ...instanceKeys(state.group, resource)]
+  const keys = typeOf(resource) === 'DiagnosticReport' ? identityKeys(resource) : []
+  return keys.length > 0 ? keys : undefined
+}
 
 function readingOf(resource: Resource, stamp: Stamp = {}): Reading {
   const rank = rankOf(resource) ?? RANK.final

@@ -30,6 +30,8 @@ export type State = Optional<{
   subId: string
   group: string
   rival: string
+  /** Digests of the keys that it lost when a FHIR write changed its code or time. */
+  formerKeys: string
   setId: number
   keepsSetIds: boolean
   /** A correction left its time as it was, so that is no time of reporting. */

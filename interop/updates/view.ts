@@ -10,7 +10,11 @@ export interface ChartView {
   get(reference: string): Promise<Resource | undefined>
   /** Those for which `keysOf` gives the key. With a limit, only the newest so many. */
   find(type: string, key: string, limit?: number): Promise<readonly Resource[]>
-  /** Only for Patient and AllergyIntolerance. */
+  /** Whether a withdrawn or erased record has this `Type/id`, and is known to have none of the keys. */
+  isRetired?(reference: string, keys: readonly string[]): boolean
+  /** The version before the current one. */
+  previous?(reference: string): Promise<Resource | undefined>
+  /** For Patient and AllergyIntolerance, and for the reports when a FHIR write cancels one. */
   all(type: string): Promise<readonly Resource[]>
 }
 

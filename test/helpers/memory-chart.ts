@@ -4,13 +4,13 @@ import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import type { Senders } from '../../interop/senders.ts'
 import { applyUpdate } from '../../interop/updates/apply.ts'
-import { keysOf } from '../../interop/updates/keys.ts'
+import { keysOf, stillHasKey } from '../../interop/updates/keys.ts'
 import type { ChartView, Resource, Update } from '../../interop/updates/view.ts'
 
 export class MemoryChart implements ChartView {
   /** How many resources the rules have read. */
   reads = 0
-  readonly records = new Map<string, { text: string; type: string; keys: string[] }>()
+  readonly records = new Map<string, { text: string; type: string; keys: string[]; before?: string }>()
   readonly #senders: Senders
 
   constructor(senders: Senders = []) {
@@ -20,8 +20,11 @@ export class MemoryChart implements ChartView {
   store(resources: readonly Resource[]): void {
     for (const each of resources) {
       const [type, text] = [String(each.resourceType), JSON.stringify(each)]
+      const last = this.records.get(`${type}/${each.id}`)
+      const now = JSON.parse(text)
+      const keys = [...new Set([...keysOf(now), ...(last?.keys ?? []).filter((key) => stillHasKey(now, key))])]
       this.records.delete(`${type}/${each.id}`)
-      this.records.set(`${type}/${each.id}`, { text, type, keys: keysOf(JSON.parse(text)) })
+      this.records.set(`${type}/${each.id}`, { text, type, keys, before: last?.text })
     }
   }
 
@@ -44,6 +47,11 @@ export class MemoryChart implements ChartView {
 
   async get(reference: string) {
     return this.records.has(reference) ? this.#read(this.records.get(reference)) : undefined
+  }
+
+  async previous(reference: string) {
+    const text = this.records.get(reference)?.before
+    return text && this.#read({ text })
   }
 
   async find(type: string, key: string, limit = Infinity) {

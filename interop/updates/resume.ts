@@ -1,0 +1,52 @@
+/** Lets messages and documents continue a converted record that a FHIR write has replaced. */
+import { isDeepStrictEqual } from 'node:util'
+import { valuesAt } from '../fhir/json.ts'
+import { idOf, msOf, numberOf, textAt } from './elements.ts'
+import { split } from './fields.ts'
+import { keysOf } from './keys.ts'
+import { inferState } from './merge.ts'
+import { digestOf, stateOf, withState, type Stamp } from './state.ts'
+import { newest, RANK, rankOf } from './versions.ts'
+import type { Resource } from './view.ts'
+import { factsOf } from './visits.ts'
+
+/** A FHIR write comes just after the last message: the gateway's clock is not the sender's. */
+export function stampAfter(converted: Resource, written: Resource): Stamp {
+  const last = newest(inferState(converted).written?.map(([stamp]) => stamp) ?? []) ?? {}
+  const issued = written['issued'] === converted['issued'] ? 0 : msOf(textAt(written, 'issued'))
+  const recorded = Math.max(issued ?? 0, last.recorded ?? 0) || undefined
+  return { ...last, rank: rankOf(written), recorded, sent: last.sent && last.sent + 1 }
+}
+
+/** The content of `written`, with the id, numbers and state of the last version that the rules made. */
+export function resume(written: Resource, converted: Resource): Resource {
+  const numbers = [converted, written].flatMap((each) => valuesAt(each, 'identifier'))
+  const identifier = [...new Map(numbers.map((each) => [numberOf(each), each])).values()]
+  const resource = { ...written, id: idOf(converted), ...(numbers.length > 0 && { identifier }) }
+  const state = stateOf(converted)
+  if (state === undefined) {
+    const lastUpdated = textAt(converted, 'meta.lastUpdated') || undefined
+    return { ...resource, meta: { ...(written['meta'] as Resource), lastUpdated } }
+  }
+  const facts = state.facts && written['status'] !== converted['status'] ? factsOf(written) : state.facts
+  const [before, after] = [split({ ...converted, facts: state.facts }), split({ ...resource, facts })]
+  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (name) => !isDeepStrictEqual(before.get(name), after.get(name)),
+  )
+  const stamp = stampAfter(converted, written)
+  // The new status vouches for the value too.
+  if (changed.includes('status') && stamp.rank !== RANK.void && after.has('value')) changed.push('value')
+  const rest = (state.written ?? []).map(([at, names]): [Stamp, string[]] => [
+    at,
+    names.filter((name) => !changed.includes(name)),
+  ])
+  const keys = keysOf(withState(resource, state))
+  const lost = keysOf(converted).filter((key) => !keys.includes(key))
+  return withState(resource, {
+    ...state,
+    facts,
+    written: [...rest, [stamp, changed]],
+    cancelled: changed.includes('status') && stamp.rank === RANK.void ? stamp : state.cancelled,
+    formerKeys: lost.map(digestOf).join() || state.formerKeys,
+  })
+}
