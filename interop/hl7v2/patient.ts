@@ -63,7 +63,7 @@ export function addPatient(chart: Chart, message: Message): PatientFacts {
   return {
     leads: message.header.type === 'ADT' || message.sender.registration === true,
     time: (evn && times.instant(evn, 2)) ?? times.sent,
-    announcesChange: chart.event === 'A31',
+    announcesChange: chart.event === 'A08' || chart.event === 'A31',
     cleared,
     numbers: numbersIn(pid, chart),
     others: others.map((segment) => numbersIn(segment, chart)),

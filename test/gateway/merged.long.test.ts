@@ -277,14 +277,10 @@ await t.test('staff undo the merge, and the next request shows two patients', LO
   t.match(await run('unmerge', old.number, kept.number, '--yes'), { code: 0, stdout: /separate/ })
   t.match((await run('merges')).stdout, / merge +Development system .* unmerge +\w+ Adler/s)
   for (const member of [1, 2]) {
-    t.same(
-      await results(member, kept),
-      ids([kept.result, late]),
-      'new records went to the survivor',
-    )
-    t.match(await all(member, `Observation?patient=${old.id}`), [
-      { id: old.result.id, subject: { reference: old.reference } },
-    ])
+    t.same(await results(member, kept), [kept.result.id])
+    const own = await all(member, `Observation?patient=${old.id}`)
+    t.same(ids(own), ids([old.result, late]), 'a claimed account keeps what is sent for it')
+    for (const { subject } of own) t.equal(subject.reference, old.reference)
     for (const { reference, number } of [kept, old]) {
       const patient = await get(member, reference)
       t.same([numbers(patient), patient.link, patient.active], [[number], undefined, undefined])

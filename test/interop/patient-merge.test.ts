@@ -17,8 +17,8 @@ const full = apply(undefined, ['A04', 10, details, `PD1${'|'.repeat(12)}Y`, 'NK1
 t.test('what says nothing new changes nothing', async (t) => {
   for (const message of [
     ['R01', 20],
-    ['A08', 20, details],
-    ['A08', 20, { 7: '1980', 8: 'U', 30: 'Y' }],
+    ['A02', 20, details],
+    ['A02', 20, { 7: '1980', 8: 'U', 30: 'Y' }],
     ['R01', 20, { 5: 'Marlow^I', 11: '^^Stone', 13: '""', 30: 'N' }],
     ['A08', 5, { 5: 'Doe^Jane', 11: '""', 30: 'N' }],
   ])
@@ -50,16 +50,19 @@ t.test(
   },
 )
 
-t.test('an A31 that has overtaken the mistake which it undoes still wins', async (t) => {
-  const next = apply(full, ['A31', 30, details])
-  t.equal(apply(next, ['A31', 20, { 11: '^^Stone' }]), next)
-  t.equal(apply(next, ['A31', 30, details]), next)
+t.test('an update that has overtaken the mistake which it undoes still wins', async (t) => {
+  for (const event of ['A08', 'A31']) {
+    const next = apply(full, [event, 30, details])
+    t.same({ ...next, meta: full.meta }, full)
+    t.equal(apply(next, [event, 20, { 11: '^^Stone' }]), next)
+    t.equal(apply(next, [event, 30, details]), next)
+  }
 })
 
 t.test('a retired number stays retired', async (t) => {
   const next = apply(full, ['A47', 20, { 3: '2^^^OAK^MR' }, 'MRG|1^^^OAK^MR'])
   t.match(next.identifier, [{ value: '2' }, { value: '1', use: 'old' }])
-  t.equal(apply(next, ['A08', 30]), next)
+  t.same(apply(next, ['A08', 30]).identifier, next.identifier)
 })
 
 t.test('a FHIR update drops only what FHIR has written', async (t) => {

@@ -1,4 +1,4 @@
-/** Sends a write about a merged patient to the account that holds its record, or else to the survivor. */
+/** Sends a write about a merged patient to its record's account, else a claimed one, else the survivor. */
 import type { Homed } from './homes.ts'
 import type { Lookups } from './lookups.ts'
 import { findNamed, lastingNames } from './targets.ts'
@@ -31,7 +31,10 @@ export async function followMerge(
   if (named === undefined || write.type === 'Patient' || patients.size === 0) return
   const accounts = await lookups.accounts(named)
   if (accounts.length === 1) return
-  const home = (await holderOf(write, accounts, lookups)) ?? accounts[0]!
+  const home =
+    (await holderOf(write, accounts, lookups)) ??
+    (await lookups.chart(named)).stored.log.home ??
+    accounts[0]!
   homes.delete(named)
   homes.add(home)
   for (const [reference, account] of patients)
