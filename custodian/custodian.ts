@@ -34,7 +34,8 @@ import { createCustodianMetrics } from './health/metrics.ts'
 import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
 import { nodeTransports } from './node-transports.ts'
-import { readResources } from './read-resources.ts'
+import { CustodianDoorClient } from './socket-client.ts'
+import { Updates, type ServeUpdate } from './updates.ts'
 import { PackRepair } from './pack-repair.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
@@ -76,6 +77,7 @@ export class Custodian {
   readonly #foreignDealings: ForeignDealings
   readonly #compactor: Compactor
   readonly #tagKeys: TagKeyGiver
+  readonly #updates: Updates
   readonly #door: CustodianDoor
   readonly #follower: CustodianFollower
   readonly #transport: Transport
@@ -84,10 +86,10 @@ export class Custodian {
   readonly #show: ReturnType<typeof createCustodianMetrics>
   #unlock: (() => Promise<void>) | undefined
 
-  constructor(settings: CustodianSettings, { logger, metrics = noMetrics, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly metrics?: MetricsRegister; readonly transport?: Transport }) {
+  constructor(settings: CustodianSettings, { logger, serveUpdate, metrics = noMetrics, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly serveUpdate: ServeUpdate; readonly metrics?: MetricsRegister; readonly transport?: Transport }) {
     const { config, genesis, operator, masterKey } = settings
     const chain = chainFromGenesis(genesis)
-    const account = institutionAccount(chain.id, config.member, operator.sign)
+    const account = institutionAccount(chain.id, config.member, operator.sign, operator.seal)
     const client = createClient({ transport, chain, account })
     this.#settings = settings
     this.#logger = logger
@@ -104,7 +106,12 @@ export class Custodian {
     this.#dueErasures = new DueErasures({ member: config.member }, { client, logger, onUndone: () => { backups.rescan(); indexer.rescan(); this.#keys.patients.labels.unsettle() } })
     const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./studies/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member, genomes }, asked)
     const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
-    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, genomes, indexer, studyRows, readFact, readResources: (asked) => readResources({ client, packs: this.#keys.packs }, asked), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, genomes, indexer, studyRows, readFact, update: (subject, request) => this.#updates.run(subject, request), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
+    const door = new CustodianDoorClient(config, async (request) => {
+      this.#updates.requireRunning()
+      return this.#door.respond(request)
+    })
+    this.#updates = new Updates({ client, door, member: config.member, packs: this.#keys.packs }, serveUpdate)
     this.#repair = new PackRepair({ client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#foreignDealings = new ForeignDealings({ directory: config.dataDir, member: config.member }, { client, repair: this.#repair, logger })
     this.#compactor = new Compactor({ directory: config.dataDir, member: config.member, masterKey }, { client, packs: this.#keys.packs, erasuresApplied, logger })
@@ -129,6 +136,7 @@ export class Custodian {
       await this.#keys.start()
       await this.#indexer.open()
       await this.#erasures.start()
+      this.#updates.start()
       await this.#door.start()
       await this.#follower.start()
       this.#dueErasures.start()
@@ -163,6 +171,7 @@ export class Custodian {
   }
 
   async stop(): Promise<void> {
+    this.#updates.stop()
     this.#genomes.stop()
     await this.#keyCheck.stop()
     await this.#erasures.stop()

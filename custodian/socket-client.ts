@@ -8,7 +8,6 @@ import type { PackKeys } from '../client/packs/deal-keys.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
 import type { HeldAnswer, HeldRequest } from './held-messages.ts'
-import type { ResourcesAnswer, ResourcesRequest } from './read-resources.ts'
 import type { PackNotes } from './pack-key-store.ts'
 import type { SectionKeyStore } from '../client/actions/register-record.ts'
 import { LabelGraph } from './labels/graph.ts'
@@ -33,6 +32,8 @@ const REVIEWS_TIMEOUT_MS = 600_000
 const GENOMES_TIMEOUT_MS = 30_000
 /** The first request about an account reads its whole label log. */
 const LABELS_TIMEOUT_MS = 120_000
+/** An update may wait for an election, and then for up to a hundred packs. */
+const UPDATE_TIMEOUT_MS = 300_000
 const FACT_TIMEOUT_MS = 90_000
 const CATCH_UP_TIMEOUT_MS = 3_000
 /** Backups and searches wait on their connections, and must leave some for writes. */
@@ -51,8 +52,11 @@ const withoutNotes = (claim: PatientIdentity): PatientIdentity => claim.notes ==
 export class CustodianDoorClient implements SectionKeyStore {
   readonly #socket: string
   readonly #agent = new Agent({ keepAlive: true, maxSockets: CONNECTIONS_MAX })
+  readonly #respond: ((request: Uint8Array) => Promise<Uint8Array>) | undefined
 
-  constructor(options: { readonly socket: string }) {
+  /** In the custodian's own process, `respond` takes the place of the socket. */
+  constructor(options: { readonly socket: string }, respond?: (request: Uint8Array) => Promise<Uint8Array>) {
+    this.#respond = respond
     this.#socket = options.socket
   }
 
@@ -152,10 +156,11 @@ export class CustodianDoorClient implements SectionKeyStore {
     return answer.value
   }
 
-  /** Undefined from a custodian of an earlier release. */
-  async readResources(value: ResourcesRequest): Promise<ResourcesAnswer | undefined> {
-    const answer = await this.#askIfKnown({ kind: 'readResources', value })
-    return answer?.kind === 'resources' ? answer.value : undefined
+  /** Has the custodian apply the update rules. Undefined from a custodian of an earlier release. */
+  async update(subject: Uint8Array, request: Uint8Array): Promise<Uint8Array | undefined> {
+    const answer = await this.#askIfKnown({ kind: 'update', value: { subject, request } }, UPDATE_TIMEOUT_MS)
+    invariant(answer === undefined || answer.kind === 'updated', 'the response fits the request')
+    return answer?.value
   }
 
   /** Entries of the gateway's review queue. A custodian of an earlier release opens none. */
@@ -274,7 +279,7 @@ export class CustodianDoorClient implements SectionKeyStore {
   }
 
   #post(body: Uint8Array, timeoutMs: number, agent: Agent | false): Promise<Uint8Array> {
-    return new Promise((resolve, reject) => {
+    return this.#respond?.(body) ?? new Promise((resolve, reject) => {
       const fail = (cause: unknown): void => reject(new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'the custodian is not responding', details: { socket: this.#socket, reason: errorCode(cause) }, cause, retryable: true }))
       const call = request({ socketPath: this.#socket, agent, method: 'POST', path: '/', timeout: timeoutMs, headers: { 'content-length': body.length } }, (response) => {
         const pieces: Buffer[] = []

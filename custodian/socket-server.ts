@@ -21,7 +21,6 @@ import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
 import { labelsSchema } from './patient-file.ts'
 import { identitySchema, notesSchema, splitNotes } from './patient-identity.ts'
 import { accountList, claimMode, claimResult, isContradiction, patientMatches, searchText } from './patient-store.ts'
-import { resourcesAnswer, resourcesRequest, type ResourcesAnswer, type ResourcesRequest } from './read-resources.ts'
 import { rowsAnswer, rowsRequest } from './studies/messages.ts'
 import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
 import { answerReviewRequest, reviewAnswer, reviewRequest } from './review-requests.ts'
@@ -60,7 +59,7 @@ export const doorRequest = variant({
   studyRows: rowsRequest,
   readFact: factRequest,
   readHeld: heldRequest,
-  readResources: resourcesRequest,
+  update: struct({ subject: fixedBytes(32), request: bytes({ max: BODY_BYTES_MAX }) }),
   index: struct({ command: indexCommand }),
   countGenomes: countRequest,
   genomeStatus: struct({ subject: fixedBytes(32) }),
@@ -76,7 +75,7 @@ export const doorAnswer = variant({
   candidates: array(struct({ account: fixedBytes(32), identity: identitySchema, notes: notesSchema }), { max: 64 }),
   fact: factAnswer,
   held: heldAnswer,
-  resources: resourcesAnswer,
+  updated: bytes({ max: BODY_BYTES_MAX }),
   index: indexStatus,
   genomeCount, genomeStatus,
 })
@@ -94,14 +93,14 @@ interface DoorParts {
   readonly genomes?: Pick<Genomes, 'count' | 'packKept' | 'status'>
   readonly studyRows?: (asked: RowsRequest) => Promise<RowsAnswer>
   readonly readHeld?: (asked: HeldRequest) => Promise<HeldAnswer>
-  readonly readResources?: (asked: ResourcesRequest) => Promise<ResourcesAnswer>
+  readonly update?: (subject: Uint8Array, request: Uint8Array) => Promise<Uint8Array>
   readonly readFact?: (asked: FactRequest) => Promise<FactAnswer>
   readonly logger: Logger
 }
 
 /**
  * The door between an institution's importer and its custodian: HTTP on a Unix socket that only the operating system's same user can open (mode 0600 in a
- * folder of 0700) or, where configured, the socket's group too. Keys come in; none ever goes out. The tag key of a relation goes out again, as do patient files, stored FHIR resources and how old an imported version was, because importing further records needs them. So do a study's rows, for patients whose consent allows the export.
+ * folder of 0700) or, where configured, the socket's group too. Keys come in; none ever goes out. The tag key of a relation goes out again, as do patient files and how old an imported version was, because importing further records needs them. So do a study's rows, for patients whose consent allows the export.
  */
 export class CustodianDoor {
   readonly #path: string
@@ -114,12 +113,12 @@ export class CustodianDoor {
   readonly #erasuresApplied: DoorParts['erasuresApplied']
   readonly #studyRows: DoorParts['studyRows']
   readonly #readHeld: DoorParts['readHeld']
-  readonly #readResources: DoorParts['readResources']
+  readonly #update: DoorParts['update']
   readonly #readFact: DoorParts['readFact']
   readonly #logger: Logger
   #server: Server | undefined
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, readHeld, readResources, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, readHeld, update, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -134,7 +133,7 @@ export class CustodianDoor {
     this.#studyRows = studyRows
     this.#readFact = readFact
     this.#readHeld = readHeld
-    this.#readResources = readResources
+    this.#update = update
     this.#logger = logger
   }
 
@@ -162,17 +161,22 @@ export class CustodianDoor {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const body = await this.respond(readBody(request))
+    response.writeHead(200, { 'content-type': 'application/octet-stream', 'content-length': body.length }).end(body)
+  }
+
+  /** Also for the updates that run in this process. */
+  async respond(request: Uint8Array | Promise<Uint8Array>): Promise<Uint8Array> {
     const answer = await this.#answer(request).catch((error: unknown): DoorAnswer => {
       this.#logger.warn({ error }, 'a request at the door was refused')
       // The text of foreign errors may hold paths; the code says enough to the caller.
       return { kind: 'refused', value: { code: errorCode(error) ?? 'INTERNAL', message: error instanceof SteleError ? error.message : 'the log of the custodian says more' } }
     })
-    const body = encode(doorAnswer, answer)
-    response.writeHead(200, { 'content-type': 'application/octet-stream', 'content-length': body.length }).end(body)
+    return encode(doorAnswer, answer)
   }
 
-  async #answer(request: IncomingMessage): Promise<DoorAnswer> {
-    const asked = decode(doorRequest, await readBody(request), { maxBytes: BODY_BYTES_MAX })
+  async #answer(request: Uint8Array | Promise<Uint8Array>): Promise<DoorAnswer> {
+    const asked = decode(doorRequest, await request, { maxBytes: BODY_BYTES_MAX })
     // The indexer waits for erasures itself, and a status must not hold up the backups.
     if (asked.kind === 'index') return { kind: 'index', value: (await this.#indexer?.carryOut(asked.value.command)) ?? NO_INDEX }
     if (!ONLY_STORING.has(asked.kind)) await this.#erasuresApplied?.()
@@ -211,9 +215,9 @@ export class CustodianDoor {
       case 'readFact':
         invariant(this.#readFact !== undefined, 'a custodian with a ledger reads facts')
         return { kind: 'fact', value: await this.#readFact(asked.value) }
-      case 'readResources':
-        invariant(this.#readResources !== undefined, 'a custodian with a ledger reads resources')
-        return { kind: 'resources', value: await this.#readResources(asked.value) }
+      case 'update':
+        invariant(this.#update !== undefined, 'a custodian with a ledger applies updates')
+        return { kind: 'updated', value: await this.#update(asked.value.subject, asked.value.request) }
       case 'readHeld':
         invariant(this.#readHeld !== undefined, 'a custodian with a ledger reads held messages')
         return { kind: 'held', value: await this.#readHeld(asked.value) }

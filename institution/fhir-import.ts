@@ -14,8 +14,8 @@ import type { Route, RoutingOptions, UnroutedPatient } from './import-routing.ts
 import { ImportRun, PATIENTS_AT_ONCE, type RunCallbacks } from './import-run.ts'
 import type { Institution } from './institution.ts'
 import { canPack } from './stored-chart.ts'
-import { storeExport } from './updates/fhir-rules.ts'
 import { importConversions, type ConversionOptions } from './updates/import-conversions.ts'
+import { storeExport, storeWrites } from './updates/store-fhir.ts'
 
 export interface FhirImportOptions extends ConversionOptions, RunCallbacks {
   /** Default: 2 (packs) where the network takes them and this institution keeps the chart, else 1. */
@@ -120,7 +120,7 @@ export async function importChart(
   options: Pick<FhirImportOptions, 'source' | 'by' | 'onStored'>,
 ): Promise<Pick<FhirImportResult, 'stillOpen'>> {
   const run = new ImportRun(institution, { ...options, indexSoon: true })
-  await run.storePacks(route, resources)
+  await storeWrites(run, route, resources)
   return { stillOpen: run.stillOpen.flat() }
 }
 

@@ -28,7 +28,8 @@ const OF_ONE_ACCOUNT: ReadonlySet<string | undefined> = new Set([
 export interface RunCallbacks extends Pick<PackImportOptions, 'by'> {
   /**
    * Called with each account's resources at their final levels, before they are stored. For those
-   * that the update rules make, which are final only then, it is called afterwards.
+   * that the update rules make, which are final only then, it is called afterwards. Callbacks get
+   * those as they were sent, or else without content: merged content stays in the custodian.
    */
   readonly onAccount?: (subject: Uint8Array, resources: readonly PlannedResource[]) => void
   /** Called for each new record version, once it is committed and visible. */

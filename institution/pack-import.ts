@@ -54,6 +54,8 @@ export interface WrittenResource extends FhirResource {
   readonly onlyAfter?: number
   /** The update rules have compared it with the current version, and it replaces that. */
   readonly isChange?: boolean
+  /** It is a Patient, which the custodian merges into the stored one. */
+  readonly joins?: 'create' | 'update'
   readonly moreTags?: readonly TagMeaning[]
 }
 

@@ -44,8 +44,8 @@ export interface Conversion {
 export interface Hints {
   /** Names it in every message of its sender, whatever the patient's number. */
   readonly name?: string
-  /** The id that it gets under a patient number, given as `system|value`. */
-  readonly idUnder?: (number: string) => string
+  /** With a patient number between them, these give the id that it gets under that number. */
+  readonly idParts?: readonly [sender: unknown, name: string]
   /** The paths of the elements that were sent as `""`, such as `period.end`. */
   readonly cleared?: readonly string[]
   /** The elements that hold only a default, which replaces nothing. */

@@ -33,7 +33,7 @@ optionally passphraseFile. In production, give the master key its own passphrase
       const { startMonitored } = await import('../support/admin-listener.ts')
       const { member, rpc, socket, admin, statusTokenFile } = config
       const running = await startMonitored({ name: 'custodian', admin, path, statusTokenFile, logger }, async (metrics) => {
-        const custodian = new Custodian({ config, genesis, operator, masterKey }, { logger, metrics })
+        const custodian = new Custodian({ config, genesis, operator, masterKey }, { logger, metrics, serveUpdate: async (...asked) => (await import('../../institution/updates/serve.ts')).serveUpdate(...asked) })
         await custodian.start()
         return custodian
       })

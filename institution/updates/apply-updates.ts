@@ -1,9 +1,8 @@
 /** Applies one patient's conversions in order, and starts again if another writer comes between. */
-import type { Conversion } from '../../interop/conversion.ts'
+import { setImmediate } from 'node:timers/promises'
 import { fullUrlOf, resolverOf } from '../../interop/fhir/facets.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { createTagDictionary } from '../../privacy/tags.ts'
 import { withAnswers } from '../answers.ts'
 import { collectionRule } from '../collection.ts'
 import { requireTagKey } from '../identity-check.ts'
@@ -14,41 +13,54 @@ import { readStoredChart } from '../stored-chart.ts'
 import { keepBody, pending } from './bodies.ts'
 import { CurrentChart } from './current-chart.ts'
 import { draftUpdate, type Drafted } from './drafts.ts'
+import type { SentConversion } from './messages.ts'
 import { WorkingView } from './working-view.ts'
 
-export interface ApplyOptions {
+export interface Update {
+  readonly run: ImportRun
+  readonly subject: Uint8Array
   readonly labeller: Labeller
-  /** Keeps this process's other writers off the charts of these accounts, given in hex. */
-  readonly lock?: <T>(accounts: string[], run: () => Promise<T>) => Promise<T>
 }
 
-/** Returns what became of the conversions that were no resends. */
-export async function applyUpdates(
-  run: ImportRun,
-  account: Uint8Array,
-  conversions: readonly Conversion[],
-  { labeller, lock = (_accounts, task) => task() }: ApplyOptions,
+/** Returns the names of the new versions, and the rules' warnings, which name only types. */
+export async function applyConversions(update: Update, conversions: readonly SentConversion[]) {
+  const drafted = await applyUpdates(update, conversions, draftUpdate)
+  return {
+    names: drafted.flatMap(({ changed }) => changed.map(({ draft }) => draft.name)),
+    warnings: drafted.flatMap(({ warnings }) => warnings),
+  }
+}
+
+/** Returns what became of the inputs that were no resends. */
+export function applyUpdates<Input>(
+  { run, subject, labeller }: Update,
+  inputs: readonly Input[],
+  draftOf: (input: Input, view: WorkingView, labeller: Labeller) => Promise<Drafted | undefined>,
 ): Promise<Drafted[]> {
-  let accounts = [toHex(account)]
-  const attempt = async (): Promise<Drafted[] | undefined> => {
+  return untilStored(run, async () => {
     const parts = withAnswers(run.parts)
-    const opened = await Promise.all(accounts.map((each, at) => open(parts, fromHex(each), at > 0)))
-    const locked = accounts
-    accounts = [...new Set([toHex(account), ...(opened[0]![0]!.stored.log.merged ?? [])])]
-    if (accounts.join() !== locked.join()) return undefined
-    const homes = opened.flat().map(({ subject, tagKey, stored }) => {
-      const scope = { subject, tags: createTagDictionary(tagKey), source: run.options.source }
-      return { subject, tagKey, chart: new CurrentChart(parts, stored, scope) }
-    })
+    // Storing will need the rule.
+    const [first] = await Promise.all([
+      openChart(run, subject, parts),
+      collectionRule(parts, subject),
+    ])
+    const homes = [first]
+    for (const other of first.chart.stored.log.merged ?? []) {
+      if (other === toHex(subject)) continue
+      const { head, chart } = (await readStoredChart(parts, fromHex(other))).log
+      if (!head.erased && !chart.isClosed) homes.push(await openChart(run, fromHex(other), parts))
+    }
     const view = new WorkingView(homes.map(({ chart }) => chart))
     const drafted: Drafted[] = []
-    for (const conversion of conversions) {
-      const each = await draftUpdate(conversion, view, labeller)
+    for (const input of inputs) {
+      // The custodian's other work must not wait for a whole batch.
+      await setImmediate()
+      const each = await draftOf(input, view, labeller)
       if (each !== undefined) drafted.push(each)
     }
     const changed = drafted.flatMap((each) => each.changed)
     // The originals go last, because they make a second delivery a resend.
-    for (const { chart, ...route } of homes.toReversed()) {
+    for (const { chart, route } of homes.toReversed()) {
       const own = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
       const newestFirst = [...Map.groupBy(own, ({ name }) => name).values()].flatMap((versions) =>
         versions.reverse(),
@@ -66,24 +78,31 @@ export async function applyUpdates(
       })
     }
     return drafted
-  }
-  const { client } = run.parts
+  })
+}
+
+/** Repeats an attempt that another writer has overtaken. */
+export async function untilStored<T extends object | boolean>(
+  { parts: { client } }: ImportRun,
+  attempt: () => Promise<T>,
+): Promise<T> {
   for (let deadline = Infinity; client.nowMs() < deadline;) {
-    const drafted = await lock(accounts, attempt).catch(Overtaken.only)
-    if (drafted !== undefined) return drafted
+    const result = await attempt().catch(Overtaken.only)
+    if (result !== undefined) return result
     deadline = Math.min(deadline, client.nowMs() + IMPORT_DEFAULTS.patienceMs)
   }
   throw pending('other writers keep changing the chart')
 }
 
-/** Empty for a merged account that was erased. */
-async function open(parts: ImportRun['parts'], subject: Uint8Array, isMerged: boolean) {
-  const [stored, known] = await Promise.all([
-    readStoredChart(parts, subject),
-    retry(parts.client, () => parts.door.tagKey(subject)),
-    // Storing will need it.
-    collectionRule(parts, subject),
-  ])
-  if (isMerged && (stored.log.head.erased || stored.log.chart.isClosed)) return []
-  return [{ subject, stored, tagKey: known ?? (await requireTagKey(parts.door, subject)) }]
+export async function openChart(
+  run: ImportRun,
+  subject: Uint8Array,
+  parts = withAnswers(run.parts),
+) {
+  const stored = await readStoredChart(parts, subject)
+  const route = {
+    subject,
+    tagKey: await retry(parts.client, () => requireTagKey(parts.door, subject)),
+  }
+  return { parts, route, chart: new CurrentChart(parts, stored, run.scopeOf(route)) }
 }

@@ -1,11 +1,11 @@
-/** Gets stored resources from the custodian, and keeps those last read or written in memory. */
+/** Opens stored resources with the custodian's keys, and keeps those last read or written in memory. */
 import { LRUCache } from 'lru-cache'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { RESOURCES_PER_REQUEST } from '../../custodian/read-resources.ts'
+import { readEntries, type ReadParts } from '../../custodian/read-entries.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { recordIdOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { flagsOf, recordIdOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { Institution } from '../institution.ts'
 import type { StoredRecord } from '../record-import.ts'
 import { retry } from '../retry.ts'
 
@@ -13,6 +13,9 @@ export interface Body {
   readonly text: string
   readonly fullUrl: string | undefined
 }
+
+/** Only the custodian has `packs`. */
+export type BodyParts = Pick<ReadParts, 'client'> & Partial<Pick<ReadParts, 'packs'>>
 
 type Version = Omit<StoredRecord, 'height'>
 
@@ -31,11 +34,11 @@ const keyOf = ({ record, version, transaction }: Version): string =>
 export const keepBody = (version: Version, body: Body): void => void cache.set(keyOf(version), body)
 
 /**
- * Leaves out what is closed, what has lost its key, and all that a custodian of an earlier release
- * holds. Throws `IMPORT_UPDATE_PENDING` if a blob is out of reach: a merge without it would lose data.
+ * Leaves out what is closed, what is no resource, and what has no key here.
+ * Throws `IMPORT_UPDATE_PENDING` if a blob is out of reach: a merge without it would lose data.
  */
 export async function readBodies(
-  { client, door }: Pick<Institution, 'client' | 'door'>,
+  { client, packs }: BodyParts,
   { chart, rows }: ChartLog,
   entries: readonly ChartEntry[],
 ): Promise<Map<ChartEntry, Body>> {
@@ -45,26 +48,28 @@ export async function readBodies(
     transaction: rows[entry.position]!.transaction,
   })
   const bodies = new Map<ChartEntry, Body>()
-  const missing: ChartEntry[] = []
-  for (const entry of new Set(entries.filter(({ state }) => state === 'live'))) {
+  const missing = new Set<ChartEntry>()
+  for (const entry of entries) {
+    if (entry.state !== 'live' || isInternal(flagsOf(entry))) continue
     const body = cache.get(keyOf(versionOf(entry)), { updateAgeOnGet: true })
-    if (body === undefined) missing.push(entry)
+    if (body === undefined) missing.add(entry)
     else bodies.set(entry, body)
   }
-  while (missing.length > 0) {
-    const page = missing.splice(0, RESOURCES_PER_REQUEST)
-    const versions = page.map(versionOf).map(({ record, version }) => ({ record, version }))
-    const asked = { subject: chart.subject, versions }
-    const answer = await retry(client, () => door.readResources(asked))
-    if (answer?.every(({ kind }) => kind === 'later')) throw pending('a record is out of reach')
-    answer?.forEach(({ kind, value }, at) => {
-      if (kind === 'later') missing.push(page[at]!)
-      if (kind !== 'resource') return
-      const text = Buffer.from(value.content).toString()
-      const body = { text, fullUrl: Buffer.from(value.fullUrl).toString() || undefined }
-      bodies.set(page[at]!, body)
-      keepBody(versionOf(page[at]!), body)
-    })
+  if (packs === undefined || missing.size === 0) return bodies
+  await retry(client, async () => {
+    const parts = { client, packs, signal: new AbortController().signal }
+    for await (const { entry, descriptor, bytes } of readEntries(parts, [...missing])) {
+      missing.delete(entry)
+      const text = bytes?.[0] === 0x7b ? Buffer.from(bytes).toString() : ''
+      if (!text.includes('"resourceType"')) continue
+      bodies.set(entry, { text, fullUrl: descriptor.fullUrl })
+      keepBody(versionOf(entry), bodies.get(entry)!)
+    }
+  })
+  for (const entry of missing) {
+    const held = await packs.getIntact(entry.pack.pack)
+    if (held?.entries.some(({ slot }) => slot === entry.slot))
+      throw pending('a record is out of reach')
   }
   return bodies
 }

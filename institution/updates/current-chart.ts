@@ -11,12 +11,11 @@ import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import { newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
-import type { Institution } from '../institution.ts'
 import { everTagged } from '../log-index.ts'
 import type { RecordScope } from '../record-lookup.ts'
 import { instanceOf, taggerOf, typeAndCodes, type Tagger } from '../resource-entry.ts'
 import { levelOf, type StoredChart } from '../stored-chart.ts'
-import { readBodies } from './bodies.ts'
+import { readBodies, type BodyParts } from './bodies.ts'
 
 const READ_AT_ONCE = 512
 
@@ -52,15 +51,11 @@ const untagged = new WeakMap<Chart, Map<string, Untagged>>()
 export class CurrentChart {
   readonly stored: StoredChart
   readonly scope: RecordScope
-  readonly #parts: Pick<Institution, 'client' | 'door'>
+  readonly #parts: BodyParts
   readonly #tagOf: Tagger
   readonly #scans = new Map<string, Promise<Untagged>>()
 
-  constructor(
-    parts: Pick<Institution, 'client' | 'door'>,
-    stored: StoredChart,
-    scope: RecordScope,
-  ) {
+  constructor(parts: BodyParts, stored: StoredChart, scope: RecordScope) {
     this.#parts = parts
     this.stored = stored
     this.scope = scope
@@ -106,6 +101,15 @@ export class CurrentChart {
       this.#has(entry, topicFacets([each])[0]!),
     )
     return packLevel({ confidentiality: levelOf(entry), sensitivities })
+  }
+
+  /** The level of the live record that a name leads to, also if that cannot be opened. */
+  levelUnder(name: string): number {
+    const { packed, original } = this.stored.byName(this.scope, name)
+    const entry = packed.at(-1)
+    if (entry !== undefined) return entry.state === 'live' ? this.levelOf(entry) : 0
+    if (original?.state !== 'live') return 0
+    return packLevel({ ...original.versions.at(-1)!, sensitivities: [] })
   }
 
   /** Whether the update rules made this version. */
@@ -157,6 +161,9 @@ function newest(lists: readonly (readonly ChartEntry[])[], limit: number): Chart
   }
   return [...found].reverse()
 }
+
+export const jsonOf = ({ bytes }: { readonly bytes: Uint8Array }): Resource =>
+  parseWithDecimals(Buffer.from(bytes).toString()) as Resource
 
 /** A program may store any bytes under the tag of a type. */
 function resourceIn(text: string): Resource | undefined {

@@ -1,5 +1,4 @@
 /** Applies the rules to one conversion, and labels and names the versions that they give. */
-import type { Conversion } from '../../interop/conversion.ts'
 import { asObject, valuesAt } from '../../interop/fhir/json.ts'
 import { ImportPlan, type PlannedResource } from '../../interop/fhir/plan.ts'
 import { Planner } from '../../interop/fhir/planner.ts'
@@ -9,24 +8,29 @@ import { WarningList } from '../../interop/fhir/warnings.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { applyUpdate } from '../../interop/updates/apply.ts'
 import { canonical } from '../../interop/updates/elements.ts'
+import { digestOf, stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { atLeast, keyTagsOf } from './current-chart.ts'
+import type { SentConversion } from './messages.ts'
 import { nameOf, type Draft, type Known, type WorkingView } from './working-view.ts'
 
 export interface Drafted {
   readonly changed: readonly (Known & { readonly draft: Draft })[]
   /** These too, and the resources of the input that change nothing. */
   readonly planned: readonly PlannedResource[]
+  /** Those of `planned` that continue no stored record, and so may go into the directory. */
+  readonly fresh: readonly PlannedResource[]
   readonly warnings: readonly string[]
 }
 
 const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient'
+const isReport = ({ resourceType }: Resource): boolean => resourceType === 'DiagnosticReport'
 const urnOf = ({ id }: Resource): string => `urn:uuid:${id}`
 
 /** Adds the changes to the view. Undefined for a resend, whose original a chart has already. */
 export async function draftUpdate(
-  conversion: Conversion,
+  conversion: SentConversion,
   view: WorkingView,
   labeller: Labeller,
 ): Promise<Drafted | undefined> {
@@ -50,7 +54,10 @@ export async function draftUpdate(
   }
   const resources = update.resources.flatMap((each) => {
     const known = view.known.get(nameOf(each))
-    const own = withSubject(each, subjectOf(known?.resource ?? {}) ?? referenceOf(patient))
+    const own = withSubject(
+      each,
+      subjectOf(originOf(each, view)?.resource ?? {}) ?? referenceOf(patient),
+    )
     return known && canonical(known.resource) === canonical(own) ? [] : [own]
   })
   // What is not stored still lends its codes, authors and labels to what cites it.
@@ -71,15 +78,17 @@ export async function draftUpdate(
 
   const changed = resources.map((resource, at) => {
     const [name, known] = [nameOf(resource), view.known.get(nameOf(resource))]
-    const { chart = view.charts[0]!, draft: before, entry, record } = known ?? {}
+    const { draft: before, record } = known ?? {}
+    const { chart = view.charts[0]!, draft: last, entry } = originOf(resource, view) ?? {}
     const { former: _former, ...own } = planned[at]!
     const stable = own.owner === 'directory' ? own.name : stableName(name)
     const fits = !record || equalBytes(chart.stored.byName(chart.scope, stable).record, record)
-    const taken = before ? packLevel(before) : entry ? chart.levelOf(entry) : 0
+    const taken = last ? packLevel(last) : entry ? chart.levelOf(entry) : chart.levelUnder(stable)
+    const floor = taken | (conversion.floors?.get(own.resourceType) ?? 0)
     // The importer puts the versions of a record in the order of this time.
     const changedMs = Math.max(own.changedMs ?? 0, before?.changedMs ?? 0)
     const draft: Draft = {
-      ...atLeast(own, name === original ? sentLevel : taken),
+      ...atLeast(own, name === original ? sentLevel | floor : floor),
       name: before?.name ?? (fits ? stable : `${own.resourceType}/${toHex(record)}`),
       ...(changedMs > 0 && { changedMs }),
       ...(own.owner !== 'directory' && { moreTags: keyTagsOf(resource) }),
@@ -89,7 +98,22 @@ export async function draftUpdate(
     return { ...known, chart, resource, draft }
   })
   for (const each of changed) view.put(each)
-  return { changed, planned, warnings: update.warnings }
+  const fresh = planned.filter((_, at) => originOf(all[at]!, view)?.entry === undefined)
+  return { changed, planned, fresh, warnings: update.warnings }
+}
+
+/**
+ * The record whose content a version carries on, and whose account and level it therefore keeps.
+ * That is its own, or for the part that is split off a long report, the report's.
+ */
+function originOf(resource: Resource, { known }: WorkingView): Known | undefined {
+  const own = known.get(nameOf(resource))
+  if (own !== undefined || !isReport(resource)) return own
+  const group = stateOf(resource)?.group
+  if (group === undefined) return undefined
+  return [...known.values()].find(
+    (each) => isReport(each.resource) && digestOf(String(each.resource['id'])) === group,
+  )
 }
 
 const subjectOf = (resource: Resource): unknown =>

@@ -1,5 +1,6 @@
 /** The update rules for input in FHIR, which otherwise replaces a resource as a whole. */
-import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
+import { isDeepStrictEqual } from 'node:util'
+import { asObject } from '../../interop/fhir/json.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { identifiersOf, searchName } from '../../interop/fhir/search.ts'
 import { packLevel } from '../../interop/fhir/spread.ts'
@@ -7,86 +8,64 @@ import { mergePatient } from '../../interop/updates/patient.ts'
 import { isStale } from '../../interop/updates/versions.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { withAnswers } from '../answers.ts'
-import type { Route } from '../import-routing.ts'
-import type { ImportRun } from '../import-run.ts'
-import { Overtaken } from '../pack-import.ts'
 import { instanceOf } from '../resource-entry.ts'
-import { readStoredChart, type ChartRecord } from '../stored-chart.ts'
 import { findBar } from '../version-rules.ts'
-import { atLeast, CurrentChart, keyTagsOf } from './current-chart.ts'
+import { openChart, untilStored, type Update } from './apply-updates.ts'
+import { atLeast, jsonOf, keyTagsOf, type CurrentChart } from './current-chart.ts'
 import type { Draft } from './working-view.ts'
 
-const RESULTS: readonly unknown[] = ['Observation', 'DiagnosticReport']
-const UNFINISHED: readonly unknown[] = ['registered', 'partial', 'preliminary']
-
-export const mayBeLate = ({ resourceType, status, issued }: Resource): boolean =>
-  RESULTS.includes(resourceType) && (UNFINISHED.includes(status) || issued !== undefined)
-
-/** Whether a result would replace a newer one. */
-export async function comesLate(
-  chart: CurrentChart,
-  { packed }: ChartRecord,
-  incoming: Resource,
-): Promise<boolean> {
-  const [stored] = mayBeLate(incoming) ? await chart.read(packed.slice(-1)) : []
-  return stored !== undefined && isStale(incoming, stored.resource)
+/** For each result, whether it would replace a newer one. */
+export async function findLate(
+  { run, subject }: Update,
+  results: readonly Readonly<Record<'record' | 'bytes', Uint8Array>>[],
+): Promise<boolean[]> {
+  const { chart } = await openChart(run, subject)
+  const found = await chart.read(
+    results.flatMap(({ record }) => chart.stored.byId(record).packed.slice(-1)),
+  )
+  const current = new Map(found.map(({ record, resource }) => [toHex(record), resource]))
+  return results.map((each) => {
+    const stored = current.get(toHex(each.record))
+    return stored !== undefined && isStale(jsonOf(each), stored)
+  })
 }
 
-const jsonOf = ({ bytes }: PlannedResource): Resource =>
-  parseWithDecimals(Buffer.from(bytes).toString()) as Resource
-
-/** Stores one account's resources from FHIR files. */
-export async function storeExport(
-  run: ImportRun,
-  route: Route,
-  given: readonly PlannedResource[],
-): Promise<void> {
-  const [parts, scope] = [withAnswers(run.parts), run.scopeOf(route)]
-  const chart = new CurrentChart(parts, await readStoredChart(parts, route.subject), scope)
-  const patients = given.filter(({ resourceType }) => resourceType === 'Patient')
-  const [resources, dropped]: [Draft[], Draft[]] = [[], []]
-  const late = await lateAmong(chart, given)
-  for (const each of given) {
-    // A history of the Patient, or patients that the file links, stay as the file has them.
-    const isPatient = each === patients[0] && patients.length === 1
-    const kept = isPatient
-      ? await joined(chart, each, parts.client.nowMs())
-      : !late.has(each) && each
-    if (kept) resources.push(kept)
-    else dropped.push(each)
-  }
-  const isMerged = resources.some(({ isChange }) => isChange)
-  try {
-    const atRevision = isMerged ? chart.stored.log.head.revision : undefined
-    await run.storePacks(route, resources, { parts, atRevision })
-  } catch (error) {
-    Overtaken.only(error)
-    return storeExport(run, route, given)
-  }
-  if (dropped.length > 0) run.options.onAccount?.(route.subject, dropped)
+/** Stores the resources of a FHIR request, with its Patient merged into the stored one. */
+export async function storeJoined({ run, subject }: Update, sent: readonly Draft[]): Promise<void> {
+  const { parts, route, chart } = await openChart(run, subject)
+  await run.storePacks(route, await Promise.all(sent.map((each) => written(chart, each))), {
+    parts,
+  })
 }
 
-/** It opens only the results that the files change. */
-async function lateAmong(
-  chart: CurrentChart,
-  given: readonly PlannedResource[],
-): Promise<Set<PlannedResource>> {
-  const { stored, scope } = chart
-  const changed = new Map<PlannedResource, ChartRecord>()
-  for (const each of given.filter(({ resourceType }) => RESULTS.includes(resourceType))) {
-    const place = stored.find(scope, each)
-    const isSame = await stored.compare(scope, place, each, true).live.at(-1)?.isSame()
-    if (isSame === false && mayBeLate(jsonOf(each))) changed.set(each, place)
+/** It keeps the digest of what was sent: whether it makes a version must not tell what is stored. */
+async function written(chart: CurrentChart, sent: Draft): Promise<Draft> {
+  if (sent.joins === undefined) return sent
+  const [current] = await chart.read(chart.stored.find(chart.scope, sent).packed.slice(-1))
+  if (current?.resource['resourceType'] !== 'Patient') return sent
+  const incoming = jsonOf(sent)
+  const merged = mergePatient(current.resource, incoming, { fhir: sent.joins })
+  const { versionId: _version, ...meta } = asObject(merged['meta']) ?? {}
+  const { lastUpdated } = asObject(incoming['meta']) ?? {}
+  const patient = { ...merged, id: incoming['id'], meta: { ...meta, lastUpdated } }
+  if (isDeepStrictEqual(patient, incoming)) return sent
+  return {
+    ...atLeast(sent, chart.levelOf(current.entry)),
+    bytes: Buffer.from(JSON.stringify(patient)),
   }
-  const found = await chart.read([...changed.values()].flatMap(({ packed }) => packed.slice(-1)))
-  const current = new Map(found.map(({ entry, resource }) => [entry, resource]))
-  const late = new Set<PlannedResource>()
-  for (const [each, { packed }] of changed) {
-    const resource = current.get(packed.at(-1)!)
-    if (resource !== undefined && isStale(jsonOf(each), resource)) late.add(each)
-  }
-  return late
+}
+
+/** Merges a file's Patient into the stored one. False if the importer is to store it as it is. */
+export function joinPatient({ run, subject }: Update, sent: PlannedResource): Promise<boolean> {
+  return untilStored(run, async () => {
+    const { parts, route, chart } = await openChart(run, subject)
+    const patient = await joined(chart, sent, parts.client.nowMs())
+    if (patient === sent) return false
+    const atRevision = chart.stored.log.head.revision
+    if (patient === undefined) run.options.onAccount?.(subject, [sent])
+    else await run.storePacks(route, [patient], { parts, atRevision })
+    return true
+  })
 }
 
 /** The Patient as it was sent, unless the chart would lose something. Undefined if it is no news. */

@@ -1,9 +1,11 @@
 /** Imports the messages and C-CDA documents of files in their order, many to a pack. */
 import { mergedAccounts } from '../../client/actions/merges.ts'
 import type { Conversion } from '../../interop/conversion.ts'
-import type { ImportPlan, PlannedPatient } from '../../interop/fhir/plan.ts'
+import { valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
+import type { ImportPlan, PlannedPatient, PlannedResource } from '../../interop/fhir/plan.ts'
 import { isClosed, packLevel } from '../../interop/fhir/spread.ts'
 import { groupLines, WarningList } from '../../interop/fhir/warnings.ts'
+import { optionsOf, type Labeller } from '../../interop/labels/labeller.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { closeEntries } from '../close-entries.ts'
@@ -15,7 +17,8 @@ import { errorOf } from '../patient-index/doubt.ts'
 import { resolvePatient } from '../patient-index/resolve.ts'
 import { retry } from '../retry.ts'
 import { canPack } from '../stored-chart.ts'
-import { applyUpdates } from './apply-updates.ts'
+import { inCustodian } from './in-custodian.ts'
+import { withoutTables, type SentConversion } from './messages.ts'
 
 /** A pack holds one version of a record, and only the 128 packs of one import appear at once. */
 const BATCH = { conversions: 100, bytes: 8 * 1024 * 1024 } as const
@@ -92,6 +95,21 @@ async function checkSubject(
   return first
 }
 
+/** A program's own labeller cannot run in the custodian, so its verdicts go there. */
+function withFloors(conversion: Conversion, labeller: Labeller): SentConversion {
+  if (optionsOf(labeller) !== undefined) return conversion
+  const bundle: unknown = JSON.parse(Buffer.from(conversion.bundle).toString())
+  const floors = new Map<string, number>()
+  for (const resource of valuesAt(bundle, 'entry.resource') as JsonObject[]) {
+    const type = String(resource['resourceType'])
+    const level = packLevel(labeller.judge(type, resource))
+    // The original holds all of them.
+    for (const each of [type, 'DocumentReference'])
+      floors.set(each, level | (floors.get(each) ?? 0))
+  }
+  return { ...conversion, floors }
+}
+
 class Batches {
   readonly #run: ImportRun
   readonly #plan: ImportPlan
@@ -130,15 +148,19 @@ class Batches {
 
   async store(): Promise<void> {
     const storeAll = async (batches: readonly Routed[][]): Promise<void> => {
+      const [run, { labeller }] = [this.#run, this.#plan]
+      const sent = new Map<string, PlannedResource>()
+      for (const patient of new Set(batches.map(([first]) => first!.patient)))
+        for (const each of this.#plan.resourcesOf(patient).reverse()) sent.set(each.name, each)
       for (const batch of batches) {
-        const [{ account, patient }, conversions] = [
-          batch[0]!,
-          batch.map((each) => each.conversion),
-        ]
-        for (const each of await applyUpdates(this.#run, account, conversions, this.#plan)) {
-          each.warnings.forEach(this.#warn)
-          for (const { draft } of each.changed) this.#done.get(patient)!.names.push(draft.name)
-        }
+        const { account: subject, patient } = batch[0]!
+        const { names, warnings } = await inCustodian(
+          { run, subject, labelling: optionsOf(labeller), sentAs: (name) => sent.get(name) },
+          'applyConversions',
+          batch.map(({ conversion }) => withFloors(withoutTables(conversion), labeller)),
+        )
+        warnings.forEach(this.#warn)
+        for (const name of names) this.#done.get(patient)!.names.push(name)
       }
     }
     await forEachBounded([...this.#waiting.values()], PATIENTS_AT_ONCE, (batches) =>

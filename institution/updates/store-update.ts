@@ -1,21 +1,19 @@
 /** Stores one converted message or document in its patient's chart. */
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { Conversion } from '../../interop/conversion.ts'
-import { warningsOf } from '../../interop/fhir/converters.ts'
-import { planImport } from '../../interop/fhir/plan.ts'
-import { memorySpool } from '../../interop/fhir/resource-store.ts'
-import { groupLines, WarningList } from '../../interop/fhir/warnings.ts'
+import { optionsOf, type Labeller } from '../../interop/labels/labeller.ts'
+import { invariant } from '../../primitives/assert.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { errorCode } from '../../primitives/error.ts'
-import { isForDirectory } from '../directory.ts'
-import { requireTagKey } from '../identity-check.ts'
 import { ImportRun } from '../import-run.ts'
 import { IMPORTER } from '../record-lookup.ts'
-import { canPack, NO_PACKS } from '../stored-chart.ts'
-import { applyUpdates, type ApplyOptions } from './apply-updates.ts'
+import { inCustodian } from './in-custodian.ts'
+import { withoutTables } from './messages.ts'
 
-export interface UpdateOptions extends ApplyOptions {
+export interface UpdateOptions {
+  readonly labeller: Labeller
   readonly by: Authorship
+  /** Keeps this process's other writers off the charts of these accounts, given in hex. */
+  readonly lock?: <T>(accounts: string[], run: () => Promise<T>) => Promise<T>
 }
 
 export interface StoredUpdate {
@@ -38,34 +36,10 @@ export async function storeUpdate(
   let stored = 0
   const onStored = (): number => stored++
   const run = new ImportRun(parts, { source: IMPORTER, by, indexSoon: true, onStored })
-  // Without those of the rules: they tell of the chart, which the sender may have no right to read.
-  const warnings = new WarningList()
-  warningsOf(conversion).forEach(warnings.add)
-  const plan = () => {
-    const open = async function* (): AsyncGenerator<Uint8Array> {
-      yield conversion.bundle
-    }
-    const files = [{ name: 'the message', inFolder: false, open }]
-    return planImport(files, { labeller, spool: memorySpool() })
-  }
-  try {
-    const [drafted] = await applyUpdates(run, subject, [conversion], options)
-    // Also after a resend: the first delivery may have ended before the directory.
-    const shared = (drafted?.planned ?? (await plan()).directory()).filter(
-      (each) => isForDirectory(each) && !run.placed.has(each.name),
-    )
-    const refusal = shared.length === 0 ? undefined : await run.storeDirectory(shared)
-    if (refusal !== undefined) warnings.add({ kind: 'left-out', message: refusal })
-  } catch (error) {
-    if (!NO_PACKS.includes(errorCode(error) ?? '') || (await canPack(parts.client, { subject })))
-      throw error
-    const route = { subject, tagKey: await requireTagKey(parts.door, subject) }
-    await lock([toHex(subject)], async () =>
-      run.storeFormatOne(route, (await plan()).allResources()),
-    )
-  }
-  const closed = run.skipped.withdrawn + run.skipped.erased
-  const message = `${closed} resources were not stored, because their records were withdrawn or erased`
-  if (closed > 0) warnings.add({ kind: 'left-out', message })
-  return { stored, refused: run.refused, warnings: warnings.groups().flatMap(groupLines) }
+  const labelling = optionsOf(labeller)
+  invariant(labelling !== undefined, 'the labeller comes from createLabeller')
+  const warnings = await lock([toHex(subject)], () =>
+    inCustodian({ run, subject, labelling }, 'applyMessage', withoutTables(conversion)),
+  )
+  return { stored, refused: run.refused, warnings }
 }

@@ -73,7 +73,7 @@ export class Chart {
     this.#push(type, id, resource, [...this.#labels.message, ...labels])
     this.hints.set(id, {
       name: `${JSON.stringify(this.#sender)}${name}${count}`,
-      idUnder: (number) => uuidOf(`${JSON.stringify([this.#sender, number])}${name}${count}`),
+      idParts: [this.#sender, `${name}${count}`],
       cleared: clearedPaths(resource),
       ...hints,
     })
@@ -112,7 +112,7 @@ function withSpellings(body: Element): Element {
 }
 
 /** A UUID with the layout of version 5, from SHA-256. */
-function uuidOf(text: string): string {
+export function uuidOf(text: string): string {
   const hex = sha256Hex(Buffer.from(text))
   return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-5$3-8$4-$5')
 }

@@ -28,6 +28,11 @@ export interface Labeller {
   judgeMissingAttachment(path: string): Verdict
 }
 
+const madeFrom = new WeakMap<Labeller, LabellerOptions>()
+
+/** What makes the same labeller in another process. Undefined for one that a program wrote itself. */
+export const optionsOf = (labeller: Labeller): LabellerOptions | undefined => madeFrom.get(labeller)
+
 export function createLabeller({
   minimum,
   unreadable = 'R',
@@ -40,7 +45,7 @@ export function createLabeller({
     findWords,
   )
   const judges: Judges = { findCode, findWords, labels, unreadable }
-  return {
+  const labeller: Labeller = {
     judge(resourceType, resource, follow) {
       const findings = new Findings(DIRECTORY_TYPES.has(resourceType) ? 'U' : 'N')
       if (minimum !== undefined) findings.add('minimum', '', minimum, { level: minimum })
@@ -63,4 +68,6 @@ export function createLabeller({
       return findings.toVerdict()
     },
   }
+  madeFrom.set(labeller, { minimum, unreadable, lists })
+  return labeller
 }

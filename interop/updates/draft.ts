@@ -2,6 +2,7 @@
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { Hints } from '../conversion.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
+import { uuidOf } from '../hl7v2/chart.ts'
 import { canonical, idOf, isEqual, numbersOf, textAt, timeOf, typeOf } from './elements.ts'
 import { mergeVersion, type Version } from './merge.ts'
 import { UPDATE_URI, type Stamp, type State } from './state.ts'
@@ -23,6 +24,8 @@ export const CANDIDATES_MAX = 200
 const DOUBT_TAG = { system: UPDATE_URI, code: 'possible-duplicate', display: 'Possible duplicate' }
 const DOUBT_NOTE = { text: 'Another record may be a version of this one. Check with the sender.' }
 const HAS_NO_NOTE = /^(?:DiagnosticReport|DocumentReference|Encounter)$/
+
+const nameOf = (resource: Resource): string => `${typeOf(resource)}/${idOf(resource)}`
 
 export class Draft {
   /** The chart as it was before. */
@@ -57,8 +60,9 @@ export class Draft {
   }
 
   /** The ids that the converter gives it under each number that the patient has had. */
-  idsOf({ resource, hints: { idUnder } }: Item): string[] {
-    return idUnder ? this.#numbers.map(idUnder) : [idOf(resource)]
+  idsOf({ resource, hints: { idParts } }: Item): string[] {
+    if (idParts === undefined) return [idOf(resource)]
+    return this.#numbers.map((number) => uuidOf(JSON.stringify([idParts[0], number]) + idParts[1]))
   }
 
   /**
@@ -84,11 +88,11 @@ export class Draft {
   }
 
   current(resource: Resource): Resource {
-    return this.#changes.get(idOf(resource))?.after ?? resource
+    return this.#changes.get(nameOf(resource))?.after ?? resource
   }
 
   put(after: Resource, before?: Resource): void {
-    this.#changes.set(idOf(after), { before, ...this.#changes.get(idOf(after)), after })
+    this.#changes.set(nameOf(after), { before, ...this.#changes.get(nameOf(after)), after })
   }
 
   /** Sets some fields, unless they have a newer writer. */

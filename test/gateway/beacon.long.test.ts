@@ -14,6 +14,7 @@ import * as stele from '../../client/index.ts'
 import { getGenomeUse, setGenomeLimits } from '../../client/genomics/genomics.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { Custodian } from '../../custodian/custodian.ts'
+import { serveUpdate } from '../../institution/updates/serve.ts'
 import { masterKeyOf } from '../../custodian/master-key.ts'
 import { BeaconBudget } from '../../gateway/genomics/budget.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
@@ -125,7 +126,7 @@ async function startScene(t) {
   })
   scene.restart = async (beacon) => {
     await stop()
-    scene.custodian = new Custodian(settings, { logger })
+    scene.custodian = new Custodian(settings, { logger, serveUpdate })
     await scene.custodian.start()
     const path = join(folder, 'gateway.yaml')
     writeFileSync(

@@ -3,17 +3,20 @@ import { randomUUID } from 'node:crypto'
 import t from 'tap'
 import { withdrawRecords } from '../../client/actions/all.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
-import { importFhir } from '../../institution/fhir-import.ts'
+import { importChart, importFhir } from '../../institution/fhir-import.ts'
 import { resolvePatient } from '../../institution/patient-index/resolve.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
 import { levelOf } from '../../institution/stored-chart.ts'
+import { serveUpdate } from '../../institution/updates/serve.ts'
 import { storeUpdate } from '../../institution/updates/store-update.ts'
 import { planImport } from '../../interop/fhir/plan.ts'
 import { memorySpool } from '../../interop/fhir/resource-store.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
+import { parseLabelLists } from '../../interop/labels/lists.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { historyOf, isStoredAsInternal, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { historyOf } from '../../primitives/calls/chart-log.ts'
+import { SteleError } from '../../primitives/error.ts'
 import { msh, obr, obx } from '../helpers/hl7v2.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -41,7 +44,7 @@ async function send(text, parts = hospital) {
   return { account, ...(await storeUpdate(parts, account, conversion, { labeller, by: {} })) }
 }
 
-async function put(content, options = {}) {
+async function put(content, options = {}, parts = hospital) {
   const open = async function* () {
     yield Buffer.from(content)
   }
@@ -52,7 +55,7 @@ async function put(content, options = {}) {
   })
   const stored = []
   const onStored = (_subject, resource, version) => stored.push({ ...resource, ...version })
-  await importFhir(hospital, plan, { source: IMPORTER, flush: false, onStored, ...options })
+  await importFhir(parts, plan, { source: IMPORTER, flush: false, onStored, ...options })
   return stored
 }
 
@@ -64,23 +67,102 @@ const values = async (account) =>
   (await search(account, 'Observation')).map((each) => each.valueQuantity?.value).sort()
 const chartOf = async (account) => (await getChartLog(hospital.client, account)).chart
 
-/** The institution, with `before` run ahead of each such request to its custodian. */
-function intercepting(method, before) {
-  const get =
-    (door, name) =>
-    async (...args) => {
-      if (name === method) await before(...args)
-      return door[name](...args)
-    }
+/** The institution, with some requests to its custodian replaced. */
+function withDoor(methods) {
+  const get = (door, name) => methods[name] ?? door[name].bind(door)
   return { ...hospital, door: new Proxy(hospital.door, { get }) }
 }
+
+/** The rules run in this process, which knows only what it wrote. `before` runs ahead of each pack. */
+const withOldCustodian = (before = () => {}) =>
+  withDoor({
+    update: async () => undefined,
+    keepPack: async (keys) => (await before(keys), hospital.door.keepPack(keys)),
+  })
+
+t.test('no stored content comes back over the socket', LONG, async (t) => {
+  const number = newNumber()
+  const pid = `${number}||Okafor^Ife||19790402|F|||7 Quince Yard`
+  const { account } = await send(`${result(pid, 'P', '6.8125')}\rNTE|1||Quince jam`)
+  const patient = { resourceType: 'Patient', id: 'p', name: [{ family: 'Okafor', given: ['Ife'] }] }
+  const note = { resourceType: 'Observation', id: 'o', code: { text: 'Diet' } }
+  const options = { subject: account }
+  await put(JSON.stringify({ ...note, status: 'final', valueString: 'Quince' }), options)
+
+  const [operations, responses] = [new Set(), []]
+  const watched = withDoor({
+    async update(subject, request) {
+      operations.add(JSON.parse(Buffer.from(request)).operation)
+      responses.push(await hospital.door.update(subject, request))
+      return responses.at(-1)
+    },
+  })
+  await send(result(number, 'F', '', { 11: 'U' }), watched)
+  await put(result(number, 'C', ''), {}, watched)
+  await put(JSON.stringify({ ...note, status: 'preliminary' }), options, watched)
+  const [sent] = await put(JSON.stringify({ ...patient, active: true }), options, watched)
+  const write = { ...sent, name: `Patient/${toHex(account)}`, joins: 'update', isChange: true }
+  await importChart(watched, options, [write], { source: IMPORTER })
+  t.equal(operations.size, 5, [...operations].join())
+  const opened = (_key, value) =>
+    value?.$bytes === undefined ? value : Buffer.from(value.$bytes, 'base64').toString()
+  const told = responses.map((each) => JSON.parse(Buffer.from(each), opened))
+  t.notMatch(JSON.stringify(told), /Quince|6\.8125/)
+  t.match(JSON.stringify(await search(account, 'Observation')), /Quince jam/, 'it was merged')
+  t.match((await fhir(1, 'GET', `Patient/${toHex(account)}`)).text, /Quince Yard/)
+})
+
+t.test('a message is one request, which is repeated if its response is lost', LONG, async (t) => {
+  const number = newNumber()
+  const { account } = await send(result(number, 'P', '1'))
+  let requests = 0
+  async function update(...asked) {
+    const response = await hospital.door.update(...asked)
+    if (++requests > 1) return response
+    throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'killed', retryable: true })
+  }
+  await send(result(number, 'F', '2'), { ...hospital, door: { update } })
+  t.equal(requests, 2)
+  t.match(await search(account, 'Observation'), [{ status: 'final', meta: { versionId: '2' } }])
+})
+
+t.test("the writer's labeller counts, and a lost key lowers no level", LONG, async (t) => {
+  const list = { words: [{ words: ['medlar'], level: 'R' }] }
+  const listed = createLabeller({ lists: [parseLabelLists(JSON.stringify(list))] })
+  const packs = { getIntact: async () => undefined }
+  const keyless = withDoor({ update: (...asked) => serveUpdate({ ...hospital, packs }, ...asked) })
+  // The copy stands for a labeller that a program wrote itself.
+  for (const own of [listed, { ...listed }]) {
+    const number = newNumber()
+    const { account } = await send(message('ADT^A04', number))
+    const stored = await put(`${result(number, 'P', '1')}\rNTE|1||medlar`, { labeller: own })
+    const { record } = stored.find((each) => each.resourceType === 'Observation')
+    await hospital.door.forgetLabels(account)
+    await send(result(number, 'F', '2'), keyless)
+    t.same(historyOf(await chartOf(account), record).map(levelOf), ['R', 'R'])
+  }
+})
+
+t.test('the part that is split off a long report stays in its account', LONG, async (t) => {
+  const [old, number] = [newNumber(), newNumber()]
+  const many = Array.from({ length: 200 }, (_, at) => obx('NM', '1', { 3: `T${at}^Test^L` }))
+  const { account: from } = await send(message('ORU^R01', old, obr('F'), ...many))
+  await send(message('ADT^A04', number))
+  await send(message('ADT^A40', number, `MRG|${old}`))
+  const reports = []
+  await put(result(number, 'F', '2', SODIUM), {
+    onStored(subject, { resourceType }) {
+      if (resourceType === 'DiagnosticReport') reports.push(toHex(subject))
+    },
+  })
+  t.same(reports, [toHex(from), toHex(from)])
+})
 
 t.test('a resend stores nothing, and a withdrawn value is not merged back', LONG, async (t) => {
   const number = newNumber()
   const first = result(number, 'P', '6.8')
   const { account } = await send(first)
-  const unread = intercepting('readResources', () => t.fail('it wrote them itself'))
-  t.equal((await send(result(number, 'F', '', { 11: 'U' }), unread)).stored, 3, 'no new Patient')
+  t.equal((await send(result(number, 'F', '', { 11: 'U' }))).stored, 3, 'no new Patient')
   t.equal((await send(first)).stored, 0)
   const [final] = await search(account, 'Observation')
   t.match(final, { status: 'final', valueQuantity: { value: 6.8 } })
@@ -93,9 +175,10 @@ t.test('a resend stores nothing, and a withdrawn value is not merged back', LONG
 
 t.test('a writer that is overtaken computes its update again', LONG, async (t) => {
   const number = newNumber()
-  const { account } = await send(result(number, 'P', '1'))
+  const here = withOldCustodian()
+  const { account } = await send(result(number, 'P', '1'), here)
   let other
-  const slow = intercepting('keepPack', () => (other ??= put(result(number, 'F', '2', SODIUM))))
+  const slow = withOldCustodian(() => (other ??= put(result(number, 'F', '2', SODIUM), {}, here)))
   await send(result(number, 'F', '3', { 3: '2823-3^Potassium^LN' }), slow)
   t.same(
     (await search(account, 'DiagnosticReport')).map((each) => each.result.length),
@@ -122,12 +205,12 @@ t.test(
 
 t.test('a correction reaches a merged account, also if it is cut short', LONG, async (t) => {
   const [old, number] = [newNumber(), newNumber()]
-  const { account: from } = await send(result(old, 'F', '6.9'))
+  const { account: from } = await send(result(old, 'F', '6.9'), withOldCustodian())
   const { account } = await send(message('ADT^A04', number))
   const [{ id }] = await search(from, 'Observation')
-  await send(message('ADT^A40', number, `MRG|${old}`))
+  await send(message('ADT^A40', number, `MRG|${old}`), withOldCustodian())
   const correction = `${result(number, 'C', '4')}\r${obx('NM', '5', SODIUM)}`
-  const dying = intercepting('keepPack', ({ subject }) => {
+  const dying = withOldCustodian(({ subject }) => {
     if (toHex(subject) === toHex(account)) throw new Error('killed')
   })
   await t.rejects(send(correction, dying), /killed/)
@@ -202,29 +285,13 @@ t.test(
     t.match(late.text, /does not replace/)
     t.equal(late.status, 200)
     t.notMatch(late.text, /valueQuantity|final/)
-    const [{ record }] = await put(JSON.stringify({ ...observation('final', 3), id: 'o' }), {
+    await put(JSON.stringify({ ...observation('final', 3), id: 'o' }), {
       subject: account,
     })
     await put(JSON.stringify({ ...observation('preliminary', 1), id: 'o' }), { subject: account })
     t.same(await values(account), [2.4, 3])
     await write(observation('preliminary', 1), { 'if-match': 'W/"1"' })
     t.same(await values(account), [1, 3])
-
-    const chart = await chartOf(account)
-    const backup = chart.entries.findLast(isStoredAsInternal)
-    const versions = [
-      { record, version: 1 },
-      { record: recordIdOf(chart, backup), version: backup.version },
-    ]
-    const kinds = async () =>
-      (await hospital.door.readResources({ subject: account, versions })).map(({ kind }) => kind)
-    t.same(await kinds(), ['resource', 'none'])
-    await withdrawRecords(hospital.client, {
-      subject: account,
-      records: [record],
-      reason: 'entered-in-error',
-    })
-    t.same(await kinds(), ['none', 'none'])
   },
 )
 

@@ -6,6 +6,7 @@ import { inspect } from 'node:util'
 import * as stele from '../../client/index.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { Custodian } from '../../custodian/custodian.ts'
+import { serveUpdate } from '../../institution/updates/serve.ts'
 import { masterKeyOf } from '../../custodian/master-key.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
@@ -70,7 +71,7 @@ export async function startSearchScene(t) {
         operator,
         masterKey: await masterKeyOf(config, passphrase),
       }
-      const custodian = new Custodian(settings, { logger: fileLogger(folder) })
+      const custodian = new Custodian(settings, { logger: fileLogger(folder), serveUpdate })
       custodians.push(custodian)
       await custodian.start()
       return openInstitution(config, passphrase)

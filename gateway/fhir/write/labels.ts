@@ -19,8 +19,6 @@ export interface Draft extends Rewritten {
   readonly record: string
   /** Further names by which the record can be found. */
   readonly otherNames: readonly string[]
-  /** Only if `resource` also holds stored content, which the caller must not be shown. */
-  readonly merged?: { readonly sent: JsonObject; readonly level: number }
 }
 
 /**

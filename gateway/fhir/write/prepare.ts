@@ -4,13 +4,11 @@ import { isForDirectory } from '../../../institution/directory.ts'
 import { previewChart } from '../../../institution/import-preview.ts'
 import type { WrittenResource } from '../../../institution/pack-import.ts'
 import { latestVersion } from '../../../institution/stored-chart.ts'
-import { atLeast, CurrentChart } from '../../../institution/updates/current-chart.ts'
-import { comesLate, mayBeLate } from '../../../institution/updates/fhir-rules.ts'
+import { lateAmong, mayBeLate } from '../../../institution/updates/store-fhir.ts'
 import type { StoredVersion } from '../../../institution/version-rules.ts'
 import type { FhirResource } from '../../../interop/fhir/bundle.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { recognise } from '../../../interop/fhir/record.ts'
-import { mergePatient } from '../../../interop/updates/patient.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
@@ -25,7 +23,7 @@ import type { Lookups } from './lookups.ts'
 import type { PatientTarget } from './patients.ts'
 import { resolveReferences } from './references.ts'
 import { noPatient, notCollected } from './refusals.ts'
-import { rewrite, type Rewritten } from './rewrite.ts'
+import { rewrite } from './rewrite.ts'
 import type { Siblings } from './siblings.ts'
 import { findTarget, lastingNames, type Target } from './targets.ts'
 import { refusing, type Write } from './write.ts'
@@ -92,15 +90,8 @@ export class Preparation {
         const { chart, place, id } = target
         const replacements = await resolveReferences(target, parts)
         if (isDry) continue
-        const current = new CurrentChart(chart.institution, chart.stored, chart.scope)
-        // With If-Match, the caller knows the version that it replaces.
-        if (write.ifMatch === undefined && (await comesLate(current, place, write.resource))) {
-          this.#keep(target, 'it does not replace the stored version, which stays')
-          continue
-        }
-        const sent = rewrite(write.resource, { id, lastUpdated }, replacements)
         this.drafts.set(target, {
-          ...(write.type === 'Patient' ? await joined(current, target, sent, lastUpdated) : sent),
+          ...rewrite(write.resource, { id, lastUpdated }, replacements),
           write,
           account: chart.account,
           record: toHex(place.record),
@@ -108,6 +99,7 @@ export class Preparation {
         })
       }
     })
+    if (this.#isClean()) await this.#dropLate()
     return this.#isClean()
   }
 
@@ -155,16 +147,30 @@ export class Preparation {
 
   /** Another program may write after the check. A request of one write can still be refused then. */
   #asWritten(resource: PlannedResource, target: Target): PlannedResource & WrittenResource {
-    const { write, merged } = this.drafts.get(target)!
+    const { write } = target.homed
+    const joins = write.type === 'Patient' && target.place.packed.at(-1)?.state === 'live'
     const version = latestVersion(target.place)
     const ifMatch = this.#homed.length === 1 ? write.ifMatch : undefined
     // What was decided from the stored version must not replace a later one.
-    const onlyAfter = merged || (version > 0 && mayBeLate(write.resource)) ? version : ifMatch
+    const onlyAfter = joins || (version > 0 && mayBeLate(write.resource)) ? version : ifMatch
     return {
-      ...atLeast(resource, merged?.level ?? 0),
+      ...resource,
+      ...(joins && { joins: write.isUpdate ? 'update' : 'create' }),
       by: this.#parts.by,
       ...(onlyAfter !== undefined && { onlyAfter }),
     }
+  }
+
+  /** With If-Match, the caller knows the version that it replaces. */
+  async #dropLate(): Promise<void> {
+    const all = [...this.drafts]
+      .filter(([, { write }]) => write.ifMatch === undefined)
+      .map(([target, { resource }]) => ({ target, place: target.place, resource }))
+    const byChart = [...groupBy(all, ({ target }) => target.chart)]
+    await forEachBounded(byChart, AT_ONCE, async ([{ institution, scope }, list]) => {
+      for (const { target } of await lateAmong(institution, scope, list))
+        this.#keep(target, 'it does not replace the stored version, which stays')
+    })
   }
 
   #keep(target: Target, warning: string): void {
@@ -220,23 +226,6 @@ export class Preparation {
   #isClean(): boolean {
     return this.#homed.every(({ write }) => write.refusal === undefined)
   }
-}
-
-/** It keeps the digest of what was sent: whether it makes a version must not tell what is stored. */
-async function joined(
-  chart: CurrentChart,
-  { place, id, homed }: Target,
-  sent: Rewritten,
-  lastUpdated: string,
-): Promise<Rewritten & Pick<Draft, 'merged'>> {
-  const [stored] = await chart.read(place.packed.slice(-1))
-  if (stored === undefined) return sent
-  const fhir = homed.write.isUpdate ? 'update' : 'create'
-  const patient = mergePatient(stored.resource, sent.resource, { fhir })
-  const asItIs = { references: new Map(), url: () => undefined }
-  const { resource, digest } = rewrite(patient, { id, lastUpdated }, asItIs)
-  const level = digest === sent.digest ? 0 : chart.levelOf(stored.entry)
-  return { resource, digest: sent.digest, merged: { sent: sent.resource, level } }
 }
 
 /** Whether an earlier version has the same content, and the newest has not. */

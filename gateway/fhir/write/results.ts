@@ -48,7 +48,7 @@ export async function resultsOf(
   for (const write of writes) {
     const target = targets.get(write)![0]!
     const { type, enrolled, isUpdate } = write
-    const draft = drafts.get(target)?.merged?.sent ?? drafts.get(target)?.resource
+    const draft = drafts.get(target)?.resource
     const stored = versions.get(toHex(target.place.record))
     const version = stored ?? latestVersion(target.place)
     const isChanged = stored !== undefined && draft !== undefined
@@ -83,8 +83,8 @@ function warnOfConflicts({ drafts, warn }: Preparation): void {
   for (const list of byChart.values()) {
     if (new Set(list.map(({ resource }) => sourceOf(resource))).size < 2) continue
     const named = new Map(list.map((each) => [`${each.write.type}/${each.resource['id']}`, each]))
-    const sourced = [...named].map(([reference, { resource, merged }]) => {
-      const json: unknown = JSON.parse(JSON.stringify(merged?.sent ?? resource))
+    const sourced = [...named].map(([reference, { resource }]) => {
+      const json: unknown = JSON.parse(JSON.stringify(resource))
       return { reference, source: sourceOf(resource), json }
     })
     for (const { references, message } of findConflicts(sourced))

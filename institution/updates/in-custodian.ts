@@ -1,0 +1,89 @@
+/** The writer's side of an update: asks the custodian, and adds its report to the import. */
+import { coarseClass } from '../../interop/fhir/classes.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { unpackLevel } from '../../interop/fhir/spread.ts'
+import type { LabellerOptions } from '../../interop/labels/labeller.ts'
+import { topicsOf } from '../../interop/labels/verdict.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
+import type { ImportRun } from '../import-run.ts'
+import { retry } from '../retry.ts'
+import { forgetStoredChart } from '../stored-chart.ts'
+import { decodeMessage, encodeMessage, UNKNOWN_LABELLER } from './messages.ts'
+import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
+import type { Operations } from './serve.ts'
+
+interface Asker {
+  readonly run: ImportRun
+  readonly subject: Uint8Array
+  readonly labelling?: LabellerOptions | undefined
+  /** The writer's own copy of a resource, which the import's callbacks get. */
+  readonly sentAs?: (name: string) => PlannedResource | undefined
+}
+
+/** For what the writer has labelled itself. */
+const BUILT_IN: LabellerOptions = { unreadable: 'N' }
+const digests = new WeakMap<LabellerOptions, string>()
+
+/** Every operation is safe to repeat, so it waits for a custodian that restarts. */
+export async function inCustodian<Name extends keyof Operations>(
+  asker: Asker,
+  operation: Name,
+  input: Parameters<Operations[Name]>[1],
+): Promise<Awaited<ReturnType<Operations[Name]>>> {
+  const { run, subject, labelling = BUILT_IN } = asker
+  const [{ parts }, { source, by, indexSoon }] = [run, run.options]
+  const ask = async (labeller: UpdateRequest['labeller']): Promise<unknown> => {
+    const request = encodeMessage({ operation, input, source, by, indexSoon, labeller })
+    const response = await retry(parts.client, () => parts.door.update(subject, request))
+    // With a custodian of an earlier release it runs here, where no stored record can be opened.
+    return decodeMessage(
+      response ?? (await (await import('./serve.ts')).serveUpdate(parts, subject, request)),
+    )
+  }
+  if (!digests.has(labelling)) digests.set(labelling, sha256Hex(encodeMessage(labelling)))
+  const first = await ask(digests.get(labelling)!)
+  const response = (first === UNKNOWN_LABELLER ? await ask(labelling) : first) as UpdateResponse
+  if (response.stored.length > 0) forgetStoredChart(parts, subject)
+  report(asker, response)
+  if (response.error !== undefined) throw new SteleError(response.error)
+  return response.result as Awaited<ReturnType<Operations[Name]>>
+}
+
+function report({ run, sentAs }: Asker, response: UpdateResponse): void {
+  const { offered, stored, skipped } = response
+  const { onAccount, onProgress, onStored } = run.options
+  run.stillOpen.push(...response.stillOpen)
+  run.relabelled += response.relabelled
+  run.refused += response.refused
+  for (const name of response.placed) run.placed.add(name)
+  for (const why of ['withdrawn', 'erased', 'directory'] as const) run.skipped[why] += skipped[why]
+  const resourceOf = (outline: Outline): PlannedResource => {
+    const level = unpackLevel(outline.level)
+    const topics = topicsOf(level.sensitivities)
+    return { ...(sentAs?.(outline.name) ?? withoutContent(outline)), ...level, topics }
+  }
+  if (stored.length > 0) onProgress?.(stored.at(-1)![0].subject, stored.length, stored.length)
+  for (const [each, version] of stored) onStored?.(each.subject, resourceOf(each), version)
+  for (const list of Map.groupBy(offered, ({ subject }) => toHex(subject)).values())
+    onAccount?.(list[0]!.subject, list.map(resourceOf))
+}
+
+/** For a record that the input does not have under that name, such as a cancelled order's result. */
+const withoutContent = ({ name, resourceType }: Outline) => ({
+  name,
+  resourceType,
+  class: coarseClass(resourceType, {}),
+  reference: name.slice(name.lastIndexOf(' ') + 1),
+  bytes: new Uint8Array(),
+  digest: '',
+  entry: 0,
+  owner: 'unknown' as const,
+  codes: [],
+  reasons: [],
+  unjudged: [],
+  citedAs: [],
+  cites: [],
+  leaves: [],
+})

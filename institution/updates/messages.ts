@@ -1,0 +1,80 @@
+/** What a writer and its custodian tell each other about an update. */
+import type { Authorship } from '../../client/packs/descriptor.ts'
+import type { Conversion } from '../../interop/conversion.ts'
+import type { LabellerOptions } from '../../interop/labels/labeller.ts'
+import type { Sender } from '../../interop/senders.ts'
+import { invariant } from '../../primitives/assert.ts'
+import type { SteleErrorInit } from '../../primitives/error.ts'
+import type { ImportRun } from '../import-run.ts'
+import type { StoredRecord } from '../record-import.ts'
+import type { RecordScope } from '../record-lookup.ts'
+
+export interface UpdateRequest {
+  readonly operation: string
+  readonly input: unknown
+  readonly source: RecordScope['source']
+  readonly by: Authorship | undefined
+  readonly indexSoon: boolean
+  /** Lists can be large, so the options are sent only if the custodian does not know their digest. */
+  readonly labeller: string | LabellerOptions
+}
+
+/** All that a writer is told about a version. Its labels are on the ledger anyway. */
+export interface Outline {
+  readonly subject: Uint8Array
+  readonly name: string
+  readonly resourceType: string
+  /** From `packLevel`. */
+  readonly level: number
+}
+
+/** Nothing here may hold or quote stored content: no audit entry records it. */
+export interface UpdateResponse extends Pick<
+  ImportRun,
+  'stillOpen' | 'skipped' | 'placed' | 'relabelled' | 'refused'
+> {
+  readonly offered: readonly Outline[]
+  readonly stored: readonly (readonly [Outline, StoredRecord])[]
+  readonly result?: unknown
+  readonly error?: SteleErrorInit
+}
+
+export const UNKNOWN_LABELLER = 'unknown labeller'
+
+export interface SentConversion extends Conversion {
+  /** The least level of each resource type, from a labeller that is a program's own code. */
+  readonly floors?: ReadonlyMap<string, number>
+}
+
+/** The sender's tables have thousands of rows, and only the converter needs them. */
+export function withoutTables(conversion: Conversion): Conversion {
+  const { codes: _codes, units: _units, ...sender }: Sender = conversion.sender
+  return { ...conversion, sender }
+}
+
+/** JSON, with bytes, maps and sets. */
+export const encodeMessage = (message: unknown): Uint8Array =>
+  Buffer.from(JSON.stringify(toJson(message)))
+
+/** A replacer would get a Buffer only after its `toJSON` has listed every byte. */
+function toJson(value: unknown): unknown {
+  invariant(typeof value !== 'function', 'a message holds only data')
+  // The details of an error may hold one.
+  if (typeof value === 'bigint') return String(value)
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(toJson)
+  if (value instanceof Uint8Array) return { $bytes: Buffer.from(value).toString('base64') }
+  if (value instanceof Map) return { $map: toJson([...value]) }
+  if (value instanceof Set) return { $set: toJson([...value]) }
+  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, toJson(each)]))
+}
+
+type Tagged = { $bytes?: unknown; $map?: unknown; $set?: unknown } | null
+
+export const decodeMessage = (bytes: Uint8Array): unknown =>
+  JSON.parse(new TextDecoder().decode(bytes), (_key, value: Tagged) => {
+    if (typeof value?.$bytes === 'string')
+      return new Uint8Array(Buffer.from(value.$bytes, 'base64'))
+    if (Array.isArray(value?.$map)) return new Map(value.$map)
+    return Array.isArray(value?.$set) ? new Set(value.$set) : value
+  })

@@ -1,0 +1,80 @@
+/** Stores input in FHIR. The writer does that itself, but for what depends on stored content. */
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { Resource } from '../../interop/updates/view.ts'
+import { withAnswers } from '../answers.ts'
+import type { Route } from '../import-routing.ts'
+import { ImportRun } from '../import-run.ts'
+import type { RecordScope } from '../record-lookup.ts'
+import { forgetStoredChart, readStoredChart, type ChartRecord } from '../stored-chart.ts'
+import { CurrentChart, jsonOf } from './current-chart.ts'
+import { inCustodian } from './in-custodian.ts'
+import type { Draft } from './working-view.ts'
+
+const RESULTS: readonly unknown[] = ['Observation', 'DiagnosticReport']
+const UNFINISHED: readonly unknown[] = ['registered', 'partial', 'preliminary']
+const RESULTS_PER_REQUEST = 512
+
+export const mayBeLate = ({ resourceType, status, issued }: Resource): boolean =>
+  RESULTS.includes(resourceType) && (UNFINISHED.includes(status) || issued !== undefined)
+
+/** The results that would replace a newer version. */
+export async function lateAmong<T extends { place: ChartRecord; resource: Resource }>(
+  parts: ImportRun['parts'],
+  { subject, source }: RecordScope,
+  given: readonly T[],
+): Promise<T[]> {
+  const run = new ImportRun(parts, { source, indexSoon: false })
+  const due = given.filter(({ place, resource }) => place.packed.length > 0 && mayBeLate(resource))
+  const late: T[] = []
+  while (due.length > 0) {
+    const page = due.splice(0, RESULTS_PER_REQUEST)
+    const asked = page.map(({ place: { record }, resource }) => {
+      return { record, bytes: Buffer.from(JSON.stringify(resource)) }
+    })
+    const verdicts = await inCustodian({ run, subject }, 'findLate', asked)
+    late.push(...page.filter((_, at) => verdicts[at]))
+  }
+  return late
+}
+
+/** Stores one account's part of a FHIR request, all at once. */
+export async function storeWrites(
+  run: ImportRun,
+  route: Omit<Route, 'patient'>,
+  resources: readonly Draft[],
+): Promise<void> {
+  if (resources.some(({ joins }) => joins !== undefined))
+    await inCustodian({ run, subject: route.subject }, 'storeJoined', resources)
+  else await run.storePacks(route, resources)
+}
+
+/** Stores one account's resources from FHIR files. */
+export async function storeExport(
+  run: ImportRun,
+  route: Route,
+  given: readonly PlannedResource[],
+): Promise<void> {
+  const [parts, scope, { subject }] = [withAnswers(run.parts), run.scopeOf(route), route]
+  const stored = await readStoredChart(parts, subject)
+  const changed = []
+  for (const planned of given.filter(({ resourceType }) => RESULTS.includes(resourceType))) {
+    const place = stored.find(scope, planned)
+    const isSame = await stored.compare(scope, place, planned, true).live.at(-1)?.isSame()
+    if (isSame === false) changed.push({ planned, place, resource: jsonOf(planned) })
+  }
+  const late = (await lateAmong(parts, scope, changed)).map(({ planned }) => planned)
+  if (late.length > 0) run.options.onAccount?.(subject, late)
+  const done = new Set(late)
+
+  const [patient, ...others] = given.filter(({ resourceType }) => resourceType === 'Patient')
+  const hasPatient = new CurrentChart(parts, stored, scope).ofType('Patient').length > 0
+  // A history of the Patient, or patients that the file links, stay as the file has them.
+  if (patient !== undefined && others.length === 0 && hasPatient) {
+    if (await inCustodian({ run, subject, sentAs: () => patient }, 'joinPatient', patient)) {
+      done.add(patient)
+      forgetStoredChart(parts, subject)
+    }
+  }
+  const rest = given.filter((each) => !done.has(each))
+  await run.storePacks(route, rest, { parts })
+}
