@@ -56,6 +56,8 @@ export interface WrittenResource extends FhirResource {
   readonly isChange?: boolean
   /** It is a Patient, which the custodian merges into the stored one. */
   readonly joins?: 'create' | 'update'
+  /** The types of other records that it may change, as a cancellation does. Default: all. */
+  readonly mayChange?: readonly string[]
   readonly moreTags?: readonly TagMeaning[]
 }
 

@@ -127,7 +127,7 @@ function withSubject(resource: Resource, reference: unknown): Resource {
 }
 
 /** In the order given. To the planner all are one patient's, so that labels cross merged accounts. */
-function plan(
+export function plan(
   resources: readonly Resource[],
   referenceOf: (resource: Resource) => string,
   patient: string,

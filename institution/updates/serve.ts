@@ -12,10 +12,11 @@ import { applyConversions, type Update } from './apply-updates.ts'
 import { findLate, joinPatient, storeJoined } from './fhir-rules.ts'
 import { decodeMessage, encodeMessage, UNKNOWN_LABELLER } from './messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
+import { settle } from './settle.ts'
 
 /** What they return goes to the writer. */
 export type Operations = typeof OPERATIONS
-const OPERATIONS = { applyMessage, applyConversions, findLate, joinPatient, storeJoined }
+const OPERATIONS = { applyMessage, applyConversions, findLate, joinPatient, storeJoined, settle }
 
 const labellers = new LRUCache<string, Labeller>({ max: 8 })
 

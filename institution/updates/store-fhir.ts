@@ -1,6 +1,8 @@
 /** Stores input in FHIR. The writer does that itself, but for what depends on stored content. */
+import type { Naming } from '../../interop/fhir/names.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import type { Resource } from '../../interop/updates/view.ts'
+import { AFFECTING_TYPES, mayAffectOthers } from '../../interop/updates/written.ts'
 import { withAnswers } from '../answers.ts'
 import type { Route } from '../import-routing.ts'
 import { ImportRun } from '../import-run.ts'
@@ -12,6 +14,13 @@ import type { Draft } from './working-view.ts'
 
 const RESULTS: readonly unknown[] = ['Observation', 'DiagnosticReport']
 const UNFINISHED: readonly unknown[] = ['registered', 'partial', 'preliminary']
+/** The types of the records that a write of another can change. */
+export const AFFECTED_TYPES = [
+  'AllergyIntolerance',
+  'DiagnosticReport',
+  'DocumentReference',
+  'Observation',
+]
 const RESULTS_PER_REQUEST = 512
 
 export const mayBeLate = ({ resourceType, status, issued }: Resource): boolean =>
@@ -46,6 +55,7 @@ export async function storeWrites(
   if (resources.some(({ joins }) => joins !== undefined))
     await inCustodian({ run, subject: route.subject }, 'storeJoined', resources)
   else await run.storePacks(route, resources)
+  await settleOthers(run, route.subject, resources)
 }
 
 /** Stores one account's resources from FHIR files. */
@@ -77,4 +87,37 @@ export async function storeExport(
   }
   const rest = given.filter((each) => !done.has(each))
   await run.storePacks(route, rest, { parts })
+  await settleOthers(run, subject, rest)
+}
+
+const namingOf = ({ name, digest, former }: Naming): Naming => ({
+  name,
+  digest,
+  ...(former && { former }),
+})
+
+/** Also after a resend, which so finishes what a crash cut short. The writer gets no report of it. */
+async function settleOthers(
+  { parts, options }: ImportRun,
+  subject: Uint8Array,
+  written: readonly Draft[],
+): Promise<void> {
+  const all = written.filter(
+    (each) => AFFECTING_TYPES.has(each.resourceType) && mayAffectOthers(jsonOf(each)),
+  )
+  // The writes of several callers may share a pack.
+  for (const causes of Map.groupBy(all, ({ by, mayChange }) =>
+    JSON.stringify([by, mayChange]),
+  ).values()) {
+    const [{ source, indexSoon }, { by = options.by, mayChange }] = [options, causes[0]!]
+    const cancels = causes.some(({ resourceType }) => resourceType !== 'AllergyIntolerance')
+    // A file lists the newest version of a record first, and that one counts.
+    const together = (cancels ? written : causes).map(namingOf).reverse()
+    const run = new ImportRun(parts, { source, by, indexSoon })
+    await inCustodian({ run, subject }, 'settle', {
+      causes: causes.map(namingOf),
+      together,
+      mayChange,
+    })
+  }
 }

@@ -39,6 +39,12 @@ export class WorkingView implements ChartView {
     ])
   }
 
+  /** For entries of the first chart. */
+  async open(entries: ChartEntry[]): Promise<Resource[]> {
+    const names = await this.#read(this.charts.slice(0, 1), () => entries)
+    return names.map((name) => this.known.get(name)!.resource)
+  }
+
   async get(reference: string): Promise<Resource | undefined> {
     const name = this.known.has(reference)
       ? reference

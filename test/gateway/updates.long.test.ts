@@ -103,13 +103,53 @@ t.test('no stored content comes back over the socket', LONG, async (t) => {
   const [sent] = await put(JSON.stringify({ ...patient, active: true }), options, watched)
   const write = { ...sent, name: `Patient/${toHex(account)}`, joins: 'update', isChange: true }
   await importChart(watched, options, [write], { source: IMPORTER })
-  t.equal(operations.size, 5, [...operations].join())
+  const report = {
+    ...note,
+    resourceType: 'DiagnosticReport',
+    result: [{ reference: 'Observation/o' }],
+  }
+  await put(JSON.stringify({ ...report, status: 'cancelled' }), options, watched)
+  t.match(
+    (await search(account, 'Observation')).find((each) => each.valueString),
+    { status: 'cancelled' },
+  )
+  t.equal(operations.size, 6, [...operations].join())
   const opened = (_key, value) =>
     value?.$bytes === undefined ? value : Buffer.from(value.$bytes, 'base64').toString()
   const told = responses.map((each) => JSON.parse(Buffer.from(each), opened))
   t.notMatch(JSON.stringify(told), /Quince|6\.8125/)
   t.match(JSON.stringify(await search(account, 'Observation')), /Quince jam/, 'it was merged')
   t.match((await fhir(1, 'GET', `Patient/${toHex(account)}`)).text, /Quince Yard/)
+})
+
+t.test('a FHIR write reaches the records that depend on it, once', LONG, async (t) => {
+  const { account } = await send(message('ADT^A04', newNumber()))
+  const patient = { reference: `Patient/${toHex(account)}` }
+  const write = (body) => fhir(1, 'PUT', `${body.resourceType}/${body.id}`, body)
+  const made = (resourceType, more) => ({ resourceType, id: randomUUID(), ...more })
+  const test = { subject: patient, status: 'final', code: { text: 'Lactate' } }
+  const value = made('Observation', test)
+  const report = made('DiagnosticReport', {
+    ...test,
+    result: [{ reference: `Observation/${value.id}` }],
+  })
+  const cancelled = { ...report, status: 'cancelled' }
+  for (const each of [value, report, cancelled, cancelled]) await write(each)
+  t.match(await search(account, 'Observation'), [{ status: 'cancelled', meta: { versionId: '2' } }])
+
+  const system = 'http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical'
+  const [allergy, none] = ['91936005', '716186003'].map((code) =>
+    made('AllergyIntolerance', {
+      patient,
+      clinicalStatus: { coding: [{ system, code: 'active' }] },
+      code: { coding: [{ system: 'http://snomed.info/sct', code }] },
+    }),
+  )
+  for (const each of [allergy, none, none]) await write(each)
+  t.match((await fhir(1, 'GET', `AllergyIntolerance/${none.id}`)).json, {
+    clinicalStatus: { coding: [{ code: 'inactive' }] },
+    meta: { versionId: '2' },
+  })
 })
 
 t.test('a message is one request, which is repeated if its response is lost', LONG, async (t) => {

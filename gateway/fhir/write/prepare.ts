@@ -4,7 +4,7 @@ import { isForDirectory } from '../../../institution/directory.ts'
 import { previewChart } from '../../../institution/import-preview.ts'
 import type { WrittenResource } from '../../../institution/pack-import.ts'
 import { latestVersion } from '../../../institution/stored-chart.ts'
-import { lateAmong, mayBeLate } from '../../../institution/updates/store-fhir.ts'
+import { AFFECTED_TYPES, lateAmong, mayBeLate } from '../../../institution/updates/store-fhir.ts'
 import type { StoredVersion } from '../../../institution/version-rules.ts'
 import type { FhirResource } from '../../../interop/fhir/bundle.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
@@ -157,6 +157,7 @@ export class Preparation {
       ...resource,
       ...(joins && { joins: write.isUpdate ? 'update' : 'create' }),
       by: this.#parts.by,
+      mayChange: AFFECTED_TYPES.filter((type) => this.#parts.lookups.mayUpdate(type)),
       ...(onlyAfter !== undefined && { onlyAfter }),
     }
   }
