@@ -95,11 +95,14 @@ export class HeldStore {
   }
 
   /** Safe to repeat. */
-  destroy(id: string): Promise<void> {
-    const [subject, record] = [this.#subject, this.#recordOf('held', id)]
+  destroy(ids: readonly string[]): Promise<void> {
+    const subject = this.#subject
     return changeChart(this.#institution, subject, async (chart) => {
-      if (chart.byId(record).packed[0]?.state !== 'live') return
-      await sendChartCall(this.#institution.client, 'erase', { subject, records: [record] })
+      const records = ids
+        .map((id) => this.#recordOf('held', id))
+        .filter((record) => chart.byId(record).packed[0]?.state === 'live')
+      if (records.length > 0)
+        await sendChartCall(this.#institution.client, 'erase', { subject, records })
     })
   }
 

@@ -12,7 +12,8 @@ import { parseBody } from '../fhir/write/body.ts'
 import { isDocument, storeDocument } from '../fhir/write/document.ts'
 import { asRefusal, noPatient } from '../fhir/write/refusals.ts'
 import { warningOf } from '../fhir/write/responses.ts'
-import { accept, partsOf, requireScopes, type Incoming, type Outcome } from './pipeline.ts'
+import { accept, partsOf, type Incoming, type Outcome } from './pipeline.ts'
+import { requireScopes } from './rights.ts'
 import { originOf, SenderStatistics } from './statistics.ts'
 
 export async function ingest(
@@ -68,7 +69,7 @@ async function* acceptAll(
       if (readHeader(bytes)?.type === 'ACK') continue
       current = { ...originOf(context, caller.grant, bytes), line }
       messages.push({ ...current, parts: await partsOf(context, bytes, current.client) })
-      requireScopes(caller, messages.at(-1)!)
+      requireScopes(caller.scopes, messages.at(-1)!.parts)
     }
     if (messages.length === 0) throw noPatient('the message names no patient')
     for (const message of messages) {

@@ -27,6 +27,11 @@ export class Lines<T extends { readonly id: string; readonly keys: readonly stri
     return this.all.get(item.id) === item && item.keys.every(leads)
   }
 
+  /** The oldest item under each of these keys. */
+  heads(keys: readonly string[]): T[] {
+    return [...new Set(keys.flatMap((key) => this.#byKey.get(key)?.values().next().value ?? []))]
+  }
+
   behind(item: T): number {
     return new Set([item, ...item.keys.flatMap((key) => [...this.#byKey.get(key)!])]).size - 1
   }

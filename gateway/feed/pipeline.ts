@@ -5,7 +5,7 @@ import { recordNumbersOf } from '../../institution/patient-index/claim.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
-import { requireScope, type Caller } from '../auth/caller.ts'
+import type { Caller } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { enrolmentLocks, withLocks } from '../core/locks.ts'
 import { authorshipOf } from '../fhir/write/commit.ts'
@@ -36,18 +36,9 @@ export interface Incoming {
   readonly parts: readonly Conversion[]
 }
 
-type Bundle = { readonly entry?: readonly { readonly resource: { resourceType: string } }[] }
-
 const noticed = (code: keyof typeof NOTICES): Outcome => ({
   notice: { code, message: NOTICES[code] },
 })
-
-export function requireScopes(caller: Caller, { parts }: Incoming): void {
-  for (const { bundle } of parts) {
-    const { entry = [] } = JSON.parse(new TextDecoder().decode(bundle)) as Bundle
-    for (const { resource } of entry) requireScope(caller, resource.resourceType, 'c')
-  }
-}
 
 /** Yields each patient's outcome once the network has that part. Safe to repeat. */
 export async function* accept(
@@ -58,8 +49,7 @@ export async function* accept(
 ): AsyncGenerator<Outcome> {
   const { client, door } = context.institution
   const [queue, by] = [context.service(ReviewQueue), authorshipOf(caller)]
-  // As for `Patient/$merge`: whoever holds one merged account can be invited to the other.
-  const mayMerge = caller.scopes.allows('Patient', 'u') && caller.scopes.allows('Patient', 'd')
+  const { grant, scopes } = caller
   for (const [at, part] of parts.entries()) {
     const identity = recordNumbersOf(part)
     const numbers = enrolmentLocks(identity).map((key) =>
@@ -70,7 +60,7 @@ export async function* accept(
       const merged = await Promise.all(owners.map((each) => mergedAccounts(client, each)))
       const keys = [...numbers, ...merged.flatMap(({ accounts }) => accounts.map(toHex))]
       const about = { heading, client: from, by, keys, doubt, accounts: owners.map(toHex) }
-      const isHeld = await queue.hold(bytes, { ...about, mayMerge, part: [at, parts.length] })
+      const isHeld = await queue.hold(bytes, { ...about, grant, part: [at, parts.length] })
       return noticed(isHeld ? 'MESSAGE_HELD' : 'MESSAGE_SETTLED')
     }
     yield await withLocks(context.locks, numbers, async (): Promise<Outcome> => {
@@ -78,7 +68,7 @@ export async function* accept(
         const keys = [...numbers, ...(await door.findAccounts(identity)).map(toHex)]
         if ((await queue.lines()).blocks(keys)) return hold()
       }
-      const charted = await chartPart(context, part, { by, mayMerge, caller })
+      const charted = await chartPart(context, part, { by, scopes }, identity)
       if ('doubt' in charted)
         return onDoubt === 'hold' ? hold(charted.doubt) : Promise.reject(charted.refusal)
       if (charted.refused > 0) return { charted, ...noticed('MESSAGE_NOT_COLLECTED') }

@@ -2,13 +2,17 @@
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { HeldDecision, MessageHeading } from '../../client/portal/feed.ts'
 import type { Conversion } from '../../interop/conversion.ts'
+import { fromHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
+import type { Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { isErased } from '../core/erased.ts'
 import { notFound, Refusal, refusalOf } from '../core/refusal.ts'
 import { asRefusal } from '../fhir/write/refusals.ts'
+import { Drain } from './drain.ts'
 import { HeldStore, queueFull } from './held-store.ts'
 import { Lines } from './lines.ts'
+import { remainingScopes, requireScopes } from './rights.ts'
 import type { Doubt } from './steps.ts'
 
 const HELD_MAX = 100_000
@@ -18,7 +22,7 @@ export interface About {
   readonly heading: MessageHeading
   readonly client: string | undefined
   readonly by: Authorship
-  readonly mayMerge?: boolean
+  readonly grant: Grant
   /** Which of the message's patients, and of how many. */
   readonly part: readonly [number, number]
   /** Record numbers and accounts. */
@@ -35,6 +39,7 @@ export interface Held extends About {
   failure?: Refusal | undefined
   /** The failure may have passed. */
   isDue?: boolean
+  isRunning?: boolean
 }
 
 /** Stands for a message that the custodian cannot open, so that staff still see it. */
@@ -42,10 +47,14 @@ const UNREADABLE: About = {
   heading: { sender: '?', type: '?', controlId: '' },
   client: undefined,
   by: {},
+  grant: {
+    profile: { id: '', kind: 'service', name: '', role: undefined, readBack: false },
+    scope: '',
+  },
   part: [0, 0],
   keys: [],
   accounts: [],
-  doubt: { reason: 'the custodian cannot open it', candidates: [] },
+  doubt: { reason: 'the custodian cannot open it until its keys are recovered', candidates: [] },
 }
 
 export const isInDoubt = ({ doubt, decision }: Held): boolean => !!doubt && !decision
@@ -56,11 +65,14 @@ export class ReviewQueue {
   #lines = new Lines<Held>()
   /** False at the start, and after a write whose outcome is unknown. */
   #isCurrent = false
-  #isDrainDue = false
+  readonly #drain: Drain<Held>
+  /** Those that finish during one write to the ledger share the next. */
+  readonly #leaving = new Set<Held>()
 
   constructor(context: GatewayContext) {
     this.#context = context
     this.#store = context.service(HeldStore)
+    this.#drain = new Drain(context, (held) => this.#run(held))
   }
 
   /** As far as is known, without asking the network. */
@@ -82,7 +94,7 @@ export class ReviewQueue {
       if (!(await this.#store.put('held', id, about, message))) return false
       const held = { ...about, id, atMs: Date.now() }
       this.#lines.add(held)
-      if (this.#isReady(held)) this.#drain()
+      this.#start([held])
       return true
     })
   }
@@ -114,8 +126,8 @@ export class ReviewQueue {
       // Another try keeps the patient whom staff chose.
       if (chosen.choice !== 'retry' || !held.decision) await this.#record(held, chosen)
       held.failure = undefined
+      this.#start([held])
     })
-    this.#drain()
   }
 
   /** Destroys the messages of erased patients, and tries again what failed for a passing reason. */
@@ -131,7 +143,7 @@ export class ReviewQueue {
       if (!(await this.#isErased(held, erased)) || isDoubted) continue
       await this.#context.locks.run(`held ${held.id}`, () => this.#remove(held, 'erased'))
     }
-    this.#drain()
+    this.#start(this.held)
   }
 
   /** One at a time, so that the order in memory is that on the ledger. */
@@ -151,14 +163,20 @@ export class ReviewQueue {
       if (['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN'].includes(errorCode(error) ?? '')) return []
       throw error
     })
-    const known = new Map([...this.#lines.all].filter(([, held]) => !isUnreadable(held)))
-    const ids = listed.map(({ id }) => id).filter((id) => !known.has(id))
+    const known = this.#lines.all
+    // A discarded one needs no second attempt at opening it.
+    const isUnknown = (held?: Held): boolean => !held || (isUnreadable(held) && !held.decision)
+    const ids = listed.map(({ id }) => id).filter((id) => isUnknown(known.get(id)))
     const abouts = await this.#store.describe<About>('held', ids)
     const decisions = await this.#store.describe<HeldDecision>('seen', ids)
     this.#lines = new Lines()
     for (const { id, atMs } of listed) {
-      const about = abouts.get(id) ?? UNREADABLE
-      this.#lines.add(known.get(id) ?? { ...about, id, atMs, decision: decisions.get(id) })
+      const about = abouts.get(id)
+      this.#lines.add(
+        about
+          ? { ...about, id, atMs, decision: decisions.get(id) }
+          : (known.get(id) ?? { ...UNREADABLE, id, atMs }),
+      )
     }
     this.#isCurrent = true
   }
@@ -171,10 +189,16 @@ export class ReviewQueue {
 
   async #remove(held: Held, choice?: 'erased'): Promise<void> {
     if (choice && this.#lines.all.has(held.id)) await this.#record(held, { choice })
+    this.#leaving.add(held)
     await this.#write(async () => {
-      await this.#store.destroy(held.id)
-      this.#lines.delete(held)
-    })
+      if (!this.#leaving.has(held)) return
+      const all = [...this.#leaving]
+      await this.#store.destroy(all.map(({ id }) => id))
+      for (const each of all) {
+        this.#leaving.delete(each)
+        this.#lines.delete(each)
+      }
+    }).finally(() => this.#leaving.delete(held))
   }
 
   /** Whether all its possible patients are. If only some are, the others must not get it unasked. */
@@ -193,37 +217,48 @@ export class ReviewQueue {
     return !isInDoubt(held) && (!held.failure || !!held.isDue) && this.#lines.isFirst(held)
   }
 
-  #drain(): void {
-    const { locks, signal, logger } = this.#context
-    if (this.#isDrainDue) return
-    this.#isDrainDue = true
-    const pass = async (): Promise<void> => {
-      this.#isDrainDue = false
-      for (const held of (await this.lines()).all.values()) {
-        if (signal.aborted || !this.#isReady(held)) continue
-        await locks.run(`held ${held.id}`, () =>
-          this.#apply(held).catch((error: unknown) => {
-            held.failure = asRefusal(error) ?? refusalOf(error, logger)
-            logger.warn({ code: held.failure.code }, 'a held message could not be applied')
-          }),
-        )
+  #start(some: readonly Held[]): void {
+    this.#drain.add(some.filter((held) => !held.isRunning && this.#isReady(held)))
+  }
+
+  async #run(held: Held): Promise<void> {
+    const { locks, logger } = this.#context
+    held.isRunning = true
+    await locks.run(`held ${held.id}`, async () => {
+      try {
+        if (this.#isReady(held)) await this.#apply(held)
+      } catch (error) {
+        held.failure = asRefusal(error) ?? refusalOf(error, logger)
+        logger.warn({ code: held.failure.code }, 'a held message could not be applied')
       }
+      held.isRunning = held.isDue = false
+    })
+    this.#start(this.#lines.heads(held.keys))
+  }
+
+  /** A custodian that is not fully recovered would enrol the patient a second time. */
+  async #requireKnown({ accounts }: Held): Promise<void> {
+    for (const account of accounts) {
+      if (await this.#context.institution.door.tagKey(fromHex(account))) continue
+      if (await isErased(this.#context, account)) continue
+      throw new Refusal(409, 'CUSTODIAN_KEYS_MISSING', "the custodian lacks its patient's keys")
     }
-    this.#context.spawn('applying held messages', () => locks.run('applying held messages', pass))
   }
 
   /** It leaves the queue last. After a kill it is applied again, which changes nothing. */
   async #apply(held: Held): Promise<void> {
-    const { by, mayMerge = false, decision } = held
+    const { by, grant, decision } = held
     if (decision?.choice === 'discard' || decision?.choice === 'erased') return this.#remove(held)
     if (await this.#isErased(held)) return this.#remove(held, 'erased')
-    if (!this.#isReady(held)) return
-    held.isDue = false
+    if (isInDoubt(held)) return
+    if (!decision || decision.choice === 'retry') await this.#requireKnown(held)
+    const scopes = await remainingScopes(this.#context, grant, by.writerAccount!)
     const [{ part }, { chartPart }] = await Promise.all([this.open(held), import('./steps.ts')])
-    const result = await chartPart(this.#context, part, { by, mayMerge, decision })
+    requireScopes(scopes, [part])
+    const result = await chartPart(this.#context, part, { by, scopes, decision })
     if (!('doubt' in result)) return this.#remove(held)
     Object.assign(held, { doubt: result.doubt, decision: undefined, failure: undefined })
   }
 }
 
-const isUnreadable = ({ heading }: Held): boolean => heading === UNREADABLE.heading
+export const isUnreadable = ({ heading }: Held): boolean => heading === UNREADABLE.heading

@@ -15,11 +15,13 @@ import type { PortalApi } from '../core/api.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { isErased } from '../core/erased.ts'
 import { findPatientAccount } from '../core/own-patients.ts'
-import { badRequest } from '../core/refusal.ts'
+import { badRequest, Refusal } from '../core/refusal.ts'
+import { hasRole } from '../core/signatures.ts'
 import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
 import { asRefusal, unknownPatient } from '../fhir/write/refusals.ts'
 import { HeldStore } from './held-store.ts'
-import { isInDoubt, ReviewQueue } from './review-queue.ts'
+import { isInDoubt, isUnreadable, ReviewQueue, type Held } from './review-queue.ts'
+import { isSamePerson } from './rights.ts'
 import { SenderStatistics } from './statistics.ts'
 
 const SHOWN = { held: 200, decisions: 20, candidates: 20, characters: 16_384 } as const
@@ -43,6 +45,26 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
   const method = methodsFor(RECORDS_OFFICE, api)
   const queue = (): ReviewQueue => context.service(ReviewQueue)
 
+  async function open(held: Held) {
+    const { message, part } = await queue()
+      .open(held)
+      .catch((error: unknown) => Promise.reject(asRefusal(error) ?? error))
+    const { claimOf } = await import('../../institution/patient-index/claim.ts')
+    return { message, claim: claimOf(part) }
+  }
+
+  /** Otherwise a clerk could read any held message, by filing it in an account of her own. */
+  async function requireMatch(held: Held, account: string): Promise<void> {
+    if (held.accounts.includes(account) || held.doubt?.candidates.includes(account)) return
+    const known = await context.institution.door.identity(fromHex(account))
+    if (isSamePerson(known, (await open(held)).claim)) return
+    throw new Refusal(
+      403,
+      'PATIENT_MISMATCH',
+      'only an administrator may file a message under another name or birth date',
+    )
+  }
+
   method('feed.senders', NOTHING, async () => ({ items: context.service(SenderStatistics).list() }))
 
   method('feed.held', NOTHING, async () => {
@@ -63,17 +85,14 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
   method('feed.message', MESSAGE, async ({ id, search = '' }): Promise<HeldDetails> => {
     const { door } = context.institution
     const held = await queue().first(id)
-    const { message, part } = await queue()
-      .open(held)
-      .catch((error: unknown) => Promise.reject(asRefusal(error) ?? error))
+    const { message, claim } = await open(held)
     const accounts = search.trim()
       ? (await door.searchPatients(search.trim().toWellFormed())).map((each) => toHex(each.account))
       : (held.doubt?.candidates ?? held.accounts)
     const candidates = accounts
       .slice(0, SHOWN.candidates)
       .map(async (account) => ({ account, ...personOf(await door.identity(fromHex(account))) }))
-    const { claimOf } = await import('../../institution/patient-index/claim.ts')
-    const patient = personOf(claimOf(part))
+    const patient = personOf(claim)
     return { text: identifyingText(message), patient, candidates: await Promise.all(candidates) }
   })
 
@@ -87,6 +106,14 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
         (await isErased(context, account)))
     )
       throw unknownPatient()
+    const [held, isAdministrator] = [await queue().first(id), hasRole(signer, ['administrator'])]
+    if (isUnreadable(held) && !(isAdministrator && choice === 'discard'))
+      throw new Refusal(
+        409,
+        'CUSTODIAN_KEYS_MISSING',
+        "this message waits for the custodian's recovery; only an administrator may discard it",
+      )
+    if (account && !isAdministrator) await requireMatch(held, account)
     const { name = '' } = (await entryOf(context, signer.account)) ?? {}
     await queue().decide(id, { ...chosen, by: { account: toHex(signer.account), name } })
     return {}

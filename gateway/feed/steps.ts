@@ -9,7 +9,7 @@ import type { Conversion } from '../../interop/conversion.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { looksLikeHl7v2 } from '../../interop/hl7v2/split.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import type { Caller } from '../auth/caller.ts'
+import type { Scopes } from '../auth/scopes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { labellerOf } from '../core/labeller.ts'
 import { chartLock, enrolmentLocks, withLocks } from '../core/locks.ts'
@@ -25,9 +25,7 @@ export type Charted = StoredUpdate & { readonly account: string }
 
 interface Author {
   readonly by: Authorship
-  readonly mayMerge: boolean
-  /** For a live message, whose sender's guesses at a patient's details are limited. */
-  readonly caller?: Caller
+  readonly scopes: Scopes
   readonly decision?: HeldDecision | undefined
 }
 
@@ -46,16 +44,20 @@ export async function partsOf(
 export async function chartPart(
   context: GatewayContext,
   part: Conversion,
-  { by, mayMerge, caller, decision: chosen }: Author,
+  { by, scopes, decision: chosen }: Author,
+  numbers = recordNumbersOf(part),
 ): Promise<Charted | { readonly doubt: Doubt; readonly refusal: unknown }> {
   const { institution, locks } = context
   const decision = chosen?.account
     ? { account: fromHex(chosen.account) }
     : chosen?.choice === 'new' && 'new'
-  const found = await withLocks(locks, enrolmentLocks(recordNumbersOf(part)), () =>
-    caller
-      ? resolveFor(context, caller, part, mayMerge)
-      : resolvePatient(institution, part, { mayMerge, decision: decision || undefined }),
+  const mayCorrect = scopes.allows('Patient', 'u')
+  const rights = { mayCorrect, mayMerge: mayCorrect && scopes.allows('Patient', 'd') }
+  // Only the staff's choice of a patient gets a message past its sender's limit of guesses.
+  const found = await withLocks(locks, enrolmentLocks(numbers), () =>
+    decision
+      ? resolvePatient(institution, part, { ...rights, decision })
+      : resolveFor(context, by.writerAccount!, part, rights),
   )
   if ('doubt' in found) {
     const { message: reason, candidates } = found.doubt

@@ -6,12 +6,15 @@ import { callerOf, type Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { refusalOf } from '../core/refusal.ts'
 import type { Incoming, Outcome } from '../feed/pipeline.ts'
+import { requireScopes } from '../feed/rights.ts'
 import { originOf, SenderStatistics } from '../feed/statistics.ts'
 import { asRefusal } from '../fhir/write/refusals.ts'
 import { acknowledgementsOf, type Failure } from './acknowledge.ts'
 import type { Frame } from './frames.ts'
 
 export const FRAME_BYTES_MAX = 32 * 1024 * 1024
+
+let pipeline: typeof import('../feed/pipeline.ts') | undefined
 
 /** Yields acknowledgements, each only after the commit of its message. */
 export async function* receive(
@@ -56,10 +59,10 @@ async function store(
   grant: Grant,
   message: Omit<Incoming, 'parts'>,
 ): Promise<Outcome['notice']> {
-  const { accept, partsOf, requireScopes } = await import('../feed/pipeline.ts')
+  const { accept, partsOf } = (pipeline ??= await import('../feed/pipeline.ts'))
   const parts = await partsOf(context, message.bytes, message.client, true)
   const [incoming, caller] = [{ ...message, parts }, await callerOf(context, grant)]
-  requireScopes(caller, incoming)
+  requireScopes(caller.scopes, parts)
   let warning: Outcome['notice']
   for await (const { notice } of accept(context, caller, incoming, 'hold'))
     if (warning?.code !== 'MESSAGE_HELD') warning = notice ?? warning

@@ -8,8 +8,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { startNode } from '../../cli/devnet/dev-network.ts'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { allReady } from '../../cli/devnet/ready.ts'
 import { getChartLog, grantConsent } from '../../client/actions/index.ts'
+import { decideHeldMessage } from '../../client/portal/feed.ts'
 import * as tables from '../../contracts/charts/compaction-tables.ts'
 import { progress } from '../../contracts/charts/volumes/tables.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
@@ -17,11 +19,13 @@ import { itemsOf, textOf } from '../../custodian/labels/items.ts'
 import { CustodianKeys, openMasterKey } from '../../custodian/master-key.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { LOAD_LIMITS } from '../../gateway/fhir/write/load.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
 import { awaitIndex } from '../../institution/flush-index.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { isBackupCopy } from '../../primitives/calls/chart-log.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
+import { newClerk, newNumber, pid, resultOf, sendAll, settledQueue } from '../helpers/feed.ts'
 import { enrolPatient, observationsAt } from '../helpers/gateway-patient.ts'
 import { SeededRandom } from '../helpers/raft-random.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
@@ -44,6 +48,9 @@ const range = (length) => Array.from({ length }, (_, n) => n)
 const proven = (work) => remoteState(client, 'linearizable').read(work)
 const [choices, faults] = [new SeededRandom(SEED), new SeededRandom(SEED)]
 const patients = await Promise.all(range(3).map(() => enrolPatient(net, MEMBER, 4096)))
+// It listens from its first crash on.
+const [port] = await freePorts(1)
+await setYamlValue(net.gateway(MEMBER).config, ['mllp'], { port, client: 'development' })
 
 const kill = (child) => (child.process.kill('SIGKILL'), child.exited)
 const custodian = () => network.custodians[MEMBER - 1]
@@ -248,6 +255,21 @@ await t.test('the custodian recovers right after acknowledged writes', LONG, asy
     return { keys, tagKey, identity, labels: itemsOf(labels).map(textOf).sort() }
   }
 
+  const clerk = [
+    await newClerk(net.institution(MEMBER)),
+    { member: MEMBER, portal: net.gateway(MEMBER).portal },
+  ]
+  const number = newNumber()
+  const [first, ...held] = ['19610203', '19160203', '19610203'].map((born, at) =>
+    resultOf(pid(number, 'Ferris^Una', born), at + 1),
+  )
+  t.same(await sendAll(port, first), ['AA'])
+  const account = toHex((await door.searchPatients(number.split('^')[0]))[0].account)
+  const file = ({ id }) => decideHeldMessage(...clerk, id, { choice: 'patient', account })
+  const areHeld = async () =>
+    t.same(await sendAll(port, ...held), ['AA MESSAGE_HELD', 'AA MESSAGE_HELD'])
+  await areHeld()
+
   const { id } = patients[1]
   const identifier = [{ system: SYSTEM, value: 'latest' }]
   const system = 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality'
@@ -260,7 +282,8 @@ await t.test('the custodian recovers right after acknowledged writes', LONG, asy
   const before = await Promise.all(patients.map(knowledgeOf))
   t.match(JSON.stringify(before[1].identity), /latest/i)
   t.match(before[2].labels.join(), '"R"')
-  rmSync(dataDir, { recursive: true })
+  await kill(net.gateway(MEMBER).child)
+  for (const lost of [dataDir, join(folder, 'gateway')]) rmSync(lost, { recursive: true })
 
   const line = new CommandLine(folder)
   t.teardown(() => line.stop())
@@ -268,4 +291,14 @@ await t.test('the custodian recovers right after acknowledged writes', LONG, asy
   const run = await line.run('custody', 'recover', '--config', path, ...governance, '--json')
   t.match(JSON.parse(run.stdout), { state: 'complete' })
   assert.deepEqual(await Promise.all(patients.map(knowledgeOf)), before)
+
+  network.custodians[MEMBER - 1] = await startCustodian(folder)
+  await net.restartGateway(MEMBER)
+  await areHeld()
+  const queue = await settledQueue(...clerk)
+  t.match(queue, { total: 2, items: [{ controlId: '2', behind: 1 }] }, 'a resend is recognized')
+  await file(queue.items[0])
+  t.equal((await settledQueue(...clerk)).total, 0)
+  const results = await observationsAt(net, MEMBER, `Observation?patient=${account}`)
+  t.same(results.map(({ valueQuantity }) => valueQuantity.value).sort(), [1, 2, 3])
 })

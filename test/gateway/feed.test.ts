@@ -1,9 +1,17 @@
 // The order of held messages, and the senders' statistics.
+import { setImmediate } from 'node:timers/promises'
 import fc from 'fast-check'
 import t from 'tap'
+import { toIdentity } from '../../custodian/patient-identity.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
+import { AT_ONCE, Drain } from '../../gateway/feed/drain.ts'
+import { HeldStore } from '../../gateway/feed/held-store.ts'
 import { Lines } from '../../gateway/feed/lines.ts'
+import { ReviewQueue } from '../../gateway/feed/review-queue.ts'
+import { isSamePerson } from '../../gateway/feed/rights.ts'
+import { serveFeed } from '../../gateway/feed/routes.ts'
 import { SenderStatistics } from '../../gateway/feed/statistics.ts'
+import { silentLogger } from '../../primitives/ports.ts'
 import { PrometheusRegister } from '../../rpc/metrics-register.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
@@ -28,6 +36,76 @@ t.test('a message is first exactly when no earlier one shares a key', async (t) 
     })
   }
   t.doesNotThrow(() => fc.assert(fc.property(steps, holds), { seed: 65 }))
+})
+
+t.test('a drain is bounded, and further tries leave room for others', async (t) => {
+  const [context, gate, started] = [new GatewayContext({}, {}), Promise.withResolvers(), []]
+  const drain = new Drain(context, (item) => (started.push(item), gate.promise))
+  for (const failure of [true, false]) drain.add(Array.from({ length: 20 }, () => ({ failure })))
+  t.same([started.length, started.filter(({ failure }) => failure).length], [AT_ONCE, AT_ONCE / 2])
+  gate.resolve()
+  await setImmediate()
+  t.same([started.length, new Set(started).size], [40, 40])
+})
+
+t.test('a stuck message and a long backlog delay no other patient', async (t) => {
+  const institution = { client: { signer: () => ({}) } }
+  const context = new GatewayContext({}, { institution, logger: silentLogger })
+  const backlog = Array.from({ length: 30 }, (_, n) => `b${n}`)
+  const [ids, stuck, erased] = [['a0', 'a1', ...backlog, 'c0', 'd0'], Promise.withResolvers(), []]
+  const stored = {
+    held: (id) => ({ keys: [id[0]], accounts: [] }),
+    seen: (id) => (id === 'a0' ? { choice: 'patient', account: 'aa' } : { choice: 'discard' }),
+  }
+  let asked = 0
+  // The first question is the sweep's own.
+  institution.door = { tagKey: async () => (asked++ === 0 ? new Uint8Array(32) : stuck.promise) }
+  Object.assign(context.service(HeldStore), {
+    list: async () => ids.map((id) => ({ id })),
+    describe: async (prefix, some) => new Map(some.map((id) => [id, stored[prefix](id)])),
+    destroy: async (some) => void erased.push(some),
+  })
+  const queue = context.service(ReviewQueue)
+  await queue.sweep()
+  await setImmediate()
+  t.same(erased, [['b0', 'c0', 'd0'], ...backlog.slice(1).map((id) => [id])])
+  stuck.reject(new Error('broken'))
+  await setImmediate()
+  t.match(queue.held, [{ id: 'a0', failure: { status: 500 } }, { id: 'a1' }])
+  t.equal(asked, 2, 'it is not tried again before the next sweep')
+})
+
+t.test('a message that an old copy of the custodian lacks waits for the recovery', async (t) => {
+  const context = new GatewayContext({}, { institution: { client: { signer: () => ({}) } } })
+  const [opened, methods] = [{ held: new Map(), seen: new Map() }, {}]
+  Object.assign(context.service(HeldStore), {
+    list: async () => [{ id: 'a' }],
+    describe: async (prefix) => opened[prefix],
+  })
+  serveFeed({ signed: (name, _schema, answer) => (methods[name] = answer) }, context)
+  const call = (role, name, params) =>
+    methods[name](params, { isOwn: true, kind: 'clinician', role })
+  const refused = { code: 'CUSTODIAN_KEYS_MISSING' }
+  await t.rejects(call('clerk', 'feed.decide', { id: 'a', choice: 'discard' }), refused)
+  await t.rejects(call('administrator', 'feed.decide', { id: 'a', choice: 'new' }), refused)
+  opened.held.set('a', { heading: { controlId: '7' }, keys: [], accounts: [], doubt: {} })
+  await context.service(ReviewQueue).sweep()
+  t.match(await call('clerk', 'feed.held'), { items: [{ controlId: '7', state: 'doubt' }] })
+})
+
+t.test('a match on the person takes a real name and a full birth date', async (t) => {
+  const who = (name, ...birthDates) => toIdentity({ names: [name], birthDates })
+  const ida = who('Ida May Marlowe', '1961-02-03')
+  t.ok(isSamePerson(ida, who('IDA MARLOWE', '1961-02-03')))
+  t.notOk(isSamePerson(ida, who('Eve Marlowe', '1961-02-03')), 'her twin')
+  t.notOk(isSamePerson(ida, who('Ida Marlowe', '1961-03-02')))
+  t.notOk(isSamePerson(toIdentity({}), ida), 'an account without details')
+  for (const vague of [
+    who('Ida Marlowe'),
+    who('Ida Marlowe', '1961'),
+    who('Jane Doe', '1961-02-03'),
+  ])
+    t.notOk(isSamePerson(vague, vague))
 })
 
 t.test('silence is measured across a restart, and no label comes from a message', async (t) => {

@@ -4,16 +4,22 @@ import { join } from 'node:path'
 import t from 'tap'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { findStaff } from '../../client/actions/get-directories.ts'
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { listWaitingErasures, skipErasureDelay } from '../../client/actions/waiting-erasures.ts'
 import * as feed from '../../client/portal/feed.ts'
+import { loadCustodianConfig } from '../../custodian/config.ts'
+import { readHeld } from '../../custodian/held-messages.ts'
+import { CustodianKeys, openMasterKey } from '../../custodian/master-key.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { sendChartCall } from '../../institution/chart-writes.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { isInternalOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { eventually } from '../helpers/dev.ts'
-import { newNumber, pid, resultOf, sendAll, settledQueue } from '../helpers/feed.ts'
+import { newClerk, newNumber, pid, resultOf, sendAll, settledQueue } from '../helpers/feed.ts'
 import { exchange, framed } from '../helpers/mllp.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -222,15 +228,103 @@ t.test("a doubtful message outlasts the erasure of its number's owner", LONG, as
   t.same(await valuesOf(await accountOf('Lund')), [41, 42])
 })
 
-t.test('a client that may only create cannot merge by message', LONG, async (t) => {
-  const { clients } = loadGatewayConfig(gateway().config)
-  await restartGateway(1, { clients: [{ ...clients[0], scopes: 'system/*.c' }] })
-  t.teardown(() => restartGateway(1, { clients }))
+t.test("the custodian's method for held messages opens nothing else", LONG, async (t) => {
+  const own = office.signer().id
+  const recordsOf = ({ entries }) => entries.map(({ key }) => idInChart(own, key))
+  const { chart } = await getChartLog(office, own)
+  const entries = chart.entries.filter(
+    (each) => !isInternalOf('held', each) || each.state !== 'live',
+  )
+  const records = recordsOf({ entries: entries.slice(-256) })
+  t.same(await door.readHeld({ records, isContent: true }), [])
+
+  // A node that gives a patient's log as the institution's, with her backups renamed.
+  const subject = await accountOf(north)
+  const [copy, renamed] = ['copy', 'held'].map((text) => toHex(Buffer.from(text)))
+  async function callSigned(method, params, options) {
+    if (method !== 'chart_changes') return office.callSigned(method, params, options)
+    const answer = await office.callSigned(method, { ...params, subject }, options)
+    return { ...answer, rows: answer.rows.map((row) => row.replaceAll(copy, renamed)) }
+  }
+  const client = { ...office, callSigned }
+  const config = loadCustodianConfig(join(folderOf(1), 'custodian.yaml'))
+  const passphrase = readFileSync(config.passphraseFile, 'utf8').trim()
+  const masterKey = await openMasterKey(config.keystore, passphrase)
+  const { packs } = new CustodianKeys({ directory: config.dataDir }, masterKey)
+  const asked = { records: recordsOf((await getChartLog(client, own)).chart), isContent: true }
+  t.same(await readHeld({ client, packs }, asked), [])
+  const fooled = { getIntact: async (pack) => ({ ...(await packs.get(pack)), subject: own }) }
+  t.notSame(await readHeld({ client, packs: fooled }, asked), [], 'only the key file tells')
+})
+
+t.test('a clerk files a message only with a candidate or the same person', LONG, async (t) => {
+  const clerk = [await newClerk(institution()), staff[1]]
+  const file = async (account) =>
+    feed.decideHeldMessage(...clerk, (await held())[0].id, { choice: 'patient', account })
   const numbers = [newNumber(), newNumber()]
-  const [kept, retired] = numbers.map((number) => pid(number, 'Aldous^Zoe', '19700707'))
-  const merge = `MSH|^~\\&|LAB|North|||20260101||ADT^A40|52|P|2.5.1\r${kept}\rMRG|${numbers[1]}`
-  t.same(await send(resultOf(kept, 50), resultOf(retired, 51), merge), ['AA', 'AA', HELD])
-  t.match(await held(), [{ reason: /may not merge/ }])
+  const ada = (born) => pid(numbers[0], 'Quill^Ada', born)
+  const bea = (number, born) => pid(number, 'Rooke^Bea', born)
+  const people = [
+    ada('19500505'),
+    bea(numbers[1], '19660606'),
+    bea(numbers[0], '19660606'),
+    ada('19050505'),
+    bea(numbers[0], '19660607'),
+  ]
+  const answers = await send(...people.map((each, at) => resultOf(each, 60 + at)))
+  t.same(answers, ['AA', 'AA', HELD, HELD, HELD])
+  const [ofAda, ofBea] = await Promise.all(numbers.map(accountOf))
+  await t.rejects(file(await accountOf(north)), { code: 'PATIENT_MISMATCH' })
+  await file(ofBea)
+  await file(ofAda)
+  await t.rejects(file(ofBea), { message: /only an administrator/ })
+  await decide('patient', ofBea)
+  t.same(await held(), [])
+  t.same(await valuesOf(ofAda), [60, 63])
+  t.same(await valuesOf(ofBea), [61, 62, 64])
+})
+
+t.test('guesses at a birth date count behind a held message too', LONG, async (t) => {
+  const number = newNumber()
+  const guess = (day, value) => resultOf(pid(number, 'Tamm^Cleo', `1977070${day}`), value)
+  await send(...[9, 1, 2, 3, 4, 5, 9].map((day, at) => guess(day, 70 + at)))
+  for (let n = 0; n < 5; n++) await decide('discard')
+  await decide('retry')
+  t.match(await held(), [{ controlId: '76', reason: /too often/ }], 'although the date is right')
+  await decide('patient', await accountOf(number))
+  t.same(await held(), [])
+  t.same(await valuesOf(await accountOf(number)), [70, 76])
+})
+
+t.test('a message has the rights that its sender had and still has', LONG, async (t) => {
+  const { clients } = loadGatewayConfig(gateway().config)
+  const pair = (name, id) => {
+    const numbers = [newNumber(), newNumber()]
+    const [kept, retired] = numbers.map((number) => pid(number, name, '19700707'))
+    return {
+      both: [resultOf(kept, 50), resultOf(retired, 51)],
+      wrong: resultOf(pid(numbers[0], 'Test^Tess', '20000101'), 52),
+      merge: `MSH|^~\\&|LAB|North|||20260101||ADT^A40|${id}|P|2.5.1\r${kept}\rMRG|${numbers[1]}`,
+    }
+  }
+  const [early, late] = [pair('Aldous^Zoe', 53), pair('Birch^Noa', 54)]
+  t.same(await send(...early.both, early.wrong, early.merge), ['AA', 'AA', HELD, HELD])
+  await restartGateway(1, { clients: [{ ...clients[0], scopes: 'system/*.c' }] })
+  await decide('discard')
+  t.match(await held(), [{ controlId: '53', reason: /may not merge/ }], 'a right that it lost')
+  await decide('discard')
+  t.same(await send(...late.both, late.merge), ['AA', 'AA', HELD])
+  t.match(await held(), [{ controlId: '54', reason: /may not merge/ }])
+
+  await restartGateway(1, { clients })
+  const [{ account }] = await findStaff(office, clients[0].name, { members: [1] })
+  const identity = (call, args) => sendAndWait(office, { contract: 'identity', call, args })
+  await identity('suspend', { account })
+  await decide('retry')
+  t.match(await held(), [{ state: 'failed', reason: /suspended/ }])
+  await identity('resume', { account, without: [] })
+  await decide('retry')
+  t.match(await held(), [{ state: 'doubt', reason: /may not merge/ }], 'one that it gained')
   await decide('discard')
 })
 

@@ -1,6 +1,12 @@
 // Messages of made-up patients, and a staff member's view of the review queue.
-import { randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
+import { keysFromSeeds } from '../../client/account.ts'
+import { certifyAttribute } from '../../client/actions/identity.ts'
+import { createClient } from '../../client/create-client.ts'
 import { listHeldMessages } from '../../client/portal/feed.ts'
+import { enrol } from '../../institution/enrolment.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { eventually } from './dev.ts'
 import { obx, segment } from './hl7v2.ts'
 import { exchange, framed } from './mllp.ts'
@@ -21,6 +27,18 @@ export const resultOf = (person, value, { order = `order-${value}`, status = 'F'
 export async function sendAll(port, ...messages) {
   const acks = await exchange(port, Buffer.concat(messages.map(framed)))
   return acks.map(({ code, text }) => `${code} ${/\|[EW]\|(\w+)/.exec(text)?.[1] ?? ''}`.trim())
+}
+
+/** The client of a new clerk. */
+export async function newClerk(institution) {
+  const { client } = institution
+  const keys = keysFromSeeds(randomBytes(32), randomBytes(32))
+  const card = { signKey: ed25519KeyId(keys.signer.publicKey), sealKey: keys.sealKeys.publicKey }
+  const { account } = await enrol(institution, 'clinician', { ...card, tagKey: randomBytes(32) })
+  const untilMs = Date.now() + DAY_MS
+  await certifyAttribute(client, { account, attribute: 'role', value: 'clerk', untilMs })
+  const { chain, transport } = client
+  return createClient({ chain, transport, account: { id: account, ...keys } })
 }
 
 /** The queue, once nothing is being applied. */

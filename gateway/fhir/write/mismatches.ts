@@ -3,10 +3,15 @@
  * second factor. So a caller gets only a few contradictions for each patient.
  */
 import { createHmac } from 'node:crypto'
+import { LRUCache } from 'lru-cache'
 import { splitNotes, type PatientIdentity } from '../../../custodian/patient-identity.ts'
 import { claimIdentity } from '../../../institution/identity-check.ts'
 import { doubted, errorOf, type Doubted } from '../../../institution/patient-index/doubt.ts'
-import { resolvePatient, type Resolved } from '../../../institution/patient-index/resolve.ts'
+import {
+  resolvePatient,
+  type Resolved,
+  type ResolveOptions,
+} from '../../../institution/patient-index/resolve.ts'
 import type { Conversion } from '../../../interop/conversion.ts'
 import { retry } from '../../../institution/retry.ts'
 import { toHex } from '../../../primitives/bytes.ts'
@@ -26,6 +31,11 @@ const KEPT_MS = 30 * DAY_MS
 type Mismatches = Readonly<Record<string, number>>
 
 const storeOf = (context: GatewayContext): Promise<Store<Mismatches>> => context.store('mismatches')
+
+/** Saves each message a file read. It changes only under the store's lock for that key. */
+class Cached {
+  readonly byKey = new LRUCache<string, Mismatches>({ max: 20_000 })
+}
 
 const recent = (all: Mismatches = {}): Mismatches =>
   Object.fromEntries(Object.entries(all).filter(([, atMs]) => Date.now() - atMs < KEPT_MS))
@@ -50,17 +60,17 @@ export async function checkIdentity(
 /** `resolvePatient` within the caller's limit. Over the limit is a doubt, so a feed loses nothing. */
 export async function resolveFor(
   context: GatewayContext,
-  caller: Caller,
+  callerAccount: string,
   conversion: Conversion,
-  mayMerge: boolean,
+  options: Omit<ResolveOptions, 'onCompared'>,
 ): Promise<Resolved | (Doubted & { readonly refusal: Refusal })> {
   const compared: { account: Uint8Array }[] = []
   try {
     const result = await resolvePatient(context.institution, conversion, {
-      mayMerge,
+      ...options,
       onCompared(account, claim, differs) {
         compared.push({ account })
-        return countMismatch(context, caller, account, claim, async () => differs)
+        return countMismatch(context, callerAccount, account, claim, async () => differs)
       },
     })
     return 'doubt' in result ? { ...result, refusal: asRefusal(errorOf(result.doubt))! } : result
@@ -73,22 +83,26 @@ export async function resolveFor(
 /** Counts the identity if `differs` says so or throws `PATIENT_MISMATCH`. Throws over the limit. */
 export async function countMismatch(
   context: GatewayContext,
-  caller: Caller,
+  caller: Caller | string,
   account: Uint8Array,
   identity: PatientIdentity,
   differs: () => Promise<boolean>,
 ): Promise<void> {
-  const who = { caller: toHex(caller.client.signer().id), patient: toHex(account) }
+  const callerAccount = typeof caller === 'string' ? caller : toHex(caller.client.signer().id)
+  const who = { caller: callerAccount, patient: toHex(account) }
   const [store, key] = [await storeOf(context), `${who.caller} ${who.patient}`]
   const digest = createHmac('sha256', context.secret('mismatches'))
     .update(JSON.stringify([key, splitNotes(identity).identity]))
     .digest('hex')
   await store.exclusive(key, async () => {
-    const known = recent(await store.get(key))
+    const { byKey } = context.service(Cached)
+    const known = recent(byKey.get(key) ?? (await store.get(key)))
+    byKey.set(key, known)
     const [count, isNew] = [Object.keys(known).length, !(digest in known)]
     if (isNew && count >= MISMATCHES_MAX) throw limited(known)
     const record = async (): Promise<void> => {
       if (!isNew) return
+      byKey.delete(key)
       await store.put(key, { ...known, [digest]: Date.now() })
       const fields = { ...who, code: 'PATIENT_MISMATCH', count: count + 1 }
       context.logger.warn(fields, "a caller's patient details contradict the account")

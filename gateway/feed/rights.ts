@@ -1,0 +1,46 @@
+/** What the sender of a message may do, and where a clerk may file it. */
+import type { PatientIdentity } from '../../custodian/patient-identity.ts'
+import { hasSameName, isUnnamed } from '../../custodian/patient-matching.ts'
+import type { Conversion } from '../../interop/conversion.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { callerOf, type Grant } from '../auth/caller.ts'
+import { Scopes } from '../auth/scopes.ts'
+import { readStanding } from '../auth/standing.ts'
+import { Tokens } from '../auth/tokens.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { forbidden } from '../core/refusal.ts'
+
+type Bundle = { readonly entry?: readonly { readonly resource: { resourceType: string } }[] }
+
+export function requireScopes(scopes: Scopes, parts: readonly Conversion[]): void {
+  if (scopes.allows('*', 'c')) return
+  for (const { bundle } of parts) {
+    const { entry = [] } = JSON.parse(new TextDecoder().decode(bundle)) as Bundle
+    const barred = entry.find(({ resource }) => !scopes.allows(resource.resourceType, 'c'))
+    if (barred) throw forbidden(`the token lacks the scope ${barred.resource.resourceType}.c`)
+  }
+}
+
+/** The scopes that a sender had and still has. Throws if it has been shut out since. */
+export async function remainingScopes(
+  context: GatewayContext,
+  grant: Grant,
+  account: string,
+): Promise<Scopes> {
+  if (grant.profile.kind === 'service') {
+    const renewed = context.service(Tokens).renewGrant(grant)
+    if (renewed === undefined) throw forbidden('its sender is no longer in `clients`')
+    return (await callerOf(context, renewed)).scopes
+  }
+  // Admitting a person by an old token could certify a former role again.
+  const { suspended, held } = await readStanding(context, fromHex(account))
+  if (suspended || (grant.profile.role && !(held.role && held.licence)))
+    throw forbidden('its sender is suspended, or no longer has a role and a licence')
+  return new Scopes(grant.scope)
+}
+
+/** Whatever their numbers are. A stand-in name or a bare year of birth fits too many people. */
+export const isSamePerson = (known: PatientIdentity, claim: PatientIdentity): boolean =>
+  !isUnnamed(claim) &&
+  hasSameName(known, claim) &&
+  claim.birthDates.some((date) => /^\d{4}-\d\d-\d\d/.test(date) && known.birthDates.includes(date))
