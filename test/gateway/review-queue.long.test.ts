@@ -313,6 +313,11 @@ t.test('a message has the rights that its sender had and still has', LONG, async
   await decide('discard')
   t.match(await held(), [{ controlId: '53', reason: /may not merge/ }], 'a right that it lost')
   await decide('discard')
+  const [header, zoe] = early.merge.split('\r')
+  const reborn = `${header.replace('A40', 'A08')}\r${zoe.replace('19700707', '19710707')}`
+  t.same(await send(reborn), [HELD])
+  t.match(await held(), [{ reason: /may not correct/ }])
+  await decide('discard')
   t.same(await send(...late.both, late.merge), ['AA', 'AA', HELD])
   t.match(await held(), [{ controlId: '54', reason: /may not merge/ }])
 
