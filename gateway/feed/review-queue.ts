@@ -60,6 +60,8 @@ const UNREADABLE: About = {
 export const isInDoubt = ({ doubt, decision }: Held): boolean => !!doubt && !decision
 
 export class ReviewQueue {
+  /** Hears the number of held messages whenever it may have changed. */
+  onSize: (size: number) => void = () => {}
   readonly #context: GatewayContext
   readonly #store: HeldStore
   #lines = new Lines<Held>()
@@ -150,10 +152,12 @@ export class ReviewQueue {
   #write<T>(task: () => Promise<T>): Promise<T> {
     return this.#context.locks.run('review queue', async () => {
       if (!this.#isCurrent) await this.#rebuild()
-      return task().catch((error: unknown) => {
-        if (!(error instanceof Refusal)) this.#isCurrent = false
-        throw error
-      })
+      return task()
+        .catch((error: unknown) => {
+          if (!(error instanceof Refusal)) this.#isCurrent = false
+          throw error
+        })
+        .finally(() => this.onSize(this.#lines.all.size))
     })
   }
 
@@ -179,6 +183,7 @@ export class ReviewQueue {
       )
     }
     this.#isCurrent = true
+    this.onSize(listed.length)
   }
 
   async #record(held: Held, chosen: Pick<HeldDecision, 'choice' | 'account' | 'by'>) {

@@ -53,8 +53,11 @@ export class SenderStatistics {
 
   constructor(context: GatewayContext) {
     this.#context = context
-    for (const each of context.institution.senders ?? [])
-      this.#configured.set(senderOf([each], each).name, each.silentAfterMinutes ?? Infinity)
+    for (const each of context.institution.senders ?? []) {
+      // An entry that names nothing stands for all remaining senders.
+      const { name } = senderOf([each], { application: OTHER, ...each })
+      this.#configured.set(name, each.silentAfterMinutes ?? Infinity)
+    }
   }
 
   async start(register: MetricsRegister, nowMs = Date.now()): Promise<void> {
@@ -66,6 +69,7 @@ export class SenderStatistics {
     for (const [name, tally] of saved ?? []) this.#tallies.set(name, tally)
     for (const name of this.#configured.keys()) this.#change(name, nowMs)
     this.#metrics.silent.set(0, { sender: OTHER })
+    this.#context.service(ReviewQueue).onSize = (size) => this.#metrics.held.set(size)
   }
 
   count(
@@ -74,14 +78,19 @@ export class SenderStatistics {
     atMs = Date.now(),
   ): void {
     const hasRoom = this.#tallies.has(sender) || this.#tallies.size < SENDERS_MAX
-    const tally = this.#change(hasRoom ? sender : OTHER, atMs)
-    const [{ minutes, errors }, minute] = [tally, Math.floor(atMs / MINUTE_MS)]
-    tally.last = { atMs, type }
-    if (minutes[0]?.[0] === minute) minutes[0][1]++
-    else if (minutes.unshift([minute, 1]) > 60) minutes.pop()
-    if (failure) errors[failure.code] = { count: (errors[failure.code]?.count ?? 0) + 1, atMs }
+    const label = this.#configured.has(sender) ? sender : OTHER
+    const names = new Set([hasRoom ? sender : OTHER])
+    if (this.#configured.has(label)) names.add(label)
+    for (const name of names) {
+      const tally = this.#change(name, atMs)
+      const [{ minutes, errors }, minute] = [tally, Math.floor(atMs / MINUTE_MS)]
+      tally.last = { atMs, type }
+      if (minutes[0]?.[0] === minute) minutes[0][1]++
+      else if (minutes.unshift([minute, 1]) > 60) minutes.pop()
+      if (failure) errors[failure.code] = { count: (errors[failure.code]?.count ?? 0) + 1, atMs }
+    }
     const outcome = (failure ?? warning)?.code ?? 'stored'
-    this.#metrics.messages.inc({ sender: this.#configured.has(sender) ? sender : OTHER, outcome })
+    this.#metrics.messages.inc({ sender: label, outcome })
   }
 
   list(nowMs = Date.now()): FeedSender[] {

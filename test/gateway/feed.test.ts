@@ -143,3 +143,29 @@ t.test('silence is measured across a restart, and no label comes from a message'
     [1, 0],
   )
 })
+
+t.test(
+  'a catch-all sender is measured as `other`, and a held message counts at once',
+  async (t) => {
+    const institution = { senders: [{ silentAfterMinutes: 30 }], client: { signer: () => ({}) } }
+    const context = new GatewayContext(
+      { dataDir: testDirectory(t), file: (path) => path },
+      { institution, masterKey: new Uint8Array(32) },
+    )
+    const statistics = context.service(SenderStatistics)
+    const register = new PrometheusRegister({ processMetrics: false })
+    await statistics.start(register, 0)
+    statistics.count({ sender: 'Lab', type: 'ORU^R01' }, {}, 20 * MINUTE_MS)
+    await statistics.publish(40 * MINUTE_MS)
+    t.notMatch(await register.text(), /unknown|silent\{.*\} 1/)
+    await statistics.publish(51 * MINUTE_MS)
+    t.match(await register.text(), /silent\{sender="other"\} 1/)
+
+    const store = { list: async () => [], idOf: async () => 'a', put: async () => true }
+    Object.assign(context.service(HeldStore), store)
+    await context
+      .service(ReviewQueue)
+      .hold(new Uint8Array(0), { part: [0, 1], keys: [], doubt: {} })
+    t.match(await register.text(), /^stele_gateway_held_messages 1$/m)
+  },
+)

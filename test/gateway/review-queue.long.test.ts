@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import t from 'tap'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
-import { findStaff } from '../../client/actions/get-directories.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { listWaitingErasures, skipErasureDelay } from '../../client/actions/waiting-erasures.ts'
 import * as feed from '../../client/portal/feed.ts'
@@ -322,7 +321,9 @@ t.test('a message has the rights that its sender had and still has', LONG, async
   t.match(await held(), [{ controlId: '54', reason: /may not merge/ }])
 
   await restartGateway(1, { clients })
-  const [{ account }] = await findStaff(office, clients[0].name, { members: [1] })
+  const { record } = await entryOf((await held())[0].id)
+  const [{ bytes }] = await door.readHeld({ records: [record], isContent: false })
+  const account = fromHex(JSON.parse(Buffer.from(bytes).toString()).by.writerAccount)
   const identity = (call, args) => sendAndWait(office, { contract: 'identity', call, args })
   await identity('suspend', { account })
   await decide('retry')
