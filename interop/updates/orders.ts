@@ -168,7 +168,9 @@ async function listResults(
     const part = { ...report, result: cite(ids.filter((id) => !fresh.has(id))) }
     // Once unlisted, they can be found only by their keys.
     for (const each of await inheritedResults(draft, stored)) draft.put(draft.current(each))
-    draft.put(withState({ ...part, id: await draft.freeId(part, []) }, { ...stateOf(report), group }))
+    draft.put(
+      withState({ ...part, id: await draft.freeId(part, []) }, { ...stateOf(report), group }),
+    )
     ids = ids.filter((id) => fresh.has(id))
   }
   draft.put({ ...report, specimen, result: cite(ids) })

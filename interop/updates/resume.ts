@@ -28,14 +28,19 @@ export function resume(written: Resource, converted: Resource): Resource {
     const lastUpdated = textAt(converted, 'meta.lastUpdated') || undefined
     return { ...resource, meta: { ...(written['meta'] as Resource), lastUpdated } }
   }
-  const facts = state.facts && written['status'] !== converted['status'] ? factsOf(written) : state.facts
-  const [before, after] = [split({ ...converted, facts: state.facts }), split({ ...resource, facts })]
+  const facts =
+    state.facts && written['status'] !== converted['status'] ? factsOf(written) : state.facts
+  const [before, after] = [
+    split({ ...converted, facts: state.facts }),
+    split({ ...resource, facts }),
+  ]
   const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
     (name) => !isDeepStrictEqual(before.get(name), after.get(name)),
   )
   const stamp = stampAfter(converted, written)
   // The new status vouches for the value too.
-  if (changed.includes('status') && stamp.rank !== RANK.void && after.has('value')) changed.push('value')
+  if (changed.includes('status') && stamp.rank !== RANK.void && after.has('value'))
+    changed.push('value')
   const rest = (state.written ?? []).map(([at, names]): [Stamp, string[]] => [
     at,
     names.filter((name) => !changed.includes(name)),

@@ -32,6 +32,8 @@ export type State = Optional<{
   rival: string
   /** Digests of the keys that it lost when a FHIR write changed its code or time. */
   formerKeys: string
+  /** The time of the FHIR document that it is an entry of. */
+  documentMs: number
   setId: number
   keepsSetIds: boolean
   /** A correction left its time as it was, so that is no time of reporting. */

@@ -1,6 +1,6 @@
 /** Decides which of two versions is newer, by status and by the source's own times. */
 import { msOf, textAt, typeOf } from './elements.ts'
-import type { Stamp } from './state.ts'
+import { stateOf, type Stamp } from './state.ts'
 import type { Resource } from './view.ts'
 
 export const RANK = { registered: 0, preliminary: 1, final: 2, corrected: 3, void: 4 } as const
@@ -38,8 +38,9 @@ export function compareStamps(a: Stamp, b: Stamp): number {
 export const newest = (stamps: readonly (Stamp | undefined)[]): Stamp | undefined =>
   stamps.reduce((a, b) => (a && b && compareStamps(b, a) > 0 ? b : (a ?? b)), undefined)
 
-/** Whether a FHIR write is an outdated version of a result or a report. */
+/** Whether a FHIR write is an outdated version of a result, a report or a document's entry. */
 export function isStale(incoming: Resource, stored: Resource): boolean {
+  if (by(stateOf(incoming)?.documentMs, stateOf(stored)?.documentMs) < 0) return true
   const [rank, storedRank] = [rankOf(incoming), rankOf(stored)]
   if (typeOf(incoming) === 'DocumentReference' || rank === RANK.void) return false
   const isEarly = (each: number | undefined): boolean => by(each, RANK.final) < 0

@@ -26,7 +26,10 @@ export function mayAffectOthers(resource: Resource): boolean {
 }
 
 /** `written` are current versions in the view. A second call changes nothing. */
-export async function settleWritten(written: readonly Resource[], view: ChartView): Promise<Update> {
+export async function settleWritten(
+  written: readonly Resource[],
+  view: ChartView,
+): Promise<Update> {
   const draft = new Draft(view, [])
   const causes = Object.groupBy(written.filter(mayAffectOthers), typeOf)
   if (causes['AllergyIntolerance']) await endDenials(draft, [])
@@ -35,7 +38,11 @@ export async function settleWritten(written: readonly Resource[], view: ChartVie
   return { resources: [...resources, ...cancelled], unchanged: [], warnings }
 }
 
-async function cancel(draft: Draft, orders: readonly Resource[] = [], reports: readonly Resource[] = []): Promise<Resource[]> {
+async function cancel(
+  draft: Draft,
+  orders: readonly Resource[] = [],
+  reports: readonly Resource[] = [],
+): Promise<Resource[]> {
   if (orders.length + reports.length === 0) return []
   const all = await draft.view.all('DiagnosticReport')
   const changed = new Map<string, Resource>()

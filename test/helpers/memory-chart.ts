@@ -10,7 +10,10 @@ import type { ChartView, Resource, Update } from '../../interop/updates/view.ts'
 export class MemoryChart implements ChartView {
   /** How many resources the rules have read. */
   reads = 0
-  readonly records = new Map<string, { text: string; type: string; keys: string[]; before?: string }>()
+  readonly records = new Map<
+    string,
+    { text: string; type: string; keys: string[]; before?: string }
+  >()
   readonly #senders: Senders
 
   constructor(senders: Senders = []) {
@@ -22,7 +25,9 @@ export class MemoryChart implements ChartView {
       const [type, text] = [String(each.resourceType), JSON.stringify(each)]
       const last = this.records.get(`${type}/${each.id}`)
       const now = JSON.parse(text)
-      const keys = [...new Set([...keysOf(now), ...(last?.keys ?? []).filter((key) => stillHasKey(now, key))])]
+      const keys = [
+        ...new Set([...keysOf(now), ...(last?.keys ?? []).filter((key) => stillHasKey(now, key))]),
+      ]
       this.records.delete(`${type}/${each.id}`)
       this.records.set(`${type}/${each.id}`, { text, type, keys, before: last?.text })
     }

@@ -6,8 +6,19 @@ import { adt, at, lines, order, oru, result } from '../helpers/feed-messages.ts'
 import { MemoryChart } from '../helpers/memory-chart.ts'
 
 const cite = (...ids) => ids.map((id) => ({ reference: `Observation/${id}` }))
-const report = (status, more = {}) => ({ resourceType: 'DiagnosticReport', id: '1', status, ...more })
-const observation = (id, more = {}) => ({ resourceType: 'Observation', id, status: 'final', valueString: id, ...more })
+const report = (status, more = {}) => ({
+  resourceType: 'DiagnosticReport',
+  id: '1',
+  status,
+  ...more,
+})
+const observation = (id, more = {}) => ({
+  resourceType: 'Observation',
+  id,
+  status: 'final',
+  valueString: id,
+  ...more,
+})
 
 async function write(t, chart, ...resources) {
   chart.store(resources)
@@ -38,9 +49,15 @@ t.test('an order in error takes its reports and results, and a revoked one does 
   const chart = new MemoryChart()
   const basedOn = [{ reference: 'ServiceRequest/1' }]
   chart.store([observation('1'), report('final', { result: cite('1'), basedOn })])
-  for (const [status, then] of [['revoked', 'final'], ['entered-in-error', 'entered-in-error']]) {
+  for (const [status, then] of [
+    ['revoked', 'final'],
+    ['entered-in-error', 'entered-in-error'],
+  ]) {
     await write(t, chart, { resourceType: 'ServiceRequest', id: '1', status })
-    t.same([lines(chart, 'Observation'), lines(chart, 'DiagnosticReport')], [[`1 ${then}`], [`${then} 1`]])
+    t.same(
+      [lines(chart, 'Observation'), lines(chart, 'DiagnosticReport')],
+      [[`1 ${then}`], [`${then} 1`]],
+    )
   }
 })
 
@@ -48,10 +65,19 @@ t.test('"no known allergy" ends, whichever format either comes in', async (t) =>
   const clinicalStatus = { coding: [{ code: 'active' }] }
   const routes = [
     (chart, text) => chart.send(adt('A08', 1, {}, `AL1|1||${text}`)),
-    (chart, text) => write(t, chart, { resourceType: 'AllergyIntolerance', id: text, clinicalStatus, code: { text } }),
+    (chart, text) =>
+      write(t, chart, {
+        resourceType: 'AllergyIntolerance',
+        id: text,
+        clinicalStatus,
+        code: { text },
+      }),
   ]
   for (const [first, second] of [routes, routes.toReversed(), [routes[1], routes[1]]]) {
-    for (const texts of [['NKA', 'EGG'], ['EGG', 'NKA']]) {
+    for (const texts of [
+      ['NKA', 'EGG'],
+      ['EGG', 'NKA'],
+    ]) {
       const chart = new MemoryChart()
       await first(chart, texts[0])
       await second(chart, texts[1])

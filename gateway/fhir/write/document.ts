@@ -4,6 +4,9 @@ import { asList, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts
 import { UUID_URN } from '../../../interop/fhir/names.ts'
 import { BUNDLE_LIMITS, unpack } from '../../../interop/fhir/source.ts'
 import { WarningList, type Warn } from '../../../interop/fhir/warnings.ts'
+import { businessNames } from '../../../interop/updates/document-entries.ts'
+import { msOf, textAt } from '../../../interop/updates/elements.ts'
+import { withState } from '../../../interop/updates/state.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -43,6 +46,7 @@ export async function storeDocument(
   const [patient, other] = writes.filter(({ type }) => type === 'Patient')
   if (patient === undefined || other !== undefined)
     throw noPatient('a document must have exactly one Patient')
+  nameEntries(caller, writes, bundle)
 
   // The labels of the Composition hold for every entry, as those of the bundle do.
   const labels = writes
@@ -82,6 +86,19 @@ export async function storeDocument(
   const diagnostics = `stored ${stored} new versions for Patient/${written.get(patient)!.id}`
   const summary = { severity: 'information', code: 'informational', diagnostics } as const
   return outcomeOf([summary, ...errors, ...groupedWarnings(warnings)])
+}
+
+/** Without a time, nothing would keep an older document from replacing the entries of a newer one. */
+function nameEntries({ scopes }: Caller, writes: readonly Write[], bundle: JsonObject): void {
+  const composition = writes.find(({ type }) => type === 'Composition')?.resource
+  const documentMs = msOf(textAt(composition, 'date') || textAt(bundle, 'timestamp'))
+  if (documentMs === undefined) return
+  businessNames(writes.map(({ resource }) => resource)).forEach((names, at) => {
+    const write = writes[at]!
+    if (names.length === 0 || !scopes.allows(write.type, 'u')) return
+    write.businessNames = names
+    Object.assign(write.resource, withState(write.resource, { documentMs }))
+  })
 }
 
 type Entry = Imported & { readonly entry: number; readonly security: readonly unknown[] }

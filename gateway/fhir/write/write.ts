@@ -23,6 +23,8 @@ export interface Write {
   readonly fullUrl?: string | undefined
   /** Stands in for the UUID of a `fullUrl`. */
   readonly uuid?: string | undefined
+  /** Of a document's entry: what identifies it in other documents. */
+  businessNames?: readonly string[]
   /** Of an original: the `Type/id` of its content, by which others cite it. */
   standsFor?: string
   /** Set once it is known that this write will not be stored. */
