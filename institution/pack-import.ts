@@ -3,6 +3,7 @@ import type { Authorship } from '../client/packs/descriptor.ts'
 import type { EntryInput } from '../client/packs/plan-packs.ts'
 import type { FhirResource } from '../interop/fhir/bundle.ts'
 import { resolverOf, type Resolver } from '../interop/fhir/facets.ts'
+import type { Naming } from '../interop/fhir/names.ts'
 import type { KnownResource } from '../interop/fhir/record.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import { fromHex, toHex } from '../primitives/bytes.ts'
@@ -50,7 +51,7 @@ export class Overtaken extends Error {
 /** What a request adds to a resource, so that those of several requests can be stored together. */
 export interface WrittenResource extends FhirResource {
   readonly by?: Authorship
-  /** It stays out unless this is the newest version of its record. */
+  /** Its record's version when it was checked. If that has changed, the import throws `Overtaken`. */
   readonly onlyAfter?: number
   /** The update rules have compared it with the current version, and it replaces that. */
   readonly isChange?: boolean
@@ -123,7 +124,11 @@ export async function planVersions(
     for (const [at, known] of versions.entries()) {
       const { resource } = known
       const { onlyAfter = latestVersion(found), isChange }: WrittenResource = resource
-      if (onlyAfter !== latestVersion(found)) continue
+      if (onlyAfter !== latestVersion(found)) {
+        // The next version may be this one, from an attempt whose response was lost.
+        if (await isStored(chart, scope, known, onlyAfter + 1)) continue
+        throw new Overtaken()
+      }
       const stored = chart.compare(scope, found, known, resource.isCurrent)
       const planned = versions
         .filter((_, i) => isNew[i])
@@ -163,6 +168,22 @@ export async function planVersions(
   return { versions: rounds.flat(), closed }
 }
 
+/** Whether that version of its record has the resource's content. */
+export async function isStored(
+  chart: StoredChart,
+  scope: RecordScope,
+  resource: Naming,
+  version: number,
+): Promise<boolean> {
+  const { record, packed } = chart.find(scope, resource)
+  const only = {
+    record,
+    original: undefined,
+    packed: packed.filter((each) => each.version === version),
+  }
+  return (await chart.compare(scope, only, resource).live[0]?.isSame()) === true
+}
+
 const timeOf = (changedMs: number | undefined): { readonly changedMs?: number } =>
   changedMs === undefined ? {} : { changedMs }
 
@@ -179,6 +200,7 @@ export async function importPacked(
   const closed = await changeChart(parts, scope.subject, async (chart) => {
     if (atRevision !== undefined && atRevision !== chart.log.head.revision) throw new Overtaken()
     const plan = await planVersions(chart, scope, resources, parts.client.nowMs())
+    if (plan.closed.some(({ resource }) => 'onlyAfter' in resource)) throw new Overtaken()
     const entries = plan.versions.map(({ changedMs, ...place }) => {
       const { resource, digest } = place.known
       const note = encodeNote({

@@ -5,9 +5,10 @@ import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
 import { isClosed, packLevel, unpackLevel } from '../../interop/fhir/spread.ts'
 import { topicsOf } from '../../interop/labels/verdict.ts'
-import { keysOf } from '../../interop/updates/keys.ts'
+import { isFixed, keysOf, originOf } from '../../interop/updates/keys.ts'
+import { citeAsBefore, resume } from '../../interop/updates/resume.ts'
 import type { Resource } from '../../interop/updates/view.ts'
-import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
+import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
@@ -62,9 +63,21 @@ export class CurrentChart {
     this.#tagOf = taggerOf(scope.tags)
   }
 
-  /** The live records that were stored as `Type/id`. */
+  /** The live records that were stored as `Type/id`, or that the gateway shows so. */
   named(reference: string): ChartEntry[] {
-    return newest([this.#tagged(instanceOf(reference))], 1)
+    const [, type, id] = /^(\w+)\/([\da-f]{64})$/.exec(reference) ?? []
+    const byId = id === undefined ? [] : this.stored.byId(fromHex(id)).packed.slice(-1)
+    const own = byId.filter((entry) => this.#has(entry, typed(type!)))
+    return newest([this.#tagged(instanceOf(reference)), own], 1)
+  }
+
+  /** The tags of a closed record still tell whether it had one of the keys. */
+  isRetired(reference: string, keys: readonly string[]): boolean {
+    const versions = this.#tagged(instanceOf(reference))
+    if (!versions.some((each) => newestOf(each).state !== 'live' && this.isMerged(each)))
+      return false
+    const meanings = keys.map((key) => keyed(`${reference.split('/')[0]} ${key}`))
+    return !versions.some((entry) => meanings.some((each) => this.#has(entry, each)))
   }
 
   ofType(type: string): ChartEntry[] {
@@ -85,7 +98,44 @@ export class CurrentChart {
     return (await this.stored.notesOf(entry.pack.pack)).has(entry.slot)
   }
 
+  /** A FHIR write over a converted record comes with the id and state that the record had before. */
   async read(entries: readonly ChartEntry[]): Promise<Current[]> {
+    const found = await this.#open(entries)
+    const bases = found.map((each) => this.#beforeFhirWrite(each))
+    const opened = await this.#open(bases.filter((each) => each !== undefined))
+    const byEntry = new Map(opened.map((each) => [each.entry, each]))
+    return found.map((each, at) => {
+      const { resource, fullUrl } = byEntry.get(bases[at]!) ?? {}
+      if (resource === undefined || !originOf(resource) || isFixed(resource)) return each
+      const recordOf = (name: string): string =>
+        this.named(name)
+          .map((entry) => toHex(recordIdOf(this.stored.log.chart, entry)))
+          .join()
+      return {
+        ...each,
+        fullUrl,
+        resource: resume(citeAsBefore(each.resource, resource, recordOf), resource),
+      }
+    })
+  }
+
+  /** A file keeps the converter's id and has no key tags. The gateway gives an id of its own. */
+  #beforeFhirWrite({ record, entry, resource }: Current): ChartEntry | undefined {
+    if (entry.version === 1 || isFixed(resource)) return undefined
+    const hasOwnId = resource['id'] === toHex(record)
+    if (!hasOwnId && this.isMerged(entry)) return undefined
+    const name = instanceOf(`${resource['resourceType']}/${toHex(record)}`)
+    return this.stored
+      .byId(record)
+      .packed.findLast(
+        (each) =>
+          each.version < entry.version &&
+          !this.#has(each, name) &&
+          (hasOwnId || this.isMerged(each)),
+      )
+  }
+
+  async #open(entries: readonly ChartEntry[]): Promise<Current[]> {
     const { log } = this.stored
     const bodies = await readBodies(this.#parts, log, entries)
     return entries.flatMap((entry) => {

@@ -8,6 +8,7 @@ import { mergePatient } from '../../interop/updates/patient.ts'
 import { isStale } from '../../interop/updates/versions.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { Overtaken } from '../pack-import.ts'
 import { instanceOf } from '../resource-entry.ts'
 import { findBar } from '../version-rules.ts'
 import { openChart, untilStored, type Update } from './apply-updates.ts'
@@ -30,12 +31,16 @@ export async function findLate(
   })
 }
 
-/** Stores the resources of a FHIR request, with its Patient merged into the stored one. */
-export async function storeJoined({ run, subject }: Update, sent: readonly Draft[]): Promise<void> {
+/** Stores the resources of a FHIR request, with its Patient merged into the stored one. False if overtaken. */
+export async function storeJoined(
+  { run, subject }: Update,
+  sent: readonly Draft[],
+): Promise<boolean> {
   const { parts, route, chart } = await openChart(run, subject)
-  await run.storePacks(route, await Promise.all(sent.map((each) => written(chart, each))), {
-    parts,
-  })
+  const resources = await Promise.all(sent.map((each) => written(chart, each)))
+  return (
+    (await run.storePacks(route, resources, { parts }).then(() => true, Overtaken.only)) ?? false
+  )
 }
 
 /** It keeps the digest of what was sent: whether it makes a version must not tell what is stored. */

@@ -1,11 +1,13 @@
 /** Stores input in FHIR. The writer does that itself, but for what depends on stored content. */
 import type { Naming } from '../../interop/fhir/names.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { AFFECTING_TYPES, mayAffectOthers } from '../../interop/updates/written.ts'
 import { withAnswers } from '../answers.ts'
 import type { Route } from '../import-routing.ts'
 import { ImportRun } from '../import-run.ts'
+import { Overtaken } from '../pack-import.ts'
 import type { RecordScope } from '../record-lookup.ts'
 import { forgetStoredChart, readStoredChart, type ChartRecord } from '../stored-chart.ts'
 import { CurrentChart, jsonOf } from './current-chart.ts'
@@ -23,8 +25,11 @@ export const AFFECTED_TYPES = [
 ]
 const RESULTS_PER_REQUEST = 512
 
-export const mayBeLate = ({ resourceType, status, issued }: Resource): boolean =>
-  RESULTS.includes(resourceType) && (UNFINISHED.includes(status) || issued !== undefined)
+function mayBeLate(resource: Resource): boolean {
+  const { resourceType, status, issued } = resource
+  if (stateOf(resource)?.documentMs !== undefined) return true
+  return RESULTS.includes(resourceType) && (UNFINISHED.includes(status) || issued !== undefined)
+}
 
 /** The results that would replace a newer version. */
 export async function lateAmong<T extends { place: ChartRecord; resource: Resource }>(
@@ -52,9 +57,9 @@ export async function storeWrites(
   route: Omit<Route, 'patient'>,
   resources: readonly Draft[],
 ): Promise<void> {
-  if (resources.some(({ joins }) => joins !== undefined))
-    await inCustodian({ run, subject: route.subject }, 'storeJoined', resources)
-  else await run.storePacks(route, resources)
+  if (resources.every(({ joins }) => joins === undefined)) await run.storePacks(route, resources)
+  else if (!(await inCustodian({ run, subject: route.subject }, 'storeJoined', resources)))
+    throw new Overtaken()
   await settleOthers(run, route.subject, resources)
 }
 

@@ -1,5 +1,5 @@
 /** One patient's accounts as the update rules see them, with the changes that are not stored yet. */
-import { keysOf } from '../../interop/updates/keys.ts'
+import { keysOf, stillHasKey } from '../../interop/updates/keys.ts'
 import type { ChartView, Resource } from '../../interop/updates/view.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
@@ -55,12 +55,22 @@ export class WorkingView implements ChartView {
   async find(type: string, key: string, limit = Infinity): Promise<Resource[]> {
     const stored = await this.#read(this.charts, (chart) => chart.withKey(type, key, limit))
     const found = this.#withChanged(stored, `${type} ${key}`)
-    return found.filter((each) => keysOf(each).includes(key)).slice(-limit)
+    return found.filter((each) => stillHasKey(each, key)).slice(-limit)
   }
 
   async all(type: string): Promise<Resource[]> {
     const charts = type === 'Patient' ? this.charts.slice(0, 1) : this.charts
     return this.#withChanged(await this.#read(charts, (chart) => chart.ofType(type)), type)
+  }
+
+  isRetired(reference: string, keys: readonly string[]): boolean {
+    return this.charts[0]!.isRetired(reference, keys)
+  }
+
+  async previous(reference: string): Promise<Resource | undefined> {
+    const { chart, record } = this.known.get(reference) ?? {}
+    if (chart === undefined || record === undefined) return undefined
+    return (await chart.read(chart.stored.byId(record).packed.slice(-2, -1)))[0]?.resource
   }
 
   put(known: Known): void {

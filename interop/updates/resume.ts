@@ -1,7 +1,7 @@
 /** Lets messages and documents continue a converted record that a FHIR write has replaced. */
 import { isDeepStrictEqual } from 'node:util'
 import { valuesAt } from '../fhir/json.ts'
-import { idOf, msOf, numberOf, textAt } from './elements.ts'
+import { citedIds, idOf, msOf, numberOf, textAt } from './elements.ts'
 import { split } from './fields.ts'
 import { keysOf } from './keys.ts'
 import { inferState } from './merge.ts'
@@ -16,6 +16,31 @@ export function stampAfter(converted: Resource, written: Resource): Stamp {
   const issued = written['issued'] === converted['issued'] ? 0 : msOf(textAt(written, 'issued'))
   const recorded = Math.max(issued ?? 0, last.recorded ?? 0) || undefined
   return { ...last, rank: rankOf(written), recorded, sent: last.sent && last.sent + 1 }
+}
+
+const CITED = { result: 'Observation', specimen: 'Specimen', encounter: 'Encounter' }
+
+/** The gateway cites a record by the id that `recordOf` gives, and the rules by the converter's. */
+export function citeAsBefore(
+  written: Resource,
+  converted: Resource,
+  recordOf: (reference: string) => string,
+): Resource {
+  const resource = { ...written }
+  for (const [path, type] of Object.entries(CITED).filter(([name]) => name in written)) {
+    const before = valuesAt(converted, path)
+    const byRecord = new Map(
+      citedIds(converted, path).map((id, at) => [
+        `${type}/${recordOf(`${type}/${id}`)}`,
+        before[at],
+      ]),
+    )
+    const list = valuesAt(written, path).map(
+      (each) => byRecord.get(textAt(each, 'reference')) ?? each,
+    )
+    resource[path] = Array.isArray(written[path]) ? list : list[0]
+  }
+  return resource
 }
 
 /** The content of `written`, with the id, numbers and state of the last version that the rules made. */

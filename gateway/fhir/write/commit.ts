@@ -1,8 +1,12 @@
 /** Stores checked resources through the importer: in all of their charts, or in none. */
 import type { Authorship } from '../../../client/packs/descriptor.ts'
+import { withAnswers } from '../../../institution/answers.ts'
 import { importDirectory } from '../../../institution/directory.ts'
 import { importChart } from '../../../institution/fhir-import.ts'
 import { flushIndex } from '../../../institution/flush-index.ts'
+import { Overtaken } from '../../../institution/pack-import.ts'
+import { recordIdIn } from '../../../institution/record-names.ts'
+import { latestVersion, readStoredChart } from '../../../institution/stored-chart.ts'
 import type { StoredRecord } from '../../../institution/record-import.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -10,8 +14,10 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { Refusal } from '../../core/refusal.ts'
 import { OpenChart, SOURCE } from './chart.ts'
 import { Journal, type ChartChange } from './journal.ts'
+import { rebase, type Checked } from './overtaken.ts'
 import { chartLock } from '../../core/locks.ts'
 
 const CHARTS_AT_ONCE = 4
@@ -20,8 +26,11 @@ export interface Change {
   readonly chart: OpenChart
   readonly resources: readonly PlannedResource[]
   /** Those that become new versions. */
-  readonly changed: readonly PlannedResource[]
+  readonly changed: readonly Checked[]
   readonly mayBeSplit: boolean
+  /** Whether it may go on top of a version that was stored after the check. */
+  mayFollow(resource: Checked): boolean
+  onReplaced(resource: Checked): void
 }
 
 /** The new version of each record, by its id in hex. */
@@ -32,7 +41,10 @@ export const authorshipOf = ({ details, client }: Caller): Authorship => ({
   writerAccount: toHex(client.signer().id),
 })
 
-/** The caller holds the lock of each chart, and `release` is called as soon as a chart is done. */
+/**
+ * The caller holds the lock of each chart, and `release` is called as soon as a chart is done.
+ * Throws `Overtaken` only if it has stored nothing.
+ */
 export async function commit(
   context: GatewayContext,
   changes: readonly Change[],
@@ -41,10 +53,16 @@ export async function commit(
 ): Promise<Versions> {
   const versions: Versions = new Map()
   const storeAll = (): Promise<void> =>
-    forEachBounded(changes, CHARTS_AT_ONCE, async ({ chart, resources, changed }) => {
+    forEachBounded(changes, CHARTS_AT_ONCE, async (change) => {
+      const { chart, resources, changed } = change
       // A repeated request also finishes what follows a patient's packs, such as relabelling.
       if (changed.length > 0 || (resources.length > 0 && !chart.isDirectory))
-        await store(context, chart, { resources }, versions)
+        await store(context, chart, { resources }, versions).catch((error: unknown) => {
+          Overtaken.only(error)
+          if (changed.length > 0 && !hasSteps) throw error
+          return complete(context, change, versions)
+        })
+      await addUnreported(change, versions)
       release(chartLock(chart.account))
     })
   const changing = changes
@@ -53,6 +71,42 @@ export async function commit(
   const hasSteps = changing.length > 1 || changes.some(({ mayBeSplit }) => mayBeSplit)
   await (hasSteps ? context.service(Journal).cover(changing, storeAll) : storeAll())
   return versions
+}
+
+const ATTEMPTS_MAX = 16
+
+/** Repeats a step that another program has overtaken. */
+export async function untilUndisturbed<T>(step: () => Promise<T>): Promise<T> {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    try {
+      return await step()
+    } catch (error) {
+      Overtaken.only(error)
+    }
+  }
+  throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'other writers keep changing the chart; try again')
+}
+
+function complete(context: GatewayContext, change: Change, versions: Versions): Promise<void> {
+  return untilUndisturbed(async () => {
+    const chart = await OpenChart.open(context.institution, change.chart.account)
+    const resources = await rebase(chart, change.resources, change.mayFollow)
+    await store(context, chart, { resources }, versions)
+    const kept = new Set(resources.map(({ name }) => name))
+    for (const each of change.changed) if (!kept.has(each.name)) change.onReplaced(each)
+  })
+}
+
+/** The importer reports no version that it finds stored, as after a lost response. */
+export async function addUnreported({ chart, changed }: Change, versions: Versions): Promise<void> {
+  const missing = changed.filter(({ name }) => !versions.has(recordIdIn(name)!))
+  if (missing.length === 0) return
+  const stored = await readStoredChart(withAnswers(chart.institution), chart.scope.subject)
+  for (const each of missing) {
+    const place = stored.find(chart.scope, each)
+    if (latestVersion(place) > each.onlyAfter!)
+      versions.set(toHex(place.record), each.onlyAfter! + 1)
+  }
 }
 
 /** The importer skips what is stored already, and what a later write has replaced. */
@@ -64,7 +118,9 @@ export async function replay(
   for (const { account, ...change } of changes) {
     await context.locks
       .run(chartLock(account), async () => {
-        await store(context, await OpenChart.open(context.institution, account), change)
+        const chart = await OpenChart.open(context.institution, account)
+        const resources = await rebase(chart, change.resources, () => false)
+        await store(context, chart, { ...change, resources })
       })
       .catch((error: unknown) => {
         // The patient has been erased since.

@@ -9,7 +9,7 @@ import { toHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { OpenCharts } from './chart.ts'
-import { store, type Change, type Versions } from './commit.ts'
+import { addUnreported, store, type Change, type Versions } from './commit.ts'
 import { chartLock } from '../../core/locks.ts'
 import type { Preparation } from './prepare.ts'
 import { asRefusal, notCollected } from './refusals.ts'
@@ -102,6 +102,7 @@ export class WriteGroups {
     try {
       if (resources.length > 0)
         await store(this.#context, changes[0]!.chart, { resources }, versions)
+      for (const change of changes) await addUnreported(change, versions)
       for (const { member, preparation } of group) member.resolve({ preparation, versions })
     } catch (error) {
       const refusal = resultOf(error) === 'COLLECTION_REFUSED' ? notCollected() : asRefusal(error)

@@ -4,7 +4,7 @@ import { isForDirectory } from '../../../institution/directory.ts'
 import { previewChart } from '../../../institution/import-preview.ts'
 import type { WrittenResource } from '../../../institution/pack-import.ts'
 import { latestVersion } from '../../../institution/stored-chart.ts'
-import { AFFECTED_TYPES, lateAmong, mayBeLate } from '../../../institution/updates/store-fhir.ts'
+import { AFFECTED_TYPES, lateAmong } from '../../../institution/updates/store-fhir.ts'
 import type { StoredVersion } from '../../../institution/version-rules.ts'
 import type { FhirResource } from '../../../interop/fhir/bundle.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
@@ -95,7 +95,7 @@ export class Preparation {
           write,
           account: chart.account,
           record: toHex(place.record),
-          otherNames: chart.isDirectory ? lastingNames(write, chart) : [],
+          otherNames: chart.isDirectory ? lastingNames(write, chart) : (write.businessNames ?? []),
         })
       }
     })
@@ -129,13 +129,25 @@ export class Preparation {
         for (const each of preview.refused) refuse(each, notCollected())
         for (const { resource, state } of preview.closed)
           refuse(resource, new Refusal(410, 'GATEWAY_RECORD_CLOSED', `the record was ${state}`))
-        const changed = preview.versions.map(({ known }) => planned[known.resource.entry]!)
+        const entries = new Set(preview.versions.map(({ known }) => known.resource.entry))
+        const changed = resources.filter(({ entry }) => entries.has(entry))
         for (const each of changed) {
           const isReplacing = latestVersion(targets[each.entry]!.place) > 0
           if (isReplacing && !this.#parts.lookups.mayUpdate(each.resourceType))
             refuse(each, forbidden(`the token lacks the scope ${each.resourceType}.u`))
         }
-        this.changes.push({ chart, resources, changed, mayBeSplit: preview.mayBeSplit })
+        this.changes.push({
+          chart,
+          resources,
+          changed,
+          mayBeSplit: preview.mayBeSplit,
+          mayFollow: (each) =>
+            entries.has(each.entry) &&
+            writeOf(each).ifMatch === undefined &&
+            (writeOf(each).isUpdate || each.joins !== undefined),
+          onReplaced: ({ entry }) =>
+            this.#keep(targets[entry]!, 'a concurrent write has replaced it'),
+        })
       })
     })
     return this.#isClean()
@@ -145,20 +157,16 @@ export class Preparation {
     this.warnings.set(write, (this.warnings.get(write) ?? new Set<string>()).add(message))
   }
 
-  /** Another program may write after the check. A request of one write can still be refused then. */
+  /** Another program may write after the check. Then nothing is stored in that chart. */
   #asWritten(resource: PlannedResource, target: Target): PlannedResource & WrittenResource {
     const { write } = target.homed
     const joins = write.type === 'Patient' && target.place.packed.at(-1)?.state === 'live'
-    const version = latestVersion(target.place)
-    const ifMatch = this.#homed.length === 1 ? write.ifMatch : undefined
-    // What was decided from the stored version must not replace a later one.
-    const onlyAfter = joins || (version > 0 && mayBeLate(write.resource)) ? version : ifMatch
     return {
       ...resource,
       ...(joins && { joins: write.isUpdate ? 'update' : 'create' }),
       by: this.#parts.by,
       mayChange: AFFECTED_TYPES.filter((type) => this.#parts.lookups.mayUpdate(type)),
-      ...(onlyAfter !== undefined && { onlyAfter }),
+      onlyAfter: latestVersion(target.place),
     }
   }
 

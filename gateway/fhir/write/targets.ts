@@ -93,7 +93,9 @@ async function askedFor(
 /** The names under which a write is recognized when it is sent again. */
 export function lastingNames(write: Write, { isDirectory }: OpenChart): string[] {
   const ids = [write.id, uuidOf(write)].flatMap((id) => (id ? `${write.type}/${id}` : []))
-  return isDirectory ? [...identifierNames(write), ...ids] : [...ids, ...(write.businessNames ?? [])]
+  return isDirectory
+    ? [...identifierNames(write), ...ids]
+    : [...ids, ...(write.businessNames ?? [])]
 }
 
 /** Other ids than UUIDs may mean something else in the files that `record put` stored. */
@@ -119,5 +121,5 @@ async function sentBefore(
     const found = findNamed(chart, name)
     if (found !== undefined) return found
   }
-  return chart.placeOf(names[0] ?? randomUUID())
+  return chart.placeOf(names[0] ?? (write.randomName ??= randomUUID()))
 }

@@ -7,7 +7,7 @@ import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf } from '../http.ts'
 import { Aliases, type Alias } from '../aliases.ts'
-import { authorshipOf, commit } from './commit.ts'
+import { authorshipOf, commit, untilUndisturbed } from './commit.ts'
 import { WriteGroups } from './groups.ts'
 import { findHomes, type Homed } from './homes.ts'
 import { labellerOf } from '../../core/labeller.ts'
@@ -45,7 +45,7 @@ export async function transact(
   const run = new Run(context, caller, writes, options)
   // Two requests must not give one alias to two resources.
   const ids = writes.flatMap(({ type, id }) => (id === undefined ? [] : `alias ${type}/${id}`))
-  return withLocks(context.locks, ids, () => run.untilDone())
+  return withLocks(context.locks, ids, () => untilUndisturbed(() => run.untilDone()))
 }
 
 class Run {

@@ -25,6 +25,8 @@ export interface Write {
   readonly uuid?: string | undefined
   /** Of a document's entry: what identifies it in other documents. */
   businessNames?: readonly string[]
+  /** Of a create that has no other name. Every attempt uses the same. */
+  randomName?: string
   /** Of an original: the `Type/id` of its content, by which others cite it. */
   standsFor?: string
   /** Set once it is known that this write will not be stored. */

@@ -29,6 +29,7 @@ const GROUPS = [
     'visits',
     'merged',
     'updates',
+    'updates-fhir',
     'patient-index',
     'people',
     'callers',

@@ -1,0 +1,38 @@
+/** Brings checked resources up to date with a chart that another program has changed since. */
+import { isStored, type WrittenResource } from '../../../institution/pack-import.ts'
+import { latestVersion } from '../../../institution/stored-chart.ts'
+import { jsonOf } from '../../../institution/updates/current-chart.ts'
+import { lateAmong } from '../../../institution/updates/store-fhir.ts'
+import type { PlannedResource } from '../../../interop/fhir/plan.ts'
+import type { OpenChart } from './chart.ts'
+
+export type Checked = PlannedResource & WrittenResource
+
+/**
+ * For a transaction that can no longer be refused, since a part may be stored. Where a record has
+ * changed, the resource follows that change if `mayFollow` and the update rules allow it. Otherwise
+ * it counts as replaced by that change, and is left out.
+ */
+export async function rebase(
+  { institution, stored, scope }: OpenChart,
+  resources: readonly Checked[],
+  mayFollow: (resource: Checked) => boolean,
+): Promise<Checked[]> {
+  const kept: Checked[] = []
+  const overtaken = []
+  for (const each of resources) {
+    const place = stored.find(scope, each)
+    const { onlyAfter = latestVersion(place), ...unguarded } = each
+    const state = place.packed.at(-1)?.state ?? place.original?.state ?? 'live'
+    // The importer decides whether a closed record takes another version.
+    if (state !== 'live') kept.push(unguarded)
+    else if (onlyAfter === latestVersion(place)) kept.push(each)
+    else if (await isStored(stored, scope, each, onlyAfter + 1)) kept.push(each)
+    else if (mayFollow(each)) overtaken.push({ each, place, resource: jsonOf(each) })
+  }
+  const late = new Set(await lateAmong(institution, scope, overtaken))
+  const changedMs = institution.client.nowMs()
+  for (const { each, place } of overtaken.filter((one) => !late.has(one)))
+    kept.push({ ...each, changedMs, onlyAfter: latestVersion(place) })
+  return kept
+}
