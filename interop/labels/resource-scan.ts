@@ -3,6 +3,7 @@ import { asList, asObject, asText, type JsonObject } from '../fhir/json.ts'
 import { decodeBase64, decodeDataUrl, type DecodedText } from './attachment-text.ts'
 import { normaliseSystem, type CodeUse } from './code-systems.ts'
 import type { FindCode } from './codes.ts'
+import { isDrugTest } from './drug-tests.ts'
 import {
   DIRECTORY_TYPES,
   displaysName,
@@ -108,6 +109,8 @@ export class ResourceScan {
     const attachment = isAttachment(key, object)
     if (type !== undefined && GENETIC_TYPES.has(type))
       this.#findings.add('code', 'resourceType', type, ruleOf('GDIS'))
+    if (type !== undefined && !labelsOnly && isDrugTest(type, object))
+      this.#findings.add('word', path ? `${path}.code` : 'code', 'drug test', ruleOf('SUD'))
     if (attachment && !labelsOnly) this.#visitAttachment(object, { ...element, owner })
     this.#visitCoding(object, path, owner, labelsOnly)
 

@@ -125,6 +125,24 @@ t.test('every item of the tables closes', async (t) => {
   t.strictSame(expandItems('A08..A10 X'), ['A08', 'A09', 'A10', 'X'])
 })
 
+t.test('a drug test closes under its local name, and the medicine stays open', async (t) => {
+  const level = (row, type = 'Observation') => {
+    const [text, valueString] = row.split('=')
+    return createLabeller().judge(type, { code: { text }, valueString }).confidentiality
+  }
+  for (const row of ['Ur Barb Scrn', 'OXYCODONE_UR', 'U PCP', 'Tox Panel', 'Fentanyl=Not detected'])
+    t.equal(level(row), 'V', row)
+  for (const row of [
+    'Fentanyl rate=25',
+    'Amphotericin, serum',
+    'Morphine IgE=Negative',
+    'PCP name',
+  ])
+    t.equal(level(row), 'N', row)
+  t.equal(level('Fentanyl 50 mcg/mL', 'Medication'), 'N')
+  t.equal(worded('Sedated with fentanyl. Urine output is good.'), 'N')
+})
+
 t.test('words close at word boundaries, and harmless phrases do not', async (t) => {
   const table = `
     HIV1 RNA detected => V hiv

@@ -66,7 +66,7 @@ export const WORDS: BySensitivity = {
     drug injection needle, drug injection behavio*, drugs misuse, misuse of drugs,
     misuse of medication, misuse of analgesic*, misuse of prescription, benzodiazepine misuse,
     barbiturate misuse, misused volatile, assessment of drug use, treated for drug use,
-    own drug use`,
+    own drug use, drug scrn, tox scrn, ur drug, opiate screen*, fentanyl screen*`,
   ETHUD: `
     alcoholism*, alcoholic*, alcohol abuse*, alcohol depend*, alcohol misuse,
     alcohol use disorder*, alcohol withdrawal, alcohol intoxication, alcohol induced,
