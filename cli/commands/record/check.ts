@@ -24,10 +24,10 @@ const WRITE_LENGTH = 64 * 1024
 export function registerCheck(record: Command): void {
   const command = record
     .command('check')
-    .description('preview a FHIR import: its patients, levels and warnings; needs no node')
+    .description('preview an import: its patients, levels and warnings; needs no node')
     .argument(
       '<file...>',
-      'FHIR R4 JSON or NDJSON files (also gzipped), folders, or - for standard input',
+      'FHIR R4 JSON or NDJSON files (also gzipped), HL7 v2 messages, C-CDA documents, folders, or - for standard input',
     )
   importOptions(command)
     .option('--all', 'list every patient, closed resource and unjudged part, not only the first 20')

@@ -71,9 +71,9 @@ Examples:
   stele record list --wallet ana.json
   stele record get --wallet rao.json --subject HEX --record HEX --details asking.json --out result.json`)
   institutionOptions(importOptions(record.command('put')
-    .description('encrypt and store a file, or each resource of FHIR files; the custodian must be running, because it stores the keys')
+    .description('encrypt and store a file, or each resource of FHIR, HL7 v2 or C-CDA files; the custodian must be running, because it stores the keys')
     .option('--subject <patient>', 'the patient\'s name, identifier or account id (default for --fhir: find each patient\'s account by identifier)', accountId)
-    .option('--fhir <path...>', 'FHIR R4 JSON or NDJSON files (also gzipped), folders, or - for standard input; each resource becomes a record and is labelled automatically')
+    .option('--fhir <path...>', 'FHIR R4 JSON or NDJSON files (also gzipped), HL7 v2 messages, C-CDA documents, folders, or - for standard input; each resource becomes a record and is labelled automatically')
     .option('--source <name>', 'name of the system that exported the files; needed if several systems use the same resource ids, and must be the same on every import')
     .option('--same-person', 'confirm that the patient in --fhir owns the account of --subject, although their details differ')
     .option('--format <n>', 'record format: 2 stores packs, whose keys the members share; 1 stores single records (default: 2, or 1 until the network is upgraded)', integer(1, 2))
