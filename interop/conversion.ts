@@ -61,6 +61,10 @@ export interface Hints {
   readonly setId?: number | undefined
   /** The sender left out earlier OBX segments and kept the numbering. */
   readonly keepsSetIds?: boolean
+  /** Its type is TX or FT. */
+  readonly isProse?: boolean | undefined
+  /** The result that it follows from: its order's number, its code if known, and its OBX-4. */
+  readonly source?: { identifier: unknown; code: string; subId: string } | undefined
   /** The sender says that it changes something sent before. */
   readonly isChange?: boolean
   /** It is no snapshot, whatever its sender's setting. */

@@ -1,7 +1,7 @@
 /** Maps an ADT message: the visit, with its allergies, diagnoses, procedures and observations. */
 import { settleVisit } from '../updates/visits.ts'
 import { addAllergies } from './allergies.ts'
-import type { Chart, Reference } from './chart.ts'
+import { patientIdentifiers, type Chart, type Reference } from './chart.ts'
 import { concept, conceptKey, standardConcept, TERMINOLOGY } from './codes.ts'
 import { RESTRICTED } from './confidentiality.ts'
 import {
@@ -39,6 +39,17 @@ const PARTICIPANTS = [
   [9, 'CON'],
   [17, 'ADM'],
 ] as const
+
+/** Whether it moves data from another patient. To chart its visit would leave that with both. */
+export function isMove(chart: Chart): boolean {
+  if (/^A4[345]$/.test(chart.event)) return true
+  if (!/^A(?:35|4[129]|5[01])$/.test(chart.event)) return false
+  const own = new Set(patientIdentifiers(chart.pid, [3, 2, 4], chart).map(identifierKey))
+  return named(chart.segments, 'MRG').some((mrg) => {
+    const [number] = patientIdentifiers(mrg, [1, 4, 2], chart)
+    return number !== undefined && !own.has(identifierKey(number))
+  })
+}
 
 export function mapAdmission(chart: Chart): void {
   const { segments } = chart

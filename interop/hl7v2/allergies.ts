@@ -5,8 +5,16 @@ import { entityIdentifier } from './datatypes.ts'
 import { clearedPaths, table, type Element } from './json.ts'
 import type { Segment } from './message.ts'
 
-const category = table({ medication: 'DA', food: 'FA', environment: 'EA AA PA LA' })
-const severity = table({ severe: 'SV', moderate: 'MO', mild: 'MI' })
+const category = table({
+  medication: 'DA DRUG MED MEDICATION',
+  food: 'FA FOOD',
+  environment: 'EA AA PA LA ENVIRONMENT ENVIRONMENTAL',
+})
+const severity = table({
+  severe: 'SV SEV SEVERE HIGH',
+  moderate: 'MO MOD MODERATE MED MEDIUM',
+  mild: 'MI MILD LOW',
+})
 /** HL7 tables 0436 and 0438. */
 const kind = table({ allergy: 'AL', intolerance: 'IN' })
 const verification = table({ confirmed: 'C I', unconfirmed: 'U P S D', 'entered-in-error': 'E' })
@@ -25,12 +33,22 @@ function addAllergy(chart: Chart, segment: Segment): void {
   const manifestation = segment
     .all(5)
     .map((reaction) => ({ text: reaction(2) || reaction(1) || 'unknown' }))
-  const level = severity(segment.get(4))
+  const read = (field: number, lookUp: typeof severity): string | undefined => {
+    const words = [segment.get(field), segment.get(field, 2)].filter(Boolean)
+    const found = words.map(lookUp).find(Boolean)
+    // HL7's codes for "unknown" and "miscellaneous" have no counterpart in FHIR.
+    if (!found && words[0] && !/^(?:U|UNKNOWN|MA|MC)$/i.test(words[0]))
+      chart.warnings.add(
+        `an ${segment.name}-${field} is not a known code and is only in the original`,
+      )
+    return found
+  }
+  const level = read(4, severity)
   const hasReaction = manifestation.length > 0 || level !== undefined
   const onset = iam ? 11 : 6
   const allergy = {
     clinicalStatus: standardConcept('allergyintolerance-clinical', 'active'),
-    category: segment.cleared(2) ?? [category(segment.get(2))],
+    category: segment.cleared(2) ?? [read(2, category)],
     code,
     patient: chart.subject,
     onsetDateTime: segment.cleared(onset) ?? chart.times.dateTime(segment, onset),

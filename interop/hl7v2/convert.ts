@@ -4,7 +4,7 @@ import { groupBy } from '../../primitives/group-by.ts'
 import type { Conversion, ConvertOptions } from '../conversion.ts'
 import { senderOf, type Senders } from '../senders.ts'
 import { readHeader, type Header } from './ack.ts'
-import { mapAdmission, visitNumber } from './admission.ts'
+import { isMove, mapAdmission, visitNumber } from './admission.ts'
 import { Chart, facilityOf, patientKey } from './chart.ts'
 import { addOriginal, mapDocument } from './documents.ts'
 import { mapImmunizations } from './immunizations.ts'
@@ -124,7 +124,8 @@ function convertPatient(
 ): Conversion {
   const { header, sender } = message
   const chart = new Chart(message, segments)
-  const map = MAPPINGS.get(header.type)
+  const moves = isMove(chart)
+  const map = moves ? undefined : MAPPINGS.get(header.type)
   const patient = addPatient(chart, message)
   // Only ADT describes a visit in full. Other messages cite it, so that they do not replace it.
   if (map !== undefined && map !== mapAdmission)
@@ -132,7 +133,9 @@ function convertPatient(
   const countBefore = chart.added.length
   map?.(chart)
   const isCharted = map === mapAdmission || chart.added.length > countBefore
-  if (!isCharted) chart.warnings.add(`a message of type ${header.type} is stored as a document`)
+  if (moves) chart.warnings.add(`an ${chart.event} is stored as a document, and nothing was moved`)
+  else if (!isCharted)
+    chart.warnings.add(`a message of type ${header.type} is stored as a document`)
   addOriginal(chart, header, original, charset)
   const unread = segments.flatMap((segment) => (ENVELOPE.has(segment.name) ? [] : segment.unread()))
   // Whole segments come first, because a long warning is cut short.

@@ -1,4 +1,6 @@
 /** Maps OBX segments, with the NTE segments after them, to Observations and documents. */
+import type { Hints } from '../conversion.ts'
+import { SECTION_URI } from '../updates/elements.ts'
 import type { Chart, Reference } from './chart.ts'
 import {
   concept,
@@ -9,7 +11,7 @@ import {
   standardConcept,
   UNKNOWN,
 } from './codes.ts'
-import { clinician, entityIdentifier } from './datatypes.ts'
+import { clinician, entityIdentifier, type Identifier } from './datatypes.ts'
 import { clearedPaths, table, type Element } from './json.ts'
 import { cutBefore, named, type Segment, type Value } from './message.ts'
 import {
@@ -32,6 +34,9 @@ export interface Heading {
   readonly recorded?: string | undefined
   /** Sets these apart from the order's other OBX segments. */
   readonly subId?: string
+  /** OBR-26, and the number of the order that has that result. */
+  readonly parent?: Value
+  readonly parentOrder?: Identifier | undefined
 }
 
 const status = table({
@@ -48,6 +53,19 @@ const documentStatus = table({
   final: 'FINAL',
   amended: 'CORRECTED AMENDED',
 })
+/** HL7's suffixes of OBX-3. Any other `&` after a code is one that the sender failed to escape. */
+const sectionName = table({
+  Addendum: 'ADT',
+  Anesthesia: 'ANT',
+  Device: 'DEV',
+  Description: 'GDT',
+  Impression: 'IMP',
+  'Secondary description': 'MDT',
+  Medication: 'MED',
+  Recommendation: 'REC',
+  "Technician's comment": 'TCM',
+})
+const SUSCEPTIBILITY = /^(?:[SIR]|SDD|NS|susceptible|sensitive|intermediate|resistant)$/i
 const FLAGS = new Set(
   'L H LL HH LU HU < > N A AA U D B W S R I POS NEG IND DET ND RR WR NR'.split(' '),
 )
@@ -106,13 +124,15 @@ function addObservation(
   const { times, subject, encounter } = chart
   const obx = group[0]!
   const [name, type] = [obx.first(3), valueType(obx)]
-  const code = concept(name) ?? UNKNOWN
+  const section = !name(1) || sectionName(name(1, 2)) ? name(1, 2).toUpperCase() : ''
+  const code = section ? sectionConcept(name, section) : (concept(name) ?? UNKNOWN)
   const key = [heading.key ?? (obx.get(14) || chart.digest), conceptKey(name), obx.get(4)]
   const state = status(obx.get(11)) ?? heading.status ?? 'unknown'
   const isStatusOnly = obx.get(11).toUpperCase() === 'U'
   const hints = {
     recorded: heading.recorded,
-    subId: (heading.subId ?? '') + obx.get(4),
+    subId: (heading.subId ?? '') + obx.get(4) + (section && `&${section}`),
+    isProse: type === 'TX' || type === 'FT' || undefined,
     setId: Number.parseInt(obx.get(1).slice(0, 9)) || undefined,
     keepsSetIds,
     isChange: isStatusOnly,
@@ -156,6 +176,7 @@ function addObservation(
     (each) => each.system === LOINC && VITAL_SIGNS.has(each.code),
   )
   const [time, text] = [times.dateTime(obx, 14), notesAfter(group, 'OBX')]
+  const { display, ...source } = sourceOf(obx, heading)
   const observation = {
     identifier: [entityIdentifier(obx.first(21), chart.facility, 'observation')],
     partOf: [heading.partOf],
@@ -176,12 +197,39 @@ function addObservation(
     method: obx.cleared(17) ?? concept(obx.first(17)),
     specimen: heading.specimen,
     referenceRange: obx.cleared(7) ?? [referenceRange(obx)],
+    derivedFrom: [{ display }],
     component: values.length > 1 ? values.map((value) => ({ code, ...value })) : [],
   }
   const value = isStatusOnly ? undefined : obx.cleared(5)
   const cleared = clearedPaths({ ...observation, value, unit: obx.cleared(6) })
-  const defaults = time === undefined ? ['effectiveDateTime'] : []
-  return chart.add('Observation', key, observation, [], { ...hints, cleared, defaults })
+  const defaults = ['derivedFrom', ...(time === undefined ? ['effectiveDateTime'] : [])]
+  return chart.add('Observation', key, observation, [], { ...hints, cleared, defaults, ...source })
+}
+
+function sectionConcept(name: Value, code: string): Element {
+  const { coding, text } = concept(name) ?? {}
+  return {
+    coding: [coding, { system: SECTION_URI, code }].flat(),
+    text: [text, sectionName(code) ?? code].filter(Boolean).join(': '),
+  }
+}
+
+/** A susceptibility names its organism in OBR-26, or shares its OBX-4. */
+function sourceOf(
+  obx: Segment,
+  { parent, parentOrder: identifier }: Heading,
+): Pick<Hints, 'source'> & { display?: string } {
+  if (parent && (parent(1) || parent(2) || parent(3))) {
+    const display =
+      parent(3, 2) || parent(3) || `${parent(1, 2) || parent(1) || 'Isolate'} ${parent(2)}`.trim()
+    return { display, source: { identifier, code: parent(1), subId: parent(2) } }
+  }
+  const subId = obx.get(4).split('.')[0]
+  const isSusceptibility =
+    [obx.get(8), obx.get(5)].some((each) => SUSCEPTIBILITY.test(each)) ||
+    /suscept|\bMIC\b/i.test(obx.get(3, 2))
+  if (!parent || !subId || !isSusceptibility) return {}
+  return { display: `Result group ${subId}`, source: { identifier, code: '', subId } }
 }
 
 function interpretation(flag: Value): Element | undefined {

@@ -5,7 +5,7 @@ import { clinician, identifierKey, quantity, type Identifier } from './datatypes
 import { table, toJson, type Element } from './json.ts'
 import { cutBefore, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
-import { perTime, scheduleCleared, schedulesOf, type Schedule } from './schedule.ts'
+import { perTime, rateOf, scheduleCleared, schedulesOf, type Schedule } from './schedule.ts'
 
 /** The dose's minimum, maximum and unit follow the drug. A unit follows each other amount. */
 const FIELDS = {
@@ -33,6 +33,9 @@ export function prescriptionOf(chart: Chart, order: readonly Segment[]): Element
   const instructions = at.instructions.flatMap((field) => wordsOf(rx, field)).filter(Boolean)
   const [dose, route] = [doseOf(chart, rx, at.drug + 1), routeOf(rxr)]
   const rateQuantity = quantity(rx.get(at.rate), rx.first(at.rate + 1))
+  const rate = rateQuantity
+    ? undefined
+    : rateOf(dose.value?.['doseQuantity'] as Element | undefined, rx.get(at.per))
   let sequence = 1
   const dosage = (step?: Schedule): Element => {
     const { amount, condition, isAsNeeded, isFollowed } = step ?? {}
@@ -56,7 +59,9 @@ export function prescriptionOf(chart: Chart, order: readonly Segment[]): Element
       ...(isAsNeeded &&
         (condition ? { asNeededCodeableConcept: { text: condition } } : { asNeededBoolean: true })),
       ...route,
-      doseAndRate: [{ ...(isDose ? { doseQuantity: amount } : dose.value), rateQuantity }],
+      doseAndRate: [
+        { rateQuantity, ...(isDose ? { doseQuantity: amount } : (rate ?? dose.value)) },
+      ],
     }
   }
   const [rxo] = named(asked, 'RXO')
@@ -189,6 +194,8 @@ function givenDose(rxa: Segment, route: Element | undefined): Element | undefine
   const amount = rxa.get(6) === UNKNOWN_AMOUNT && unit === '' ? '' : rxa.get(6)
   if (amount === '' && route === undefined) return undefined
   const dose = quantity(amount, rxa.first(7))
+  const rate = rateOf(dose, rxa.get(12))
+  if (rate) return { ...route, ...rate }
   const text = [!dose && amount && `${amount} ${unit}`, perTime(rxa.get(12))]
     .filter(Boolean)
     .join(' ')

@@ -90,6 +90,8 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
     status: resultStatus(obr.get(25)),
     category: category(obr.get(24)) ?? (specimens.length > 0 ? 'laboratory' : undefined),
     specimen: specimens.length === 1 ? specimens[0] : undefined,
+    parent: obr.first(26),
+    parentOrder: parentNumber(obr, facility) ?? filler ?? placer,
   }
   const result = addObservations(chart, results, heading)
   specimenGroups.forEach((group, at) => {
@@ -117,6 +119,14 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
   const subId = `${obr.get(26, 1)} ${obr.get(26, 2)}`.trim()
   const hints = { recorded, cancels, subId, isPartial: result.length === 0 }
   chart.adopt(chart.add('DiagnosticReport', [key], report, [], hints), members)
+}
+
+/** OBR-29 has the placer's and the filler's number, each with its parts as subcomponents. */
+function parentNumber(obr: Segment, facility: string): Identifier | undefined {
+  const both = obr.first(29)
+  const at = both(2) ? 2 : 1
+  const number = Object.assign((part = 1) => both(at, part), both)
+  return entityIdentifier(number, facility, at === 2 ? 'FILL' : 'PLAC')
 }
 
 function addSpecimen(chart: Chart, spm: Segment, orderKey: string): Reference {

@@ -72,6 +72,21 @@ export function perTime(written: string): string {
   return written && `per ${length ? `${length} ${timeUnit(unit)}` : written}`
 }
 
+/** The rate that an amount is, if its unit or a time such as `H1` says so. */
+export function rateOf(amount: Element | undefined, per: string): Element | undefined {
+  if (amount === undefined) return undefined
+  if (/\/(?:h|hr|hour|min|minute)$/i.test(String(amount['unit']))) return { rateQuantity: amount }
+  const [, before, unit = '', after] = /^([1-9]\d{0,5})? ?([a-z]+)([1-9]\d{0,5})?$/i.exec(per) ?? []
+  const code = timeUnit(unit)
+  const denominator = {
+    value: Number(before ?? after ?? 1),
+    unit: code,
+    system: 'http://unitsofmeasure.org',
+    code,
+  }
+  return code ? { rateRatio: { numerator: amount, denominator } } : undefined
+}
+
 function fromTq1(tq1: Segment): Parts {
   const list = (field: number): string[] => tq1.all(field).map((value) => value(1) || value(1, 2))
   const amount = tq1.first(2)

@@ -11,6 +11,7 @@ import { identityKeys, isFixed, numberKeys } from './keys.ts'
 import { settleList } from './lists.ts'
 import { mergeVersion, stampOf } from './merge.ts'
 import { amendRequest, settleMembers, settleRequest, targetsOf } from './orders.ts'
+import { linkParents } from './parents.ts'
 import { mergePatient } from './patient.ts'
 import { identifyResults } from './results.ts'
 import { seriesKeys } from './series.ts'
@@ -56,6 +57,8 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
     if (type === 'DiagnosticReport' || type === 'Immunization')
       await settleMembers(draft, item, members.get(digestOf(idOf(item.resource))) ?? [])
   }
+  await linkParents(draft, items)
+  for (const item of items) markDoubts(draft, item)
   for (const list of groupBy(items, ({ resource }) => typeOf(resource)).values())
     await settleList(draft, list)
   for (const each of incoming.filter((one) => one !== patient && isFixed(one))) {
@@ -68,7 +71,7 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
 
 function itemOf(converted: Resource, conversion: Conversion): Item {
   const hints = conversion.hints?.get(idOf(converted)) ?? {}
-  const { name, subId, setId, keepsSetIds } = hints
+  const { name, subId, setId, keepsSetIds, isProse } = hints
   const stamp = {
     rank: rankOf(converted),
     occurred: msOf(hints.occurred),
@@ -79,7 +82,7 @@ function itemOf(converted: Resource, conversion: Conversion): Item {
   const state = {
     // Outside a report, results are compared with those that differ only in their ordinal.
     ...(isMember
-      ? { group: digestOf(name.replace(/\d+$/, '')), setId, keepsSetIds }
+      ? { group: digestOf(name.replace(/\d+$/, '')), setId, keepsSetIds, isProse }
       : { name: name && digestOf(name), sender: digestOf(conversion.sender.name) }),
     subId: subId ? digestOf(subId) : undefined,
   }
@@ -122,7 +125,7 @@ async function identifyAll(draft: Draft, items: readonly Item[], ids: Ids): Prom
 }
 
 function merge(draft: Draft, item: Item, ids: Ids): void {
-  const { stored, doubts = [] } = item
+  const { stored } = item
   const type = typeOf(item.resource)
   relink(item.resource, ids)
   item.resource = { ...item.resource, id: ids.get(idOf(item.resource)) }
@@ -133,6 +136,10 @@ function merge(draft: Draft, item: Item, ids: Ids): void {
     draft.warnings.add(
       `the chart has a newer version of one ${type} or more, so only gaps were filled`,
     )
+}
+
+function markDoubts(draft: Draft, { resource, doubts = [] }: Item): void {
+  const [type, merged] = [typeOf(resource), draft.current(resource)]
   if (doubts.length > 0)
     draft.warnings.add(
       `two ${type} records may be versions of each other; both are kept and marked`,

@@ -64,6 +64,18 @@ export function valueOf(resource: Resource): string {
   return parts.length === 0 ? '' : JSON.stringify(parts)
 }
 
+/** An Observation's value, if it is text or a code. */
+export const wordsOf = (resource: Resource): string =>
+  textAt(resource, 'valueString', 'valueCodeableConcept.text', 'valueCodeableConcept.coding.code')
+
+export const SECTION_URI = 'urn:stele:hl7v2:section'
+
+/** The part of a narrative report that a result is, such as `IMP` for the impression. */
+export function sectionOf(result: Resource): string {
+  const last = valuesAt(result, 'code.coding').at(-1)
+  return textAt(last, 'system') === SECTION_URI ? textAt(last, 'code') : ''
+}
+
 export const isVitalSign = (resource: Resource): boolean =>
   textAt(resource, 'category.coding.code') === 'vital-signs'
 

@@ -47,6 +47,7 @@ export const instanceKeys = (group: string, result: Resource): string[] =>
   typeOf(result) === 'Observation'
     ? numberKeys(result).map((number) => codeKey(group + number, result))
     : []
+export const childrenKey = (id: string): string => `from ${id}`
 export const visitKey = (resource: Resource): string => `visit ${citedIds(resource, 'encounter')}`
 
 /** The number keys of the documents that it replaces. */
@@ -79,7 +80,7 @@ export function keysOf(resource: Resource): string[] {
   if (group !== undefined) {
     const instances = instanceKeys(group, resource)
     const own = rival ? [rival] : [codeKey(group, resource), timeKey(group, resource), ...instances]
-    return [group, ...own]
+    return [group, ...own, ...citedIds(resource, 'derivedFrom').filter(Boolean).map(childrenKey)]
   }
   const keys = [
     ...(name === undefined ? [] : [name]),

@@ -55,7 +55,8 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
   }
   const cleared = new Set([...(hints.cleared ?? []).map(fieldOf), ...impliedClearings(version)])
   if (isSnapshot) {
-    for (const name of [ALL_FIELDS, ...fields.keys(), ...stamps.keys()])
+    // A mark may add a note later, and a resend must then leave the same state.
+    for (const name of [ALL_FIELDS, 'note', ...fields.keys(), ...stamps.keys()])
       if (!given.has(name) && !name.startsWith('facts.')) cleared.add(name)
   }
   if (!isSnapshot && !cleared.has('unit')) shareUnit(fields, given)

@@ -5,12 +5,15 @@ import { citedIds, codeOf, idOf, isEqual, isVitalSign, timeOf, typeOf } from './
 import { isSameOrder } from './identity.ts'
 import { numberKeys } from './keys.ts'
 import { ALL_FIELDS, inferState, stampOf } from './merge.ts'
+import { dropPreliminaries } from './preliminaries.ts'
 import { inheritedResults } from './results.ts'
 import { digestOf, stateOf, withState, type Stamp } from './state.ts'
-import { compareStamps, newest, RANK } from './versions.ts'
+import { compareStamps, isFinal, newest, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
 
 const RESULTS_MAX = 200
+/** Of the reports that came before their order. */
+const EARLY_REPORTS_MAX = 16
 
 const isBare = (request: Resource): boolean =>
   typeOf(request) === 'ServiceRequest' && !codeOf(request)
@@ -58,6 +61,21 @@ export async function settleRequest(draft: Draft, request: Resource): Promise<vo
   const order = draft.current(request)
   const cancelled = stateOf(order)?.cancelled
   if (cancelled) await cancelReports(draft, order, cancelled)
+  if (typeOf(order) !== 'ServiceRequest' || isBare(order)) return
+  for (const report of await findOfOrder(draft, 'DiagnosticReport', order, EARLY_REPORTS_MAX))
+    fulfil(draft, draft.current(order), draft.current(report))
+}
+
+/** A report cites its order, and a final one completes an order for a single test. */
+function fulfil(draft: Draft, order: Resource, report: Resource): void {
+  const [placed, issued = {}] = [stampOf(order, 'status'), stampOf(report, 'status')]
+  if (!report['basedOn'] && stateOf(report))
+    draft.amend(report, { basedOn: [{ reference: `urn:uuid:${idOf(order)}` }] }, issued)
+  const isStanding =
+    order['occurrenceTiming'] ?? order['occurrencePeriod'] ?? order['asNeededBoolean']
+  if (!placed || isStanding || order['status'] !== 'active' || !isFinal(rankOf(report))) return
+  // It keeps its stamp, so that the ordering system's next word wins, however late.
+  if (compareStamps(issued, placed) >= 0) draft.amend(order, { status: 'completed' }, placed)
 }
 
 async function cancelReports(draft: Draft, order: Resource, stamp: Stamp): Promise<void> {
@@ -107,6 +125,8 @@ export async function settleMembers(
     const ofOrder = newest(orders.map((each) => stateOf(each)?.cancelled))
     if (ofOrder) draft.amend(resource, { status: 'cancelled' }, ofOrder, { cancels: true })
     if (hints.cancels && !timeOf(resource)) await cancelReports(draft, resource, stamp)
+    const [order, other] = orders.filter((each) => !isBare(each))
+    if (order && !other) fulfil(draft, draft.current(order), draft.current(resource))
   }
   const cancelled = stateOf(draft.current(resource))?.cancelled
   if (cancelled) {
@@ -115,6 +135,7 @@ export async function settleMembers(
     withdraw(draft, all, isReport ? 'cancelled' : 'entered-in-error', cancelled)
   }
   if (isReport && stored) await listResults(draft, item, stored, members)
+  if (isReport) await dropPreliminaries(draft, item, members)
 }
 
 async function listResults(
@@ -153,7 +174,9 @@ async function listResults(
       (each) => typeOf(each) === 'Observation' && !kept!.has(idOf(each)) && isCovered(each),
     )
     withdraw(draft, gone, 'entered-in-error', isLate ? last : item.stamp)
-    const goneIds = new Set(gone.map(idOf))
+    const goneIds = new Set(
+      gone.filter((each) => rankOf(draft.current(each)) === RANK.void).map(idOf),
+    )
     ids = ids.filter((id) => !goneIds.has(id))
   }
   const report = draft.current(stored)

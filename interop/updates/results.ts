@@ -9,20 +9,25 @@ import {
   isEqual,
   isSameTime,
   isVitalSign,
+  sectionOf,
   textAt,
   timeOf,
   typeOf,
   valueOf,
+  wordsOf,
 } from './elements.ts'
 import { codeKey, instanceKeys, timeKey } from './keys.ts'
 import { inferState, stampOf } from './merge.ts'
+import { separateRival } from './rivals.ts'
 import { hasOwnTime, isChange, isCorrected, relate } from './series.ts'
 import { digestOf, stateOf, withState, type State } from './state.ts'
-import { compareStamps, RANK, rankOf } from './versions.ts'
+import { RANK, rankOf, reopens } from './versions.ts'
 import type { Resource } from './view.ts'
 
 /** Enough to tell the results of one code from a series. */
 const EQUALS_MAX = 16
+
+const isAddendum = (result: Resource): boolean => sectionOf(result) === 'ADT'
 
 /** The results that a report lists and that have no state, each with the state it would have. */
 export async function inheritedResults(
@@ -69,6 +74,15 @@ export async function identifyResults(
       )
     }
   }
+  const sections = items.filter(({ stored, resource }) => !stored && sectionOf(resource))
+  const oldCode = ({ resource }: Item): string =>
+    codeOf(resource) === sectionOf(resource)
+      ? textAt(resource, 'code.text')
+          .replace(/(?:^|: )[^:]*$/, '')
+          .toLowerCase()
+      : codeOf(resource)
+  for (const [code, own] of groupBy(sections, oldCode))
+    pairOldSections(draft, own, inherited.get(code) ?? [])
   for (const item of items) {
     item.doubts = item.stored ? [] : (item.doubts ?? []).filter((each) => draft.isFree(each))
     await separateRival(draft, item)
@@ -104,7 +118,8 @@ async function candidatesFor(
     if (isOpen(each) && isSeries && !hasOwnTime(item)) return isAdvance
     if (isOpen(each))
       return (!isSeries || (isMarked(each) && isChange(item))) && relation(each) !== 'series'
-    return isAdvance && isSameTime(resource, each) && !state.subId !== !stateOf(each)?.subId
+    const isNews = isAdvance || reopens(item.stamp, stampOf(each, 'status'))
+    return isNews && isSameTime(resource, each) && !state.subId !== !stateOf(each)?.subId
   })
   for (const each of equals) each.doubts = doubts
   return isSeries ? [] : others.filter((each) => relation(each) === 'versions')
@@ -139,6 +154,7 @@ async function oldCandidates(
   listed: readonly Resource[],
 ): Promise<Resource[]> {
   const { resource, state } = equals[0]!
+  if (parent && sectionOf(resource)) return []
   const ids = equals.flatMap((item) => draft.idsOf(item))
   const tellsIds = !parent?.stored || draft.idsOf(parent).includes(idOf(parent.stored))
   const own = listed.filter(
@@ -171,7 +187,16 @@ function pair(
     }
   }
   const keepsSetIds = [...items, ...stored].some(({ state }) => state.keepsSetIds)
-  if (items.length === 1 && stored.length === 1) {
+  const first = items[0]!.resource
+  if (typeOf(first) === 'Observation' && (!codeOf(first) || isAddendum(first))) {
+    // Nothing names these, so one replaces another only if no value is lost.
+    const sides = [...items, ...stored]
+    const blank = new Set(sides.map(({ resource, state }) => !valueOf(resource) && state.setId))
+    by(({ resource }) => valueOf(resource))
+    by(({ state }) => blank.has(state.setId) && state.setId)
+    const [a, b] = sides.map(({ resource }) => wordsOf(resource))
+    if (sides.length === 2 && a && b) by(() => a.startsWith(`${b}\n`) || b.startsWith(`${a}\n`))
+  } else if (items.length === 1 && stored.length === 1) {
     const [item, { resource, state }] = [items[0]!, stored[0]!]
     const values = [valueOf(item.resource), valueOf(resource)]
     const isNextVersion =
@@ -200,21 +225,18 @@ function pair(
   if (rest.length > 0) for (const item of items) item.doubts = item.isSnapshot ? [] : rest
 }
 
-/** Two values with equal status and times both stay. A newer version replaces both. */
-async function separateRival(draft: Draft, item: Item): Promise<void> {
-  const { resource, stored, stamp } = item
-  const last = stored && stampOf(stored, 'value')
-  if (!last || !valueOf(resource) || !valueOf(stored)) return
-  const rival = digestOf(`rival ${idOf(stored)}`)
-  const rivals = await draft.find('Observation', [rival], CANDIDATES_MAX)
-  const order = compareStamps(stamp, last)
-  const shown = (of: Resource): string => valueOf(of).replace(/,"unit":[^}]*/, '')
-  if (order > 0 && rivals.length > 0) {
-    for (const each of rivals) draft.amend(each, { status: 'entered-in-error' }, stamp)
-    draft.mark(stored, false)
-  } else if (order === 0 && stamp.rank !== RANK.void && shown(resource) !== shown(stored)) {
-    item.state.rival = rival
-    item.stored = rivals.find((each) => shown(each) === shown(resource))
-    item.doubts = [stored]
+/** Release 0.2.0 stored sections without their names, so only their text or their order tells. */
+function pairOldSections(draft: Draft, items: readonly Item[], old: readonly Resource[]): void {
+  const left = (): Resource[] => old.filter((each) => draft.isFree(each))
+  const byValue = groupBy(left(), valueOf)
+  for (const item of items) {
+    const same = byValue.get(valueOf(item.resource))?.shift()
+    if (same) take(draft, item, same)
   }
+  const changed = items.filter(({ stored, resource }) => !stored && !isAddendum(resource))
+  const rest = left()
+  changed.forEach((item, at) => {
+    if (changed.length === rest.length) take(draft, item, rest[at]!)
+    else if (rest.length > 0) item.doubts = rest.slice(0, EQUALS_MAX)
+  })
 }

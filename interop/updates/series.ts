@@ -20,6 +20,8 @@ const MINUTE_MS = 60_000
 /** OBR-24 of cultures, pathology and imaging, which report in stages on one specimen or study. */
 const IN_STAGES = /^(?:MB|MCB|MYC|CP|SP|CT|NMR|RAD|RUS|RX)$/
 
+export const reportsInStages = (report: Resource): boolean =>
+  IN_STAGES.test(textAt(report, 'category.coding.code'))
 export const isCorrected = (result: Resource): boolean => (rankOf(result) ?? 0) >= RANK.corrected
 export const hasOwnTime = ({ hints }: Item): boolean =>
   !hints.defaults?.includes('effectiveDateTime')
@@ -77,8 +79,5 @@ function continues(first: Reading, second: Reading, report: Resource): boolean {
       msOf(textAt(each.resource, 'issued')),
       isCorrection ? reportedMs(each) : each.stamp.recorded,
     ].some((ms) => ms !== undefined && Math.abs(ms - each.atMs) < MINUTE_MS)
-  return (
-    IN_STAGES.test(textAt(report, 'category.coding.code')) ||
-    [first, second].every(isTimeOfReporting)
-  )
+  return reportsInStages(report) || [first, second].every(isTimeOfReporting)
 }

@@ -36,6 +36,7 @@ export type State = Optional<{
   documentMs: number
   setId: number
   keepsSetIds: boolean
+  isProse: boolean
   /** A correction left its time as it was, so that is no time of reporting. */
   keepsTime: boolean
   /** It was first stored without a state, as its results may still be. */

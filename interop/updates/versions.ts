@@ -35,6 +35,13 @@ export function compareStamps(a: Stamp, b: Stamp): number {
   return bySource || byRank || byTime
 }
 
+export const isFinal = (rank: number | undefined): boolean =>
+  rank === RANK.final || rank === RANK.corrected
+
+/** Whether the source issued `a` as preliminary after `b` was final, as when a culture grows late. */
+export const reopens = (a: Stamp, b: Stamp = {}): boolean =>
+  a.rank === RANK.preliminary && isFinal(b.rank) && by(a.recorded, b.recorded) > 0
+
 export const newest = (stamps: readonly (Stamp | undefined)[]): Stamp | undefined =>
   stamps.reduce((a, b) => (a && b && compareStamps(b, a) > 0 ? b : (a ?? b)), undefined)
 

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { isStale } from '../../interop/updates/versions.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import { groupBy } from '../../primitives/group-by.ts'
@@ -19,11 +20,12 @@ import {
   summary,
   vxu,
 } from '../helpers/feed-messages.ts'
-import { segment } from '../helpers/hl7v2.ts'
+import { PID, segment } from '../helpers/hl7v2.ts'
 import { MemoryChart } from '../helpers/memory-chart.ts'
 
 type Story = [name: string, inputs: string[], chart: Record<string, string[]>]
 
+const conversionOf = (text) => convertMessage(Buffer.from(text)).conversions[0]
 const PULSE = '8867-4^Pulse^LN'
 const lab = (hour, value, status, obx = {}, obr = {}) =>
   oru(hour, order(status, obr), result(value, status, obx))
@@ -31,7 +33,88 @@ const iam = (hour, fields) => sent('ADT^A60', hour, segment('IAM', { 7: 'A1', ..
 const withEvn = (text, fields) => text.replace('\rPID', `\r${segment('EVN', fields)}\rPID`)
 const organisms = oru(2, order('F'), result('coli'), result('mitis', 'F', { 1: '2' }))
 
+const issued = (hour, value, status) => lab(hour, value, status, {}, { 22: at(hour) })
+/** Each row is a text, with other fields of its OBX. */
+const report = (hour, status, ...rows) =>
+  oru(
+    hour,
+    order(status),
+    ...rows.map(([text, obx], i) => result(text, status, { 1: `${i + 1}`, ...obx })),
+  )
+
 const IN_ANY_ORDER: Story[] = [
+  ...['', '74177'].map((code): Story => [
+    `the sections of "${code}"`,
+    [
+      report(2, 'F', ['cyst', { 3: `${code}&GDT` }], ['benign', { 3: `${code}&IMP` }]),
+      report(3, 'C', ['phoned', { 3: `${code}&ADT` }]),
+      report(4, 'C', ['unclear', { 3: `${code}&IMP` }]),
+    ],
+    { Observation: ['cyst final', 'phoned corrected', 'unclear corrected'] },
+  ]),
+  ...['', '&ADT'].map((code): Story => [
+    `two texts under "${code}"`,
+    [lab(2, 'one', 'F', { 3: code }), lab(3, 'two', 'C', { 3: code })],
+    { Observation: ['one final ?', 'two corrected ?'] },
+  ]),
+  ...[() => ({}), (line) => ({ 2: 'TX', 4: line })].map((obx): Story => [
+    'a line that the final report drops',
+    [
+      report(2, 'P', ['likely', obx('1')], ['lymphoma', obx('2')]),
+      report(3, 'F', ['reactive', obx('1')]),
+    ],
+    {
+      Observation: ['lymphoma entered-in-error', 'reactive final'],
+      DiagnosticReport: ['PANEL final 1'],
+    },
+  ]),
+  [
+    'a final culture ends what was interim, but no other finding',
+    [
+      report(2, 'P', ['sterile'], ['pending', { 3: 'NOTE' }], ['rods', { 3: 'GRAM' }]),
+      report(3, 'F', ['coli', { 4: '1' }]),
+    ],
+    {
+      Observation: [
+        'coli final',
+        'pending entered-in-error',
+        'rods preliminary',
+        'sterile entered-in-error',
+      ],
+    },
+  ],
+  [
+    'a final organism leaves another',
+    [lab(2, 'coli', 'P', { 4: '1' }), lab(3, 'mitis', 'F', { 4: '2' })],
+    { Observation: ['coli preliminary', 'mitis final'] },
+  ],
+  [
+    'a reopened culture, whose final result is sent again',
+    [
+      issued(2, 'sterile', 'F'),
+      issued(3, 'yeast', 'P'),
+      issued(4, 'candida', 'P'),
+      lab(5, 'sterile', 'F', {}, { 22: at(2) }),
+    ],
+    {
+      Observation: ['candida preliminary ?', 'sterile final ?'],
+      DiagnosticReport: ['PANEL final 2'],
+    },
+  ],
+  [
+    'a correction without a value',
+    [lab(2, '9', 'F'), lab(3, '', 'C')],
+    { Observation: ['9 final ?', 'corrected ?'] },
+  ],
+  ...[
+    ['F', '', 'completed'],
+    ['P', '', 'active'],
+    ['F', 'TQ1|1||Q6H', 'active'],
+  ].map(([status, timing, state]): Story => [
+    `an order with a report in ${status} ${timing}`,
+    [sent('ORM^O01', 1, 'ORC|NW|P1|F1', timing, order('')), lab(2, '1', status)],
+    { ServiceRequest: [`PANEL ${state}`] },
+  ]),
   [
     'a series by OBR-7',
     [2, 3, 4].map((hour) => lab(hour, `${hour}`, 'F', {}, { 7: at(hour) })),
@@ -349,6 +432,14 @@ const IN_ANY_ORDER: Story[] = [
 
 const SNAPSHOTS: Story[] = [
   [
+    'a reopened culture',
+    [issued(2, 'sterile', 'F'), issued(3, 'yeast', 'P')],
+    {
+      Observation: ['sterile final ?', 'yeast preliminary ?'],
+      DiagnosticReport: ['PANEL final 2'],
+    },
+  ],
+  [
     'results',
     [
       oru(2, order('F'), result('1', 'F', { 3: 'MG' }), result('2', 'F', { 1: '2', 7: '1-3' })),
@@ -376,6 +467,11 @@ const SNAPSHOTS: Story[] = [
 ]
 
 const IN_ORDER: Story[] = [
+  [
+    'a reopened culture becomes final',
+    [issued(2, 'sterile', 'F'), issued(3, 'yeast', 'P'), issued(4, 'candida', 'F')],
+    { Observation: ['candida final', 'yeast entered-in-error ?'] },
+  ],
   [
     'a correction with another OBR-7',
     [lab(2, '1', 'F'), lab(3, '2', 'C', {}, { 7: at(2) })],
@@ -546,6 +642,97 @@ t.test('a three-arc OID is a system, and continues what has only its local name'
       chart.list(type).flatMap(({ identifier }) => identifier.map(({ system }) => system).sort()),
       ['urn:oid:2.25.81', `urn:stele:hl7v2:authority:${name}`],
     )
+})
+
+t.test('a susceptibility cites its organism', async (t) => {
+  const culture = [
+    order('F'),
+    ...['coli', 'mitis'].map((name, i) => result(name, 'F', { 3: 'ORG', 4: `${i + 1}` })),
+  ]
+  const mic = (subId = '') => result('4', 'F', { 3: 'CIP', 4: subId, 8: 'R' })
+  const child = (more) => [order('F', { 4: 'MIC', 26: 'ORG&Organism^2', ...more }), mic()]
+  for (const rest of [child({}), child({ 3: 'F2', 29: '^F1' }), [order('F'), mic('2.3')]]) {
+    const together = oru(2, ...culture, ...rest.filter((each) => each !== culture[0]))
+    for (const inputs of [[together], [oru(2, ...culture), oru(3, ...rest)]]) {
+      const chart = new MemoryChart()
+      t.same((await chart.send(...inputs, inputs.at(-1))).resources, [])
+      const results = chart.list('Observation')
+      const { id } = results.find((each) => each.valueString === 'mitis')
+      t.same(
+        results.flatMap((each) => each.derivedFrom ?? []),
+        [{ reference: `urn:uuid:${id}`, display: 'mitis' }],
+      )
+      await chart.send(lab(4, 'oralis', 'C', { 3: 'ORG', 4: '2' }))
+      t.match(
+        chart.list('Observation').flatMap((each) => each.derivedFrom ?? []),
+        [{ display: 'oralis' }],
+      )
+    }
+  }
+})
+
+t.test('a report cites its order, whichever comes first', async (t) => {
+  const inputs = [sent('ORM^O01', 1, 'ORC|NW|P1|F1', order('')), lab(2, '1', 'F')]
+  for (const arrivals of [inputs, inputs.toReversed()]) {
+    const chart = new MemoryChart()
+    await chart.send(...arrivals)
+    t.same(chart.list('DiagnosticReport')[0].basedOn, [
+      { reference: `urn:uuid:${chart.list('ServiceRequest')[0].id}` },
+    ])
+  }
+})
+
+t.test('sections that release 0.2.0 stored without their names are continued', async (t) => {
+  for (const code of ['', '74177']) {
+    // That release read OBX-3 up to the `&`, and stored what it converted.
+    const old = report(2, 'F', ['cyst', { 3: code }], ['benign', { 3: code }])
+    const chart = new MemoryChart()
+    chart.store(JSON.parse(String(conversionOf(old).bundle)).entry.map((each) => each.resource))
+    await chart.send(
+      report(3, 'C', ['phoned', { 3: `${code}&ADT` }]),
+      report(4, 'C', ['cyst', { 3: `${code}&GDT` }], ['unclear', { 3: `${code}&IMP` }]),
+    )
+    t.same(lines(chart, 'Observation'), ['cyst corrected', 'phoned corrected', 'unclear corrected'])
+  }
+})
+
+t.test('a move between patients is reported as not charted, and copies no visit', async (t) => {
+  for (const [event, from, visits] of [
+    ['A44', 'B-7', 0],
+    ['A45', 'B-7', 0],
+    ['A50', 'B-7', 0],
+    ['A50', PID.split('|')[3], 1],
+  ]) {
+    const [input, chart] = [adt(event, 2, {}, `MRG|${from}||||V0`), new MemoryChart()]
+    await chart.send(input)
+    t.same([conversionOf(input).isCharted, chart.list('Encounter').length], [visits > 0, visits])
+  }
+})
+
+t.test('a severity in words is read, and an unknown one is reported', async (t) => {
+  const input = adt('A08', 1, {}, 'AL1|1|Food|EGG|Severe', 'AL1|2||NUT|7^Mild', 'AL1|3||SOY|7')
+  const chart = new MemoryChart()
+  await chart.send(input)
+  t.same(lines(chart, 'AllergyIntolerance'), ['EGG active severe', 'NUT active mild', 'SOY active'])
+  t.match(conversionOf(input).warnings, [/AL1-4 is not a known code/])
+})
+
+t.test('an amount for each hour is a rate, and no dose', async (t) => {
+  const chart = new MemoryChart()
+  const rxa = (hour, more) => segment('RXA', { 3: at(hour), 5: 'INSULIN', 6: '4', ...more })
+  await chart.send(
+    sent('RAS^O17', 3, 'ORC|RE|P1', rxa(1, { 7: 'U', 12: 'H1' }), rxa(2, { 7: 'U/hr' })),
+  )
+  t.match(
+    chart.list('MedicationAdministration').map(({ dosage }) => dosage),
+    [
+      {
+        dose: undefined,
+        rateRatio: { numerator: { value: 4 }, denominator: { value: 1, code: 'h' } },
+      },
+      { dose: undefined, rateQuantity: { value: 4, unit: 'U/hr' } },
+    ],
+  )
 })
 
 t.test('a decimal keeps its digits through a merge', async (t) => {
