@@ -1,7 +1,7 @@
 /** Points a susceptibility at its organism, and any other child result at its parent. */
 import { groupBy } from '../../primitives/group-by.ts'
 import { CANDIDATES_MAX, distinct, type Draft, type Item } from './draft.ts'
-import { codeOf, idOf, textAt, typeOf, wordsOf } from './elements.ts'
+import { citedIds, codeOf, idOf, isEqual, textAt, typeOf, wordsOf } from './elements.ts'
 import { childrenKey, numberKeys } from './keys.ts'
 import { digestOf, stateOf } from './state.ts'
 import type { Resource } from './view.ts'
@@ -58,7 +58,9 @@ export async function linkParents(draft: Draft, items: readonly Item[]): Promise
 }
 
 function link(draft: Draft, child: Resource, parent: Resource): void {
-  const display = wordsOf(parent).slice(0, 200) || undefined
+  // Merged accounts keep their own consents, so no name is copied from one to the other.
+  const isOwn = isEqual(citedIds(child, 'subject'), citedIds(parent, 'subject'))
+  const display = (isOwn && wordsOf(parent).slice(0, 200)) || undefined
   const derivedFrom = [{ reference: `urn:uuid:${idOf(parent)}`, display }]
   draft.put({ ...draft.current(child), derivedFrom }, child)
 }

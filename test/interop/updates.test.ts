@@ -671,6 +671,15 @@ t.test('a susceptibility cites its organism', async (t) => {
   }
 })
 
+t.test("an organism's name stays in its own account", async (t) => {
+  const chart = new MemoryChart()
+  await chart.send(lab(2, 'coli', 'F', { 3: 'ORG', 4: '1' }))
+  const [organism] = chart.list('Observation')
+  chart.store([{ ...organism, subject: { reference: 'Patient/merged' } }])
+  await chart.send(lab(3, '4', 'F', {}, { 4: 'MIC', 26: 'ORG^1' }))
+  t.same(chart.list('Observation').at(-1).derivedFrom, [{ reference: `urn:uuid:${organism.id}` }])
+})
+
 t.test('a report cites its order, whichever comes first', async (t) => {
   const inputs = [sent('ORM^O01', 1, 'ORC|NW|P1|F1', order('')), lab(2, '1', 'F')]
   for (const arrivals of [inputs, inputs.toReversed()]) {
