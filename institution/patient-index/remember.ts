@@ -10,14 +10,11 @@ import {
 } from '../../custodian/patient-identity.ts'
 import type { Candidate } from '../../custodian/patient-matching.ts'
 import type { PatientFacts } from '../../interop/conversion.ts'
-import { registeredMs } from '../../interop/updates/patient.ts'
-import type { Resource } from '../../interop/updates/view.ts'
-import { createTagDictionary } from '../../privacy/tags.ts'
-import { requireTagKey } from '../identity-check.ts'
+import { ImportRun } from '../import-run.ts'
 import type { Institution } from '../institution.ts'
 import { IMPORTER } from '../record-lookup.ts'
-import { canPack, readStoredChart } from '../stored-chart.ts'
-import { CurrentChart } from '../updates/current-chart.ts'
+import { canPack } from '../stored-chart.ts'
+import { inCustodian } from '../updates/in-custodian.ts'
 import { hasOtherBirthDate, isLate, isResend, type Statement } from './identify.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member'>
@@ -33,8 +30,10 @@ export async function remember(
   const { asOfMs, wasRevived } = notesOf(known)
   // A message that repeats the details costs the custodian no write, so only the chart has its time.
   const isNewest = async (field: string): Promise<boolean> => {
+    if (atMs === 0 || !(await canPack(parts.client, { subject: account }))) return true
     await flush?.()
-    return atMs === 0 || atMs >= registeredMs(await storedPatient(parts, account), field)
+    const run = new ImportRun(parts, { source: IMPORTER, indexSoon: false })
+    return !(await inCustodian({ run, subject: account }, 'isOutdated', { field, atMs }))
   }
   const isOtherDate = hasOtherBirthDate(known, claim)
   const isOtherName = claim.names.length > 0 && fold(claim.names[0]!) !== fold(known.names[0] ?? '')
@@ -65,12 +64,4 @@ export async function remember(
   if (revives) await parts.door.claimIdentity(account, NO_IDENTITY, 'alive')
   if (corrects || !isDeepStrictEqual(storedForm(mergeIdentities(known, learnt)), storedForm(known)))
     await parts.door.claimIdentity(account, learnt, corrects ? 'correct' : 'confirm')
-}
-
-async function storedPatient(parts: Parts, subject: Uint8Array): Promise<Resource | undefined> {
-  if (!(await canPack(parts.client, { subject }))) return undefined
-  const tags = createTagDictionary(await requireTagKey(parts.door, subject))
-  const stored = await readStoredChart(parts, subject)
-  const chart = new CurrentChart(parts, stored, { subject, tags, source: IMPORTER })
-  return (await chart.read(chart.ofType('Patient')))[0]?.resource
 }

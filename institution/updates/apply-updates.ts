@@ -2,6 +2,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { fullUrlOf, resolverOf } from '../../interop/fhir/facets.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
+import { registeredMs } from '../../interop/updates/patient.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { withAnswers } from '../answers.ts'
 import { collectionRule } from '../collection.ts'
@@ -29,6 +30,16 @@ export async function applyConversions(update: Update, conversions: readonly Sen
     names: drafted.flatMap(({ changed }) => changed.map(({ draft }) => draft.name)),
     warnings: drafted.flatMap(({ warnings }) => warnings),
   }
+}
+
+/** Whether registration has stated this field of the Patient since then. */
+export async function isOutdated(
+  { run, subject }: Update,
+  { field, atMs }: { readonly field: string; readonly atMs: number },
+): Promise<boolean> {
+  const { chart } = await openChart(run, subject)
+  const [patient] = await chart.read(chart.ofType('Patient'))
+  return atMs < registeredMs(patient?.resource, field)
 }
 
 /** Returns what became of the inputs that were no resends. */
@@ -60,7 +71,8 @@ export function applyUpdates<Input>(
     }
     const changed = drafted.flatMap((each) => each.changed)
     // The originals go last, because they make a second delivery a resend.
-    for (const { chart, route } of homes.toReversed()) {
+    homes.sort((a, b) => Number(a.chart === view.home) - Number(b.chart === view.home))
+    for (const { chart, route } of homes) {
       const own = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
       const newestFirst = [...Map.groupBy(own, ({ name }) => name).values()].flatMap((versions) =>
         versions.reverse(),

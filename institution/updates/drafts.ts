@@ -79,7 +79,8 @@ export async function draftUpdate(
   const changed = resources.map((resource, at) => {
     const [name, known] = [nameOf(resource), view.known.get(nameOf(resource))]
     const { draft: before, record } = known ?? {}
-    const { chart = view.charts[0]!, draft: last, entry } = originOf(resource, view) ?? {}
+    const home = isPatient(resource) ? view.charts[0]! : view.home
+    const { chart = home, draft: last, entry } = originOf(resource, view) ?? {}
     const { former: _former, ...own } = planned[at]!
     const stable = own.owner === 'directory' ? own.name : stableName(name)
     const fits = !record || equalBytes(chart.stored.byName(chart.scope, stable).record, record)

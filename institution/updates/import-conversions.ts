@@ -57,7 +57,10 @@ export async function importConversions(
     let found =
       subject !== undefined && samePerson === true
         ? { account: subject, conversion, warnings: [] }
-        : await resolvePatient({ senders: [], ...run.parts }, conversion, { enrols: false })
+        : await resolvePatient({ senders: [], ...run.parts }, conversion, {
+            enrols: false,
+            flush: () => batches.store(),
+          })
     if ('doubt' in found && found.doubt.reason === 'unknown' && subject === undefined && enrol)
       found = await enrol(conversion)
     if (!('doubt' in found)) {

@@ -8,7 +8,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import { ImportRun } from '../import-run.ts'
 import { applyMessage } from './apply-message.ts'
-import { applyConversions, type Update } from './apply-updates.ts'
+import { applyConversions, isOutdated, type Update } from './apply-updates.ts'
 import { findLate, joinPatient, storeJoined } from './fhir-rules.ts'
 import { decodeMessage, encodeMessage, UNKNOWN_LABELLER } from './messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
@@ -16,7 +16,15 @@ import { settle } from './settle.ts'
 
 /** What they return goes to the writer. */
 export type Operations = typeof OPERATIONS
-const OPERATIONS = { applyMessage, applyConversions, findLate, joinPatient, storeJoined, settle }
+const OPERATIONS = {
+  applyMessage,
+  applyConversions,
+  findLate,
+  joinPatient,
+  storeJoined,
+  settle,
+  isOutdated,
+}
 
 const labellers = new LRUCache<string, Labeller>({ max: 8 })
 

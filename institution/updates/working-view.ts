@@ -19,8 +19,10 @@ export interface Known extends Partial<Current> {
 export const nameOf = ({ resourceType, id }: Resource): string => `${resourceType}/${id}`
 
 export class WorkingView implements ChartView {
-  /** The first takes the new records, and has the Patient. */
+  /** The first has the Patient. */
   readonly charts: readonly CurrentChart[]
+  /** Takes all other new records. */
+  readonly home: CurrentChart
   /** All that the rules have seen or made, by `Type/id`. */
   readonly known = new Map<string, Known>()
   readonly #names = new Map<ChartEntry, string>()
@@ -29,6 +31,8 @@ export class WorkingView implements ChartView {
 
   constructor(charts: readonly CurrentChart[]) {
     this.charts = charts
+    const { home } = charts[0]!.stored.log
+    this.home = charts.find(({ scope }) => toHex(scope.subject) === home) ?? charts[0]!
   }
 
   /** One request for what the rules would ask for one by one. */

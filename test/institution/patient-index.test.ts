@@ -20,6 +20,8 @@ const number = (authority, value) => ({ system: `urn:stele:hl7v2:authority:${aut
 
 async function open(t, senders = []) {
   const { keys, client: door } = await openDoor(t)
+  // This custodian has no ledger, so the empty charts are read here.
+  door.update = async () => undefined
   const node = new FakeNode()
   const real = createClient({
     transport: node,
