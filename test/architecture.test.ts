@@ -124,7 +124,7 @@ const HOMES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^aws4fetch$/, ['host']],
   [/^jose$/, ['gateway']],
   [/^(?:preact|stele)(?:\/.*)?$/, ['portal']],
-  [/^uqr$/, ['client']],
+  [/^(?:uqr|@lhncbc\/ucum-lhc)$/, ['client']],
   [/^(?:csv-parse|read-excel-file|fflate)(?:\/.*)?$/, ['interop']],
   [/^@cedar-policy\//, ['cedar']],
   [/^@docknetwork\//, ['privacy']],

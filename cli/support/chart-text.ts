@@ -1,13 +1,17 @@
-/** A chart for people: its table, and what to say about the parts that are missing. */
-import { parseResource } from '../../client/charts/bundle.ts'
+/** A chart for people: its summary, its table, and what to say about the parts that are missing. */
 import type { ChartContents, ChartResource } from '../../client/charts/types.ts'
 import { SHARE_FAULT_CODES } from '../../client/packs/codes.ts'
+import { statusOf } from '../../client/summary/course.ts'
+import { entryOf, read } from '../../client/summary/items.ts'
+import { distinct, joined } from '../../client/summary/json.ts'
+import { isCited, Links, type Entry } from '../../client/summary/links.ts'
+import type { Fact, Result, Summary } from '../../client/summary/types.ts'
+import { dateWords } from '../../client/summary/values.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { plain, table } from './output.ts'
+import { bad, dim, plain, table } from './output.ts'
 
+type Cell = 'title' | 'value'
 const CELL_MAX = 56
-/** Significant digits of a fraction in the table. The Bundle has the exact value. */
-const DIGITS = 6
 
 export const counted = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? '' : 's'}`
@@ -20,67 +24,67 @@ export function cell(text: string | undefined): string {
   return `${letters.slice(0, space > 0 ? space : CELL_MAX - 1).join('')}…`
 }
 
-const field = (value: unknown, name: string): unknown =>
-  typeof value === 'object' && value !== null ? (value as Record<string, unknown>)[name] : undefined
-const items = (value: unknown): unknown[] => (Array.isArray(value) ? value : [])
-const scalar = (value: unknown): string | undefined =>
-  ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : undefined
-
-function conceptText(concept: unknown): string | undefined {
-  const [coding] = items(field(concept, 'coding'))
-  return scalar(field(concept, 'text') ?? field(coding, 'display') ?? field(coding, 'code'))
+/** A chart may be larger than memory, so its resources are parsed one at a time. */
+export function linksOf(resources: Iterable<ChartResource>): Links<Entry> {
+  function* entries(): Generator<Entry> {
+    for (const each of resources) yield entryOf(each)
+  }
+  return new Links(entries(), isCited)
 }
 
-function quantityText(quantity: unknown): string | undefined {
-  const exact = field(quantity, 'value')
-  const isFraction = typeof exact === 'number' && !Number.isInteger(exact)
-  const value = scalar(isFraction ? Number(exact.toPrecision(DIGITS)) : exact)
-  const unit = scalar(field(quantity, 'unit') ?? field(quantity, 'code')) ?? ''
-  return value && `${scalar(field(quantity, 'comparator')) ?? ''}${value} ${unit}`.trim()
-}
-
-const valueText = (json: unknown): string | undefined =>
-  quantityText(field(json, 'valueQuantity')) ??
-  conceptText(field(json, 'valueCodeableConcept')) ??
-  scalar(field(json, 'valueString') ?? field(json, 'valueInteger') ?? field(json, 'valueBoolean'))
-
-/** The order of components is not fixed, so each is named by the first word of its code. */
-function componentsText(json: unknown): string {
-  return items(field(json, 'component'))
-    .map(
-      (each) =>
-        `${conceptText(field(each, 'code'))?.split(' ')[0] ?? '?'} ${valueText(each) ?? '?'}`,
-    )
-    .join(', ')
-}
-
-/** Statuses that go without saying. Any other, such as `entered-in-error`, is shown first. */
-const USUAL = new Set(['final', 'completed', 'finished', 'current', 'confirmed'])
-
-/** What a resource is about, and its result or state, in a few words each. */
-export function summaryOf({ descriptor, bytes }: ChartResource): {
-  readonly title: string
-  readonly value: string
-} {
-  const json = bytes && parseResource(bytes)?.json
+/** What a resource is about, and its state and result. Statuses stay in FHIR's codes. */
+export function summaryOf(one: ChartResource, links = linksOf([])): Record<Cell, string> {
+  const { descriptor, bytes } = one
+  const { json, flags, type, ...reading } = read(entryOf(one), links, { nowMs: Date.now() })
   const [code] = descriptor.codes
-  const title =
-    descriptor.title ?? code?.display ?? conceptText(field(json, 'code')) ?? code?.code ?? ''
-  if (bytes === undefined) return { title, value: '' }
-  if (json === undefined) return { title, value: `file of ${counted(bytes.length, 'byte')}` }
-  const states = [
-    conceptText(json['verificationStatus']) ?? scalar(json['verificationStatus']),
-    conceptText(json['clinicalStatus']) ?? scalar(json['clinicalStatus']),
-    scalar(json['status']),
-  ].filter((state) => !USUAL.has(state?.toLowerCase() ?? ''))
-  const value = [...states, valueText(json) ?? componentsText(json)].filter(Boolean).join(', ')
-  return { title, value }
+  const own = reading.title === type ? (code?.code ?? '') : reading.title
+  const title = descriptor.title ?? code?.display ?? own
+  if (json === undefined)
+    return { title, value: bytes ? `file of ${counted(bytes.length, 'byte')}` : '' }
+  const states = flags.map((flag) => (flag.isStatus ? flag.code : flag.words))
+  if (statusOf(json['clinicalStatus']) === 'resolved') states.unshift('resolved')
+  return { title, value: joined([...distinct(states), reading.value], ', ') }
+}
+
+/** The `resources` of `--json`. */
+export function chartRows(resources: readonly ChartResource[]): object[] {
+  const links = linksOf(resources)
+  return resources.map((one) => ({ ...one, bytes: one.bytes?.length, ...summaryOf(one, links) }))
+}
+
+function factText({ text, kind, records, earlier = [] }: Fact & Partial<Result>): string {
+  const sources = distinct(records.map(({ source }) => source)).join(', ')
+  const shown = kind === 'medicines' && records.length > 1 ? records.slice(0, 3) : earlier
+  const lines = shown.map((each) => `${cell(each.text)} (${dateWords(each.date) || 'no date'})`)
+  const label = shown === earlier ? 'before' : `history (${shown.length} of ${records.length})`
+  const history = lines[0] ? `\n      ${label}: ${plain(lines.join('; '))}` : ''
+  return plain(text) + dim(`  [${plain(sources)}]${history}`)
+}
+
+/** An empty section says that nothing was read, and never that there is nothing. */
+export function summaryPage(summary: Summary): string {
+  const list = (title: string, lines: readonly { text: string }[]): string =>
+    lines[0] ? [title, ...lines.map(({ text }) => plain(text))].join('\n  ') : ''
+  const section = (title: string, facts: readonly Fact[]): string =>
+    facts[0] ? [title, ...facts.map(factText)].join('\n  ') : `${title}: unknown (no current entry)`
+  const parts = [
+    plain(summary.patient.text),
+    list(bad('Conflicts'), summary.conflicts),
+    section('Allergies', summary.allergies),
+    section('Medication', summary.medicines),
+    list('Also recorded', summary.notes),
+    section('Conditions', summary.problems),
+    section('Latest results', summary.results),
+    list('Not current', summary.past),
+  ]
+  return joined(parts, '\n\n')
 }
 
 export function chartTable(resources: readonly ChartResource[]): string {
+  const links = linksOf(resources)
   const rows = resources.map((resource) => {
     const { date, resourceType, codes, writer } = resource.descriptor
-    const { title, value } = summaryOf(resource)
+    const { title, value } = summaryOf(resource, links)
     const cells = [date?.slice(0, 10), resourceType, codes[0]?.code, title, value]
     return [...cells, resource.source.name, writer].map(cell)
   })

@@ -1,11 +1,12 @@
 /** Puts every element of a resource into labelled words, whatever its type. */
+import { chartWords, codesOf, conceptOrCode, humanize } from 'stele/summary'
+import { interpretationWords, isObject, joined, listOf, lookUp } from 'stele/summary'
+import { objectOf, referenceWords, resultWords, statusWords, textOf } from 'stele/summary'
+import { textsAt, typeWords, valueWords, type Item } from 'stele/summary'
+import type { Json } from 'stele/summary'
 import { text } from '../text/chart.ts'
 import { attachmentOf, fileOf, type AttachedFile } from './files.ts'
-import { interpretationWords, statusWords } from './flags.ts'
-import { referenceWords, typeWords, type Item } from './items.ts'
-import { isObject, joined, listOf, lookUp, objectOf, textOf, textsAt, type Json } from './json.ts'
 import { narrativeText } from './narrative.ts'
-import { codesOf, conceptOrCode, humanize, resultWords, valueWords } from './values.ts'
 
 export interface Detail {
   readonly label: string
@@ -128,7 +129,7 @@ class Reader {
     const known =
       key === 'class'
         ? lookUp(text.codeWords, code)
-        : key.endsWith('Status') && lookUp(text.statuses, code)
+        : key.endsWith('Status') && lookUp(chartWords.statuses, code)
     if (known) return known
     const { use, ...rest } = value
     const words = valueWords(rest)

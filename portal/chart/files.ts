@@ -1,6 +1,6 @@
 /** Decodes attachments and stored files. Only text is shown; anything else is only downloaded. */
+import { lookUp, textOf, utf8Of, type Json } from 'stele/summary'
 import { text } from '../text/chart.ts'
-import { lookUp, textOf, utf8Of, type Json } from './json.ts'
 import { narrativeText } from './narrative.ts'
 
 export interface AttachedFile {

@@ -1,7 +1,6 @@
 /** Narrows the records that are loaded. Nothing here asks the network. */
+import { foldedWords, textsAt, type Item, type Kind } from 'stele/summary'
 import { text } from '../text/chart.ts'
-import type { Item, Kind } from './items.ts'
-import { textsAt } from './json.ts'
 
 export interface Filter {
   readonly words: string
@@ -19,14 +18,6 @@ export const NO_FILTER: Filter = {
   since: '',
   until: '',
 }
-
-/** The words of a text, without case and accents. */
-export const foldedWords = (written: string): string[] =>
-  written
-    .normalize('NFKD')
-    .replaceAll(/[\u0300-\u036f'’]/g, '')
-    .toLowerCase()
-    .match(/[\p{L}\p{M}\p{N}]+/gu) ?? []
 
 const searchable = new WeakMap<Item, string>()
 

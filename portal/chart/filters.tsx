@@ -1,13 +1,12 @@
 /** The fields that narrow a chart. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { joined, type Item, type Kind } from 'stele/summary'
 import { text } from '../text/chart.ts'
 import { Button } from '../ui/button.tsx'
 import { Field, Select } from '../ui/form.tsx'
 import { Card } from '../ui/page.tsx'
 import { NO_FILTER, type Filter } from './filter.ts'
-import type { Item, Kind } from './items.ts'
-import { joined } from './json.ts'
 
 export const KINDS = Object.keys(text.kinds) as Kind[]
 

@@ -1,13 +1,11 @@
 /** The records of one kind, a page at a time. */
 import type { JSX } from 'preact'
+import { dateWords, joined, type Item, type Kind } from 'stele/summary'
 import { text } from '../text/chart.ts'
 import { Button } from '../ui/button.tsx'
 import type { IconName } from '../ui/icon.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Badge, Card } from '../ui/page.tsx'
-import type { Item, Kind } from './items.ts'
-import { joined } from './json.ts'
-import { dateWords } from './values.ts'
 
 const ICONS: Readonly<Record<Kind, IconName>> = {
   allergies: 'alert',

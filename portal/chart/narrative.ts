@@ -1,6 +1,6 @@
 /** Turns a narrative's XHTML into plain text, without a DOM. The result is only ever shown as text. */
+import { lookUp } from 'stele/summary'
 import { text } from '../text/chart.ts'
-import { lookUp } from './json.ts'
 
 const TAG = /<(\/?)([a-z][a-z0-9]*)(?=[\s/>])[^<>]*>/gi
 const BLOCKS = /^(?:div|p|br|hr|h[1-6]|[uod]l|li|d[dt]|table|tr|caption|pre|blockquote)$/

@@ -1,13 +1,11 @@
 /** A chart of one result over time, with a choice of the result. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { chartWords, dateWords, dayWords, joined, numberWords, type Trend } from 'stele/summary'
 import { text } from '../text/chart.ts'
 import { Select } from '../ui/form.tsx'
 import { LineChart } from '../ui/line-chart.tsx'
 import { Card } from '../ui/page.tsx'
-import { joined } from './json.ts'
-import type { Trend } from './trends.ts'
-import { dateWords, dayWords, numberWords } from './values.ts'
 
 const nameOf = ({ name, unit }: Trend): string => joined([name, unit && `(${unit})`])
 
@@ -15,8 +13,9 @@ export function OverTime({ trends }: { readonly trends: readonly Trend[] }): JSX
   const [chosen, choose] = useState<string>()
   const trend = trends.find(({ key }) => key === chosen) ?? trends[0]
   if (trend === undefined) return null
-  const { key, unit, series, range, items } = trend
-  const band = range && joined([text.between(numberWords(range[0]), numberWords(range[1])), unit])
+  const { key, unit, series, range, latest } = trend
+  const band =
+    range && joined([chartWords.between(numberWords(range[0]), numberWords(range[1])), unit])
   return (
     <Card title={text.overTime} lead={trends.length === 1 && nameOf(trend)}>
       {trends.length > 1 && (
@@ -28,10 +27,7 @@ export function OverTime({ trends }: { readonly trends: readonly Trend[] }): JSX
         />
       )}
       <p class="muted">
-        {joined([
-          text.latest(items[0]!.value, dateWords(items[0]!.date)),
-          band ? text.band(band) : '',
-        ])}
+        {joined([text.latest(latest.value, dateWords(latest.date)), band ? text.band(band) : ''])}
       </p>
       <LineChart
         key={key}

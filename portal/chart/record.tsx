@@ -1,6 +1,7 @@
 /** Everything that one record says, as text. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
+import { dateWords, numberWords, type Item, type Trend } from 'stele/summary'
 import { text } from '../text/chart.ts'
 import { Button } from '../ui/button.tsx'
 import { download } from '../ui/download.ts'
@@ -8,10 +9,7 @@ import { Card, Note } from '../ui/page.tsx'
 import { detailsOf, type Detail } from './details.ts'
 import type { AttachedFile } from './files.ts'
 import { Flags } from './groups.tsx'
-import type { Item } from './items.ts'
 import { OverTime } from './over-time.tsx'
-import type { Trend } from './trends.ts'
-import { dateWords, numberWords } from './values.ts'
 
 const CHARACTERS_MAX = 200_000
 

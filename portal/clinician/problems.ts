@@ -1,7 +1,7 @@
 /** Gives the refusals that a clinician can act on their own words. */
 import { SteleError } from 'stele'
 import { causeOf } from 'stele/portal'
-import { lookUp } from '../chart/json.ts'
+import { lookUp } from 'stele/summary'
 import { text } from '../text/clinician.ts'
 import { UserError } from '../ui/states.tsx'
 

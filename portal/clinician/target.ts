@@ -1,10 +1,9 @@
 /** The patient whose chart a clinician asks for. */
 import { toHex } from 'stele'
 import type { ChartSource, ListedPatient, MergedChart, SearchHit } from 'stele'
+import { dateWords, joined } from 'stele/summary'
 import { withAdded } from '../chart/accounts.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
-import { joined } from '../chart/json.ts'
-import { dateWords } from '../chart/values.ts'
 import { text } from '../text/clinician.ts'
 import { joinWords } from '../ui/format.ts'
 

@@ -64,3 +64,12 @@ t.test('the group of a search works with a browser\'s globals', async (t) => {
   const point = await runInContext('search.loadGroup().then((group) => group.base(1n))', page) as Uint8Array
   t.equal(toHex(point), 'e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76', 'the generator of RFC 9496')
 })
+
+t.test('stele/summary and its units work with a browser\'s globals', async (t) => {
+  const entryPoints = [join(root, 'client/summary/index.ts')]
+  const { outputFiles } = await build({ entryPoints, bundle: true, write: false, format: 'iife', globalName: 'summary', platform: 'browser', conditions: ['browser'], logLevel: 'silent' })
+  const page = createContext({ TextEncoder, TextDecoder })
+  runInContext(outputFiles[0]!.text, page)
+  t.equal(await runInContext('summary.loadUnits().then((convert) => convert(13, "g/dL", "g/L"))', page), 130)
+  t.equal(runInContext('summary.summarize([], { nowMs: 0 }).patient.text', page), 'No personal details')
+})

@@ -113,7 +113,7 @@ t.test('the table shows results and unusual states, and no control characters', 
   const text = chartTable([
     resource(result, { resourceType: hostile, date: hostile, title: hostile.repeat(999) }),
   ])
-  t.match(text, /entered-in-error, <0 a/)
+  t.match(text, /entered-in-error, < 0 a/)
   t.equal(text.split('\n').length, 2)
   t.notMatch(text.replace('\n', ''), /[\p{Cc}\p{Cf}\p{Zl}]/u)
   t.ok(text.length < 400)
@@ -123,7 +123,7 @@ t.test('the table never cuts a number short', async (t) => {
   const part = (text, value) => ({ code: { text }, valueQuantity: { value, unit: 'mm[Hg]' } })
   const component = [part('Diastolic', 78.163256479), part('Mean', 95.25), part('Systolic', 131.5)]
   const text = chartTable([resource({ resourceType: 'Observation', component })])
-  t.match(text, 'Diastolic 78.1633 mm[Hg], Mean 95.25 mm[Hg], Systolic…')
+  t.match(text, 'Diastolic: 78.16 mmHg; Mean: 95.25 mmHg; Systolic:…')
 })
 
 t.test('a node that sent a wrong share is named; one that was down is not accused', async (t) => {

@@ -72,6 +72,9 @@ t.test('accounts conflict if a name or a birth date differs', async (t) => {
     [{ name: [{ given: ['Ana'], family: 'Lima' }, silva] }, undefined],
     [{ name: [null, 7], birthDate: 7 }, undefined],
     [{ name: [{ given: ['Eva'], family: 'Silva' }] }, ['name']],
+    [{ name: [{ given: ['Ana', 'Rita'], family: 'Silva' }] }, undefined],
+    [{ name: [{ given: ['Ana', 'Rita'], family: 'Silva' }], birthDate: '1984' }, ['name']],
+    [{ name: [{ given: ['Rita', 'Ana'], family: 'Silva' }] }, ['name']],
     [{ birthDate: '1984-06-03' }, ['birthDate']],
     [{ name: [{ text: '王伟' }], birthDate: '1950' }, ['name', 'birthDate']],
   ])

@@ -71,6 +71,13 @@ t.test(
     const again = await json(...step('open', 'ana'))
     t.match(again.emergencies, { length: 2, 0: { isNew: false }, 1: { isNew: false, full: false } })
     t.equal(again.identityConflict, null)
+    t.match(again.summary.allergies, [{ text: /penicillin/ }])
+    t.match(shown, `Allergies\n  ${again.summary.allergies[0].text}`)
+    t.match(
+      await stele('chart', '--as', 'ana'),
+      /^DATE[^]*\nAllergies\n.*penicillin[^]*\nLatest results\n/,
+    )
+    t.equal((await json('chart', '--as', 'ana', '--latest')).summary, null, 'not of a part')
     const types = again.resources.map(({ descriptor }) => descriptor.resourceType)
     t.ok(types.includes('AllergyIntolerance'), 'the sample patient has something to find')
     t.same(

@@ -1,17 +1,23 @@
 // The words that the portal makes of FHIR resources and files.
 import { readdirSync, readFileSync } from 'node:fs'
+import { registerHooks } from 'node:module'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { detailsOf } from '../../portal/chart/details.ts'
-import { attachmentOf, fileOf } from '../../portal/chart/files.ts'
-import { applyFilter, NO_FILTER } from '../../portal/chart/filter.ts'
-import { isDeviceData, itemsOf } from '../../portal/chart/items.ts'
-import { narrativeText } from '../../portal/chart/narrative.ts'
-import { differsFrom, peopleIn } from '../../portal/chart/people.ts'
-import { trendsOf } from '../../portal/chart/trends.ts'
-import { dateWords, valueWords } from '../../portal/chart/values.ts'
+import { dateWords, differsFrom, isDeviceData, itemsOf } from '../../client/summary/index.ts'
+import { peopleIn, trendsOf, valueWords } from '../../client/summary/index.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+
+// The portal imports the SDK by its name, which would otherwise lead to the last build.
+const source = new URL('../../client/summary/index.ts', import.meta.url).href
+const hooks = registerHooks({
+  resolve: (name, context, next) => next(name === 'stele/summary' ? source : name, context),
+})
+const { detailsOf } = await import('../../portal/chart/details.ts')
+const { attachmentOf, fileOf } = await import('../../portal/chart/files.ts')
+const { applyFilter, NO_FILTER } = await import('../../portal/chart/filter.ts')
+const { narrativeText } = await import('../../portal/chart/narrative.ts')
+hooks.deregister()
 
 const utf8 = (text) => new TextEncoder().encode(text)
 let records = 0
@@ -151,6 +157,7 @@ t.test('a chart has only results of one code and unit that hold', async (t) => {
     found.map(({ series, range }) => [series, range]),
     [[[{ name: 'Haemoglobin', points }], [12, 16]]],
   )
+  t.equal(found[0].latest.value, '< 5 g/dL', 'the latest result need not be a point')
   const other = { referenceRange: [{ low: { value: 13 }, high: { value: 17 } }] }
   t.equal(trends(result('01', 1, { referenceRange }), result('02', 2, other))[0].range, undefined)
 })

@@ -9,6 +9,7 @@ import type { MergedChart } from '../../../client/actions/read-chart.ts'
 import { bundlePieces } from '../../../client/charts/bundle.ts'
 import { isDate, isNarrowed } from '../../../client/charts/filter.ts'
 import type { ChartFilter } from '../../../client/charts/filter.ts'
+import { loadUnits, summarizeChart } from '../../../client/summary/index.ts'
 import { mustBeWritable } from '../../../host/files.ts'
 import { OPENING_ACTIONS } from '../../../primitives/calls/labels.ts'
 import type { Action } from '../../../primitives/calls/labels.ts'
@@ -20,7 +21,8 @@ import type { AnonymousFlags } from '../../support/anonymous.ts'
 import { detailsOf, detailsOptions } from '../../support/audit-details-file.ts'
 import { ownParts, partsOfPatient } from '../../support/chart-parts.ts'
 import type { ChartPart } from '../../support/chart-parts.ts'
-import { chartTable, chartWarnings, counted, summaryOf } from '../../support/chart-text.ts'
+import { chartRows, chartTable, chartWarnings } from '../../support/chart-text.ts'
+import { counted, summaryPage } from '../../support/chart-text.ts'
 import {
   collect,
   hexBytes,
@@ -222,7 +224,7 @@ function onProgress(done: number, total: number): void {
 async function report(
   chart: MergedChart,
   parts: readonly ChartPart[],
-  { out, json }: ChartCommandOptions,
+  { out, json, action, directory }: ChartCommandOptions,
   narrowed: boolean,
 ): Promise<void> {
   const { resources, missing, faults, requests } = chart
@@ -233,6 +235,10 @@ async function report(
   }))
   const complete = missing.length + failed.length === 0
   const outcome = { complete, count: resources.length, requests, missing, failed, faults }
+  // The summary of a filtered chart would pass for that of the whole.
+  const isWhole = !narrowed && action !== 'query' && (directory ?? out) === undefined
+  const convert = isWhole ? await loadUnits() : undefined
+  const summary = isWhole ? summarizeChart(resources, { nowMs: Date.now(), convert }) : null
   if (out === '-') {
     for (const piece of bundlePieces(chart))
       if (!process.stdout.write(piece)) await once(process.stdout, 'drain')
@@ -241,14 +247,9 @@ async function report(
     await pipeline(bundlePieces(chart), file)
     if (json === true) printJson({ ...outcome, bytes: file.bytesWritten, out })
     else print(`wrote ${counted(resources.length, 'resource')} to ${out}`)
-  } else if (json === true) {
-    const rows = resources.map((each) => ({
-      ...each,
-      bytes: each.bytes?.length,
-      ...summaryOf(each),
-    }))
-    printJson({ ...outcome, resources: rows })
-  } else if (resources.length > 0) print(chartTable(resources))
+  } else if (json === true) printJson({ ...outcome, summary, resources: chartRows(resources) })
+  else if (resources.length > 0)
+    print(chartTable(resources) + (summary ? `\n\n${summaryPage(summary)}` : ''))
   else print(narrowed ? 'no resource that you may see matches' : 'no resources to show')
   for (const line of chartWarnings(chart)) say(line)
   for (const each of failed)

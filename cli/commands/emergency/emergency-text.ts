@@ -1,17 +1,14 @@
 /** Emergencies for people: time left, and the summary with what a clinician needs first. */
-import { parseResource } from '../../../client/charts/bundle.ts'
 import type { ChartResource } from '../../../client/charts/types.ts'
 import type { IdentityConflict } from '../../../client/emergency/identity-conflict.ts'
+import { peopleIn, summarizeChart } from '../../../client/summary/index.ts'
+import { resourceOf } from '../../../client/summary/json.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
-import { chartTable } from '../../support/chart-text.ts'
+import { chartTable, summaryPage } from '../../support/chart-text.ts'
 import { bad, plain } from '../../support/output.ts'
 
-const SECTIONS = [
-  ['Allergies', /^AllergyIntolerance$/],
-  ['Medication', /^Medication/],
-  ['Conditions', /^Condition$/],
-] as const
+const SUMMARIZED = /^(?:Patient$|AllergyIntolerance$|Condition$|Medication)/
 
 export const short = (id: Uint8Array): string => toHex(id).slice(0, 12)
 
@@ -22,13 +19,9 @@ export function spanText(ms: number): string {
 }
 
 /** A card is not signed, so the clinician must see whose record each account holds. */
-function patientLine({ bytes, source }: ChartResource): string {
-  const { name, birthDate } = (bytes && parseResource(bytes)?.json) ?? { name: [], birthDate: '' }
-  const first = (Array.isArray(name) ? name[0] : undefined) ?? {}
-  const texts = (parts: readonly unknown[]): string =>
-    parts.filter((each) => typeof each === 'string').join(' ')
-  const who = texts([first.given, first.family].flat()) || texts([first.text]) || 'no name'
-  const born = texts([birthDate]) || 'on an unknown date'
+function patientLine(resource: ChartResource): string {
+  const [{ source }, [person]] = [resource, peopleIn([resource])]
+  const [who, born] = [person?.name || 'no name', person?.birthDate || 'on an unknown date']
   return plain(`Record of ${who.slice(0, 200)}, born ${born.slice(0, 30)}, at ${source.name}`)
 }
 
@@ -45,13 +38,10 @@ export function emergencyChartText(
   return [bad(conflict.warning), ...accounts].join('\n\n')
 }
 
-/** An empty section says that nothing was opened, and never that there is nothing. */
 function summaryText(resources: readonly ChartResource[]): string {
   const typeOf = ({ descriptor }: ChartResource): string => descriptor.resourceType ?? ''
   const patients = resources.filter((each) => typeOf(each) === 'Patient')
-  const others = resources.filter(
-    (each) => typeOf(each) !== 'Patient' && !SECTIONS.some(([, types]) => types.test(typeOf(each))),
-  )
+  const others = resources.filter((one) => !SUMMARIZED.test(typeOf(one)) || !resourceOf(one.bytes))
   const unnamed = new Map(resources.map((each) => [toHex(each.subject), each]))
   for (const { subject } of patients) unnamed.delete(toHex(subject))
   const people = [
@@ -65,18 +55,9 @@ function summaryText(resources: readonly ChartResource[]): string {
       ),
     ),
   ]
-  const section = (title: string, items: readonly ChartResource[]): string =>
-    items.length === 0
-      ? `${title}: unknown (no entry was opened)`
-      : `${title}\n${chartTable(items)}`
   return [
     people.join('\n') || 'No personal details were opened to compare.',
-    ...SECTIONS.map(([title, types]) =>
-      section(
-        title,
-        resources.filter((each) => types.test(typeOf(each))),
-      ),
-    ),
-    ...(others.length === 0 ? [] : [section('Other records', others)]),
+    summaryPage(summarizeChart(resources, { nowMs: Date.now() })),
+    ...(others.length === 0 ? [] : [`Other records\n${chartTable(others)}`]),
   ].join('\n\n')
 }

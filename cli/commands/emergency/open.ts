@@ -8,6 +8,7 @@ import type { Client } from '../../../client/create-client.ts'
 import { parseEmergencyCard } from '../../../client/emergency/card.ts'
 import type { Declaration } from '../../../client/emergency/declaration.ts'
 import { causeOf } from '../../../client/failed-call.ts'
+import { summarizeChart } from '../../../client/summary/index.ts'
 import { mustBeWritable } from '../../../host/files.ts'
 import { equalBytes, fromHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
@@ -15,7 +16,7 @@ import { detailsOf, detailsOptions } from '../../support/audit-details-file.ts'
 import type { DetailsOptions } from '../../support/audit-details-file.ts'
 import { timeText } from '../../support/audit-text.ts'
 import { partsOfNotes } from '../../support/chart-parts.ts'
-import { chartWarnings, counted, summaryOf } from '../../support/chart-text.ts'
+import { chartRows, chartWarnings, counted } from '../../support/chart-text.ts'
 import { openPerson, personOptions } from '../../support/command-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { selectedContext } from '../../support/context-options.ts'
@@ -124,12 +125,8 @@ function report(chart: EmergencyChart, { out, json }: OpenOptions): void {
     if (json === true) printJson({ ...outcome, out })
     else print(`wrote ${counted(resources.length, 'resource')} to ${out}`)
   } else if (json === true) {
-    const rows = resources.map((each) => ({
-      ...each,
-      bytes: each.bytes?.length,
-      ...summaryOf(each),
-    }))
-    printJson({ ...outcome, resources: rows })
+    const summary = identityConflict ? null : summarizeChart(resources, { nowMs: Date.now() })
+    printJson({ ...outcome, summary, resources: chartRows(resources) })
   } else print(`${emergencyChartText(resources, identityConflict)}\n`)
   // They go with the table, so that a printed or piped copy has them too.
   const warn = out === undefined && json !== true ? print : say

@@ -34,6 +34,7 @@ import { canPack } from '../../../institution/stored-chart.ts'
 import { accessInput, askOptions } from '../access/access.ts'
 import type { AskOptions } from '../access/access.ts'
 import { registerCheck } from './check.ts'
+import { registerSummary } from './summary.ts'
 import { registerErase } from './erase.ts'
 import { consentListOptions, listUnderConsent } from './list-chart.ts'
 import type { ConsentListOptions } from './list-chart.ts'
@@ -108,6 +109,7 @@ Examples:
   stele record list --config city-hospital/custodian.yaml --subject HEX`)
     .action(list)
   registerCheck(record)
+  registerSummary(record)
   registerWithdraw(record)
   registerReopen(record)
   registerErase(record)

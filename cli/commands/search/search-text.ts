@@ -5,7 +5,7 @@ import { SHARE_FAULT_CODES } from '../../../client/packs/codes.ts'
 import { SEARCH_FAULT_CODES } from '../../../client/search/errors.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
-import { cell, counted, summaryOf } from '../../support/chart-text.ts'
+import { cell, counted, linksOf, summaryOf } from '../../support/chart-text.ts'
 import { plain, table } from '../../support/output.ts'
 
 const ID_DIGITS = 12
@@ -20,9 +20,11 @@ export function hitTable(
   hits: readonly SearchHit[],
   contents: ReadonlyMap<string, ChartResource> | undefined,
 ): string {
+  const links = linksOf(contents?.values() ?? [])
   const rows = hits.map(({ descriptor = { codes: [] }, ...hit }) => {
     const content = contents?.get(toHex(hit.record))
-    const { title, value } = summaryOf(content ?? { ...hit, descriptor, section: 0, format: 2 })
+    const resource: ChartResource = content ?? { ...hit, descriptor, section: 0, format: 2 }
+    const { title, value } = summaryOf(resource, links)
     const { date, resourceType, codes } = descriptor
     const ids = [hit.subject, hit.record].map((id) => toHex(id).slice(0, ID_DIGITS))
     const cells = [hit.source.name, ...ids, date?.slice(0, 10), resourceType, codes[0]?.code, title]

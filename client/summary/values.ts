@@ -1,18 +1,28 @@
 /** Puts FHIR's data types into words. Each function gives '' for what it cannot read. */
-import { text } from '../text/chart.ts'
-import { LOCALE } from '../text/common.ts'
-import { isObject, joined, listOf, lookUp, objectOf, textOf, textsAt } from './json.ts'
+import { text } from './words.ts'
+import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { isObject, joined, listOf, lookUp, objectOf, textAt, textOf, textsAt } from './json.ts'
 import type { Json } from './json.ts'
 
-/** 0.004 must not become 0. */
-const NUMBER = new Intl.NumberFormat(LOCALE, {
+/** 0.004 must not become 0, and 1125 must not look like 1.125 to a reader of decimal commas. */
+const NUMBER = new Intl.NumberFormat(text.locale, {
+  useGrouping: false,
   maximumFractionDigits: 2,
   maximumSignificantDigits: 4,
   roundingPriority: 'morePrecision',
 })
-const DAY = new Intl.DateTimeFormat(LOCALE, { dateStyle: 'medium', timeZone: 'UTC' })
-const MONTH = new Intl.DateTimeFormat(LOCALE, { month: 'short', year: 'numeric', timeZone: 'UTC' })
-const DATE = /^(\d{4})(-\d\d)?(-\d\d)?(?:T(\d\d:\d\d)(:\d\d)?[\d.:Z+-]*)?$/
+const DATE = /^(\d{4})(-\d\d)?(-\d\d)?(?:[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)?$/
+export const DAY_MS = 86_400_000
+
+/** The words of a text, without case and accents. */
+export const foldedWords = (written: string): string[] =>
+  written
+    .normalize('NFKD')
+    .replaceAll(/[\u0300-\u036f'’]/g, '')
+    .toLowerCase()
+    .match(/[\p{L}\p{M}\p{N}]+/gu) ?? []
+
+export const folded = (written: string): string => foldedWords(written).join(' ')
 
 /** `entered-in-error` or `birthPlace` as words. */
 export function humanize(name: string): string {
@@ -29,26 +39,44 @@ export function writtenMs(date: string): number {
   return year === undefined ? NaN : Date.parse(`${year}${month}${day}T${time}${seconds}Z`)
 }
 
-export const dayWords = (ms: number): string => DAY.format(ms)
+/** For ordering. A time without a zone is taken as UTC, and what is no date comes before all. */
+export function instantOf(date: string): number {
+  const ms = DATE.exec(date)?.[6] ? Date.parse(date) : writtenMs(date)
+  return Number.isNaN(ms) ? -Infinity : ms
+}
 
-/** In the precision in which it was written. Anything else stays as it is. */
+/** A year, month or day has passed only when it is over in every time zone. */
+export function hasPassed(date: string, nowMs: number): boolean {
+  if (instantOf(date) === -Infinity) return false
+  if (date.length > 10) return instantOf(date) < nowMs
+  return date < new Date(nowMs - DAY_MS / 2).toISOString().slice(0, date.length)
+}
+
+export function dayWords(ms: number): string {
+  const day = new Date(ms)
+  return `${day.getUTCDate()} ${text.months[day.getUTCMonth()]} ${day.getUTCFullYear()}`
+}
+
+/** In the precision and zone in which it was written. Anything else stays as it is. */
 export function dateWords(date: string, { withTime = false } = {}): string {
-  const [, , month, day, time] = DATE.exec(date) ?? []
+  const [, year, month, day, time, , zone] = DATE.exec(date) ?? []
   const ms = writtenMs(date)
-  // A day such as 30 February would be shown as another one.
   if (month === undefined || Number.isNaN(ms)) return date
-  if (day === undefined) return MONTH.format(ms)
+  if (day === undefined) return `${text.months[-Number(month) - 1]} ${year}`
+  // A day such as 30 February would be shown as another one.
   if (new Date(ms).getUTCDate() !== -Number(day)) return date
-  return joined([DAY.format(ms), withTime ? (time ?? '') : ''], ', ')
+  if (!withTime || time === undefined) return dayWords(ms)
+  return `${dayWords(ms)}, ${time}${zone ? ` UTC${zone.replace(/^(?:Z|.00:?00)$/, '')}` : ''}`
 }
 
 /** A CodeableConcept or a Coding. SNOMED's tags, such as "(disorder)", mean nothing to a patient. */
 export function conceptWords(value: unknown): string {
   const [first] = listOf(value)
-  const [words = textOf(first)] = ['text', 'coding.display', 'display'].flatMap((path) =>
-    textsAt(first, path),
+  const words = textAt(first, 'text', 'coding.display', 'display') || textOf(first)
+  return words.replace(
+    / \((?:disorder|finding|procedure|situation|substance|product|regime\/therapy)\)$/,
+    '',
   )
-  return words.replace(/ \((?:disorder|finding|procedure|situation|regime\/therapy)\)$/, '')
 }
 
 export const codesOf = (value: unknown): string[] =>
@@ -62,11 +90,24 @@ export function conceptOrCode(value: unknown): string {
   return conceptWords(value) || (/^[a-z-]+$/.test(code) ? humanize(code) : code)
 }
 
+/** A code with the name of its system, without which it cannot be looked up. */
+export function codeWords(concept: unknown): string {
+  const [written, code] = [textAt(concept, 'coding.system'), textAt(concept, 'coding.code')]
+  if (/^[a-z-]*$/.test(code)) return humanize(code)
+  const uri = codeSystemUri(written) ?? written
+  const short = /\/(icd-[\w-]+|ndc|cvx|cpt)$/.exec(uri)?.[1]?.toUpperCase()
+  return text.code(lookUp(text.systems, uri) ?? short ?? uri, code)
+}
+
 export function unitWords(quantity: unknown): string {
   const { unit, code } = objectOf(quantity)
   const written = textOf(unit) || textOf(code)
   if (written === '1') return ''
-  return lookUp(text.units, written) ?? written.replaceAll(/[{}]/g, '')
+  if (/^10[*^]\d/.test(written)) return `× 10^${written.slice(3)}`
+  return (
+    lookUp(text.units, written) ??
+    written.replaceAll(/[{}]| \(unit of presentation\)/g, '').replace(/\[IU\]/i, 'IU')
+  )
 }
 
 export function quantityWords(quantity: unknown): string {
@@ -77,7 +118,8 @@ export function quantityWords(quantity: unknown): string {
 
 export function rangeWords(range: unknown): string {
   const [low, high] = ['low', 'high'].map((end) => quantityWords(objectOf(range)[end]))
-  if (low && high) return text.between(low, high)
+  const unit = ` ${unitWords(objectOf(range)['high'])}`
+  if (low && high) return text.between(low.endsWith(unit) ? low.slice(0, -unit.length) : low, high)
   return low ? text.atLeast(low) : high ? text.atMost(high) : ''
 }
 
@@ -93,8 +135,8 @@ export function nameWords(name: unknown): string {
 }
 
 /** The name in use, before earlier ones. */
-export function personName(json: Json): string {
-  const names = listOf(json['name'])
+export function personName(json: unknown): string {
+  const names = listOf(objectOf(json)['name'])
   const isPast = (name: unknown): boolean => /^(?:old|maiden)$/.test(textOf(objectOf(name)['use']))
   return nameWords(names.find((name) => !isPast(name)) ?? names[0])
 }
@@ -135,7 +177,7 @@ export function valueWords(value: unknown): string {
 /** The `value[x]` of an Observation or of one of its components. */
 export function resultWords(json: Json): string {
   const key = Object.keys(json).find((each) => /^value[A-Z]/.test(each))
-  if (key !== undefined) return valueWords(json[key])
+  if (key !== undefined) return (key === 'valueQuantity' ? quantityWords : valueWords)(json[key])
   const reason = conceptOrCode(json['dataAbsentReason'])
   return reason && text.noResult(reason)
 }

@@ -7,16 +7,32 @@ export const isObject = (value: unknown): value is Json =>
 
 export const objectOf = (value: unknown): Json => (isObject(value) ? value : {})
 export const textOf = (value: unknown): string => (typeof value === 'string' ? value.trim() : '')
-export const listOf = (value: unknown): unknown[] => [value ?? []].flat()
+export const listOf = (value: unknown): unknown[] =>
+  Array.isArray(value) ? value : value === undefined || value === null ? [] : [value]
 
 /** The values at a path such as `code.coding.code`, through any lists. */
-export const valuesAt = (value: unknown, path: string): unknown[] =>
-  path
-    .split('.')
-    .reduce((found, key) => found.flatMap((each) => listOf(objectOf(each)[key])), listOf(value))
+export function valuesAt(value: unknown, path: string): unknown[] {
+  let found = listOf(value)
+  for (const key of path.split('.')) {
+    const next: unknown[] = []
+    for (const each of found) for (const inner of listOf(objectOf(each)[key])) next.push(inner)
+    if ((found = next).length === 0) break
+  }
+  return found
+}
 
 export const textsAt = (value: unknown, path: string): string[] =>
   valuesAt(value, path).map(textOf).filter(Boolean)
+
+/** The first text at any of the paths, or ''. */
+export function textAt(value: unknown, ...paths: readonly string[]): string {
+  for (const path of paths)
+    for (const each of valuesAt(value, path)) if (textOf(each)) return textOf(each)
+  return ''
+}
+
+export const distinct = (texts: readonly string[]): string[] => [...new Set(texts)].filter(Boolean)
+export const compare = <T>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0)
 
 /** The key comes from a record, and so could be `constructor`. */
 export const lookUp = <T>(table: Readonly<Record<string, T>>, key: string): T | undefined =>
@@ -25,10 +41,12 @@ export const lookUp = <T>(table: Readonly<Record<string, T>>, key: string): T | 
 export const joined = (parts: readonly string[], separator = ' '): string =>
   parts.filter(Boolean).join(separator)
 
+const [STRICT, LENIENT] = [new TextDecoder('utf-8', { fatal: true }), new TextDecoder()]
+
 /** Undefined unless the bytes are UTF-8. */
 export function utf8Of(bytes: Uint8Array): string | undefined {
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+    return STRICT.decode(bytes)
   } catch (error) {
     if (error instanceof TypeError) return undefined
     throw error
@@ -37,7 +55,7 @@ export function utf8Of(bytes: Uint8Array): string | undefined {
 
 /** Undefined unless the bytes are a FHIR resource in JSON. */
 export function resourceOf(bytes: Uint8Array | undefined): Json | undefined {
-  if (bytes === undefined || !/^\s*\{/.test(new TextDecoder().decode(bytes.subarray(0, 256))))
+  if (bytes === undefined || !/^\s*\{/.test(LENIENT.decode(bytes.subarray(0, 256))))
     return undefined
   try {
     const json: unknown = JSON.parse(utf8Of(bytes) ?? '')

@@ -1,7 +1,11 @@
 /** Finds the results that can be drawn over time: those with one code and one unit. */
-import type { Item } from './items.ts'
-import { listOf, objectOf, textOf, valuesAt, type Json } from './json.ts'
-import { conceptOrCode, unitWords, writtenMs } from './values.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { hasFlag, type Item } from './items.ts'
+import { compare, listOf, objectOf, type Json } from './json.ts'
+import { codeKeys, sameThings } from './lines.ts'
+import { unitKey, usualRanges } from './quantities.ts'
+import { holds } from './results.ts'
+import { codesOf, conceptOrCode, unitWords, writtenMs } from './values.ts'
 
 export interface Trend {
   readonly key: string
@@ -9,6 +13,8 @@ export interface Trend {
   readonly unit: string
   /** Newest first. */
   readonly items: readonly Item[]
+  /** The newest result of this code, also if it is a bound or in another unit, and so not drawn. */
+  readonly latest: Item
   readonly series: readonly { name: string; points: [number, number][] }[]
   /** Only if all results that give a usual range give this one. */
   readonly range: readonly [number, number] | undefined
@@ -24,43 +30,27 @@ interface Reading {
 
 const SERIES_MAX = 3
 
-/** LOINC if it has one, because hospitals list their own codes in any order. */
-function codeKey(concept: unknown, account: string): string {
-  const codings = valuesAt(concept, 'coding').map(objectOf)
-  const { system, code } =
-    codings.find((each) => each['system'] === 'http://loinc.org') ?? objectOf(codings[0])
-  if (textOf(code) === '') return ''
-  // A code without a system means something only at its own hospital.
-  return `${textOf(system) || account}|${textOf(code)}`
-}
-
-function unitKey(quantity: unknown): string {
-  const { code, unit } = objectOf(quantity)
-  return textOf(code) || textOf(unit)
-}
+const partKey = ({ part, item }: Reading): string =>
+  part === item.json ? '' : (codeKeys({ ...item, concept: part['code'] }).sort()[0] ?? '')
 
 function readingsOf(item: Item): Reading[] {
-  const { json, date, flags } = item
-  const ms = writtenMs(date)
-  if (json?.['resourceType'] !== 'Observation' || date.length < 10 || Number.isNaN(ms)) return []
-  if (flags.some(({ negates }) => negates)) return []
+  const { json = {}, date, ms } = item
+  if (date.length < 10 || ms === -Infinity) return []
   const parts = 'valueQuantity' in json ? [json] : listOf(json['component']).map(objectOf)
   return parts.flatMap((part) => {
     const { value, comparator } = objectOf(part['valueQuantity'])
     // "< 5" is not a point. Nor is a number so extreme that no axis could be drawn for it.
     if (typeof value !== 'number' || comparator !== undefined) return []
     if (value !== 0 && Math.abs(Math.log10(Math.abs(value))) > 15) return []
-    return codeKey(part['code'], item.account) ? [{ item, ms, value, part }] : []
+    return codesOf(part['code']).length > 0 ? [{ item, ms, value, part }] : []
   })
 }
 
 function rangeOf(readings: readonly Reading[]): Trend['range'] {
   const ranges = readings.flatMap(({ part }) =>
-    listOf(part['referenceRange']).map((range) => {
-      const { low, high, type } = objectOf(range)
-      const isUsual = type === undefined || /normal/i.test(conceptOrCode(type))
+    usualRanges(part).map(({ low, high }) => {
       const units = ['', unitKey(part['valueQuantity'])]
-      const ends = [low, high].filter((end) => isUsual && units.includes(unitKey(end)))
+      const ends = [low, high].filter((end) => units.includes(unitKey(end)))
       return ends.map((end) => objectOf(end)['value']).filter((end) => Number.isFinite(end))
     }),
   ) as number[][]
@@ -69,36 +59,41 @@ function rangeOf(readings: readonly Reading[]): Trend['range'] {
   return ranges.every(([a, b]) => a === low && b === high) ? [low, high] : undefined
 }
 
-function trendOf(key: string, readings: readonly Reading[]): Trend[] {
+function trendOf(key: string, readings: readonly Reading[], latest: Item): Trend[] {
   const items = [...new Set(readings.map(({ item }) => item))]
   const [{ item, part }] = readings as [Reading]
-  const lines = [
-    ...Map.groupBy(readings, (each) => codeKey(each.part['code'], each.item.account)).values(),
-  ]
+  const lines = [...groupBy(readings, partKey).values()]
   // The many parts of a panel each get a chart.
   if (lines.length > SERIES_MAX) {
     return lines.flatMap((line, at) =>
-      trendOf(`${key} ${at}`, line).map((each) => ({ ...each, name: each.series[0]!.name })),
+      trendOf(`${key} ${at}`, line, latest).map((each) => ({
+        ...each,
+        name: each.series[0]!.name,
+      })),
     )
   }
   if (items.length < 2) return []
+  // All points are placed by the clock of the newest.
+  const offset = writtenMs(item.date) - item.ms
   const series = lines.map((line) => ({
     name: conceptOrCode(line[0]!.part['code']),
-    points: line.map(({ ms, value }): [number, number] => [ms, value]).reverse(),
+    points: line.map(({ ms, value }): [number, number] => [ms + offset, value]).reverse(),
   }))
   const range = lines.length === 1 ? rangeOf(readings) : undefined
   const name = lines.length === 1 ? series[0]!.name : item.title
-  return [{ key, name, unit: unitWords(part['valueQuantity']), items, series, range }]
+  return [{ key, name, unit: unitWords(part['valueQuantity']), items, latest, series, range }]
 }
 
 /** Those with the most results come first. */
 export function trendsOf(items: readonly Item[]): Trend[] {
-  const readings = items.flatMap(readingsOf).sort((a, b) => b.ms - a.ms)
-  const groups = Map.groupBy(readings, ({ item, part }) => {
-    const code = codeKey(item.json!['code'], item.account) || item.key
-    return `${code} ${unitKey(part['valueQuantity'])}`
-  })
-  return [...groups]
-    .flatMap(([key, group]) => trendOf(key, group))
+  const own = items.filter((each) => holds(each) && !hasFlag(each, 'other-subject', 'modified'))
+  const results = own.filter(({ json }) => json?.['resourceType'] === 'Observation')
+  results.sort((a, b) => compare(b.ms, a.ms))
+  return sameThings(results, true)
+    .flatMap((all) => {
+      const code = codeKeys(all[0]!).join() || all[0]!.key
+      const byUnit = groupBy(all.flatMap(readingsOf), ({ part }) => unitKey(part['valueQuantity']))
+      return [...byUnit].flatMap(([unit, group]) => trendOf(`${code} ${unit}`, group, all[0]!))
+    })
     .sort((a, b) => b.items.length - a.items.length || a.name.localeCompare(b.name))
 }

@@ -1,0 +1,118 @@
+/** Reads files as an import would, and gives one patient's records for a summary. */
+import { basename } from 'node:path'
+import { resourceOf, textAt, type Json } from '../../../client/summary/json.ts'
+import type { Entry } from '../../../client/summary/links.ts'
+import { isSummarized } from '../../../client/summary/summarize.ts'
+import { listInputFiles } from '../../../host/input-files.ts'
+import { ScratchStore } from '../../../host/scratch-store.ts'
+import type { Conversion } from '../../../interop/conversion.ts'
+import { parseWithDecimals } from '../../../interop/fhir/decimals.ts'
+import { screen } from '../../../interop/fhir/imperfect.ts'
+import { readBatches } from '../../../interop/fhir/input.ts'
+import { OWNER, Planner, type Decisions } from '../../../interop/fhir/planner.ts'
+import type { PlannedPatient } from '../../../interop/fhir/patients.ts'
+import { WarningList, type Warn } from '../../../interop/fhir/warnings.ts'
+import { createLabeller } from '../../../interop/labels/labeller.ts'
+import { applyUpdate } from '../../../interop/updates/apply.ts'
+import { keysOf } from '../../../interop/updates/keys.ts'
+import { loadValidator } from '../../../interop/validation/validate.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { plain, say } from '../../support/output.ts'
+
+/** The bundle, message or document that a row came in. */
+type Origin = { readonly source: string; readonly conversion: Conversion | undefined }
+
+/** `choose` returns the patients of the files who are the one person to summarize. */
+export async function readEntries(
+  paths: readonly string[],
+  choose: (patients: readonly PlannedPatient[]) => readonly PlannedPatient[],
+): Promise<Entry[]> {
+  const [files, validator] = [await listInputFiles(paths), await loadValidator()]
+  const areDistinct = new Set(files.map(({ name }) => basename(name))).size === files.length
+  const [spool, warnings] = [new ScratchStore(), new WarningList()]
+  const warn: Warn = (each) => warnings.add(each)
+  try {
+    const planner = new Planner({ labeller: createLabeller({}), spool, warn, isCohort: true })
+    const origins: Origin[] = []
+    let latest: Conversion | undefined
+    const onConversion = (each: Conversion): unknown => (latest = each)
+    const reading = { warn, keepsInvalid: true, isCheck: true, onConversion }
+    for await (const batch of readBatches(files, reading)) {
+      const kept = screen(batch, validator, warn).filter(({ isLeftOut }) => !isLeftOut)
+      const bundles = [...groupBy(kept, ({ bundle }) => bundle).values()]
+      bundles.forEach((resources, nth) => {
+        const { file = '', isConverted } = resources[0]!
+        const source =
+          (areDistinct ? basename(file) : file) + (bundles.length > 1 ? ` #${nth + 1}` : '')
+        const origin = { source, conversion: isConverted ? latest : undefined }
+        planner.add(resources)
+        while (origins.length < planner.count) origins.push(origin)
+      })
+    }
+    const decisions = planner.finish()
+    const { patients, owners } = decisions
+    const chosen = choose(patients).map(({ index }) => index)
+    if (chosen.length === patients.length) chosen.push(OWNER.unknown, OWNER.several)
+    else if (owners.includes(OWNER.unknown) || owners.includes(OWNER.several))
+      warn({ kind: 'left-out', message: 'resources without one clear patient were left out' })
+    const rows = [...origins.keys()].filter((row) => chosen.includes(owners[row]!))
+    const conversions = new Set(rows.flatMap((row) => origins[row]!.conversion ?? []))
+    return [...newestOf(chosen, decisions, origins), ...(await applied(conversions))]
+  } finally {
+    spool.close()
+    for (const { file = 'input', message } of warnings.list()) say(plain(`${file}: ${message}`))
+  }
+}
+
+/** Two hospitals may use one id for different things, which are then no versions of each other. */
+function newestOf(chosen: number[], decisions: Decisions, origins: Origin[]): Entry[] {
+  const { store, versions, repeats, owners } = decisions
+  const replaces = (newest: number, row: number): boolean => {
+    const [a, b] = [store.head(newest), store.head(row)]
+    const isLater = a.changedMs! > b.changedMs! || Number(a.versionId) > Number(b.versionId)
+    return a.order === 'newest-first' || (isLater && (a.gist === b.gist || a.file === b.file))
+  }
+  const old = new Set(versions.flatMap(([top, ...rest]) => rest.filter((at) => replaces(top!, at))))
+  const changed = new Set([...old].map((row) => store.head(row).key))
+  const found = origins.flatMap((origin, row) => {
+    if (origin.conversion || ![...chosen, OWNER.directory].includes(owners[row]!)) return []
+    const { type, id, key } = store.head(row)
+    if (old.has(row) || (repeats[row] === 1 && changed.has(key))) return []
+    const [json, fullUrl] = [resourceOf(store.bytes(row)), store.body(row).description.reference]
+    const source = textAt(json, 'meta.source').replace(/#.*/, '') || origin.source
+    const isReplaced = textAt(json, 'link.type') === 'replaced-by'
+    const record = id ? `${type}/${id}` : fullUrl
+    return [{ json, source, record, fullUrl, isReplaced, origin, row }].filter(isSummarized)
+  })
+  // References cross files, as in a bulk export, except from a bundle whose ids another one uses.
+  const accounts = new Map<Origin, string>()
+  for (const [record, same] of groupBy(found, (each) => each.record))
+    if (!/^(?:Patient|#)/.test(record) && same.slice(1).some(({ row }) => repeats[row] === 0))
+      for (const { origin, row } of same) accounts.set(origin, String(row))
+  return found.map((each) => ({ ...each, account: accounts.get(each.origin) ?? '' }))
+}
+
+/** What the feed would store: each facility's corrections and cancellations apply to its own chart. */
+async function applied(conversions: Iterable<Conversion>): Promise<Entry[]> {
+  type Stored = Entry & { keys: string[]; text: string }
+  const stored = new Map<string, Stored>()
+  const parsed = (one?: Stored): Json | undefined => one && (parseWithDecimals(one.text) as Json)
+  for (const conversion of conversions) {
+    const source = conversion.sender.name.replace(/^.*? at /, '')
+    const find = async (type: string, key?: string, limit = Infinity): Promise<Json[]> =>
+      [...stored.values()]
+        .filter((one) => one.source === source && one.json!['resourceType'] === type)
+        .filter(({ keys }) => key === undefined || keys.includes(key))
+        .slice(-limit)
+        .map((one) => parsed(one)!)
+    const get = async (record: string) => parsed(stored.get(`${source} ${record}`))
+    const { resources } = await applyUpdate(conversion, { get, find, all: find })
+    for (const text of resources.map((each) => JSON.stringify(each))) {
+      const json = JSON.parse(text) as Json
+      const record = `${textAt(json, 'resourceType')}/${textAt(json, 'id')}`
+      stored.delete(`${source} ${record}`)
+      stored.set(`${source} ${record}`, { source, record, json, text, keys: keysOf(json) })
+    }
+  }
+  return [...stored.values()]
+}

@@ -1,0 +1,76 @@
+/** A record's status, and when a medicine or a condition begins and ends. */
+import { compare, listOf, lookUp, objectOf, textAt, textOf, valuesAt, type Json } from './json.ts'
+import { numberIn } from './quantities.ts'
+import { codesOf, conceptWords, DAY_MS, hasPassed, instantOf, valueWords } from './values.ts'
+import { text } from './words.ts'
+
+const SNOMED = { 55561003: 'active', 73425007: 'inactive', 413322009: 'resolved' }
+const DECISIVE = /^(?:entered-in-error|refuted|not-\w+|cancelled|(?:in)?active|resolved|remission)$/
+/** R4 has no element for a prescription's period of use, so national profiles add one. */
+const PERIOD = /(?:effectiveDosePeriod|PeriodOfUse|TimeInterval\.Period)$/i
+const DAYS = { d: 1, day: 1, days: 1, wk: 7, week: 7, weeks: 7, mo: 30 }
+/** An end that is only implied counts after this long, because of late starts and refills. */
+const SUPPLY_MS = 366 * DAY_MS
+
+/** FHIR's code for a status that is given as a code, a concept or words. */
+export function statusOf(value: unknown): string {
+  const written = [...codesOf(value), conceptWords(value)]
+  const codes = written.map(
+    (each) => lookUp(SNOMED, each) ?? each.trim().toLowerCase().replaceAll(/[ _]/g, '-'),
+  )
+  return codes.find((each) => DECISIVE.test(each)) ?? codes[0]!
+}
+
+export const dosagesOf = (json: Json): Json[] =>
+  listOf(json['dosageInstruction'] ?? json['dosage']).map(objectOf)
+
+/** One for each dosage, earliest first. A dosage without that bound gives ''. */
+const boundsOf = (json: Json, side: string): string[] =>
+  dosagesOf(json)
+    .map((each) => textAt(each, `timing.repeat.boundsPeriod.${side}`))
+    .sort((a, b) => compare(instantOf(a), instantOf(b)))
+
+export const startOf = (json: Json): string =>
+  textAt(json, 'effectivePeriod.start', 'effectiveDateTime') || (boundsOf(json, 'start')[0] ?? '')
+
+export const expiryOf = (json: Json): string => textAt(json, 'dispenseRequest.validityPeriod.end')
+
+/** A medicine's last day as stated. A taper whose last step is open has none. */
+export function lastDayOf(json: Json): string {
+  const ends = boundsOf(json, 'end')
+  const periods = valuesAt(json, 'extension').filter((each) => PERIOD.test(textAt(each, 'url')))
+  const end = textAt(json, 'effectivePeriod.end') || textAt(periods, 'valuePeriod.end')
+  return end || (ends[0] ? ends.at(-1)! : '')
+}
+
+function medicineEnd(json: Json, nowMs: number): string | undefined {
+  const last = lastDayOf(json)
+  if (last) return hasPassed(last, nowMs) ? last : undefined
+  if (hasPassed(expiryOf(json), nowMs - SUPPLY_MS)) return expiryOf(json)
+  const days = dosagesOf(json).reduce((sum, dosage) => {
+    const span = valuesAt(dosage, 'timing.repeat.boundsDuration')[0]
+    // A course that is taken when needed, such as a rescue pack, may begin at any time.
+    if (dosage['asNeededBoolean'] || dosage['asNeededCodeableConcept']) return NaN
+    return sum + numberIn(span) * (lookUp(DAYS, textAt(span, 'code', 'unit')) ?? NaN)
+  }, 0)
+  const end = instantOf(startOf(json) || textOf(json['authoredOn'])) + days * DAY_MS
+  const isOver = days > 0 && end > 0 && end + SUPPLY_MS < nowMs
+  return isOver ? new Date(end).toISOString().slice(0, 10) : undefined
+}
+
+/** When it ended by its own dates, whatever its status: '' for an unknown time, undefined if not yet. */
+export function endOf(json: Json, nowMs: number): string | undefined {
+  const type = json['resourceType']
+  if (type === 'MedicationRequest' || type === 'MedicationStatement')
+    return medicineEnd(json, nowMs)
+  if (type !== 'Condition') return undefined
+  // A condition that has come back keeps the abatement of its last episode.
+  if (/^(?:recurrence|relapse)$/.test(statusOf(json['clinicalStatus']))) return undefined
+  const date = textAt(json, 'abatementDateTime', 'abatementPeriod.end', 'abatementPeriod.start')
+  const onset = textAt(json, 'onsetDateTime', 'onsetPeriod.start').slice(0, 10)
+  if (date) return instantOf(date) > nowMs || onset.slice(0, date.length) > date ? undefined : date
+  if (statusOf(json['clinicalStatus']) === 'active') return undefined
+  const age = valueWords(json['abatementAge'] ?? json['abatementRange'])
+  if (age) return text.atAge(age.replace(/ a$/, ''))
+  return textOf(json['abatementString']) || (json['abatementBoolean'] === true ? '' : undefined)
+}

@@ -1,0 +1,91 @@
+/** Puts a medicine's dosage into words, such as "15 mg once a week, oral". */
+import { dosagesOf } from './course.ts'
+import { distinct, joined, lookUp, objectOf, textAt, textOf, textsAt, valuesAt } from './json.ts'
+import type { Json } from './json.ts'
+import { codesOf, conceptOrCode, conceptWords, folded } from './values.ts'
+import { numberWords, quantityWords, rangeWords, valueWords } from './values.ts'
+import { text } from './words.ts'
+
+const words = text.dosage
+const ENDS = ['boundsDuration', 'boundsPeriod.end', 'count']
+
+const lowered = (name: string): string => name.replace(/^\p{Lu}(?=\p{Ll})/u, (a) => a.toLowerCase())
+const timeUnit = (code: string): string => lookUp(words.units, code) ?? code.replace(/s$/, '')
+const unless = (part: string, say: (part: string) => string): string => part && say(part)
+
+function timingWords(timing: Json): string {
+  const repeat = objectOf(timing['repeat'])
+  const span = (key: string): string => {
+    const [low, high] = [numberWords(repeat[key]), numberWords(repeat[`${key}Max`])]
+    return high && high !== low ? text.between(low || '1', high) : low
+  }
+  const list = (key: string): string =>
+    distinct(textsAt(repeat, key).map((each) => lookUp(words.events, each) ?? each)).join(', ')
+  const own = conceptOrCode(timing['code'])
+  const code = (codesOf(timing['code'])[0] ?? own).toUpperCase()
+  const hours = /^Q(\d+)H$/.exec(code)?.[1]
+  const named = hours ? words.every('1', hours, timeUnit('h')) : lookUp(words.schedules, code)
+  const [bounds, unit] = [objectOf(repeat['boundsDuration']), textOf(repeat['periodUnit'])]
+  const length = (n: string, of: string): string => n && words.some(n, timeUnit(of))
+  return joined([
+    span('period') && unit
+      ? words.every(span('frequency'), span('period'), timeUnit(unit))
+      : (named ?? (/\p{L}/u.test(own) ? own : unless(span('frequency'), words.times))),
+    unless(list('dayOfWeek'), words.on),
+    joined([length(span('offset'), 'min'), list('when')]),
+    unless(list('timeOfDay').replaceAll(/(?<=:\d\d):\d\d/g, ''), words.at),
+    unless(length(span('duration'), textOf(repeat['durationUnit'])), words.over),
+    unless(length(numberWords(bounds['value']), textAt(bounds, 'code', 'unit')), words.lasting),
+    unless(rangeWords(repeat['boundsRange']), words.lasting),
+    unless(span('count'), (n) => `(${words.count(n)})`),
+  ])
+}
+
+/** Without the words in which two spellings of one dosage differ. */
+export const dosageKey = (dosage: string): string =>
+  folded(dosage.replaceAll(/(?<=\d)(?=\p{L})/gu, ' ').replaceAll(/(?<=\d)\.(?=\d)/g, 'p'))
+    .replaceAll(/\b(?:once )?(?:(?:a|per|every) day|daily)\b/g, 'daily')
+    .replaceAll(/\b(?:once )?(?:(?:a|per|every) week|weekly)\b/g, 'weekly')
+    .replaceAll(/\b(?:take|dose|oral(?:ly)?|by mouth|po|route)\b ?/g, '')
+    .trim()
+
+function stepWords(dosage: Json): string {
+  const amounts = [...valuesAt(dosage, 'doseAndRate'), dosage]
+  const amount = (name: string): string => {
+    const all = ['Quantity', 'Range', 'Ratio', ''].flatMap((type) => valuesAt(amounts, name + type))
+    return distinct(all.map((each) => quantityWords(each) || valueWords(each))).join(' = ')
+  }
+  const { route, site, asNeededBoolean, asNeededCodeableConcept: reason } = dosage
+  const [dose, rate] = [amount('dose'), amount('rate')]
+  const timing = timingWords(objectOf(dosage['timing']))
+  const way = lookUp(words.routes, codesOf(route)[0] ?? '') ?? lowered(conceptOrCode(route))
+  const limits = ['Period', 'Administration'].map((per) => valueWords(dosage[`maxDosePer${per}`]))
+  const size = /^[\d.]+$/.test(dose) ? words.bare(dose) : dose
+  const parts = [
+    joined([size, unless(rate, words.at), timing]).replace(/,$/, ''),
+    way.replace(/ route(?: of administration)?$/i, ''),
+    lowered(conceptWords(site)),
+    reason || asNeededBoolean === true ? words.asNeeded(lowered(conceptWords(reason))) : '',
+    ...limits.map((limit) => unless(limit, words.limit)),
+    ...valuesAt(dosage, 'additionalInstruction').map(conceptWords),
+  ]
+  // The text may be the whole dosage or only a remark, so neither replaces the other.
+  const written = textAt(dosage, 'text', 'patientInstruction')
+  const all = joined(parts, ', ')
+  if (written === '') return all && !parts[0] ? `${all}, ${words.noDose}` : all
+  const isSaid = all === '' || ` ${written} `.toLowerCase().includes(` ${all} `.toLowerCase())
+  return isSaid ? written : `${all} (“${written}”)`
+}
+
+export function dosageWords(json: Json): string {
+  const order = ({ sequence }: Json): number => (typeof sequence === 'number' ? sequence : 0)
+  const steps = dosagesOf(json).sort((a, b) => order(a) - order(b))
+  const days = steps.map((step) => valueWords(valuesAt(step, 'timing.repeat.boundsPeriod')[0]))
+  return steps.reduce((all, step, at) => {
+    // Senders also number the doses of one day, so only a step that ends is followed by the next.
+    const ends = ENDS.flatMap((key) => valuesAt(steps[at - 1], `timing.repeat.${key}`))
+    const isNext = ends.length > 0 && step['sequence'] !== steps[at - 1]!['sequence']
+    const own = joined([stepWords(step), new Set(days).size > 1 ? days[at]! : ''], ', ')
+    return joined([all, own], isNext ? words.next : '; ')
+  }, '')
+}

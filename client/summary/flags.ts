@@ -1,0 +1,111 @@
+/** What a reader must see beside a record's name: its status, and anything that negates it. */
+import { text } from './words.ts'
+import { endOf, expiryOf, startOf, statusOf } from './course.ts'
+import { joined, listOf, lookUp, objectOf, textsAt, type Json } from './json.ts'
+import { positionOf, type Convert } from './quantities.ts'
+import { codesOf, conceptOrCode, conceptWords, dateWords, hasPassed } from './values.ts'
+import { humanize, instantOf, resultWords } from './values.ts'
+
+export interface ReadOptions {
+  readonly nowMs: number
+  /** From `loadUnits`. Without it, only spellings of one unit are compared. */
+  readonly convert?: Convert | undefined
+}
+
+export interface Flag {
+  /** A FHIR status, or one of ours, such as `ended`, `abnormal` or `do-not-perform`. */
+  readonly code: string
+  readonly isStatus?: true
+  readonly words: string
+  readonly tone: 'info' | 'warning' | 'danger'
+  /** The record does not state that the thing is so, or that it happened. */
+  readonly negates?: true
+}
+
+const STATUSES = ['verificationStatus', 'status', 'clinicalStatus', 'lifecycleStatus', 'docStatus']
+const USUAL = /^(?:final|finished|current|confirmed|available)$/
+const NEGATING = /^(?:entered-in-error|refuted|not-done|not-taken|cancelled|revoked|declined)$/
+const CALM = /^(?:active|completed|in-progress|resolved|inactive|amended|corrected)$/
+const CALM_RESULT = /^(?:N|NEG|ND|NR|S|normal|negative)$/i
+
+export const statusWords = (code: string): string => lookUp(text.statuses, code) ?? humanize(code)
+
+function statusFlags(value: unknown, isCourse: boolean): Flag[] {
+  if (value === undefined) return []
+  const codes = codesOf(value).map((code) => code.toLowerCase())
+  const code = codes.find((each) => NEGATING.test(each)) ?? codes[0] ?? conceptWords(value)
+  if (code === '' || USUAL.test(code) || (code === 'completed' && !isCourse)) return []
+  // A code of another system, such as SNOMED, has its meaning in its display.
+  const words = /^\d/.test(code) ? conceptOrCode(value) : statusWords(code)
+  const flag = { code: statusOf(value), isStatus: true, words } as const
+  if (NEGATING.test(flag.code)) return [{ ...flag, tone: 'danger', negates: true }]
+  return [{ ...flag, tone: CALM.test(flag.code) ? 'info' : 'warning' }]
+}
+
+export function interpretationWords(value: unknown): string {
+  return lookUp(text.interpretations, codesOf(value)[0] ?? '') ?? conceptOrCode(value)
+}
+
+/** The laboratory's own marks, and ours where the value lies outside the range that it gave. */
+function resultFlags(part: Json, name: string, convert: Convert | undefined): Flag[] {
+  const position = positionOf(part, convert)
+  const marks = listOf(part['interpretation']).map((each) => ({
+    words: interpretationWords(each),
+    isCalm: CALM_RESULT.test(codesOf(each)[0] ?? conceptWords(each)),
+  }))
+  if (position && marks.every(({ isCalm }) => isCalm))
+    marks.unshift({ words: text[position], isCalm: false })
+  return marks
+    .filter(({ words, isCalm }) => words && !(name && isCalm))
+    .map(({ words, isCalm }) => ({
+      code: isCalm ? 'normal' : 'abnormal',
+      words: joined([name, words], ': '),
+      tone: isCalm ? 'info' : 'warning',
+    }))
+}
+
+export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: ReadOptions): Flag[] {
+  // That a prescription or plan is completed means that it is over.
+  const type = json['resourceType'] as string
+  const isDrug = /^Medication(?:Request|Statement)$/.test(type)
+  const isCourse = isDrug || type === 'CarePlan' || type === 'Goal'
+  let flags = STATUSES.flatMap((key) => statusFlags(json[key], isCourse))
+  const add = (code: string, words: string, tone: Flag['tone'] = 'warning'): number =>
+    flags.push({ code, words, tone })
+  const negate = (code: string, words: string): number =>
+    flags.unshift({ code, words, tone: 'danger', negates: true })
+  if (isWithdrawn) negate('withdrawn', text.withdrawn)
+  // Earlier versions of FHIR negate with these.
+  if (['notGiven', 'wasNotGiven', 'notDone'].some((key) => json[key] === true))
+    negate('not-done', text.statuses['not-done'])
+  if (json['taken'] === 'n') negate('not-taken', text.statuses['not-taken'])
+  for (const each of listOf(json['modifierExtension']))
+    negate('modified', joined([text.modified, resultWords(objectOf(each))], ': '))
+  if (json['doNotPerform'] === true || json['doNotPerform'] === 'true')
+    negate('do-not-perform', text.doNot)
+  const end = endOf(json, nowMs)
+  if (end !== undefined) {
+    flags = flags.filter(({ code }) => !/^(?:active|unknown|on-hold|resolved)$/.test(code))
+    add('ended', text.ended(dateWords(end)))
+  } else if (isDrug) {
+    const [start, expiry] = [startOf(json), expiryOf(json)]
+    if (instantOf(start) > nowMs) add('starts', text.starts(dateWords(start)))
+    if (hasPassed(expiry, nowMs)) add('expired', text.expired(dateWords(expiry)))
+  }
+  const { intent } = json
+  if (type !== 'CarePlan' && (intent === 'proposal' || intent === 'plan'))
+    add(intent, statusWords(intent))
+  if (json['active'] === false) add('inactive', text.inactive)
+  if (json['deceasedBoolean'] === true || json['deceasedDateTime']) add('died', text.died)
+  if (json['criticality'] === 'high') add('high-risk', text.highRisk, 'danger')
+  if (textsAt(json, 'meta.tag.code').includes('possible-duplicate'))
+    add('possible-duplicate', text.duplicate)
+  for (const part of [json, ...listOf(json['component']).map(objectOf)])
+    flags.push(...resultFlags(part, part === json ? '' : conceptOrCode(part['code']), convert))
+  if (flags.length < 2) return flags
+  const distinct = [...new Map(flags.map((flag) => [flag.words, flag])).values()]
+  // "Active" beside "Ruled out" would read as a contradiction.
+  return distinct.some(({ negates }) => negates)
+    ? distinct.filter(({ code, tone }) => tone !== 'info' || /^(?:completed|resolved)$/.test(code))
+    : distinct
+}

@@ -1,0 +1,17 @@
+/** The entry `stele/summary`: a chart's reconciled summary, and the words for its single records. */
+export { summarize, summarizeChart } from './summarize.ts'
+export { loadUnits } from './units.ts'
+export type { Entry } from './links.ts'
+export type { Convert } from './quantities.ts'
+export type { Allergy, Conflict, Fact, Medicine, Result, Source, Summary } from './types.ts'
+
+export { interpretationWords, statusWords, type Flag, type ReadOptions } from './flags.ts'
+export { isDeviceData, itemsOf, keyOf, referenceWords, typeWords } from './items.ts'
+export type { Item, Kind } from './items.ts'
+export { isObject, joined, listOf, lookUp, objectOf, textOf, textsAt, utf8Of } from './json.ts'
+export type { Json } from './json.ts'
+export { differsFrom, patientKey, peopleIn, type Person } from './people.ts'
+export { trendsOf, type Trend } from './trends.ts'
+export { codesOf, conceptOrCode, conceptWords, dateWords, dayWords, foldedWords } from './values.ts'
+export { humanize, numberWords, resultWords, valueWords } from './values.ts'
+export { text as chartWords } from './words.ts'

@@ -1,0 +1,102 @@
+/** Finds the records that are about one thing, and makes the parts that all lines share. */
+import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import type { Flag } from './flags.ts'
+import type { Reading } from './items.ts'
+import { distinct, joined, textAt, textsAt, valuesAt } from './json.ts'
+import type { Conflict, Fact, Source } from './types.ts'
+import { codesOf, conceptOrCode, dateWords, folded } from './values.ts'
+import { text } from './words.ts'
+
+/** Their codes name one thing each. A code of ICD or ATC, or a hospital's own, may cover many. */
+const EXACT = /^http:\/\/(?:loinc\.org|snomed\.info|www\.nlm\.nih\.gov)/
+/** "Unknown", "other", "allergy to drug", a class of ATC and the like. */
+const VAGUE =
+  /NullFlavor|data-absent|atc\|.{0,6}$|\|(?:unk|oth|other|misc|0|261665006|74964007|416098002|419199007|414285001|419511003|64572001|410942007|105590001)$/i
+
+const codingsOf = ({ concept }: Reading): Fact['codes'] =>
+  valuesAt(concept, 'coding').flatMap((coding) => {
+    const [system, code] = [textAt(coding, 'system'), textAt(coding, 'code')]
+    return code ? [{ system: codeSystemUri(system) ?? system, code }] : []
+  })
+
+/** One for each system, with all its codes: a combination drug also lists those of its parts. */
+export function codeKeys(reading: Reading): string[] {
+  const codings = codingsOf(reading).filter(({ system, code }) => !VAGUE.test(`${system}|${code}`))
+  const bySystem = groupBy(codings, ({ system }) => system || reading.source)
+  return [...bySystem].map(([system, all]) => `${system}|${distinct(textsAt(all, 'code')).sort()}`)
+}
+
+/** With the side of the body, or the substances that only an allergy's reactions name. */
+export function nameOf({ title, type, json, kind }: Reading): string {
+  if (title === type) return text.unnamed(type)
+  const more = valuesAt(json, kind === 'allergies' ? 'reaction.substance' : 'bodySite')
+  const parts = more.map(conceptOrCode).filter((each) => !folded(title).includes(folded(each)))
+  return parts.length > 0 && kind !== 'vitals' ? `${title} (${distinct(parts).join(', ')})` : title
+}
+
+/** Keeps the signs that tell "HER2+" from "HER2-", and "Neutrophils %" from their count. */
+export const nameKey = (name: string): string =>
+  folded(name.replaceAll(/(?<=\d)(?=\p{L})/gu, ' ')) + (name.match(/[+%#]|-(?!\w)/g) ?? []).join('')
+
+/** Groups records that share a name or a code, in their order. */
+export function sameThings<T extends Reading>(readings: readonly T[], isResult = false): T[][] {
+  const spellingOf = (each: Reading): string =>
+    `${each.source} ${nameOf(each)} ${textsAt(each.concept, 'coding.system')} ${codesOf(each.concept)}`
+  const spellings = groupBy(readings, (one) => (one.title === one.type ? one : spellingOf(one)))
+  const parents = new Map<Reading, Reading>()
+  const rootOf = (each: Reading): Reading => (parents.has(each) ? rootOf(parents.get(each)!) : each)
+  const uses = ([...spellings.values()] as [T, ...T[]][]).flatMap(([one, ...same]) => {
+    for (const each of same) parents.set(each, one)
+    const [codes, name] = [codeKeys(one), nameOf(one)]
+    const site = one.kind === 'allergies' ? '' : folded(name.slice(one.title.length))
+    const keys = codes.map((key) => `${key} ${site}`)
+    // Tests of blood and of urine may both be called "Glucose".
+    if (one.title !== one.type && !(isResult && codes.length > 0)) keys.push(nameKey(name))
+    return keys.map((key) => ({ key, one, exact: codes.filter((code) => EXACT.test(code)) }))
+  })
+  for (const [key, sharing] of groupBy(uses, (each) => each.key)) {
+    // A broad code never joins two exact codes of one system.
+    const exact = distinct(sharing.flatMap((each) => each.exact))
+    const doClash = firstOfEach(exact, (each) => each.split('|')[0]!).length < exact.length
+    if (doClash && key.includes('|') && !EXACT.test(key)) continue
+    const [root, ...others] = new Set(sharing.map(({ one }) => rootOf(one)))
+    for (const each of others) parents.set(each, root!)
+  }
+  return [...groupBy(readings, rootOf).values()]
+}
+
+export const firstOfEach = <T>(all: readonly T[], keyOf: (each: T) => string): T[] =>
+  [...groupBy(all, keyOf).values()].map(([first]) => first!)
+
+export const flagWords = (flags: readonly Flag[]): string =>
+  distinct(flags.map(({ words }) => words)).join(', ')
+
+export const whenOf = ({ date, kind }: Reading): string =>
+  dateWords(date, { withTime: kind === 'results' || kind === 'vitals' }) || text.summary.undated
+
+export const placeOf = (reading: Reading): string => `(${reading.source}, ${whenOf(reading)})`
+
+export function sourceOf({ source, record, date, value, flags }: Reading): Source {
+  return { source, record, date, text: joined([flagWords(flags), value], ', ') }
+}
+
+/** One record on a line. What negates it comes first. */
+export function recordWords(reading: Reading): string {
+  const { flags, value, type, json } = reading
+  const name = joined([flagWords(flags.filter(({ negates }) => negates)), nameOf(reading)], ': ')
+  const event = /Dispense|Administration/.test(textAt(json, 'resourceType')) ? type : ''
+  const rest = flagWords(flags.filter(({ negates }) => !negates))
+  return `${joined([name, event, rest, value], ', ')} ${placeOf(reading)}`
+}
+
+export function factOf(lead: Reading, all: readonly Reading[], line = recordWords(lead)): Fact {
+  const [{ kind, date, flags }, records] = [lead, all.map(sourceOf)]
+  return { text: line, kind, name: nameOf(lead), codes: codingsOf(lead), date, flags, records }
+}
+
+export function conflictOf(kind: Conflict['kind'], one: Reading, others: Reading[]): Conflict {
+  const words = text.summary.sides(recordWords(one), distinct(others.map(recordWords)))
+  const records = [one, ...others].map(sourceOf)
+  return { text: `${text.summary.conflicts[kind]}: ${words}`, kind, records }
+}

@@ -1,0 +1,91 @@
+/** The latest result of each test, with its range and trend. */
+import { groupBy } from '../../primitives/group-by.ts'
+import { hasFlag, type Reading } from './items.ts'
+import { compare, distinct, joined, textAt } from './json.ts'
+import { conflictOf, factOf, firstOfEach, flagWords, nameOf, placeOf } from './lines.ts'
+import { sameThings, sourceOf, whenOf } from './lines.ts'
+import { numberAs, quantityOf, unitKey, usualRanges, type Convert } from './quantities.ts'
+import type { Measure, Result, Summary } from './types.ts'
+import { conceptWords, numberWords, quantityWords, rangeWords, unitWords } from './values.ts'
+import { text } from './words.ts'
+
+const words = text.summary
+const EARLIER_MAX = 3
+
+const VOID = ['entered-in-error', 'cancelled', 'withdrawn']
+export const holds = (each: Reading): boolean =>
+  each.value !== '' && !each.value.startsWith(text.noResult('')) && !hasFlag(each, ...VOID)
+const focusOf = ({ flags }: Reading): string =>
+  flagWords(flags.filter(({ code }) => code === 'other-subject'))
+const rankOf = (each: Reading): number =>
+  hasFlag(each, 'corrected', 'amended') ? 2 : hasFlag(each, 'preliminary', 'registered') ? 0 : 1
+
+/** A result that has only a day, or no readable date, may be the later one. */
+const mayBeLatest = ({ ms, date }: Reading, newest: Reading): boolean =>
+  [newest.ms, -Infinity].includes(ms) ||
+  newest.date.startsWith(date) ||
+  date.startsWith(newest.date)
+
+/** Two values of one day may be two samples, and a final value is no rival of an early one. */
+const isRival = (one: Reading, lead: Reading): boolean =>
+  hasFlag(one, 'possible-duplicate') ||
+  (one.ms === lead.ms && one.date.length > 10 && rankOf(one) === rankOf(lead))
+
+function trendOf(now: Measure | null, before: Measure | null = null): Result['trend'] {
+  if (now === null || before === null) return null
+  const [a, b] = [now.comparator[0], before.comparator[0]]
+  if (numberWords(now.value) === numberWords(before.value)) return a || b ? null : 'unchanged'
+  if (now.value > before.value) return a === '<' || b === '>' ? null : 'rising'
+  return a === '>' || b === '<' ? null : 'falling'
+}
+
+function resultOf(all: readonly Reading[], summary: Summary, convert?: Convert): Result[] {
+  const valid = all.filter(holds).sort((a, b) => compare(b.ms, a.ms) || rankOf(b) - rankOf(a))
+  const [lead, top] = [valid[0], all[0]!]
+  const isTopLost = lead === undefined || top.ms > lead.ms
+  if (isTopLost && top.value)
+    summary[hasFlag(top, ...VOID) ? 'past' : 'notes'].push(factOf(top, [top]))
+  if (lead === undefined) return []
+  const own = quantityOf(lead.json!)
+  const measure = ({ json }: Reading): Measure | null => {
+    const [quantity, unit] = [quantityOf(json!), unitKey(own)]
+    const [value, comparator] = [numberAs(quantity, unit, convert), textAt(quantity, 'comparator')]
+    return Number.isFinite(value) ? { value, comparator, unit } : null
+  }
+  const shown = (each: Reading): string =>
+    quantityWords({ ...measure(each), unit: unitWords(own) }) || each.value
+  const tied = valid.filter((each) => mayBeLatest(each, lead))
+  const others = firstOfEach(tied, shown).slice(1)
+  const rivals = others.filter((each) => isRival(each, lead))
+  if (rivals.length > 0) summary.conflicts.push(conflictOf('value', lead, rivals))
+  const older = valid.filter((each, at) => !mayBeLatest(each, lead) && each.ms < valid[at - 1]!.ms)
+  const earlier = older.slice(0, EARLIER_MAX).map((one) => ({ ...sourceOf(one), text: shown(one) }))
+  const [quantity, { value }] = [measure(lead), lead]
+  const trend = others.length > 0 ? null : trendOf(quantity, older[0] && measure(older[0]))
+  const ranges = usualRanges(lead.json!).map((each) =>
+    joined([conceptWords(each['appliesTo']), rangeWords(each) || textAt(each, 'text')]),
+  )
+  const range = distinct(ranges).join(', ')
+  const why = flagWords(top.flags.filter(({ negates }) => negates)) || top.value || words.noValue
+  const parts = [
+    joined([focusOf(lead), nameOf(lead), value], ': '),
+    flagWords(lead.flags.filter(({ code }) => code !== 'other-subject')),
+    range && text.range(range),
+    trend ? words.trends[trend] : '',
+    whenOf(lead),
+    ...others.map((each) => words.also(`${sourceOf(each).text} ${placeOf(each)}`)),
+    isTopLost ? words.newer(whenOf(top), why) : '',
+  ]
+  const isAbnormal = tied.some((each) => hasFlag(each, 'abnormal'))
+  const fact = factOf(lead, all, joined(parts, '; '))
+  return [{ ...fact, value, quantity, range, isAbnormal, trend, earlier }]
+}
+
+/** Abnormal results come first, and then the newest. */
+export function addResults(readings: Reading[], summary: Summary, convert?: Convert): void {
+  const results = readings.filter(({ kind }) => kind === 'results' || kind === 'vitals')
+  // A report may have the code of its only result.
+  for (const own of groupBy(results, (each) => each.type + focusOf(each)).values())
+    summary.results.push(...sameThings(own, true).flatMap((all) => resultOf(all, summary, convert)))
+  summary.results.sort((a, b) => Number(b.isAbnormal) - Number(a.isAbnormal))
+}

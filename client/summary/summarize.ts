@@ -1,0 +1,65 @@
+/** One reconciled summary of a patient's records. docs/clinicians/summary.md has the rules. */
+import type { ChartResource } from '../charts/types.ts'
+import type { ReadOptions } from './flags.ts'
+import { entryOf, isDeviceData, read } from './items.ts'
+import { compare, objectOf, textAt, valuesAt } from './json.ts'
+import { conflictOf, sourceOf } from './lines.ts'
+import { isCited, Links, type Entry } from './links.ts'
+import { addLists } from './lists.ts'
+import { DIFFERS, patientOf } from './patient.ts'
+import { addResults } from './results.ts'
+import type { Summary } from './types.ts'
+
+const TYPES = /^(?:AllergyIntolerance|Condition|Medication\w+|Observation|DiagnosticReport)$/
+
+const typeOf = ({ json }: Entry): string => textAt(json, 'resourceType')
+export const isSummarized = (entry: Entry): boolean =>
+  isCited(entry) || (TYPES.test(typeOf(entry)) && !isDeviceData(entry))
+
+/** A report may hold its results inside itself. */
+function withContained(entry: Entry): Entry[] {
+  if (typeOf(entry) !== 'DiagnosticReport') return [entry]
+  const effectiveDateTime = textAt(entry.json, 'effectiveDateTime', 'issued')
+  const inner = valuesAt(entry.json, 'contained').map((each) => ({
+    ...entry,
+    json: { effectiveDateTime, ...objectOf(each), id: undefined },
+    fullUrl: `${entry.record}#${textAt(each, 'id')}`,
+  }))
+  return [entry, ...inner.filter((each) => typeOf(each) === 'Observation')]
+}
+
+/** Pure: the same records, in any order, and the same options give the same summary. */
+export function summarize(records: readonly Entry[], options: ReadOptions): Summary {
+  const { nowMs } = options
+  const entries = records
+    .filter(isSummarized)
+    .sort((a, b) => compare(a.source, b.source) || compare(a.record, b.record))
+    .flatMap(withContained)
+  const links = new Links(entries, isCited)
+  const all = entries.map((one) => read(one, links, options)).sort((a, b) => compare(b.ms, a.ms))
+  const patients = all.filter((each) => typeOf(each) === 'Patient')
+  const survivors = patients.filter(({ isReplaced }) => !isReplaced)
+  const people = valuesAt(survivors.length > 0 ? survivors : patients, 'json')
+  const heading = patientOf(people, nowMs, valuesAt(patients, 'json'))
+  const patient = { ...heading, records: patients.map(sourceOf) }
+  const lists = { allergies: [], medicines: [], problems: [], results: [] }
+  const summary: Summary = { patient, ...lists, conflicts: [], notes: [], past: [] }
+  const differ = Object.values(DIFFERS).some((test) =>
+    people.some((a) => people.some((b) => test(a, b))),
+  )
+  const isAlive = valuesAt(people, 'deceasedBoolean').includes(false)
+  if (differ || patient.sex.includes('/') || (isAlive && patient.deathDate !== null)) {
+    const sides = patients.map((each) => ({ ...each, title: patientOf([each.json], nowMs).text }))
+    summary.conflicts.push(conflictOf(differ ? 'identity' : 'details', sides[0]!, sides.slice(1)))
+  }
+  addLists(all, nowMs, summary)
+  addResults(all, summary, options.convert)
+  return summary
+}
+
+/** For the `resources` of a chart that was read. Record ids are in hex. */
+export function summarizeChart(resources: readonly ChartResource[], options: ReadOptions): Summary {
+  // One at a time, so that the content of documents does not stay in memory.
+  const entries = resources.flatMap((each) => [entryOf(each)].filter(isSummarized))
+  return summarize(entries, options)
+}

@@ -1,0 +1,82 @@
+/** The summary of a chart. Dates are as their records wrote them, or ''. */
+import type { Flag } from './flags.ts'
+import type { Kind } from './items.ts'
+import type { text } from './words.ts'
+
+/** From the most dangerous down. `grave` is anaphylaxis or the like, and `denial` is no allergy. */
+export const RISKS = 'grave high severe moderate unknown mild low denial'.split(' ')
+
+/** One source record, and what it says. */
+export interface Source {
+  readonly source: string
+  readonly record: string
+  readonly date: string
+  readonly text: string
+}
+
+/** A line as shown, with its records, newest first. */
+export interface Line {
+  readonly text: string
+  readonly records: readonly Source[]
+}
+
+export interface Fact extends Line {
+  readonly kind: Kind
+  readonly name: string
+  readonly codes: readonly { readonly system: string; readonly code: string }[]
+  readonly date: string
+  readonly flags: readonly Flag[]
+}
+
+export interface Allergy extends Fact {
+  readonly risk: string
+  readonly reactions: readonly string[]
+}
+
+export interface Medicine extends Fact {
+  readonly dosage: string
+  /** The same as FHIR Dosages. */
+  readonly steps: readonly unknown[]
+}
+
+export interface Measure {
+  readonly value: number
+  readonly comparator: string
+  readonly unit: string
+}
+
+export interface Result extends Fact {
+  readonly value: string
+  readonly quantity: Measure | null
+  readonly range: string
+  readonly isAbnormal: boolean
+  readonly trend: keyof typeof text.summary.trends | null
+  /** The few results before it, newest first, and in its unit where they convert. */
+  readonly earlier: readonly Source[]
+}
+
+export interface Conflict extends Line {
+  readonly kind: keyof typeof text.summary.conflicts
+}
+
+export interface PatientLine extends Line {
+  readonly name: string
+  readonly sex: string
+  readonly birthDate: string
+  readonly numbers: readonly string[]
+  /** Null unless a source records a death. */
+  readonly deathDate: string | null
+}
+
+export interface Summary {
+  readonly patient: PatientLine
+  readonly allergies: Allergy[]
+  readonly medicines: Medicine[]
+  readonly problems: Fact[]
+  readonly results: Result[]
+  readonly conflicts: Conflict[]
+  /** Neither current nor past, such as an order not to give a drug. Always show these. */
+  readonly notes: Fact[]
+  /** What has ended, was ruled out or was withdrawn. */
+  readonly past: Fact[]
+}
