@@ -92,7 +92,7 @@ export class ImportRun {
     { parts = this.parts, resolve = this.#resolve, atRevision, onStored }: Basis = {},
   ): Promise<void> {
     const scope = this.scopeOf(route)
-    const own = await this.#withoutDirectory(scope, selected)
+    const own = await this.#withoutDirectory(parts, scope, selected)
     const { labels, resources } = await this.#begin(scope, own, 2, { parts, resolve })
     if (atRevision === undefined) this.options.onAccount?.(scope.subject, resources)
     const erasedBefore = this.skipped.erased
@@ -145,11 +145,12 @@ export class ImportRun {
 
   /** A practitioner that the account already holds stays there, so that its record goes on. */
   async #withoutDirectory(
+    parts: Parts,
     scope: RecordScope,
     selected: readonly PlannedResource[],
   ): Promise<readonly PlannedResource[]> {
     if (!selected.some(isForDirectory)) return selected
-    const chart = await readStoredChart(this.parts, scope.subject)
+    const chart = await readStoredChart(parts, scope.subject)
     return selected.filter(
       (each) => !isForDirectory(each) || latestVersion(chart.find(scope, each)) > 0,
     )
