@@ -18,20 +18,30 @@ const REASONS: Readonly<Record<string, string>> = {
 
 export class ReadBackApprovals {
   readonly #context: GatewayContext
-  readonly #approvedAtMs = new Map<string, number>()
+  readonly #checks = new Map<string, { askedAtMs: number; passed: Promise<void> }>()
 
   constructor(context: GatewayContext) {
     this.#context = context
   }
 
-  /** Throws `GATEWAY_FORBIDDEN`. */
+  /** Concurrent requests share one check. Throws `GATEWAY_FORBIDDEN`. */
   async require(account: Uint8Array): Promise<void> {
     const id = toHex(account)
     const askedAtMs = performance.now()
-    if (askedAtMs - (this.#approvedAtMs.get(id) ?? -Infinity) < APPROVAL_CACHE_MS) return
+    const last = this.#checks.get(id)
+    if (last && askedAtMs - last.askedAtMs < APPROVAL_CACHE_MS) return last.passed
+    const passed = this.#check(account).catch((error: unknown) => {
+      this.#checks.delete(id)
+      throw error
+    })
+    this.#checks.set(id, { askedAtMs, passed })
+    return passed
+  }
+
+  async #check(account: Uint8Array): Promise<void> {
     const reason = await this.#reasonToRefuse(account)
     if (reason !== undefined) {
-      const command = `stele identity read-back approve --account ${id} --config custodian.yaml --governance governance.json`
+      const command = `stele identity read-back approve --account ${toHex(account)} --config custodian.yaml --governance governance.json`
       throw new Refusal(
         403,
         'GATEWAY_FORBIDDEN',
@@ -39,7 +49,6 @@ export class ReadBackApprovals {
         { needsApproval: true },
       )
     }
-    this.#approvedAtMs.set(id, askedAtMs)
   }
 
   async #reasonToRefuse(account: Uint8Array): Promise<string | undefined> {
