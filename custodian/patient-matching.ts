@@ -55,6 +55,24 @@ const FILLER_DATE = /^(?:18|190[01]-01-01)/
 export const isUnnamed = ({ names: [name], birthDates: [born = ''] }: PatientIdentity): boolean =>
   name === undefined || STAND_IN.test(name) || FILLER_DATE.test(born)
 
+const NEWBORN =
+  /\b(?:newborn|infant|baby|boy|girl|twin|triplet|b[bg])(?:boy|girl)?(?=[a-f1-6]?\b)/gi
+const BIRTH_ORDERS = ['a|1|one', 'b|2|two', 'c|3|three', 'd|4|four', 'e|5|five', 'f|6|six'].map(
+  (marks) => new RegExp(`(?:^|[ #(-])(?:${marks})(?:$|[ ,)-])`, 'i'),
+)
+
+/** As in "BabyGirl B Diaz" or "Twin2 Diaz". */
+function birthOrdersOf(name: string): RegExp[] {
+  const rest = name.replace(NEWBORN, ' ')
+  return rest === name ? [] : BIRTH_ORDERS.filter((order) => order.test(rest))
+}
+
+/** Newborn twins have one birth date, and stand-ins that differ only in the birth order. */
+export function isOtherTwin(known: PatientIdentity, claim: PatientIdentity): boolean {
+  const [had, sent] = [known.names.flatMap(birthOrdersOf), birthOrdersOf(claim.names[0] ?? '')]
+  return had.length > 0 && sent.some((order) => !had.includes(order))
+}
+
 /** All real names and birth dates, former ones too. Undefined if the patient was never named. */
 export function realDetails(identity: PatientIdentity): PatientIdentity | undefined {
   const dates = [...identity.birthDates, ...notesOf(identity).formerBirthDates]
@@ -106,7 +124,8 @@ export function differences(known: PatientIdentity, claim: PatientIdentity): Ide
     hasWord(b.slice(0, -1), a[0]) || a.every((word) => hasWord(b, word))
   const isSibling =
     agreeing.includes('name') && !hasSameName(known, claim) && !anyNames(known, claim, sharesGiven)
-  return isSibling ? [...differing, 'name'] : differing
+  const isTwin = !differing.includes('name') && isOtherTwin(known, claim)
+  return isSibling || isTwin ? [...differing, 'name'] : differing
 }
 
 /**

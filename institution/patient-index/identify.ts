@@ -11,6 +11,7 @@ import {
   hasOtherNumber,
   hasSameName,
   holds,
+  isOtherTwin,
   isUnnamed,
   mainNumber,
   realDetails,
@@ -100,6 +101,8 @@ export function isCorrection(statement: Statement, known: PatientIdentity): bool
  * the accounts of a patient, and a stand-in hides no name that one of them has had.
  */
 export function mayBeOnePerson(...sides: [PatientIdentity[], PatientIdentity[]]): boolean {
+  if (sides[0].some((a) => sides[1].some((b) => isOtherTwin(a, b) || isOtherTwin(b, a))))
+    return false
   const [a, b] = sides.map((side) =>
     side.flatMap((each) => realDetails(each) ?? []).reduce(mergeIdentities, NO_IDENTITY),
   ) as [PatientIdentity, PatientIdentity]

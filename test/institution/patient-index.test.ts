@@ -68,6 +68,25 @@ t.test('a known patient costs one question, and no write', async (t) => {
   t.same([match().length, claim().length, node.calls.length], [3, 0, calls])
 })
 
+t.test('newborn twins are told apart by the birth order in their stand-ins', async (t) => {
+  for (const names of [
+    ['BabyBoy A', 'BabyBoy B'],
+    ['Twin^1', 'Twin^2'],
+    ['Baby GirlA', 'Baby GirlB'],
+    ['BG One Ida', 'BG Two Ida'],
+  ]) {
+    const { who } = await open(t)
+    const [first, second] = names.map((name) => `Marlow^${name}||20250101`)
+    const elder = await who('A01', own(1), first)
+    t.notSame(await who('A01', own(2), second), elder)
+    t.same(await who('R01', own(1), first), elder)
+    t.equal(await who('R01', own(1), second), 'mismatch', names[1])
+    t.equal(await who('A40', own(1), first, { more: [`MRG|${own(2)}`] }), 'merge-mismatch')
+    t.same(await who('A08', own(1), 'Marlow^Kim^B||20250101'), elder)
+    t.same(await who('R01', own(1), first), elder, 'a late result under the stand-in')
+  }
+})
+
 t.test('a number that two people have keeps them apart, and leaves the lookups', async (t) => {
   for (const [shared, second, person] of [
     ['P7^^^PLAN^SN', '2^^^ASH^MR', EVE],
