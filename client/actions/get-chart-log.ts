@@ -14,9 +14,9 @@ export interface ChartLog {
   /** How many format 1 records the subject has. */
   readonly originals: number
   /** In a followed log: the accounts of a merged patient in hex, the survivor first. */
-  readonly merged?: readonly string[]
+  readonly merged?: readonly string[] | undefined
   /** The claimed one of them that takes the new records, if there is one. */
-  readonly home?: string
+  readonly home?: string | undefined
 }
 
 /** The newest log of a chart, for its subject or its institution. The node's word, not a proof. */

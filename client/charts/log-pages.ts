@@ -15,8 +15,8 @@ export interface FetchedRows {
   /** Encoded, as hex. */
   readonly rows: readonly string[]
   readonly originals: number
-  readonly merged?: readonly string[]
-  readonly home?: string
+  readonly merged?: readonly string[] | undefined
+  readonly home?: string | undefined
 }
 
 /** The newest head, and the rows from position `from` on. */
@@ -42,8 +42,7 @@ export async function fetchRows(
     const head = answer.head === null ? EMPTY : decode(chartHead, bytesOf('head', answer.head))
     for (const row of answer.rows) rows.push(row)
     const { originals, merged, home } = answer
-    if (from + rows.length >= head.revision)
-      return { head, rows, originals, ...(merged && { merged }), ...(home && { home }) }
+    if (from + rows.length >= head.revision) return { head, rows, originals, merged, home }
     if (answer.rows.length === 0)
       throw clientError('CLIENT_RESPONSE_INVALID', {
         details: { field: 'rows', rule: 'must reach the revision' },
