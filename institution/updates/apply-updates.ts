@@ -1,18 +1,20 @@
 /** Applies one patient's conversions in order, and starts again if another writer comes between. */
 import { setImmediate } from 'node:timers/promises'
 import { fullUrlOf, resolverOf } from '../../interop/fhir/facets.ts'
+import { packLevel } from '../../interop/fhir/spread.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { registeredMs } from '../../interop/updates/patient.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { withAnswers } from '../answers.ts'
 import { collectionRule } from '../collection.ts'
+import { EarlierLabels } from '../earlier-labels.ts'
 import { requireTagKey } from '../identity-check.ts'
 import type { ImportRun } from '../import-run.ts'
 import { Overtaken } from '../pack-import.ts'
 import { IMPORT_DEFAULTS, retry } from '../retry.ts'
 import { readStoredChart } from '../stored-chart.ts'
 import { keepBody, pending } from './bodies.ts'
-import { CurrentChart } from './current-chart.ts'
+import { atLeast, CurrentChart } from './current-chart.ts'
 import { draftUpdate, type Drafted } from './drafts.ts'
 import type { SentConversion } from './messages.ts'
 import { WorkingView } from './working-view.ts'
@@ -70,10 +72,16 @@ export function applyUpdates<Input>(
       if (each !== undefined) drafted.push(each)
     }
     const changed = drafted.flatMap((each) => each.changed)
+    const resolve = resolverOf(drafted.flatMap(({ planned }) => planned))
     // The originals go last, because they make a second delivery a resend.
     homes.sort((a, b) => Number(a.chart === view.home) - Number(b.chart === view.home))
     for (const { chart, route } of homes) {
-      const own = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
+      let own = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
+      // The custodian remembers labels by account, and a record may cite one of another.
+      for (const other of own.length > 0 ? view.charts.filter((each) => each !== chart) : []) {
+        const there = await new EarlierLabels(other.scope, parts).preview(own)
+        own = own.map((each, at) => atLeast(each, packLevel(there[at]!)))
+      }
       const newestFirst = [...Map.groupBy(own, ({ name }) => name).values()].flatMap((versions) =>
         versions.reverse(),
       )
@@ -81,11 +89,11 @@ export function applyUpdates<Input>(
       await run.storePacks(route, newestFirst, {
         parts,
         atRevision: chart.stored.log.head.revision,
-        resolve: resolverOf(drafted.flatMap(({ planned }) => planned)),
+        resolve: (reference) => resolve(reference) ?? chart.authorOf(reference),
         onStored(resource, stored) {
           if (resource.resourceType === 'DocumentReference') return
           const text = Buffer.from(resource.bytes).toString()
-          keepBody(stored, { text, fullUrl: fullUrlOf(resource) })
+          keepBody(route.subject, stored, { text, fullUrl: fullUrlOf(resource) })
         },
       })
     }

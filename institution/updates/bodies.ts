@@ -2,7 +2,7 @@
 import { LRUCache } from 'lru-cache'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { readEntries, type ReadParts } from '../../custodian/read-entries.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { flagsOf, recordIdOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -28,10 +28,11 @@ const cache = new LRUCache<string, Body>({
 })
 
 /** A ledger that was recovered may give a version's number to other content. */
-const keyOf = ({ record, version, transaction }: Version): string =>
-  `${toHex(transaction)} ${toHex(record)} ${version}`
+const keyOf = (subject: Uint8Array, { record, version, transaction }: Version): string =>
+  `${toHex(subject)} ${toHex(transaction)} ${toHex(record)} ${version}`
 
-export const keepBody = (version: Version, body: Body): void => void cache.set(keyOf(version), body)
+export const keepBody = (subject: Uint8Array, version: Version, body: Body): void =>
+  void cache.set(keyOf(subject, version), body)
 
 /**
  * Leaves out what is closed, what is no resource, and what has no key here.
@@ -51,19 +52,24 @@ export async function readBodies(
   const missing = new Set<ChartEntry>()
   for (const entry of entries) {
     if (entry.state !== 'live' || isInternal(flagsOf(entry))) continue
-    const body = cache.get(keyOf(versionOf(entry)), { updateAgeOnGet: true })
+    const body = cache.get(keyOf(chart.subject, versionOf(entry)), { updateAgeOnGet: true })
     if (body === undefined) missing.add(entry)
     else bodies.set(entry, body)
   }
   if (packs === undefined || missing.size === 0) return bodies
+  // The log is the node's word, and could pass another patient's pack off as this one's.
+  const getIntact = async (pack: Uint8Array) => {
+    const keys = await packs.getIntact(pack)
+    return keys && equalBytes(keys.subject, chart.subject) ? keys : undefined
+  }
   await retry(client, async () => {
-    const parts = { client, packs, signal: new AbortController().signal }
+    const parts = { client, packs: { getIntact }, signal: new AbortController().signal }
     for await (const { entry, descriptor, bytes } of readEntries(parts, [...missing])) {
       missing.delete(entry)
       const text = bytes?.[0] === 0x7b ? Buffer.from(bytes).toString() : ''
       if (!text.includes('"resourceType"')) continue
       bodies.set(entry, { text, fullUrl: descriptor.fullUrl })
-      keepBody(versionOf(entry), bodies.get(entry)!)
+      keepBody(chart.subject, versionOf(entry), bodies.get(entry)!)
     }
   })
   for (const entry of missing) {

@@ -2,6 +2,7 @@
 import { topicFacets } from '../../interop/fhir/facets.ts'
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { REFERENCE_SYSTEM } from '../../interop/fhir/record.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
 import { isClosed, packLevel, unpackLevel } from '../../interop/fhir/spread.ts'
 import { topicsOf } from '../../interop/labels/verdict.ts'
@@ -19,6 +20,7 @@ import { levelOf, type StoredChart } from '../stored-chart.ts'
 import { readBodies, type BodyParts } from './bodies.ts'
 
 const READ_AT_ONCE = 512
+const AUTHOR_TYPES = ['Practitioner', 'PractitionerRole', 'Organization', 'Device', 'RelatedPerson']
 
 /** Part of the format. If `keysOf` changes, so must the version: older entries are then opened. */
 const keyed = (value: string): TagMeaning => ({ kind: 'source', system: 'urn:stele:key:1', value })
@@ -78,6 +80,14 @@ export class CurrentChart {
       return false
     const meanings = keys.map((key) => keyed(`${reference.split('/')[0]} ${key}`))
     return !versions.some((entry) => meanings.some((each) => this.#has(entry, each)))
+  }
+
+  /** `Type/id` of an author whom a stored record cites by UUID. A refusal may name that tag. */
+  authorOf(reference: string): string | undefined {
+    if (!reference.startsWith('urn:uuid:')) return undefined
+    return AUTHOR_TYPES.map((type) => reference.replace('urn:uuid:', `${type}/`)).find(
+      (value) => this.#tagged({ kind: 'author', system: REFERENCE_SYSTEM, value }).length > 0,
+    )
   }
 
   ofType(type: string): ChartEntry[] {

@@ -7,11 +7,12 @@ import { packLevel } from '../../interop/fhir/spread.ts'
 import { WarningList } from '../../interop/fhir/warnings.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { applyUpdate } from '../../interop/updates/apply.ts'
-import { canonical } from '../../interop/updates/elements.ts'
+import { canonical, citedIds } from '../../interop/updates/elements.ts'
 import { digestOf, stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { atLeast, keyTagsOf } from './current-chart.ts'
+import { latestVersion } from '../stored-chart.ts'
+import { atLeast, keyTagsOf, type CurrentChart } from './current-chart.ts'
 import type { SentConversion } from './messages.ts'
 import { nameOf, type Draft, type Known, type WorkingView } from './working-view.ts'
 
@@ -52,10 +53,20 @@ export async function draftUpdate(
     const known = view.known.get(nameOf(each))
     return known?.entry === undefined ? urnOf(each) : (known.fullUrl ?? nameOf(each))
   }
+  const chartOf = (each: Resource): CurrentChart => {
+    const named = view.charts[0]!
+    // A closed record keeps its versions out only in its own account.
+    const stays = (): boolean =>
+      named === view.home ||
+      isPatient(each) ||
+      latestVersion(named.stored.byName(named.scope, stableName(nameOf(each)))) > 0
+    return originOf(each, view)?.chart ?? (stays() ? named : view.home)
+  }
+  const charts = new Map(update.resources.map((each) => [nameOf(each), chartOf(each)]))
   const resources = update.resources.flatMap((each) => {
     const known = view.known.get(nameOf(each))
     const own = withSubject(
-      each,
+      withoutForeignName(each, (name) => charts.get(name) ?? view.known.get(name)?.chart),
       subjectOf(originOf(each, view)?.resource ?? {}) ?? referenceOf(patient),
     )
     return known && canonical(known.resource) === canonical(own) ? [] : [own]
@@ -79,8 +90,8 @@ export async function draftUpdate(
   const changed = resources.map((resource, at) => {
     const [name, known] = [nameOf(resource), view.known.get(nameOf(resource))]
     const { draft: before, record } = known ?? {}
-    const home = isPatient(resource) ? view.charts[0]! : view.home
-    const { chart = home, draft: last, entry } = originOf(resource, view) ?? {}
+    const chart = charts.get(name)!
+    const { draft: last, entry } = originOf(resource, view) ?? {}
     const { former: _former, ...own } = planned[at]!
     const stable = own.owner === 'directory' ? own.name : stableName(name)
     const fits = !record || equalBytes(chart.stored.byName(chart.scope, stable).record, record)
@@ -115,6 +126,18 @@ function originOf(resource: Resource, { known }: WorkingView): Known | undefined
   return [...known.values()].find(
     (each) => isReport(each.resource) && digestOf(String(each.resource['id'])) === group,
   )
+}
+
+/** The rules quote a parent of the same `subject`, which may yet lie in another account. */
+function withoutForeignName(
+  resource: Resource,
+  chartOf: (name: string) => CurrentChart | undefined,
+): Resource {
+  const [id, second] = citedIds(resource, 'derivedFrom')
+  const parent = id && !second && chartOf(`Observation/${id}`)
+  if (!parent || parent === chartOf(nameOf(resource))) return resource
+  const { display: _display, ...link } = asObject(valuesAt(resource, 'derivedFrom')[0])!
+  return { ...resource, derivedFrom: [link] }
 }
 
 const subjectOf = (resource: Resource): unknown =>

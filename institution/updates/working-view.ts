@@ -68,7 +68,9 @@ export class WorkingView implements ChartView {
   }
 
   isRetired(reference: string, keys: readonly string[]): boolean {
-    return this.charts[0]!.isRetired(reference, keys)
+    return [...new Set([this.charts[0]!, this.home])].some((each) =>
+      each.isRetired(reference, keys),
+    )
   }
 
   async previous(reference: string): Promise<Resource | undefined> {

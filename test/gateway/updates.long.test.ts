@@ -1,12 +1,15 @@
 // The update rules on stored charts, by message, file and FHIR write.
-import { randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import t from 'tap'
 import { withdrawRecords } from '../../client/actions/all.ts'
+import { eraseRecords } from '../../client/actions/erase.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { importChart, importFhir } from '../../institution/fhir-import.ts'
 import { resolvePatient } from '../../institution/patient-index/resolve.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
 import { levelOf } from '../../institution/stored-chart.ts'
+import { claimAccount } from '../../institution/unclaimed.ts'
+import { readBodies } from '../../institution/updates/bodies.ts'
 import { serveUpdate } from '../../institution/updates/serve.ts'
 import { storeUpdate } from '../../institution/updates/store-update.ts'
 import { planImport } from '../../interop/fhir/plan.ts'
@@ -17,7 +20,9 @@ import { parseLabelLists } from '../../interop/labels/lists.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { msh, obr, obx } from '../helpers/hl7v2.ts'
+import { createSigner, ed25519KeyId } from '../../primitives/signature.ts'
+import { sealPublicKey } from '../../privacy/seal.ts'
+import { msh, obr, obx, segment } from '../helpers/hl7v2.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
@@ -257,6 +262,41 @@ t.test('a correction reaches a merged account, also if it is cut short', LONG, a
   t.equal((await send(correction)).stored, 2, 'the new result and the original')
   t.equal(historyOf(await chartOf(from), fromHex(id)).length, 2)
   t.same(await values(account), [4, 5])
+})
+
+t.test('a claimed account gets the labels of a merged one, and no content', LONG, async (t) => {
+  const [own, number, here] = [newNumber(), newNumber(), withOldCustodian()]
+  const culture = [obr('F'), obx('ST', 'Quince', { 3: 'ORG', 4: '1' }), 'NTE|1||HIV positive']
+  const { account } = await send(message('ORU^R01', number, ...culture), here)
+  const glucose = () => result(number, 'F', '6.9').replace('|F1|', '|G1|')
+  await send(glucose(), here)
+  const { id } = (await search(account, 'Observation')).find((each) => each.valueQuantity)
+  await eraseRecords(hospital.client, [fromHex(id)], { subject: account })
+  const { account: home } = await send(message('ADT^A04', own), here)
+  const secret = new Uint8Array(randomBytes(32))
+  const signKey = ed25519KeyId(createSigner(secret).publicKey)
+  await claimAccount(hospital.client, { account: home, signKey, sealKey: sealPublicKey(secret) })
+  await send(message('ADT^A40', number, `MRG|${own}`), here)
+
+  await send(glucose(), here)
+  const panel = segment('OBR', { 3: 'F2', 4: 'MIC', 25: 'F', 26: 'ORG^1', 29: '^F1' })
+  await send(message('ORU^R01', number, panel, obx('NM', '4', { 3: 'CIP' })), here)
+  t.notOk((await values(account)).includes(6.9), 'what was erased stays out')
+  const child = (await search(account, 'Observation')).find((each) => each.derivedFrom)
+  t.notMatch(JSON.stringify(child), /Quince/)
+  t.same(historyOf(await chartOf(home), fromHex(child.id)).map(levelOf), ['V'])
+})
+
+t.test('a version opens only in its own chart', LONG, async (t) => {
+  const [number, kept] = [newNumber(), new Map()]
+  const here = withOldCustodian((keys) => kept.set(toHex(keys.pack), keys))
+  const { account } = await send(result(number, 'P', '1'), here)
+  const [{ id }] = await search(account, 'Observation')
+  const log = await getChartLog(hospital.client, account)
+  const versions = historyOf(log.chart, fromHex(id))
+  const parts = { ...hospital, packs: { getIntact: async (pack) => kept.get(toHex(pack)) } }
+  const forged = { ...log, chart: { ...log.chart, subject: new Uint8Array(32) } }
+  await t.rejects(readBodies(parts, forged, versions), { code: 'IMPORT_UPDATE_PENDING' })
 })
 
 t.test('the messages of a file apply in order, in few packs', LONG, async (t) => {

@@ -1,7 +1,12 @@
 // Goal: a FHIR write reaches what depends on it, and messages go on with a record that it replaced.
 import t from 'tap'
+import { resourceEntry, taggerOf } from '../../institution/resource-entry.ts'
+import { CurrentChart } from '../../institution/updates/current-chart.ts'
+import { plan } from '../../institution/updates/drafts.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
 import { resume } from '../../interop/updates/resume.ts'
 import { settleWritten } from '../../interop/updates/written.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
 import { adt, at, lines, order, oru, result } from '../helpers/feed-messages.ts'
 import { MemoryChart } from '../helpers/memory-chart.ts'
 
@@ -105,4 +110,23 @@ t.test('a visit that a FHIR write ended stays ended', async (t) => {
   await replace(t, chart, 'Encounter', { status: 'finished' })
   await chart.send(adt('A08', 2, { 3: 'W2' }))
   t.same(lines(chart, 'Encounter'), ['finished W2'])
+})
+
+t.test("a record that is changed without its bundle keeps its author's tag", async (t) => {
+  const [id, tags] = [crypto.randomUUID(), createTagDictionary(new Uint8Array(32))]
+  const stored = observation('a', { performer: [{ reference: `urn:uuid:${id}` }] })
+  const [planned] = plan([stored], () => 'Observation/a', 'Patient/p', createLabeller())
+  const tagsWith = (resolve) => resourceEntry(planned, { tagOf: taggerOf(tags), resolve }).tags
+  const first = tagsWith(() => `Practitioner/${id}`)
+  const labels = { tags: first, indexes: [[...first.keys()]] }
+  const log = { chart: { entries: [{ labels, at: 0, pack: { labels } }] }, head: { revision: 0 } }
+  const chart = new CurrentChart({}, { log }, { tags })
+  t.notSame(
+    tagsWith(() => undefined),
+    first,
+  )
+  t.same(
+    tagsWith((reference) => chart.authorOf(reference)),
+    first,
+  )
 })
