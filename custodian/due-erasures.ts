@@ -10,12 +10,26 @@ import type { Announced } from '../client/packs/announced-erasures.ts'
 import { repeat } from '../host/repeat.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import type { Logger } from '../primitives/ports.ts'
+import { HOUR_MS } from '../primitives/time.ts'
 
 const SCHEDULE = { firstMs: 2_000, intervalMs: 2_000, retryMs: 10_000 } as const
 /** Another member's erasure is left to that member for this long, to save transactions. */
 const OTHERS_LATER_MS = 10_000
 const BATCH = 32
 const AT_ONCE = 4
+
+/**
+ * When work on a batch starts. Each round of erasures makes every node read all its shares, so the
+ * routine ones of held messages wait for another erasure, a full batch, or an hour.
+ */
+export function startOf(batch: readonly Pick<Announced, 'dueMs' | 'quiet' | 'state'>[]): number {
+  const oldest = batch.findIndex(({ state }) => state === 'waiting')
+  if (oldest < 0) return 0
+  const latest = batch.map(
+    ({ dueMs, quiet }, at) => Number(dueMs) + (quiet && at < BATCH - 1 ? HOUR_MS : 0),
+  )
+  return Math.min(...latest.slice(oldest))
+}
 
 export interface DueErasuresParts {
   readonly client: Client
@@ -31,8 +45,9 @@ export class DueErasures {
   readonly #call = { timeoutMs: 10_000, retries: 0, signal: this.#stop.signal }
   /** No erasure before this position of the queue waits. */
   #next = 0
-  /** The erasure at `#next` is not due before this time, and so no later one is. */
+  /** Nothing is to be done before this time, while the queue has `#count` erasures. */
   #notBeforeMs = 0
+  #count = 0
   #undone = 0
   #running: Promise<void> | undefined
 
@@ -57,28 +72,31 @@ export class DueErasures {
     const { first, count, undone } = await proveQueue(client, this.#call)
     if (undone !== this.#undone) onUndone()
     this.#undone = undone
+    if (count !== this.#count) this.#notBeforeMs = 0
+    this.#count = count
     // A recovery of the chain may have shortened the queue.
     this.#next = this.#next > count ? first : Math.max(this.#next, first)
     while (this.#next < count && client.nowMs() >= this.#notBeforeMs) {
       const end = Math.min(count, this.#next + BATCH)
       const batch = await proveQueued(client, this.#next, end, this.#call)
       const waiting = batch.filter(({ state }) => state === 'waiting')
-      const left = new Set(waiting)
+      const [left, startMs] = [new Set(waiting), startOf(batch)]
       await forEachBounded(waiting, AT_ONCE, async (erasure) => {
-        if (await this.#complete(erasure)) left.delete(erasure)
+        if (await this.#complete(erasure, startMs)) left.delete(erasure)
       })
       const [oldest] = left
       this.#next = oldest === undefined ? end : this.#next + batch.indexOf(oldest)
       if (oldest === undefined) continue
-      this.#notBeforeMs = Number(oldest.dueMs)
+      this.#notBeforeMs = Math.max(Number(oldest.dueMs), startMs)
       return
     }
   }
 
   /** False if the erasure still waits. */
-  async #complete({ id, member, dueMs }: Announced): Promise<boolean> {
+  async #complete({ id, member, dueMs }: Announced, startMs: number): Promise<boolean> {
     const { client } = this.#parts
-    const fromMs = Number(dueMs) + (member === this.#member ? 0 : OTHERS_LATER_MS)
+    const fromMs =
+      Math.max(Number(dueMs), startMs) + (member === this.#member ? 0 : OTHERS_LATER_MS)
     if (client.nowMs() < fromMs) return false
     const call = { contract: 'charts', call: 'completeErasure', args: { erasure: id } } as const
     try {

@@ -334,7 +334,7 @@ t.test('a message has the rights that its sender had and still has', LONG, async
   await decide('discard')
 })
 
-t.test("an applied message's key is destroyed after the delay", LONG, async (t) => {
+t.test("an applied message's key is destroyed when a later erasure is due", LONG, async (t) => {
   const { entry } = await entryOf(applied)
   await eventually(
     () => door.packNotes(entry.pack.pack),
