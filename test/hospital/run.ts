@@ -23,6 +23,9 @@ export async function runHospital(stories, options, say) {
     if (faults[number] === undefined) say(`story ${number}: ${text}`)
     faults[number] = [...(faults[number] ?? []), text]
   }
+  // Unlike the processes of a test, those of a long run gain from V8's best compiler.
+  if (messages > 2000)
+    process.env['STELE_NODE_FLAGS'] = process.env['STELE_NODE_FLAGS'].replace('--max-opt=2', '')
   if (options.without !== undefined)
     process.env['STELE_NODE_FLAGS'] +=
       ` --import=${new URL(`without.ts?${options.without}`, import.meta.url)}`
