@@ -5,7 +5,7 @@ import { Planner } from '../../interop/fhir/planner.ts'
 import { memorySpool } from '../../interop/fhir/resource-store.ts'
 import { packLevel } from '../../interop/fhir/spread.ts'
 import { WarningList } from '../../interop/fhir/warnings.ts'
-import type { Labeller } from '../../interop/labels/labeller.ts'
+import { forSentText, type Labeller } from '../../interop/labels/labeller.ts'
 import { applyUpdate } from '../../interop/updates/apply.ts'
 import { canonical, citedIds } from '../../interop/updates/elements.ts'
 import { digestOf, stateOf } from '../../interop/updates/state.ts'
@@ -79,7 +79,7 @@ export async function draftUpdate(
     ...sent.filter((each) => !isPatient(each)),
   ]
   const all = [...Map.groupBy([...resources, ...context], nameOf).values()].map(([first]) => first!)
-  const planned = plan(all, referenceOf, referenceOf(patient), labeller)
+  const planned = plan(all, referenceOf, referenceOf(patient), forSentText(labeller, sent))
   // The original holds all that was sent, also what the rules set aside.
   const sentLevel = sent
     .filter((each) => !isPatient(each) && view.known.has(nameOf(each)))

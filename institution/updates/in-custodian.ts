@@ -10,7 +10,7 @@ import { sha256Hex } from '../../primitives/hash.ts'
 import type { ImportRun } from '../import-run.ts'
 import { retry } from '../retry.ts'
 import { forgetStoredChart } from '../stored-chart.ts'
-import { decodeMessage, encodeMessage, UNKNOWN_LABELLER } from './messages.ts'
+import { decodeMessage, encodeMessage, passBytes, UNKNOWN_LABELLER } from './messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
 import type { Operations } from './serve.ts'
 
@@ -34,8 +34,9 @@ export async function inCustodian<Name extends keyof Operations>(
 ): Promise<Awaited<ReturnType<Operations[Name]>>> {
   const { run, subject, labelling = BUILT_IN } = asker
   const [{ parts }, { source, by, indexSoon }] = [run, run.options]
+  const pass = parts.client.signer().signer.sign(passBytes(subject))
   const ask = async (labeller: UpdateRequest['labeller']): Promise<unknown> => {
-    const request = encodeMessage({ operation, input, source, by, indexSoon, labeller })
+    const request = encodeMessage({ pass, operation, input, source, by, indexSoon, labeller })
     const response = await retry(parts.client, () => parts.door.update(subject, request))
     // With a custodian of an earlier release it runs here, where no stored record can be opened.
     return decodeMessage(

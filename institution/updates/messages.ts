@@ -9,7 +9,13 @@ import type { ImportRun } from '../import-run.ts'
 import type { StoredRecord } from '../record-import.ts'
 import type { RecordScope } from '../record-lookup.ts'
 
+/** What a writer signs with the operator key, because the custodian will use that key for it. */
+export const passBytes = (subject: Uint8Array): Uint8Array =>
+  Buffer.concat([Buffer.from('stele/custodian-update/v1\0'), subject])
+
 export interface UpdateRequest {
+  /** The signature of `passBytes`. It crosses only the socket. */
+  readonly pass: Uint8Array
   readonly operation: string
   readonly input: unknown
   readonly source: RecordScope['source']

@@ -6,11 +6,12 @@ import { createLabeller, type Labeller } from '../../interop/labels/labeller.ts'
 import { invariant } from '../../primitives/assert.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
+import { verify } from '../../primitives/signature.ts'
 import { ImportRun } from '../import-run.ts'
 import { applyMessage } from './apply-message.ts'
 import { applyConversions, isOutdated, type Update } from './apply-updates.ts'
 import { findLate, joinPatient, storeJoined } from './fhir-rules.ts'
-import { decodeMessage, encodeMessage, UNKNOWN_LABELLER } from './messages.ts'
+import { decodeMessage, encodeMessage, passBytes, UNKNOWN_LABELLER } from './messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
 import { settle } from './settle.ts'
 
@@ -34,7 +35,12 @@ export async function serveUpdate(
   request: Uint8Array,
 ): Promise<Uint8Array> {
   const asked = decodeMessage(request) as UpdateRequest
-  const { operation, input, source, by, indexSoon } = asked
+  const { pass, operation, input, source, by, indexSoon } = asked
+  const { publicKey } = parts.client.signer().signer
+  if (!(pass instanceof Uint8Array) || !verify(publicKey, passBytes(subject), pass)) {
+    const message = 'the writer and the custodian have different operator keys'
+    throw new SteleError({ code: 'CUSTODIAN_NOT_OPERATOR', message })
+  }
   invariant(Object.hasOwn(OPERATIONS, operation), 'the custodian knows the operation')
   const labeller = labellerOf(asked)
   if (labeller === undefined) return encodeMessage(UNKNOWN_LABELLER)

@@ -1,6 +1,6 @@
 /** Carries what was written in FHIR over to the other records of the chart, such as a cancellation. */
 import type { Naming } from '../../interop/fhir/names.ts'
-import type { Labeller } from '../../interop/labels/labeller.ts'
+import { forSentText, type Labeller } from '../../interop/labels/labeller.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { settleWritten } from '../../interop/updates/written.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -39,7 +39,12 @@ async function draftEffects(
     await view.all('Patient')
   const referenceOf = (each: Resource): string =>
     view.known.get(nameOf(each))?.fullUrl ?? nameOf(each)
-  const planned = plan([...resources, patient], referenceOf, referenceOf(patient), labeller)
+  const planned = plan(
+    [...resources, patient],
+    referenceOf,
+    referenceOf(patient),
+    forSentText(labeller, []),
+  )
   const digests = new Map(
     together.map((each) => [toHex(stored.find(scope, each).record), each.digest]),
   )

@@ -6,7 +6,7 @@ import type { LabelLists } from './lists.ts'
 import { ResourceScan, type FollowAttachment, type Judges } from './resource-scan.ts'
 import { SenderLabels } from './sender-labels.ts'
 import { Findings, type Confidentiality, type Verdict } from './verdict.ts'
-import { createWordFinder } from './words.ts'
+import { createWordFinder, type FindWords } from './words.ts'
 
 export type { FollowAttachment } from './resource-scan.ts'
 
@@ -28,10 +28,11 @@ export interface Labeller {
   judgeMissingAttachment(path: string): Verdict
 }
 
-const madeFrom = new WeakMap<Labeller, LabellerOptions>()
+const madeFrom = new WeakMap<Labeller, { options: LabellerOptions; judges: Judges }>()
 
 /** What makes the same labeller in another process. Undefined for one that a program wrote itself. */
-export const optionsOf = (labeller: Labeller): LabellerOptions | undefined => madeFrom.get(labeller)
+export const optionsOf = (labeller: Labeller): LabellerOptions | undefined =>
+  madeFrom.get(labeller)?.options
 
 export function createLabeller({
   minimum,
@@ -45,7 +46,28 @@ export function createLabeller({
     findWords,
   )
   const judges: Judges = { findCode, findWords, labels, unreadable }
-  const labeller: Labeller = {
+  const labeller = labellerWith(judges, minimum)
+  madeFrom.set(labeller, { options: { minimum, unreadable, lists }, judges })
+  return labeller
+}
+
+/**
+ * Applies the word lists only to texts that `sent` has. Whoever chooses the lists could otherwise
+ * spell out a stored text, prefix by prefix, from the labels of an update.
+ */
+export function forSentText(labeller: Labeller, sent: readonly JsonObject[]): Labeller {
+  const made = madeFrom.get(labeller)
+  if (!made?.options.lists?.some(({ words }) => words.length > 0)) return labeller
+  const [{ judges, options }, texts, builtIn] = [made, new Set<string>(), createWordFinder([])]
+  const collector = labellerWith({ ...judges, findWords: (text) => void texts.add(text) })
+  for (const each of sent) collector.judge(String(each['resourceType']), each)
+  const findWords: FindWords = (text, ...rest) =>
+    (texts.has(text) ? judges.findWords : builtIn)(text, ...rest)
+  return labellerWith({ ...judges, findWords }, options.minimum)
+}
+
+function labellerWith(judges: Judges, minimum?: Confidentiality): Labeller {
+  return {
     judge(resourceType, resource, follow) {
       const findings = new Findings(DIRECTORY_TYPES.has(resourceType) ? 'U' : 'N')
       if (minimum !== undefined) findings.add('minimum', '', minimum, { level: minimum })
@@ -68,6 +90,4 @@ export function createLabeller({
       return findings.toVerdict()
     },
   }
-  madeFrom.set(labeller, { minimum, unreadable, lists })
-  return labeller
 }

@@ -33,10 +33,12 @@ const labeller = createLabeller()
 const SODIUM = { 3: '2951-2^Sodium^LN' }
 
 let clock = 10
+const nextTime = () =>
+  `${new Date(Date.UTC(2024, 2, 1, 12, 0, clock++)).toISOString().replaceAll(/\D/g, '').slice(0, 14)}+0000`
 const newNumber = () => `${randomUUID()}^^^&2.999.40&ISO^MR`
 const message = (type, pid, ...segments) =>
   [
-    msh(type, `202403011200${clock++}+0000`, `${type.slice(0, 3)}|Birchfield`),
+    msh(type, nextTime(), `${type.slice(0, 3)}|Birchfield`),
     `PID|1||${pid.includes('|') ? pid : `${pid}||Okafor^Ife||19790402|F`}`,
     ...segments,
   ].join('\r')
@@ -125,6 +127,32 @@ t.test('no stored content comes back over the socket', LONG, async (t) => {
   t.notMatch(JSON.stringify(told), /Quince|6\.8125/)
   t.match(JSON.stringify(await search(account, 'Observation')), /Quince jam/, 'it was merged')
   t.match((await fhir(1, 'GET', `Patient/${toHex(account)}`)).text, /Quince Yard/)
+})
+
+t.test('an update needs the operator key', LONG, async (t) => {
+  const number = newNumber()
+  const { account } = await send(result(number, 'P', '4.1'))
+  const stranger = { ...hospital.client.signer(), signer: createSigner(randomBytes(32)) }
+  const client = { ...hospital.client, signer: () => stranger }
+  await t.rejects(send(result(number, 'F', '9.9'), { ...hospital, client }), {
+    details: { code: 'CUSTODIAN_NOT_OPERATOR' },
+  })
+  t.same(await values(account), [4.1])
+})
+
+t.test("a writer's word list judges what it sends, and not what is stored", LONG, async (t) => {
+  const number = newNumber()
+  const noted = (status, value) => `${result(number, status, value)}\rNTE|1||Quince jam`
+  const { account } = await send(noted('P', '4.1'))
+  const words = [{ words: ['quince'], level: 'V' }]
+  const options = { labeller: createLabeller({ lists: [{ codes: [], labels: [], words }] }) }
+  const levels = async (text) =>
+    (await put(text, options))
+      .filter(({ resourceType }) => resourceType === 'Observation')
+      .map(({ confidentiality }) => confidentiality)
+  t.same(await levels(result(number, 'F', '', { 11: 'U' })), ['N'])
+  t.match(JSON.stringify(await search(account, 'Observation')), /Quince jam/)
+  t.same(await levels(noted('C', '4.2')), ['V'])
 })
 
 t.test('a FHIR write reaches the records that depend on it, once', LONG, async (t) => {
