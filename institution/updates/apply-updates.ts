@@ -5,6 +5,7 @@ import { packLevel } from '../../interop/fhir/spread.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { registeredMs } from '../../interop/updates/patient.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { withAnswers } from '../answers.ts'
 import { collectionRule } from '../collection.ts'
 import { EarlierLabels } from '../earlier-labels.ts'
@@ -82,7 +83,7 @@ export function applyUpdates<Input>(
         const there = await new EarlierLabels(other.scope, parts).preview(own)
         own = own.map((each, at) => atLeast(each, packLevel(there[at]!)))
       }
-      const newestFirst = [...Map.groupBy(own, ({ name }) => name).values()].flatMap((versions) =>
+      const newestFirst = [...groupBy(own, ({ name }) => name).values()].flatMap((versions) =>
         versions.reverse(),
       )
       // Even with nothing to store, it finishes a relabelling that a crash cut short.

@@ -11,6 +11,7 @@ import { canonical, citedIds } from '../../interop/updates/elements.ts'
 import { digestOf, stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { latestVersion } from '../stored-chart.ts'
 import { atLeast, keyTagsOf, type CurrentChart } from './current-chart.ts'
 import type { SentConversion } from './messages.ts'
@@ -78,7 +79,7 @@ export async function draftUpdate(
     ...update.unchanged,
     ...sent.filter((each) => !isPatient(each)),
   ]
-  const all = [...Map.groupBy([...resources, ...context], nameOf).values()].map(([first]) => first!)
+  const all = [...groupBy([...resources, ...context], nameOf).values()].map(([first]) => first!)
   const planned = plan(all, referenceOf, referenceOf(patient), forSentText(labeller, sent))
   // The original holds all that was sent, also what the rules set aside.
   const sentLevel = sent

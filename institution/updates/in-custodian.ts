@@ -6,6 +6,7 @@ import type { LabellerOptions } from '../../interop/labels/labeller.ts'
 import { topicsOf } from '../../interop/labels/verdict.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { ImportRun } from '../import-run.ts'
 import { retry } from '../retry.ts'
@@ -67,7 +68,7 @@ function report({ run, sentAs }: Asker, response: UpdateResponse): void {
   }
   if (stored.length > 0) onProgress?.(stored.at(-1)![0].subject, stored.length, stored.length)
   for (const [each, version] of stored) onStored?.(each.subject, resourceOf(each), version)
-  for (const list of Map.groupBy(offered, ({ subject }) => toHex(subject)).values())
+  for (const list of groupBy(offered, ({ subject }) => toHex(subject)).values())
     onAccount?.(list[0]!.subject, list.map(resourceOf))
 }
 

@@ -4,6 +4,7 @@ import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { AFFECTING_TYPES, mayAffectOthers } from '../../interop/updates/written.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { withAnswers } from '../answers.ts'
 import type { Route } from '../import-routing.ts'
 import { ImportRun } from '../import-run.ts'
@@ -111,7 +112,7 @@ async function settleOthers(
     (each) => AFFECTING_TYPES.has(each.resourceType) && mayAffectOthers(jsonOf(each)),
   )
   // The writes of several callers may share a pack.
-  for (const causes of Map.groupBy(all, ({ by, mayChange }) =>
+  for (const causes of groupBy(all, ({ by, mayChange }) =>
     JSON.stringify([by, mayChange]),
   ).values()) {
     const [{ source, indexSoon }, { by = options.by, mayChange }] = [options, causes[0]!]

@@ -2,6 +2,7 @@
 import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { Hints, Spend } from '../conversion.ts'
+import { uuidOf } from '../uuid.ts'
 import { securityLabels } from './confidentiality.ts'
 import { identifier, identifierKey, spellingsOf, type Identifier } from './datatypes.ts'
 import { clearedPaths, toJson, type Element } from './json.ts'
@@ -109,12 +110,6 @@ function withSpellings(body: Element): Element {
   const [masterIdentifier, local] = spellingsOf(body['masterIdentifier'] as Identifier | undefined)
   const given = [body['identifier'], local].flat() as (Identifier | undefined)[]
   return { ...body, masterIdentifier, identifier: given.flatMap(spellingsOf) }
-}
-
-/** A UUID with the layout of version 5, from SHA-256. */
-export function uuidOf(text: string): string {
-  const hex = sha256Hex(Buffer.from(text))
-  return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, '$1-$2-5$3-8$4-$5')
 }
 
 export function facilityOf({ header }: Message): string {

@@ -1,4 +1,5 @@
 /** Recognizes an entry of a FHIR document in a later one, which usually gives it a new `fullUrl`. */
+import { groupBy } from '../../primitives/group-by.ts'
 import { identifiersOf, searchName } from '../fhir/search.ts'
 import { codeOf, msOf, textAt, timeOf, typeOf } from './elements.ts'
 import { EVENTS } from './keys.ts'
@@ -22,6 +23,6 @@ function namesOf(entry: Resource): string[] {
 /** For each entry, the names that no other entry of the document has. */
 export function businessNames(entries: readonly Resource[]): string[][] {
   const names = entries.map((each) => [...new Set(namesOf(each))])
-  const uses = Map.groupBy(names.flat(), (name) => name)
+  const uses = groupBy(names.flat(), (name) => name)
   return names.map((own) => own.filter((name) => uses.get(name)!.length === 1))
 }

@@ -2,7 +2,7 @@
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { Hints } from '../conversion.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
-import { uuidOf } from '../hl7v2/chart.ts'
+import { uuidOf } from '../uuid.ts'
 import { canonical, idOf, isEqual, numbersOf, textAt, timeOf, typeOf } from './elements.ts'
 import { mergeVersion, type Version } from './merge.ts'
 import { UPDATE_URI, type Stamp, type State } from './state.ts'

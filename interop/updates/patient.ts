@@ -1,5 +1,6 @@
 /** Merges what a source says about a patient into the stored Patient, field by field. */
 import { isDeepStrictEqual as isEqual } from 'node:util'
+import { groupBy } from '../../primitives/group-by.ts'
 import { asList, asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
 import { identifierKey, personOf } from '../fhir/person.ts'
 import { identifiersOf } from '../fhir/search.ts'
@@ -127,7 +128,7 @@ function fieldsOf(patient: JsonObject = {}): Map<string, JsonObject> {
     const name = key.replace(/^_/, '').replace(/^(deceased|multipleBirth).*/, '$1')
     fields.set(name, { ...fields.get(name), [key]: value })
   }
-  const phones = Map.groupBy(
+  const phones = groupBy(
     asList(patient['telecom']),
     (each) => PHONES[asObject(each)?.['use'] === 'work' ? 1 : 0],
   )

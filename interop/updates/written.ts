@@ -1,4 +1,5 @@
 /** What a resource that was written in FHIR means for the other records of its chart. */
+import { groupBy } from '../../primitives/group-by.ts'
 import { Draft } from './draft.ts'
 import { citedIds, idOf, msOf, textAt, typeOf } from './elements.ts'
 import { endDenials, isActive } from './lists.ts'
@@ -31,10 +32,14 @@ export async function settleWritten(
   view: ChartView,
 ): Promise<Update> {
   const draft = new Draft(view, [])
-  const causes = Object.groupBy(written.filter(mayAffectOthers), typeOf)
-  if (causes['AllergyIntolerance']) await endDenials(draft, [])
+  const causes = groupBy(written.filter(mayAffectOthers), typeOf)
+  if (causes.get('AllergyIntolerance')) await endDenials(draft, [])
   const { resources, warnings } = draft.finish()
-  const cancelled = await cancel(draft, causes['ServiceRequest'], causes['DiagnosticReport'])
+  const cancelled = await cancel(
+    draft,
+    causes.get('ServiceRequest'),
+    causes.get('DiagnosticReport'),
+  )
   return { resources: [...resources, ...cancelled], unchanged: [], warnings }
 }
 

@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
+import { build } from 'esbuild'
 import fc from 'fast-check'
 import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
@@ -30,6 +31,33 @@ t.test('stele/node has every name of the seven public paths', async (t) => {
       path,
     )
   }
+})
+
+t.test('what stele/node loads at once needs nothing that Node 20 lacks', async (t) => {
+  const { metafile } = await build({
+    entryPoints: ['node/index.ts'],
+    absWorkingDir: ROOT,
+    bundle: true,
+    write: false,
+    metafile: true,
+    format: 'esm',
+    platform: 'node',
+    packages: 'external',
+    conditions: ['stele-source'],
+    logLevel: 'silent',
+  })
+  const loaded = new Set(['node/index.ts'])
+  for (const file of loaded)
+    for (const { path, kind } of metafile.inputs[file]?.imports ?? [])
+      if (kind !== 'dynamic-import') loaded.add(path)
+  t.ok(loaded.has('institution/fhir-import.ts'))
+  t.notOk(loaded.has('@medplum/core'), 'it needs the global WebSocket')
+  const newer = /(?:Map|Object)\.groupBy\(|Promise\.withResolvers|Array\.fromAsync/
+  const isNewer = (file) => newer.test(readFileSync(join(ROOT, file), 'utf8'))
+  t.strictSame(
+    [...loaded].filter((file) => file in metafile.inputs && isNewer(file)),
+    [],
+  )
 })
 
 t.test('Argon2id in JavaScript gives the bytes of the native one', async (t) => {
