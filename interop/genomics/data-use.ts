@@ -1,4 +1,5 @@
 /** Use limits in the terms of GA4GH's Data Use Ontology (DUO), and whether they allow a use. */
+import { groupBy } from '../../primitives/group-by.ts'
 import { genomicsError, quote } from './errors.ts'
 
 /** Shorthand → DUO number. */
@@ -110,7 +111,7 @@ const nameOf = (term: string): string => term.split('=', 1)[0]!
 export function allowsUse(limits: readonly string[], use: DataUse, nowMs: number): boolean {
   const today = new Date(nowMs).toISOString().slice(0, 10)
   let isPermitted = false
-  for (const [name, terms] of Map.groupBy(limits, nameOf)) {
+  for (const [name, terms] of groupBy(limits, nameOf)) {
     const values = terms.map((term) => term.slice(name.length + 1))
     if (!Object.hasOwn(COVERS, name)) {
       if (!meets(name, values, use, today)) return false
