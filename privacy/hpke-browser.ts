@@ -1,14 +1,7 @@
 /** The functions of hpke-native.ts, on Web Crypto. */
-import { Aes256Gcm, CipherSuite, DhkemX25519HkdfSha256, HkdfSha256, HpkeError } from '@hpke/core'
 import { x25519 } from '@noble/curves/ed25519.js'
 import { concatBytes } from '../primitives/bytes.ts'
 import { plainBytes } from './web-crypto.ts'
-
-const suite = new CipherSuite({
-  kem: new DhkemX25519HkdfSha256(),
-  kdf: new HkdfSha256(),
-  aead: new Aes256Gcm(),
-})
 
 export const publicKeyOf = (secretKey: Uint8Array): Uint8Array => x25519.getPublicKey(secretKey)
 
@@ -17,6 +10,7 @@ export async function sealBase(
   info: Uint8Array,
   plaintext: Uint8Array,
 ): Promise<Uint8Array | undefined> {
+  const { suite, HpkeError } = await import('./hpke-suite.ts')
   try {
     const recipientPublicKey = await suite.kem.deserializePublicKey(plainBytes(publicKey))
     const { enc, ct } = await suite.seal(
@@ -35,6 +29,7 @@ export async function openBase(
   info: Uint8Array,
   sealed: Uint8Array,
 ): Promise<Uint8Array | undefined> {
+  const { suite, HpkeError } = await import('./hpke-suite.ts')
   const recipientKey = await suite.kem.deserializePrivateKey(plainBytes(secretKey))
   const enc = plainBytes(sealed.subarray(0, suite.kem.encSize))
   const ciphertext = plainBytes(sealed.subarray(enc.length))
