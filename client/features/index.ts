@@ -2,6 +2,7 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import {
   changeId,
+  FEATURES,
   featureKeys,
   featureRow,
   featureVoteRow,
@@ -40,6 +41,15 @@ export async function getFeature(
 ): Promise<FeatureRow | undefined> {
   const key = featureKeys.features(feature)
   return (await provenPolicyRows(client, [key], options))(featureRow, key)
+}
+
+/** The features that are switched on. Throws `UPGRADE_VOTE_MISSING`. */
+export async function listFeaturesOn(
+  client: Client,
+  options: SignedOptions = {},
+): Promise<Feature[]> {
+  const read = await provenPolicyRows(client, FEATURES.map(featureKeys.features), options)
+  return FEATURES.filter((feature) => read(featureRow, featureKeys.features(feature))?.on)
 }
 
 /** Throws `FEATURE_OFF`. */

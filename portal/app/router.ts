@@ -1,6 +1,7 @@
 /** Routes by the URL's fragment. A URL never holds a name, an id or anything else of a patient. */
 import type { ComponentType } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import type { Feature } from 'stele/portal'
 import type { IconName } from '../ui/icon.tsx'
 import type { Session } from './session.ts'
 
@@ -11,6 +12,8 @@ export interface Route {
   readonly isFor?: (session: Session) => boolean
   /** Lists it in the navigation. On a phone, those after the first four go under "More". */
   readonly menu?: { readonly label: string; readonly icon: IconName; readonly order: number }
+  /** The navigation leaves it out while this feature is off. Its address still opens it. */
+  readonly feature?: Feature
   readonly load: () => Promise<{ readonly default: ComponentType }>
 }
 

@@ -11,7 +11,12 @@ export type MenuItem = NonNullable<Route['menu']> & { readonly path: string }
 /** A phone's bar has room for these and "More". */
 export const BAR_ITEMS = 4
 
+const isOn = ({ features }: Session, feature: Route['feature']): boolean =>
+  feature === undefined || (features?.includes(feature) ?? true)
+
 export const menuOf = (session: Session): MenuItem[] =>
-  ROUTES.flatMap(({ path, menu, isFor }) =>
-    menu !== undefined && isFor?.(session) === true ? [{ ...menu, path }] : [],
+  ROUTES.flatMap(({ path, menu, isFor, feature }) =>
+    menu !== undefined && isFor?.(session) === true && isOn(session, feature)
+      ? [{ ...menu, path }]
+      : [],
   ).sort((a, b) => a.order - b.order)

@@ -3,8 +3,8 @@ import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import { createClient } from 'stele'
 import type { Account, Client, Wallet } from 'stele'
-import { errorCode, provenStanding } from 'stele/portal'
-import type { Role, Standing } from 'stele/portal'
+import { errorCode, listFeaturesOn, provenStanding } from 'stele/portal'
+import type { Feature, Role, Standing } from 'stele/portal'
 import { text } from '../text/common.ts'
 import type { Network } from './network.ts'
 
@@ -34,6 +34,8 @@ export interface Session extends OpenWallet {
   /** Empty for staff. */
   readonly patientAccounts: readonly OwnAccount[]
   readonly staff: OwnAccount | undefined
+  /** The optional features that were on at sign-in. Undefined if that could not be read. */
+  readonly features: readonly Feature[] | undefined
   /** What a patient reads about a request, apart from its reason. */
   readonly details: { readonly who: string; readonly device: string }
 }
@@ -68,7 +70,17 @@ export async function openSession(network: Network, opened: OpenWallet): Promise
     ...opened,
     patientAccounts: accounts.filter(({ kind }) => kind === 'patient'),
     staff: accounts.find(({ kind }) => kind !== 'patient'),
+    features: await featuresFor(accounts.find(({ suspended }) => !suspended)?.client),
     details: { who: opened.name, device: text.device },
+  }
+}
+
+async function featuresFor(client: Client | undefined): Promise<Session['features']> {
+  try {
+    return client && (await listFeaturesOn(client))
+  } catch (error) {
+    // A menu with too many items must not stop a sign-in. Each screen asks again, and shows the error.
+    return errorCode(error) === 'UPGRADE_VOTE_MISSING' ? [] : undefined
   }
 }
 

@@ -6,12 +6,14 @@ export const routes: readonly Route[] = [
   {
     path: '/bills',
     isFor: isPatient,
+    feature: 'claims',
     menu: { label: text.bills, icon: 'inbox', order: 54 },
     load: () => import('./bills.tsx'),
   },
   {
     path: '/claims',
     isFor: ({ staff }) => ['administrator', 'clerk', 'payer'].includes(staff?.role ?? ''),
+    feature: 'claims',
     menu: { label: text.claims, icon: 'inbox', order: 270 },
     load: () => import('./staff.tsx'),
   },

@@ -6,12 +6,14 @@ export const routes: readonly Route[] = [
   {
     path: '/coins',
     isFor: isPatient,
+    feature: 'coin',
     menu: { label: text.coins, icon: 'coin', order: 52 },
     load: () => import('./own.tsx'),
   },
   {
     path: '/fees',
     isFor: ({ staff }) => staff?.role === 'administrator' || staff?.role === 'clerk',
+    feature: 'coin',
     menu: { label: text.coins, icon: 'coin', order: 260 },
     load: () => import('./staff.tsx'),
   },

@@ -7,12 +7,14 @@ export const routes: readonly Route[] = [
   {
     path: '/medicines',
     isFor: isPatient,
+    feature: 'drugs',
     menu: { label: text.medicines, icon: 'pill', order: 56 },
     load: () => import('./own.tsx'),
   },
   {
     path: '/drugs',
     isFor: ({ staff }) => hasDrugRole('handle', staff?.role),
+    feature: 'drugs',
     menu: { label: text.drugs, icon: 'pill', order: 280 },
     load: () => import('./staff.tsx'),
   },

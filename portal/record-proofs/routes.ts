@@ -6,6 +6,7 @@ export const routes: readonly Route[] = [
   {
     path: '/proofs',
     isFor: isPatient,
+    feature: 'credentials',
     menu: { label: text.proofs, icon: 'check', order: 48 },
     load: () => import('./make.tsx'),
   },

@@ -2,9 +2,9 @@
 import type { Trace, Verdict, Verification } from 'stele/portal'
 
 export const text = {
-  title: 'Medicines',
+  title: 'Check a medicine',
   lead: 'Check that a medicine is real, and see if the maker has called one back.',
-  off: 'Your hospitals do not track medicines here yet.',
+  off: 'Checking medicine boxes is switched off. Your medicines are in your records.',
   check: 'Check a box',
   code: 'Code on the box',
   codeHint:

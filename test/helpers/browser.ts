@@ -128,6 +128,12 @@ export const see = (page, words) => page.getByText(words).first().waitFor()
 /** Resolves once the portal has left the old screen, so that the next step cannot find that one. */
 export const goTo = (page, path) => page.evaluate(changeFragment, path)
 
+/** The links of a patient's menu that lead to optional features. */
+export async function optionalMenuItems(page) {
+  const links = await page.locator('nav.menu a').evaluateAll((all) => all.map(({ hash }) => hash))
+  return links.filter((link) => /^#\/(?:proofs|coins|bills|medicines)$/.test(link))
+}
+
 /** Runs in the page. The portal's listener was added earlier, so it has run before this one. */
 async function changeFragment(path) {
   const before = location.href

@@ -14,7 +14,7 @@ import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { checkScreen, goTo, signInAs, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, goTo, signInAs, startBrowser, optionalMenuItems } from '../helpers/browser.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { spawnStele } from '../helpers/stele.ts'
@@ -93,6 +93,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     const total = sizes.reduce((sum, size) => sum + size)
     t.ok(total <= 150_000, `Home loads ${total} bytes of compressed script`)
     await checkScreen(t, page, 'home-empty')
+    t.same(await optionalMenuItems(page), [], 'the menu hides the features that are off')
     for (const [path, heading, words] of [
       ['/sharing', 'Sharing', 'You are not sharing with anyone'],
       ['/activity', 'Activity', 'Nobody else has asked for your records'],

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { captureEvents, dispenseDrug, recallLot } from '../../../client/portal/index.ts'
 import { registerProduct, setReorderLevel } from '../../../client/portal/index.ts'
-import { checkScreen, DESKTOP, goTo, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, signInAs, optionalMenuItems } from '../../helpers/browser.ts'
 
 const gtin = '09521004000014'
 const REASON = 'Some vials have <b>glass</b> in them.'
@@ -46,6 +46,7 @@ export async function drugSteps(t, network, openDevice) {
   await Promise.all([signInAs(phone, 'Ana Silva'), signInAs(office, 'Adler')])
   await goTo(phone, '/medicines')
   await see(phone, 'None of the medicines')
+  t.same(await optionalMenuItems(phone), ['#/proofs', '#/coins', '#/bills', '#/medicines'])
   await check(phone, 'Code on the box', 'aspirin', 'We could not read that code')
   await check(phone, 'Code on the box', `(01)${gtin}(10)LOT-X(21)A1`, 'This may be a fake')
   await check(phone, 'Code on the box', code, 'Your pharmacy gave this box to you')
