@@ -1,6 +1,7 @@
 /** The entry `stele/summary`: a chart's reconciled summary, and the words for its single records. */
 export { summarize, summarizeChart } from './summarize.ts'
 export { loadUnits } from './units.ts'
+export { bundleEntries, ipsOf, ipsOfChart, type IpsOptions } from './ips.ts'
 export type { Entry } from './links.ts'
 export type { Convert } from './quantities.ts'
 export type { Allergy, Conflict, Fact, Medicine, Result, Source, Summary } from './types.ts'

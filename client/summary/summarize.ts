@@ -17,7 +17,7 @@ export const isSummarized = (entry: Entry): boolean =>
   isCited(entry) || (TYPES.test(typeOf(entry)) && !isDeviceData(entry))
 
 /** A report may hold its results inside itself. */
-function withContained(entry: Entry): Entry[] {
+export function withContained(entry: Entry): Entry[] {
   if (typeOf(entry) !== 'DiagnosticReport') return [entry]
   const effectiveDateTime = textAt(entry.json, 'effectiveDateTime', 'issued')
   const inner = valuesAt(entry.json, 'contained').map((each) => ({
