@@ -60,7 +60,7 @@ function stepWords(dosage: Json): string {
   const timing = timingWords(objectOf(dosage['timing']))
   const way = lookUp(words.routes, codesOf(route)[0] ?? '') ?? lowered(conceptOrCode(route))
   const limits = ['Period', 'Administration'].map((per) => valueWords(dosage[`maxDosePer${per}`]))
-  const size = /^[\d.]+$/.test(dose) ? words.bare(dose) : dose
+  const size = /^[\d.,]+$/.test(dose) ? words.bare(dose) : dose
   const parts = [
     joined([size, unless(rate, words.at), timing]).replace(/,$/, ''),
     way.replace(/ route(?: of administration)?$/i, ''),

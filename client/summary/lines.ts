@@ -11,8 +11,9 @@ import { text } from './words.ts'
 /** Their codes name one thing each. A code of ICD or ATC, or a hospital's own, may cover many. */
 const EXACT = /^http:\/\/(?:loinc\.org|snomed\.info|www\.nlm\.nih\.gov)/
 /** "Unknown", "other", "allergy to drug", a class of ATC and the like. */
-const VAGUE =
-  /NullFlavor|data-absent|atc\|.{0,6}$|\|(?:unk|oth|other|misc|0|261665006|74964007|416098002|419199007|414285001|419511003|64572001|410942007|105590001)$/i
+const VAGUE_CODES = `unk oth other misc 0 261665006 74964007 416098002 419199007 414285001 419511003
+  64572001 410942007 105590001`.replaceAll(/\s+/g, '|')
+const VAGUE = new RegExp(String.raw`NullFlavor|data-absent|atc\|.{0,6}$|\|(?:${VAGUE_CODES})$`, 'i')
 
 const codingsOf = ({ concept }: Reading): Fact['codes'] =>
   valuesAt(concept, 'coding').flatMap((coding) => {
@@ -92,7 +93,8 @@ export function recordWords(reading: Reading): string {
 
 export function factOf(lead: Reading, all: readonly Reading[], line = recordWords(lead)): Fact {
   const [{ kind, date, flags }, records] = [lead, all.map(sourceOf)]
-  return { text: line, kind, name: nameOf(lead), codes: codingsOf(lead), date, flags, records }
+  const [name, codes] = [nameOf(lead), codingsOf(lead)]
+  return { text: line, kind, name, codes, date, flags, remarks: [], records }
 }
 
 export function conflictOf(kind: Conflict['kind'], one: Reading, others: Reading[]): Conflict {

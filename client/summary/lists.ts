@@ -88,7 +88,7 @@ function lineOf({ lead, current, all, isDisputed }: Thing, value: string, more: 
   const flags = firstOfEach([...dangers, ...own], (flag) => flag.words)
   const also = [aliases[0] ? words.aliases(aliases) : '', isDisputed ? words.disputed : '']
   const line = joined([joined([name, value], ': '), flagWords(flags), ...more, ...also], '; ')
-  return { ...factOf(lead, all, line), name, flags }
+  return { ...factOf(lead, all, line), name, flags, remarks: distinct([...more, ...also]) }
 }
 
 /** The worst that any source has recorded counts. */
@@ -126,7 +126,9 @@ function problemOf(thing: Thing): Fact {
   const onsets = thing.current.map(({ json }) => textAt(json, 'onsetDateTime', 'onsetPeriod.start'))
   const [[onset], { json, date }] = [distinct(onsets).sort(), thing.lead]
   const when = onset ? words.since(dateWords(onset)) : date && words.dated(dateWords(date))
-  return lineOf(thing, conceptWords(json!['severity']), [when])
+  const severity = conceptWords(json!['severity'])
+  const fact = lineOf(thing, severity, [when])
+  return { ...fact, remarks: distinct([severity, ...fact.remarks]) }
 }
 
 export function addLists(readings: readonly Reading[], nowMs: number, summary: Summary): void {

@@ -1,5 +1,5 @@
 /** Whether Patient resources agree on who it is, and the heading that they give together. */
-import { distinct, joined, textAt, textsAt, valuesAt } from './json.ts'
+import { distinct, joined, lookUp, textAt, textsAt, valuesAt } from './json.ts'
 import type { PatientLine } from './types.ts'
 import { dateWords, DAY_MS, foldedWords, personName, writtenMs } from './values.ts'
 import { text } from './words.ts'
@@ -49,6 +49,9 @@ function ageWords(birthDate: string, atMs: number): string {
   return months >= 2 ? age(months, 'month') : age(Math.floor((atMs - +born) / DAY_MS), 'day')
 }
 
+export const sexWords = (sex: string): string =>
+  sex.replaceAll(/\w+/g, (code) => lookUp(text.summary.sexes, code) ?? code)
+
 /** The fullest details count. A death in any of `all` does too, merged duplicates included. */
 export function patientOf(people: unknown[], nowMs: number, all = people): PatientLine {
   const fullest = (texts: string[]): string => texts.sort((a, b) => b.length - a.length)[0] ?? ''
@@ -59,14 +62,15 @@ export function patientOf(people: unknown[], nowMs: number, all = people): Patie
     (valuesAt(all, 'deceasedBoolean').includes(true) ? '' : null)
   const isOwn = (id: unknown): boolean => /^(?:MR|PI|)$/.test(textAt(id, 'type.coding.code'))
   const numbers = distinct(textsAt(valuesAt(people, 'identifier').filter(isOwn), 'value'))
+  const age = ageWords(birthDate, deathDate === null ? nowMs : writtenMs(deathDate))
   const parts = [
     name,
     deathDate === null ? '' : text.summary.died(dateWords(deathDate)),
-    ageWords(birthDate, deathDate === null ? nowMs : writtenMs(deathDate)),
-    sex,
+    age,
+    sexWords(sex),
     birthDate && text.summary.born(dateWords(birthDate)),
     numbers.length > 0 ? text.summary.numbers(numbers.join(', ')) : '',
   ]
   const line = joined(parts, ', ') || text.summary.nobody
-  return { text: line, name, sex, birthDate, numbers, deathDate, records: [] }
+  return { text: line, name, age, sex, birthDate, numbers, deathDate, records: [] }
 }

@@ -67,18 +67,21 @@ function resultOf(all: readonly Reading[], summary: Summary, convert?: Convert):
   )
   const range = distinct(ranges).join(', ')
   const why = flagWords(top.flags.filter(({ negates }) => negates)) || top.value || words.noValue
+  const remarks = distinct([
+    ...others.map((each) => words.also(`${sourceOf(each).text} ${placeOf(each)}`)),
+    isTopLost ? words.newer(whenOf(top), why) : '',
+  ])
   const parts = [
     joined([focusOf(lead), nameOf(lead), value], ': '),
     flagWords(lead.flags.filter(({ code }) => code !== 'other-subject')),
     range && text.range(range),
     trend ? words.trends[trend] : '',
     whenOf(lead),
-    ...others.map((each) => words.also(`${sourceOf(each).text} ${placeOf(each)}`)),
-    isTopLost ? words.newer(whenOf(top), why) : '',
+    ...remarks,
   ]
   const isAbnormal = tied.some((each) => hasFlag(each, 'abnormal'))
   const fact = factOf(lead, all, joined(parts, '; '))
-  return [{ ...fact, value, quantity, range, isAbnormal, trend, earlier }]
+  return [{ ...fact, remarks, value, quantity, range, isAbnormal, trend, earlier }]
 }
 
 /** Abnormal results come first, and then the newest. */

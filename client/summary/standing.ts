@@ -12,7 +12,11 @@ const DENIALS = Object.entries({
   food: /^(?:429625007|nkfa|no (?:known )?food allerg(?:y|ies))$/,
   environment: /^(?:428607008|nkea|no (?:known )?environmental allerg(?:y|ies))$/,
   latex: /^(?:1003774007|716184000|no (?:known )?latex allergy)$/,
-  any: /^(?:716186003|160244002|160245001|787481004|nka|n(?:one|il)(?: known)?|(?:no|denies) (?:known |current |active )*(?:allerg(?:y|ies)|medications?|problems(?: or disability)?)(?: known)?)$/,
+  any: new RegExp(
+    '^(?:716186003|160244002|160245001|787481004|nka|n(?:one|il)(?: known)?|' +
+      '(?:no|denies) (?:known |current |active )*' +
+      '(?:allerg(?:y|ies)|medications?|problems(?: or disability)?)(?: known)?)$',
+  ),
   nothing: /^no (?:\w+ info|information(?: about .*)?)$/,
 })
 

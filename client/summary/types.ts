@@ -26,6 +26,8 @@ export interface Fact extends Line {
   readonly codes: readonly { readonly system: string; readonly code: string }[]
   readonly date: string
   readonly flags: readonly Flag[]
+  /** What the `text` of a current line says beyond its other fields. */
+  readonly remarks: readonly string[]
 }
 
 export interface Allergy extends Fact {
@@ -61,6 +63,8 @@ export interface Conflict extends Line {
 
 export interface PatientLine extends Line {
   readonly name: string
+  /** In words, now or at death. */
+  readonly age: string
   readonly sex: string
   readonly birthDate: string
   readonly numbers: readonly string[]

@@ -5,7 +5,7 @@ import { isObject, joined, listOf, lookUp, objectOf, textAt, textOf, textsAt } f
 import type { Json } from './json.ts'
 
 /** 0.004 must not become 0, and 1125 must not look like 1.125 to a reader of decimal commas. */
-const NUMBER = new Intl.NumberFormat(text.locale, {
+const NUMBER = new Intl.NumberFormat('en', {
   useGrouping: false,
   maximumFractionDigits: 2,
   maximumSignificantDigits: 4,
@@ -31,7 +31,7 @@ export function humanize(name: string): string {
 }
 
 export const numberWords = (value: unknown): string =>
-  typeof value === 'number' ? NUMBER.format(value) : textOf(value)
+  typeof value === 'number' ? NUMBER.format(value).replace('.', text.decimalSign) : textOf(value)
 
 /** The clock time as written, taken as UTC, so that no reader's time zone moves the day. */
 export function writtenMs(date: string): number {

@@ -7,7 +7,7 @@ const codes = (list: string): Readonly<Record<string, string>> =>
   Object.fromEntries(list.split(/,\s+/).map((each) => each.split(/ (.*)/, 2)))
 
 export const text = {
-  locale: 'en-GB',
+  decimalSign: '.',
   months: 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' '),
   file: 'File',
   yes: 'Yes',
@@ -27,6 +27,15 @@ export const text = {
   died: 'Has died',
   modified: 'Has a note that changes its meaning',
   statuses: {
+    active: 'Active',
+    completed: 'Completed',
+    stopped: 'Stopped',
+    cancelled: 'Cancelled',
+    draft: 'Draft',
+    amended: 'Amended',
+    corrected: 'Corrected',
+    remission: 'Remission',
+    'in-progress': 'In progress',
     'entered-in-error': 'Entered by mistake',
     refuted: 'Ruled out',
     'not-done': 'Not done',
@@ -65,6 +74,7 @@ export const text = {
     AllergyIntolerance: 'Allergy',
     Binary: 'File',
     Claim: 'Insurance claim',
+    Condition: 'Condition',
     Coverage: 'Insurance',
     DiagnosticReport: 'Test report',
     DocumentReference: 'Document',
@@ -78,6 +88,7 @@ export const text = {
     Observation: 'Result',
     Patient: 'Personal details',
     Practitioner: 'Health worker',
+    Procedure: 'Procedure',
     ServiceRequest: 'Request for care',
   },
   systems: codes(`http://loinc.org LOINC, http://snomed.info/sct SNOMED CT,
@@ -132,6 +143,7 @@ export const text = {
   summary: {
     nobody: 'No personal details',
     age: (n: number, unit: 'day' | 'month' | 'year'): string => some(String(n), unit),
+    sexes: codes('female female, male male, other other'),
     born: (day: string): string => `born ${day}`,
     died: (day: string): string => (day ? `DIED ${day}` : 'DIED, date not recorded'),
     numbers: (numbers: string): string => `no. ${numbers}`,
@@ -163,4 +175,13 @@ export const text = {
       value: 'One result has different values',
     },
   },
+}
+
+export type ChartWords = typeof text
+
+/** Sets the language of all later readings in this page or process. Records keep their own words. */
+export function setChartWords({ dosage, summary, ...rest }: ChartWords): void {
+  Object.assign(text, rest)
+  Object.assign(text.dosage, dosage)
+  Object.assign(text.summary, summary)
 }

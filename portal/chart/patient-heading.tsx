@@ -1,0 +1,60 @@
+/** Who the patient is, and their allergies. It stays in view, and needs no session. */
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { chartWords, dateWords, joined, sexWords, type Summary } from 'stele/summary'
+import { text } from '../text/summary.ts'
+import './language.ts'
+import './summary.css'
+
+/** What fits two lines of a phone. The first entry is always shown in full. */
+const CHARACTERS = { allergies: 60, numbers: 36 }
+
+function Shortened({
+  all,
+  room,
+}: {
+  readonly all: readonly string[]
+  readonly room: number
+}): JSX.Element {
+  const [isOpen, setOpen] = useState(false)
+  const first = all.filter((_, at) => at === 0 || all.slice(0, at + 1).join().length <= room)
+  return (
+    <>
+      <bdi>{(isOpen ? all : first).join(', ')}</bdi>{' '}
+      {first.length < all.length && (
+        <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          {isOpen ? text.fewer : text.andMore(all.length - first.length)}
+        </button>
+      )}
+    </>
+  )
+}
+
+export function PatientHeading(props: {
+  readonly summary: Summary
+  /** Shown if the records name nobody. */
+  readonly fallback?: string | undefined
+  readonly isLoading?: boolean | undefined
+}): JSX.Element {
+  const { patient, allergies } = props.summary
+  const { name, age, sex, birthDate, numbers, deathDate } = patient
+  const words = chartWords.summary
+  const names = allergies.filter(({ risk }) => risk !== 'denial').map((each) => each.name)
+  const labelled = numbers.map((each, at) => (at === 0 ? words.numbers(each) : each))
+  return (
+    <div class="patient" role="group" aria-label={text.patient}>
+      <div class="patient-identity">
+        <h2>{name || props.fallback || words.nobody}</h2>
+        {deathDate !== null && <strong>{words.died(dateWords(deathDate))}</strong>}
+        <p>{joined([age, sexWords(sex), birthDate && words.born(dateWords(birthDate))], ' · ')}</p>
+        <p class="patient-numbers">
+          <Shortened all={labelled} room={CHARACTERS.numbers} />
+        </p>
+      </div>
+      <p class={`patient-allergies ${names.length > 0 ? 'danger' : 'warning'}`}>
+        <b>{text.allergiesLabel}</b> <Shortened all={names} room={CHARACTERS.allergies} />{' '}
+        {props.isLoading ? <i>{text.unfinished}</i> : names.length === 0 && text.allergiesUnknown}
+      </p>
+    </div>
+  )
+}
