@@ -1,0 +1,61 @@
+/** Adding a document, and reporting a wrong record. `writing-staff.ts` has the words for staff. */
+export const text = {
+  uploadLead: 'Add a letter or a test result that you have. Readers see that it came from you.',
+  notWatched: 'Nobody is told when you add it. If you need care, call your doctor.',
+  keptAt: 'Which hospital should keep it?',
+  title: 'Title',
+  date: 'Date on the document (optional)',
+  files: 'Files or photos',
+  filesHint: (files: number, megabytes: number): string =>
+    `PDF, photos or text. Add one for each page: up to ${files} files, and ${megabytes} MB in all.`,
+  remove: 'Remove',
+  removeFile: (name: string): string => `Remove ${name}`,
+  save: 'Add to my records',
+  saving: 'Saving… A large file can take a few minutes.',
+  saved: 'The document is saved.',
+  savedSensitive:
+    'It is marked as sensitive, because of what it says or because we cannot read pictures. Only people who may see sensitive records can open it.',
+  seeRecords: 'See my records',
+  another: 'Add another',
+  needsTitle: 'Give the document a title.',
+  needsContent: 'There is nothing to save yet.',
+  futureDate: 'Check the date. It cannot be in the future.',
+  unreadableFile: 'We could not read a file on this device. Remove it, and choose it again.',
+  problems: {
+    DOCUMENT_TYPE_REFUSED: 'A file is empty, or of a kind that we cannot take. Save it as a PDF.',
+    GATEWAY_TOO_LARGE: 'These files are too large or too many. Add them in smaller parts.',
+    DOCUMENT_LIMIT_REACHED:
+      'You have added as much as this hospital takes in a year. Ask it to add this for you.',
+    DOCUMENT_REMOVED: 'This document was saved before, and has since been removed.',
+    DOCUMENT_NO_CHART: 'This hospital has no open chart to put it in. Nothing was saved.',
+    COLLECTION_REFUSED:
+      'A privacy choice on this chart forbids the hospital to keep such a record. Nothing was saved.',
+    IMPORT_CHART_FULL: 'This chart is full. Nothing was saved.',
+    REPORT_LIMIT_REACHED: 'You have sent many reports. Please call the hospital about this one.',
+    GATEWAY_NOT_FOUND: 'This hospital cannot do that here. Please call it.',
+  },
+
+  report: 'Report a mistake',
+  reportLead: (place: string): string =>
+    `This goes to the records office and the privacy officer of ${place}. They get your name and what you write here, but not the record. If it is urgent, call your doctor.`,
+  about: 'Which record',
+  reason: 'What is wrong?',
+  reasons: {
+    incorrect: 'Something in it is not right',
+    outdated: 'It is no longer true',
+    'not-mine': 'It is about someone else',
+    duplicate: 'It is there twice',
+  },
+  message: 'What should it say?',
+  keepPrivate: 'Only the privacy officer may read this',
+  keepPrivateHint: 'This is always so for a sensitive record.',
+  send: 'Send report',
+  sent: 'Your report is sent. The answer will be under Corrections.',
+  seeReports: 'See my reports',
+  reportsLead: 'To report a mistake, open the record and choose “Report a mistake”.',
+  noReports: 'You have no reports here',
+  sentOn: (date: string): string => `Sent on ${date}`,
+  waiting: 'Waiting for an answer',
+  outcomes: { accepted: 'The hospital agrees', declined: 'The record stays as it is' },
+  answeredBy: (name: string, date: string): string => `${name} answered on ${date}:`,
+}
