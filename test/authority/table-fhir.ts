@@ -187,6 +187,8 @@ async function* records(scene) {
       `/fhir/Patient/${id}/$everything?_type=Patient`,
       named,
     )
+  for (const method of ['GET', 'POST'])
+    yield route(`${method} /fhir/Patient/:id/$summary`, `/fhir/Patient/${id}/$summary`, named)
   yield route('GET /fhir/Patient/:id/$conflicts', `/fhir/Patient/${id}/$conflicts`, {
     secret: ['resourceType', 'grantee'],
   })

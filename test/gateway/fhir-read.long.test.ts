@@ -17,6 +17,7 @@ import { gatewayKeyOf } from '../../gateway/gateway.ts'
 import { createLogger } from '../../host/logger.ts'
 import { readText } from '../../host/yaml.ts'
 import { enrol } from '../../institution/enrolment.ts'
+import { bundleEntries, loadUnits, summarize, summarizeChart } from '../../client/summary/index.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
 import { importFile } from '../../institution/file-import.ts'
@@ -259,6 +260,7 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
 
   await t.test('scopes limit searches, includes and $everything', SLOW, async (t) => {
     t.equal((await get(1, `Encounter?${mine}`, tokens.narrow)).status, 403)
+    t.equal((await get(1, `Patient/${ida.id}/$summary`, tokens.narrow)).status, 403)
     const included = await get(
       1,
       `Observation?${mine}&_include=Observation:encounter`,
@@ -298,7 +300,7 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
   ]
   const patientChecks = (t) =>
     Promise.all([
-      ...['', '/$everything', '/_history'].map((end) =>
+      ...['', '/$everything', '/$summary', '/_history'].map((end) =>
         sameAsAbsent(t, `Patient/@${end}`, ida.id, 404),
       ),
       ...searches.map((path) => sameAsAbsent(t, path, ida.id, 200)),
@@ -329,6 +331,9 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
       t.same(years(await get(2, `Observation?code=${CODES}|mass`)), ['2022', '2021'])
       t.equal(nextOf(await get(2, `Observation?${mine}&_count=3&_sort=date`)), undefined)
       await recordChecks(t, secret)
+      const summary = await get(2, `Patient/${ida.id}/$summary`)
+      t.match(summary.text, '2021-05-01')
+      t.notMatch(summary.text, /2024-05-01|May 2024/, 'the summary lacks the withheld result')
       const all = await get(2, `Patient/${ida.id}/$everything`)
       const types =
         'Patient DocumentReference Encounter Observation Observation Observation Practitioner'
@@ -454,6 +459,14 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
         'every reference resolves in the bundle',
       )
       t.same(resources(await get(1, `Patient/${patient.id}/$everything`)), resources(all))
+
+      const options = { nowMs: Date.now(), convert: await loadUnits() }
+      const lists = ({ allergies, medicines, problems, results }) =>
+        [allergies, medicines, problems, results].map((list) => list.map((one) => one.name).sort())
+      const { json } = await get(2, `Patient/${patient.id}/$summary`)
+      const own = lists(summarizeChart(stored.resources, options))
+      t.ok(own[3][0])
+      t.same(lists(summarize(bundleEntries(json, 'gateway'), options)), own, '$summary')
     })
   }
 

@@ -117,7 +117,7 @@ async function select(
 }
 
 /** As `select`, over all accounts of the patient, with one Patient. */
-async function selectMerged(
+export async function selectMerged(
   ...[reading, subject, ...rest]: Parameters<typeof select>
 ): Promise<Selection | undefined> {
   const charts = await reading.chartsOf(subject)

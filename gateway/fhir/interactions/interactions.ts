@@ -12,6 +12,7 @@ import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from '../search/parameters.t
 import { allowOnly, parseQuery } from '../search/query.ts'
 import { searchset } from '../search/searchset.ts'
 import { everything, everythingOf, type EverythingOptions } from './everything.ts'
+import { summary } from './summary.ts'
 import { history, readVersion } from './instance.ts'
 import { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
@@ -146,6 +147,11 @@ export const INTERACTIONS: readonly Interaction[] = [
     answer: async ({ reading, id, params }) => ({
       resource: await everything(reading, id, params),
     }),
+  },
+  {
+    path: 'Patient/:id/$summary',
+    post: 'parameters',
+    answer: async ({ reading, id, params }) => ({ resource: await summary(reading, id, params) }),
   },
   { path: 'Patient/:id/:last', answer: searchCompartment },
   { path: 'Patient/:id/:last/_search', post: 'form', answer: searchCompartment },

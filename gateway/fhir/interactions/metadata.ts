@@ -16,11 +16,13 @@ import { SUBSCRIPTION_CAPABILITY } from '../subscriptions/routes.ts'
 
 const HL7 = 'http://hl7.org/fhir/OperationDefinition'
 const BULK = 'http://hl7.org/fhir/uv/bulkdata/OperationDefinition'
+const IPS = 'http://hl7.org/fhir/uv/ips/OperationDefinition'
 const OWN = 'urn:stele:operation'
 
 /** Without `type`, an operation is on the whole server. */
 const OPERATIONS: readonly { type?: string; name: string; definition: string }[] = [
   { type: 'Patient', name: 'everything', definition: `${HL7}/Patient-everything` },
+  { type: 'Patient', name: 'summary', definition: `${IPS}/summary` },
   { type: 'Patient', name: 'match', definition: `${HL7}/Patient-match` },
   { type: 'Patient', name: 'merge', definition: `${HL7}/Patient-merge` },
   { type: 'Patient', name: 'conflicts', definition: `${OWN}:conflicts` },
