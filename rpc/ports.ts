@@ -14,6 +14,8 @@ export interface Caller {
   readonly account: string
   readonly kind: Account['kind']
   readonly member: number
+  /** The key that signed. What waits on the request ends when the account loses it. */
+  readonly key?: string
 }
 
 /** A subscription to the part of a chart that the caller may open. */

@@ -8,6 +8,7 @@ import type { AlertPort, AlertQuery } from '../../rpc/methods/alert.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { Alerts } from '../../rpc/shapes/alert.ts'
 import type { AlertLog } from '../alerts/alert-log.ts'
+import { requireKey } from './caller-key.ts'
 import { requireCharts } from './chart.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
@@ -42,6 +43,7 @@ export class NodeAlerts implements AlertPort {
       const page = await this.#log.page(caller.member, after)
       // The caller may have lost its role or been suspended while it waited.
       this.#requireAuditor(caller)
+      requireKey(this.#node.parts, caller)
       if (page.items.length > 0 || page.more || performance.now() >= deadline || signal.aborted)
         return { ...page, asOf: this.#head.asOf }
       after = page.height

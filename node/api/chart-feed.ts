@@ -7,12 +7,13 @@ import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import type { FeedItem } from '../../rpc/methods/subscription.ts'
-import type { ChartTopic } from '../../rpc/ports.ts'
+import type { Caller, ChartTopic } from '../../rpc/ports.ts'
 import { revisionOf } from '../charts/chart-walk.ts'
 import { permittedOlderRecords } from '../charts/older-records.ts'
 import type { PermitParts } from '../charts/permits.ts'
 import { PermittedSet } from '../charts/permitted-set.ts'
 import { RightsWatch } from '../charts/rights-watch.ts'
+import { requireKey } from './caller-key.ts'
 import { presentSources } from './chart-reader.ts'
 import { requireCharts } from './chart.ts'
 import { Turns } from './turns.ts'
@@ -50,11 +51,12 @@ export class ChartFeed {
       readerKey: new Uint8Array(32),
     }
     requireAuthority(presentSources(this.#parts), use)
-    return this.#follow(use, after, signal)
+    return this.#follow(use, caller, after, signal)
   }
 
   async *#follow(
     use: ChartUse,
+    caller: Caller,
     after: string | null,
     signal: AbortSignal,
   ): AsyncGenerator<ChartChange> {
@@ -66,6 +68,7 @@ export class ChartFeed {
     let packed = new PermittedSet(use)
     let rights: RightsWatch | undefined
     for (let round = 0; !signal.aborted; round++) {
+      requireKey(this.#parts, caller)
       const sources = present()
       requireAuthority(sources, use)
       const { reader, timeMs } = sources

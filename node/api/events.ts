@@ -9,6 +9,7 @@ import type { AuditEntry } from '../../rpc/shapes/access.ts'
 import type { BlockSummary } from '../../rpc/shapes/chain.ts'
 import type { TxStatus } from '../../rpc/shapes/transaction.ts'
 import type { NodeAudit } from './audit.ts'
+import { requireKey } from './caller-key.ts'
 import type { NodeChain } from './chain.ts'
 import { ChartFeed } from './chart-feed.ts'
 import type { NodeTransactions } from './transactions.ts'
@@ -106,6 +107,7 @@ export class NodeEvents implements EventFeed {
     while (!signal.aborted) {
       // A feed may last for months; the right to it does not last longer than it would for a new question.
       this.#audit.mustStillSee(subject, caller)
+      requireKey(this.#node.parts, caller)
       const { height } = store
       const { rows } = await readPage(world.rows(), { space: 'auditBySubject', owner, order: 'oldest', atHeight: height, limit: 100, after: cursor })
       for (const row of rows) {

@@ -6,6 +6,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { NoticePort, NoticeQuery } from '../../rpc/methods/notice.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { Notices } from '../../rpc/shapes/notice.ts'
+import { requireKey } from './caller-key.ts'
 import { requireCharts } from './chart.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
@@ -34,6 +35,7 @@ export class NodeNotices implements NoticePort {
       const { height } = world
       const page = await noticePage(world, { ...query, after }, caller, clock.nowMs())
       this.#requireStanding(caller)
+      requireKey(this.#node.parts, caller)
       if (page.items.length > 0 || isOver()) return { ...page, asOf: this.#head.asOf }
       after = page.next
       do await sleep(POLL_MS)

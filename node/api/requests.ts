@@ -43,7 +43,7 @@ export class NodeRequests implements RequestVerifier {
       return refuse('RPC_UNAUTHENTICATED', 'the signer is no active key of an account in good standing')
     }
     // Before the wait, because later blocks make the layer stale.
-    const caller = { account: toHex(request.account), kind: actingKind(reader, request.account, account, clock.nowMs()), member: account.member }
+    const caller = { account: toHex(request.account), kind: actingKind(reader, request.account, account, clock.nowMs()), member: account.member, key: toHex(request.signer) }
     const message = requestSigningBytes(rules.chain, method, params, request)
     const [valid] = await verifier.verifyBatch([{ publicKey, message, signature: request.signature }])
     if (valid !== true) refuse('RPC_UNAUTHENTICATED', 'the signature of the request does not verify')

@@ -22,7 +22,8 @@ import type { SteleNode } from '../../../node/runtime/stele-node.ts'
 import { systemRandom } from '../../../host/system.ts'
 import type { Caller } from '../../../rpc/ports.ts'
 import { Assembly, DAY } from '../../helpers/assembly.ts'
-import { bytes32, decisionOf, sectionOf } from '../../helpers/contract-world.ts'
+import { ed25519KeyId } from '../../../primitives/signature.ts'
+import { bytes32, decisionOf, sectionOf, signerOf } from '../../helpers/contract-world.ts'
 import type { Actor } from '../../helpers/contract-world.ts'
 
 const PAGE = { atHeight: null, after: null, limit: 5, order: 'newest' } as const
@@ -119,4 +120,18 @@ t.test('an open audit feed ends when its reader is suspended', async (t) => {
   t.equal(world.call(world.institution(4), 'identity', 'suspend', { account: auditor.account }).code, 'OK')
   entry(3)
   await t.rejects(second.item, { code: 'RPC_UNAUTHENTICATED' })
+})
+
+t.test('an open audit feed ends when the key that opened it is removed', async (t) => {
+  const { world, node, audit, patient, callers, entry } = scene()
+  Object.assign(node.parts, { executor: { tip: {} } })
+  const [old, next] = [patient.signer, signerOf('a new device')].map(({ publicKey }) => ({ kind: 'sign', value: ed25519KeyId(publicKey) }) as const)
+  t.equal(world.call(patient, 'identity', 'addKey', { seq: 1n, key: next }).code, 'OK')
+  const events = new NodeEvents(node, { chain: {} as never, transactions: {} as never, audit })
+  const [lost, kept] = [old, next].map(({ value }) => events.audit(callers.patient.account, { ...callers.patient, key: toHex(value) }, null, AbortSignal.timeout(90_000)))
+  await Promise.all([lost.next(), kept.next()])
+  t.equal(world.call(patient, 'identity', 'removeKey', { seq: 2n, key: old }).code, 'OK')
+  entry(2)
+  await t.rejects(lost.next(), { code: 'RPC_UNAUTHENTICATED' })
+  t.match(await kept.next(), { value: { value: { height: 2 } } })
 })
