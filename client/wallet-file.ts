@@ -7,6 +7,8 @@ import { checkHolder, type Holder } from './wallet-holder.ts'
 import { checkLabel, WARD_LIMITS, type WardState } from './wallet-wards.ts'
 import { createWallet, WALLET_LIMITS, type RelationState, type Wallet } from './wallet.ts'
 
+const ROTATIONS_MAX = 256
+
 /** The JSON form of a wallet. It holds secrets in clear: whoever writes it to a disk encrypts it first. Bytes are lower-case hex. */
 export interface WalletFile {
   readonly v: 1
@@ -16,6 +18,7 @@ export interface WalletFile {
     readonly index: number
     readonly member: number
     readonly seed: string
+    readonly laterSeeds?: readonly string[]
     readonly account?: string
     readonly accountChecked?: true
     readonly recovered?: true
@@ -54,8 +57,9 @@ export function importWallet(json: unknown, random: Random = webRandom): Wallet 
 }
 
 function toFile(wallet: Wallet, withTagKeys: boolean): WalletFile {
-  const relations = wallet.relations.map(({ index, member, seed, account, accountChecked, recovered, tagKey }) => ({
+  const relations = wallet.relations.map(({ index, member, seed, laterSeeds, account, accountChecked, recovered, tagKey }) => ({
     index, member, seed: toHex(seed),
+    ...(laterSeeds && { laterSeeds: laterSeeds.map(toHex) }),
     ...(account && { account: toHex(account) }),
     ...(accountChecked && { accountChecked }),
     ...(recovered && { recovered }),
@@ -77,13 +81,14 @@ function meaningsOf(wallet: Wallet, index: number): readonly TagMeaning[] {
 
 function readRelation(json: unknown, at: number): RelationState {
   const path = `relations[${at}]`
-  const { index, member, seed, account, accountChecked, recovered, tagKey, meanings } = members(path, json, ['index', 'member', 'seed', 'account', 'accountChecked', 'recovered', 'tagKey', 'meanings'])
+  const { index, member, seed, laterSeeds, account, accountChecked, recovered, tagKey, meanings } = members(path, json, ['index', 'member', 'seed', 'laterSeeds', 'account', 'accountChecked', 'recovered', 'tagKey', 'meanings'])
   if (index !== at) throw invalid(`${path}.index`, `must be ${at}`)
   if (typeof member !== 'number' || !Number.isInteger(member) || member < 1 || member > 0xffffffff) throw invalid(`${path}.member`, 'must be a member number from 1')
   if (accountChecked !== undefined && (accountChecked !== true || account === undefined)) throw invalid(`${path}.accountChecked`, 'must be true, beside an account, or missing')
   if (recovered !== undefined && recovered !== true) throw invalid(`${path}.recovered`, 'must be true or missing')
   return {
     index, member, seed: hex(`${path}.seed`, seed, WALLET_LIMITS.seedBytes),
+    ...(laterSeeds !== undefined && { laterSeeds: list(`${path}.laterSeeds`, laterSeeds, ROTATIONS_MAX).map((item) => hex(`${path}.laterSeeds`, item, WALLET_LIMITS.seedBytes)) }),
     ...(account !== undefined && { account: hex(`${path}.account`, account, 32) }),
     ...(accountChecked === true && { accountChecked }),
     ...(recovered === true && { recovered }),

@@ -19,6 +19,8 @@ export interface Relation {
   readonly member: number
   /** The keys of the account come from it. Drawn for this relation alone. */
   readonly seed: Uint8Array
+  /** One for each rotation of the keys, oldest first. The last gives the present keys; `seed` still identifies the relation. */
+  readonly laterSeeds?: readonly Uint8Array[]
   /** The pseudonymous account of this relation, once the institution has enrolled it. */
   readonly account?: Uint8Array
   /** The ledger has proven that the account was enrolled with this relation's keys alone: `checkAccount`. */
@@ -101,8 +103,10 @@ class SeedWallet implements Wallet {
   }
 
   keys(index: number): AccountKeys {
-    const { seed } = this.#relation(index)
-    return keysFromSeeds(this.#derive('sign', seed), this.#derive('seal', seed))
+    const { seed, laterSeeds = [] } = this.#relation(index)
+    const all = [seed, ...laterSeeds].map((each) => keysFromSeeds(this.#derive('sign', each), this.#derive('seal', each)))
+    const keys = all.pop()!
+    return all.length === 0 ? keys : { ...keys, sealKeys: { ...keys.sealKeys, earlier: all.map(({ sealKeys }) => sealKeys) } }
   }
 
   addRelation(member: number, tagKey: Uint8Array = this.#random.bytes(WALLET_LIMITS.tagKeyBytes)): Relation {

@@ -5,8 +5,8 @@ import { KEYS_PER_ROLE_MAX } from '../primitives/calls/identity.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import { hash } from '../primitives/hash.ts'
 import type { Random } from '../primitives/ports.ts'
-import { open, seal, SEAL_LIMITS } from './seal.ts'
-import type { SealContext } from './seal.ts'
+import { open, pairFor, seal, SEAL_LIMITS } from './seal.ts'
+import type { SealContext, SealKeyPair } from './seal.ts'
 import { aesGcmDecrypt, aesGcmEncrypt, GCM_NONCE_BYTES, GCM_TAG_BYTES, importAesKey, plainBytes, requireLength } from './web-crypto.ts'
 
 const AUDITORS_MAX = 8
@@ -56,10 +56,11 @@ export async function sealDetails(context: DetailsContext, salt: Uint8Array, det
  * Throws `DETAILS_MALFORMED`, `DETAILS_NOT_RECIPIENT`, `SEAL_OPEN_FAILED`, `DETAILS_HASH_MISMATCH`.
  */
 export async function openDetails(
-  keys: { readonly publicKey: Uint8Array; readonly secretKey: Uint8Array }, context: DetailsContext, sealed: Uint8Array, expectedHash: Uint8Array,
+  held: SealKeyPair, context: DetailsContext, sealed: Uint8Array, expectedHash: Uint8Array,
 ): Promise<{ readonly details: AuditDetails; readonly recipients: readonly Uint8Array[] }> {
   const box = malformedOnThrow(() => decode(boxSchema, sealed))
   if (box.v !== 1) throw malformed()
+  const keys = pairFor(held, box.recipients)
   const own = box.recipients.find(({ key }) => equalBytes(key, keys.publicKey))
   if (own === undefined) throw new SteleError({ code: 'DETAILS_NOT_RECIPIENT', message: 'the details are sealed to other keys' })
   const contentKey = await open(keys.secretKey, { ...context, kind: 'details' }, own.sealed)

@@ -10,7 +10,7 @@ import type { Infer } from '../primitives/codec.ts'
 import { domainBytes } from '../primitives/hash.ts'
 import { ed25519KeyId, verify } from '../primitives/signature.ts'
 import type { Signer } from '../primitives/signature.ts'
-import { open, seal, SEAL_LIMITS } from './seal.ts'
+import { open, pairFor, seal, SEAL_LIMITS } from './seal.ts'
 import type { SealContext, SealKeyPair } from './seal.ts'
 
 export const NOTE_LIMITS = { nameMax: 100, accountsMax: 32 } as const
@@ -95,8 +95,9 @@ export function isNoteSigned(
 export async function openNote(
   chain: Uint8Array,
   { body }: PatientNote,
-  { publicKey, secretKey }: SealKeyPair,
+  keys: SealKeyPair,
 ): Promise<NoteContent | undefined> {
+  const { publicKey, secretKey } = pairFor(keys, body.copies)
   const copy = body.copies.find(({ key }) => equalBytes(key, publicKey))
   if (copy === undefined) return undefined
   const padded = await open(secretKey, contextOf(chain, body, publicKey), copy.sealed)

@@ -1,4 +1,5 @@
 import { openBase, publicKeyOf, sealBase } from '#hpke'
+import { equalBytes } from '../primitives/bytes.ts'
 import { decode, encode, fixedBytes, oneOf, struct, u32 } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'
 import { SteleError } from '../primitives/error.ts'
@@ -11,7 +12,16 @@ import { GCM_TAG_BYTES, requireLength } from './web-crypto.ts'
 export const SEAL_LIMITS = { keyBytes: 32, encapsulatedBytes: 32, overheadBytes: 32 + GCM_TAG_BYTES, sealedBytesMax: 64 * 1024 } as const
 
 /** An X25519 key pair (RFC 7748), 32 bytes each. */
-export interface SealKeyPair { readonly publicKey: Uint8Array; readonly secretKey: Uint8Array }
+export interface SealKeyPair {
+  readonly publicKey: Uint8Array
+  readonly secretKey: Uint8Array
+  /** The pairs that this one has replaced. They still open old details and notes. */
+  readonly earlier?: readonly SealKeyPair[]
+}
+
+/** The pair of `keys`, present or earlier, that one of `copies` is sealed to. Else the present one. */
+export const pairFor = (keys: SealKeyPair, copies: readonly { readonly key: Uint8Array }[]): SealKeyPair =>
+  keys.earlier?.find(({ publicKey }) => copies.some(({ key }) => equalBytes(key, publicKey))) ?? keys
 
 /** A fresh key pair; readers draw one per request. */
 export function createSealKeyPair(random: Pick<Random, 'bytes'>): SealKeyPair {

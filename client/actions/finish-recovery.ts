@@ -57,18 +57,28 @@ export async function resendPatientNotes(
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<number> {
   const own = (await ownAccounts(client, wallet, options)).filter(({ error }) => !error)
-  const about = { holder: wallet.holder, accounts: own.map(({ account }) => account.id) }
-  let count = 0
+  const grants = []
   for (const { relation, member, account } of own) {
-    if (!wallet.relations[relation]!.recovered) continue
     const at = { patient: account.id, member, account, tags: undefined }
     for (const consent of await storedConsents(client, at, options)) {
       const grantee = isCurrent(consent, client.nowMs()) ? granteeOf(consent) : undefined
       if (grantee === undefined || !('account' in grantee) || !consent.terms.active) continue
-      const note = { ...about, consent: consent.id, grantee: grantee.account }
-      await sendPatientNote(client, note, { ...options, account })
-      count++
+      grants.push({ relation, account, consent: consent.id, grantee: grantee.account })
     }
   }
-  return count
+  const due = grants.filter(({ relation }) => wallet.relations[relation]!.recovered)
+  const errors: unknown[] = []
+  for (const { account, consent, grantee } of due) {
+    // A grantee must not learn of an account that was never shared with them.
+    const shared = grants.filter((each) => equalBytes(each.grantee, grantee))
+    const accounts = [...new Set(shared.map((each) => each.account.id))]
+    const note = { holder: wallet.holder, accounts, consent, grantee }
+    await sendPatientNote(client, note, { ...options, account }).catch((error: unknown) =>
+      errors.push(error),
+    )
+  }
+  // A suspended account must not hold up the others, and an erased one needs no note.
+  const failure = errors.find((error) => errorCode(error) !== 'NOTE_REFUSED')
+  if (failure !== undefined) throw failure
+  return due.length - errors.length
 }

@@ -8,6 +8,7 @@ import { exportBackup, importWallet, type WalletFile } from '../wallet-file.ts'
 import { lockBox, openBox } from './box.ts'
 import { callPortal, callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import { newLinkToken } from './links.ts'
+import type { SignedInDevice } from './signed-in.ts'
 
 /** The content is padded to whole blocks, so that its size does not count the hospitals. */
 export const COPY_LIMITS = { blockBytes: 8 * 1024, bytesMax: 64 * 1024 } as const
@@ -18,6 +19,11 @@ export interface WalletCopy {
   readonly name: string
   /** Of two codes, the one with the higher `generation` counts. */
   readonly recovery: { readonly code: string; readonly generation: number }
+  readonly devices?: readonly SignedInDevice[]
+  /** The `seed` of each relation that may still have old keys → how many `laterSeeds` are in force. */
+  readonly rotating?: Readonly<Record<string, number>>
+  /** Grantees lack the notes that ended with the old keys. */
+  readonly owesNotes?: boolean
 }
 
 export interface StoredCopy {
@@ -27,11 +33,12 @@ export interface StoredCopy {
   readonly content: WalletCopy | undefined
 }
 
-/** The client signs as the account, and `seed` is that of the account's relation. */
+/** The client signs as the account, and `seed` is the newest of the account's relation. */
 export interface CopyOwner {
   readonly client: Client
   readonly at: PortalAddress
   readonly seed: Uint8Array
+  readonly signal?: AbortSignal
 }
 
 /** Each institution gets unrelated values, so that two cannot link their patients by them. */
@@ -48,7 +55,8 @@ const idOf = (client: Client, at: PortalAddress, secret: string): string =>
 
 function seal(client: Client, at: PortalAddress, secret: string, of: WalletCopy): Promise<string> {
   const wallet = exportBackup(importWallet(of.wallet))
-  const json = utf8Bytes(JSON.stringify({ wallet, name: of.name, recovery: of.recovery }))
+  const { name, recovery, devices, rotating, owesNotes } = of
+  const json = utf8Bytes(JSON.stringify({ wallet, name, recovery, devices, rotating, owesNotes }))
   const { blockBytes, bytesMax } = COPY_LIMITS
   if (json.length > bytesMax) {
     const details = { field: 'relations', rule: `must fit a copy of ${bytesMax} bytes` }
@@ -72,23 +80,30 @@ async function open(
 
 /** Replaces the account's copy, if it still has `version`. Throws `WALLET_COPY_CHANGED`. */
 export async function putWalletCopy(
-  { client, at, seed }: CopyOwner,
+  { client, at, seed, signal }: CopyOwner,
   content: WalletCopy,
   version: number,
 ): Promise<void> {
   const { code } = content.recovery
-  await callPortalSigned(client, at, 'putWalletCopy', {
+  const params = {
     id: idOf(client, at, code),
     copy: await seal(client, at, code, content),
     // With this, the person's other devices follow a new code and do not bring the old one back.
     codeBox: await lockBox(derive(client, at, seed, 'code'), utf8Bytes(code)),
     version,
-  })
+  }
+  await callPortalSigned(client, at, 'putWalletCopy', params, signal && { signal })
 }
 
-export async function ownWalletCopy({ client, at, seed }: CopyOwner): Promise<StoredCopy> {
+export async function ownWalletCopy({ client, at, seed, signal }: CopyOwner): Promise<StoredCopy> {
   type Answer = { version: number; copy: string; codeBox?: string }
-  const { version, copy, codeBox } = await callPortalSigned<Answer>(client, at, 'ownWalletCopy', {})
+  const { version, copy, codeBox } = await callPortalSigned<Answer>(
+    client,
+    at,
+    'ownWalletCopy',
+    {},
+    signal && { signal },
+  )
   const code = await openBox(derive(client, at, seed, 'code'), codeBox ?? '')
   return {
     version,

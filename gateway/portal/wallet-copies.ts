@@ -4,6 +4,7 @@ import { listErasures } from '../../client/actions/erase.ts'
 import { provenStanding } from '../../client/portal/standing.ts'
 import { COPY_LIMITS } from '../../client/portal/wallet-copies.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
+import type { Account } from '../../primitives/calls/identity.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { forbidden, Refusal } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
@@ -49,9 +50,27 @@ async function isOfLostKey(
   account: string,
   key: string | undefined,
 ): Promise<boolean> {
-  if (key === undefined) return false
   const found = await provenStanding(context.institution.client, fromHex(account))
-  return found?.signKeys.some((each) => toHex(each.key) === key) !== true
+  return found === undefined || !keepsKey(found, key)
+}
+
+/** Whether the account has the key of a copy. One that names none counts until a rotation. */
+export function keepsKey({ signKeys, sealKeys }: Account, key: string | undefined): boolean {
+  if (key !== undefined) return signKeys.some((each) => toHex(each.key) === key)
+  // An account gets its first two keys in one block, and a rotation adds them in different ones.
+  return signKeys.some(({ from }) => sealKeys.some((each) => each.from === from))
+}
+
+/** During a rotation, a device with the old key must not overwrite the only copy of the new one. */
+async function isOfNewerKey(
+  context: GatewayContext,
+  signer: Signer,
+  key: string | undefined,
+): Promise<boolean> {
+  if (key === undefined || key === toHex(signer.key)) return false
+  const found = await provenStanding(context.institution.client, signer.account)
+  const oldestFirst = found?.signKeys.map((each) => toHex(each.key)) ?? []
+  return oldestFirst.indexOf(key) > oldestFirst.indexOf(toHex(signer.key))
 }
 
 export async function serveWalletCopies(api: PortalApi, context: GatewayContext): Promise<void> {
@@ -101,7 +120,7 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
       const account = await livingOwnerOf(signer)
       return copies.exclusive(account, async () => {
         const held = await copies.get(account)
-        if (version !== (held?.version ?? 0))
+        if (version !== (held?.version ?? 0) || (await isOfNewerKey(context, signer, held?.key)))
           throw new Refusal(409, 'WALLET_COPY_CHANGED', 'another device has changed the copy')
         await setOwner(copy.id, account, true)
         await copies.put(account, {

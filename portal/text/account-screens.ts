@@ -74,7 +74,8 @@ export const text = {
   codeNotKept: 'You have not kept your recovery code yet. Without it, you could lose your account.',
   newCode: 'New recovery code',
   newCodeHint: 'Your way back in if you lose your devices',
-  newCodeLead: 'Make a new code if you have lost the old one. The old code will stop working.',
+  newCodeLead:
+    'Make a new code if you have lost the old one. The old code will stop working. This does not shut out a lost device.',
   makeCode: 'Make a new code',
 
   recover: 'Get your account back',
@@ -85,6 +86,7 @@ export const text = {
     `${hospital} does not know this code. Use your newest code, on the website of your own hospital.`,
   codeLost: 'Lost your code too? Your hospital can help you get back in.',
   found: (name: string): string => `We found the account of ${name}.`,
+  lostDevice: 'Lost a device? After this step, open Account and choose “Shut out a lost device”.',
   replace: 'This browser already holds an account',
   replaceLead:
     'If you forgot how to unlock it, you can replace it. If it belongs to someone else, they will need their recovery code to get it back.',
@@ -112,6 +114,8 @@ export const text = {
     ready: 'Your recovery code works here',
     noCopy: 'Your recovery code may not work here yet',
     joining: 'Joining is not finished',
+    rotating: 'Your other devices are not shut out here yet',
+    shutOut: 'This device no longer works here',
     erased: 'Your records here were erased',
   },
   signingIn: 'Signing in',

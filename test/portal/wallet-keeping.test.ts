@@ -4,6 +4,9 @@ import t from 'tap'
 import { createWallet, exportBackup, exportWallet, importWallet } from '../../client/index.ts'
 import { lockBox, mergeWallets, newRecoveryCode, openBox } from '../../client/portal/index.ts'
 import { parsePortalLink, parseRecoveryCode, portalLink } from '../../client/portal/index.ts'
+import { describeBrowser, mergeSignedIn } from '../../client/portal/index.ts'
+import { startRotation, walletInForce } from '../../client/portal/index.ts'
+import { openNote, sealNote } from '../../privacy/patient-note.ts'
 import { newLinkToken } from '../../client/portal/links.ts'
 import { Invitations } from '../../gateway/portal/invitations-store.ts'
 import { Store } from '../../gateway/core/store.ts'
@@ -135,4 +138,67 @@ t.test('an invitation is stored without its token, and ends after seven days', a
   t.strictSame(await invitations.list(), [])
   await invitations.deleteExpired()
   t.strictSame(await Array.fromAsync(store.entries()), [])
+})
+
+t.test('a rotation keeps the old keys in force until the ledger has the new ones', async (t) => {
+  const old = createWallet({ chain })
+  old.setAccount(old.addRelation(1).index, chain)
+  old.addRecovery(2)
+  const copy = { wallet: exportWallet(old), recovery: { code: 'a', generation: 1 } }
+  const twice = startRotation(startRotation(copy, 'b'), 'c')
+  const keysOf = (file) =>
+    [0, 1].map((index) => importWallet(file).keys(index).signer.publicKey.join())
+  const inForce = walletInForce(twice)
+  t.strictSame(keysOf(inForce), keysOf(copy.wallet))
+  t.equal(new Set([...keysOf(inForce), ...keysOf(twice.wallet)]).size, 4, 'also without an account')
+  for (const stale of [inForce, copy.wallet])
+    t.strictSame(
+      mergeWallets(twice.wallet, stale, stale),
+      twice.wallet,
+      'a stale tab drops no seed',
+    )
+
+  const rotated = importWallet(exportBackup(importWallet(twice.wallet)))
+  const content = { name: 'Eva', birthDate: '', accounts: [] }
+  const read = async (recipient, reader) => {
+    const keys = { signer: old.keys(1).signer, recipients: [recipient.keys(0).sealKeys.publicKey] }
+    const note = await sealNote(
+      chain,
+      { account: chain, consent: chain, sequence: 1 },
+      content,
+      keys,
+    )
+    return (await openNote(chain, note, reader.keys(0).sealKeys))?.name
+  }
+  t.strictSame(
+    [await read(old, rotated), await read(rotated, rotated), await read(rotated, old)],
+    ['Eva', 'Eva', undefined],
+  )
+})
+
+t.test('devices agree on their list, and have everyday names', async (t) => {
+  const list = fc.array(fc.record({ id: fc.nat(30).map(String), usedMs: fc.nat(5) }), {
+    maxLength: 30,
+    size: 'max',
+  })
+  const agree = (a, b) => {
+    const merged = mergeSignedIn(a, b)
+    const others = [mergeSignedIn(b, a), mergeSignedIn(merged, a, undefined)]
+    return (
+      merged.length <= 16 && others.every((each) => JSON.stringify(each) === JSON.stringify(merged))
+    )
+  }
+  fc.assert(fc.property(list, list, agree), SEEDED)
+  for (const [userAgent, browser, system] of [
+    ['(iPhone; CPU iPhone OS 17_5 like Mac OS X) CriOS/126.0 Safari/604.1', 'Chrome', 'iPhone'],
+    [
+      '(Linux; Android 14) SamsungBrowser/25.0 Chrome/121.0 Safari/537.36',
+      'Samsung Internet',
+      'Android',
+    ],
+    ['(Windows NT 10.0) Chrome/126.0 Safari/537.36 Edg/126.0', 'Edge', 'Windows'],
+    ['(Macintosh; Intel Mac OS X 10_15_7) Version/17.5 Safari/605.1.15', 'Safari', 'iPad'],
+    ['', '', ''],
+  ])
+    t.strictSame(describeBrowser({ userAgent, maxTouchPoints: 5 }), { browser, system })
 })
