@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { CATALOGUE, translated, TRANSLATIONS } from './portal-language.js'
 
 const root = join(import.meta.dirname, '..')
 const target = join(root, 'dist/portal')
@@ -21,7 +22,7 @@ const isBuilt = () =>
 if (!isBuilt()) {
   const { build, defaultClientConditions } = await import('vite')
   const outDir = `${target}.${process.pid}`
-  await build({
+  const options = {
     configFile: false,
     root: join(root, 'portal'),
     base: './',
@@ -30,7 +31,7 @@ if (!isBuilt()) {
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
     build: {
       outDir,
-      emptyOutDir: true,
+      emptyOutDir: false,
       target: 'es2022',
       // The content security policy allows no `data:` URL.
       assetsInlineLimit: 0,
@@ -39,10 +40,20 @@ if (!isBuilt()) {
       chunkSizeWarningLimit: 1000,
       rolldownOptions: {
         // The SDK has no side effects on import, so a page loads only the functions that it uses.
-        treeshake: { moduleSideEffects: (id) => id.startsWith(join(root, 'portal/')) },
+        treeshake: {
+          moduleSideEffects: (id) =>
+            id.startsWith(join(root, 'portal/')) && !id.startsWith(CATALOGUE),
+        },
       },
     },
-  })
+  }
+  rmSync(outDir, { recursive: true, force: true })
+  for (const language of TRANSLATIONS) {
+    await build({ ...options, plugins: [translated(language), options.plugins] })
+    for (const page of readdirSync(outDir).filter((name) => name.endsWith('.html')))
+      renameSync(join(outDir, page), join(outDir, `${page}.${language}`))
+  }
+  await build(options)
   writeFileSync(join(outDir, STAMP), stamp)
   // Another process may have built the same sources meanwhile, and may be reading them.
   if (isBuilt()) rmSync(outDir, { recursive: true })

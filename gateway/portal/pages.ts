@@ -6,6 +6,7 @@ import type { FastifyInstance } from 'fastify'
 import { PORTAL_FOLDER } from '../../host/portal-build.ts'
 import { invalidConfig, type GatewayConfig } from '../config/config.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { pageLanguage } from './language.ts'
 
 const TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -37,6 +38,14 @@ export function contentPolicy({ institutions }: GatewayConfig): string {
   ].join('; ')
 }
 
+/** A page by language. The Spanish of `index.html` is `index.html.es`. */
+function translationsOf(page: string): Map<string, Buffer> {
+  const files = readdirSync(PORTAL_FOLDER).filter((name) => name.startsWith(`${page}.`))
+  return new Map(
+    files.map((name) => [extname(name).slice(1), readFileSync(join(PORTAL_FOLDER, name))]),
+  )
+}
+
 export function servePages(app: FastifyInstance, { config }: GatewayContext): void {
   if (!existsSync(join(PORTAL_FOLDER, 'index.html')))
     throw invalidConfig('portal', 'needs the built portal; run `npm run build`')
@@ -47,6 +56,7 @@ export function servePages(app: FastifyInstance, { config }: GatewayContext): vo
     const name = relative(PORTAL_FOLDER, join(entry.parentPath, entry.name))
     // Read now, so that a later build does not mix two versions.
     const plain = readFileSync(join(PORTAL_FOLDER, name))
+    const translations = name.endsWith('.html') ? translationsOf(name) : undefined
     let compressed: Buffer | undefined
     app.get(name === 'index.html' ? '/' : `/${name}`, (request, reply) => {
       reply.type(type).headers({
@@ -56,6 +66,12 @@ export function servePages(app: FastifyInstance, { config }: GatewayContext): vo
         'cache-control': name.startsWith('assets/') ? 'max-age=31536000, immutable' : 'no-cache',
         vary: 'accept-encoding',
       })
+      if (translations !== undefined) {
+        const { language, cookie } = pageLanguage(request.headers, ['en', ...translations.keys()])
+        reply.header('vary', 'accept-encoding, accept-language, cookie')
+        if (cookie !== undefined) reply.header('set-cookie', cookie)
+        if (translations.has(language)) return reply.send(translations.get(language))
+      }
       if (!/\bgzip\b/.test(String(request.headers['accept-encoding']))) return reply.send(plain)
       return reply.header('content-encoding', 'gzip').send((compressed ??= gzipSync(plain)))
     })

@@ -1,6 +1,8 @@
 /** The person's hospitals, and the ways into their account. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { LanguageCard } from '../app/language-card.tsx'
+import { isEnglish } from '../app/language.tsx'
 import { usePortal, useSession } from '../app/session.ts'
 import { text } from '../text/account-screens.ts'
 import { text as common } from '../text/common.ts'
@@ -22,7 +24,8 @@ export default function Account(): JSX.Element {
   return (
     <Page title={text.account} lead={name}>
       {sample === undefined ? <Own vault={currentVault()!} /> : <Sample />}
-      {staff && <LinkedAccounts staff={staff} />}
+      {staff && isEnglish() && <LinkedAccounts staff={staff} />}
+      <LanguageCard />
     </Page>
   )
 }

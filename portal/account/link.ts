@@ -3,12 +3,19 @@ import { useEffect, useState } from 'preact/hooks'
 import { parsePortalLink, type PortalLink } from 'stele/portal'
 
 let arrived: PortalLink | undefined
+let fragment = ''
+
+/** Before a reload, so that the new page gets the link too. */
+export function putLinkBack(): void {
+  if (arrived !== undefined) history.replaceState(null, '', fragment)
+}
 
 export function watchForLinks(): void {
   const take = (): void => {
     const [path] = /^#\/(?:join|device)(?=\?)/.exec(location.hash) ?? []
     if (path === undefined) return
-    arrived = parsePortalLink(location.hash)
+    fragment = location.hash
+    arrived = parsePortalLink(fragment)
     history.replaceState(null, '', path)
   }
   take()

@@ -8,6 +8,7 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Page } from '../ui/page.tsx'
 import { Problem } from '../ui/states.tsx'
 import { Frame } from './frame.tsx'
+import { isEnglish } from './language.tsx'
 import { connect, type Network } from './network.ts'
 import { currentPath, navigate, usePath, type Route } from './router.ts'
 import { menuOf, ROUTES } from './screens.ts'
@@ -52,11 +53,17 @@ function Connected({ network }: { readonly network: Network }): JSX.Element {
   )
 }
 
+const ENGLISH_ONLY: Route = { path: '', load: () => import('./language-card.tsx') }
+
+const isForStaff = ({ path, isFor }: Route, session: Session | undefined): boolean =>
+  path === '/network' || isFor?.({ ...session!, staff: undefined }) === false
+
 function Current({ path }: { readonly path: string }): JSX.Element {
   const { session } = usePortal()
   const isOpen = ({ isFor }: Route): boolean => !isFor || (session !== undefined && isFor(session))
   const route = ROUTES.find((each) => each.path === path && isOpen(each))
-  if (route !== undefined) return <Screen route={route} />
+  if (route !== undefined)
+    return <Screen route={isEnglish() || !isForStaff(route, session) ? route : ENGLISH_ONLY} />
   if (session === undefined) return <SignIn />
   return <Redirect from={path} to={menuOf(session)[0]?.path ?? '/more'} />
 }

@@ -3,6 +3,7 @@ import type { ComponentChildren, JSX } from 'preact'
 import { text } from '../text/common.ts'
 import { Icon } from '../ui/icon.tsx'
 import { useOnline } from '../ui/load.tsx'
+import { LanguageButtons } from './language.tsx'
 import { href } from './router.ts'
 import { BAR_ITEMS, menuOf } from './screens.ts'
 import { usePortal, type Session } from './session.ts'
@@ -32,6 +33,7 @@ export function Frame({ path, children }: Props): JSX.Element {
           <span class="person">
             {session?.name ?? network.institution(network.settings.member).name}
           </span>
+          {!session && <LanguageButtons look="quiet small" />}
           {session && (
             <button class="button quiet small" onClick={signOut}>
               <Icon name="lock" />

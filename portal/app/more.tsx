@@ -4,12 +4,15 @@ import { text } from '../text/common.ts'
 import { Button } from '../ui/button.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Card, Page } from '../ui/page.tsx'
+import { LanguageCard } from './language-card.tsx'
+import { isPatient } from './router.ts'
 import { BAR_ITEMS, menuOf } from './screens.ts'
 import { usePortal, useSession } from './session.ts'
 
 export default function More(): JSX.Element {
   const { signOut } = usePortal()
-  const rest = menuOf(useSession()).slice(BAR_ITEMS)
+  const session = useSession()
+  const rest = menuOf(session).slice(BAR_ITEMS)
   return (
     <Page title={text.more}>
       {rest.length > 0 && (
@@ -21,6 +24,7 @@ export default function More(): JSX.Element {
           </List>
         </Card>
       )}
+      {isPatient(session) && <LanguageCard />}
       <Button icon="lock" onClick={signOut}>
         {text.lock}
       </Button>

@@ -3,8 +3,9 @@ import { LOCALE, text } from '../text/common.ts'
 
 const DAY = new Intl.DateTimeFormat(LOCALE, { dateStyle: 'medium' })
 const TIME = new Intl.DateTimeFormat(LOCALE, { timeStyle: 'short' })
-/** A result of 0.004 must not become 0. */
+/** A result of 0.004 must not become 0, and outside English, readers differ on what 1,125 means. */
 const NUMBER = new Intl.NumberFormat(LOCALE, {
+  useGrouping: LOCALE.startsWith('en'),
   maximumFractionDigits: 2,
   maximumSignificantDigits: 2,
   roundingPriority: 'morePrecision',

@@ -1,0 +1,53 @@
+import type * as en from '../common.ts'
+import { roleName as inEnglish } from '../common.ts'
+
+/** Dates and numbers follow the browser's region, also where the browser is not in Spanish. */
+function localeOf(tags: readonly string[]): string {
+  const tag = tags.find((each) => each.startsWith('es-')) ?? tags[0] ?? ''
+  return `es${/-(?:[A-Z]{2}|\d{3})\b/.exec(tag)?.[0] ?? ''}`
+}
+
+export const LOCALE = localeOf(navigator.languages)
+
+export const counted = (n: number, one: string, many = `${one}s`): string =>
+  `${n} ${Math.abs(n) === 1 ? one : many}`
+
+export const text: typeof en.text = {
+  product: 'Stele',
+  device: 'el portal',
+  development: 'Red de prueba. No escriba datos de salud reales.',
+  offline: 'No tiene conexión. Lo que ve puede no estar al día.',
+  skip: 'Ir al contenido',
+  menu: 'Principal',
+  more: 'Más',
+  lock: 'Bloquear',
+  back: 'Volver',
+  cancel: 'Cancelar',
+  close: 'Cerrar',
+  retry: 'Reintentar',
+  loading: 'Cargando…',
+  saving: 'Guardando…',
+  details: 'Detalles',
+  errorCode: (code) => `Si pide ayuda, dé este código: ${code}`,
+  otherInstitution: 'Otra institución',
+  today: 'Hoy',
+  yesterday: 'Ayer',
+  asTable: 'Ver como tabla',
+  when: 'Cuándo',
+  problems: {
+    offline: 'No tiene conexión. Conéctese a internet e inténtelo de nuevo.',
+    unreachable: 'El servicio no responde. Revise su conexión e inténtelo de nuevo.',
+    unknownOutcome: 'No pudimos confirmarlo. Revise si se hizo y, si no, inténtelo de nuevo.',
+    denied: 'No tiene permiso para hacer esto.',
+    unauthenticated:
+      'No pudimos confirmar quién es usted. Revise la fecha y la hora de este dispositivo.',
+    busy: 'Hubo demasiados intentos. Espere un minuto e inténtelo de nuevo.',
+    other: 'Algo salió mal. Inténtelo de nuevo y, si sigue pasando, avise a su hospital.',
+  },
+}
+
+const ROLES: Readonly<Record<string, string>> = {
+  patient: 'Paciente',
+}
+
+export const roleName: typeof en.roleName = (role) => ROLES[role] ?? inEnglish(role)

@@ -1,0 +1,25 @@
+// The portal is built once for each language, so that a reader loads the words of one alone.
+import { existsSync, readdirSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+
+export const CATALOGUE = join(import.meta.dirname, '../portal/text')
+/** Each folder of the catalogue is a translation. */
+export const TRANSLATIONS = readdirSync(CATALOGUE).filter((name) => /^[a-z]{2,3}$/.test(name))
+
+/** A Vite plugin that puts `text/LANGUAGE/x.ts`, if there is one, in the place of `text/x.ts`. */
+export function translated(language) {
+  const folder = join(CATALOGUE, language)
+  return {
+    name: 'translated',
+    enforce: 'pre',
+    resolveId(source, importer = '') {
+      const [from, own] = [dirname(importer), join(folder, basename(source))]
+      const isText = from !== folder && dirname(join(from, source)) === CATALOGUE
+      return isText && existsSync(own) ? own : null
+    },
+    // The exports that a translation leaves out are those for staff.
+    transform: (code, id) =>
+      dirname(id) === folder ? `${code}\nexport * from '../${basename(id)}'` : null,
+    transformIndexHtml: (html) => html.replace('<html lang="en"', `<html lang="${language}"`),
+  }
+}
