@@ -187,12 +187,16 @@ export const entryOf = (resource: ChartResource): Entry => ({
 })
 
 /** In the order given, which for a chart is newest first. */
-export function itemsOf(resources: readonly ChartResource[], nowMs = Date.now()): Item[] {
+export function itemsOf(
+  resources: readonly ChartResource[],
+  nowMs = Date.now(),
+  convert?: ReadOptions['convert'],
+): Item[] {
   const entries = resources.map((resource, at) => ({ ...entryOf(resource), at }))
   const links = new Links(entries)
   const items = resources.map((resource, at): Item => {
     const { descriptor, record, section } = resource
-    const reading = read(entries[at]!, links, { nowMs })
+    const reading = read(entries[at]!, links, { nowMs, convert })
     const { json, title, flags } = reading
     const isClosed = descriptor.confidentiality === 'R' || descriptor.confidentiality === 'V'
     const date = descriptor.date ?? reading.date

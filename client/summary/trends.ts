@@ -1,11 +1,14 @@
 /** Finds the results that can be drawn over time: those with one code and one unit. */
 import { groupBy } from '../../primitives/group-by.ts'
 import { hasFlag, type Item } from './items.ts'
-import { compare, listOf, objectOf, type Json } from './json.ts'
+import { compare, listOf, objectOf, textAt, type Json } from './json.ts'
 import { codeKeys, sameThings } from './lines.ts'
-import { unitKey, usualRanges } from './quantities.ts'
+import { numberAs, numberIn, quantityOf, unitKey, usualRanges, type Convert } from './quantities.ts'
 import { holds } from './results.ts'
-import { codesOf, conceptOrCode, unitWords, writtenMs } from './values.ts'
+import { codesOf, codeWords, conceptWords, unitWords, writtenMs } from './values.ts'
+
+/** Time, value, and the comparator if the value is only a bound. */
+type Point = [number, number, string?]
 
 export interface Trend {
   readonly key: string
@@ -13,9 +16,11 @@ export interface Trend {
   readonly unit: string
   /** Newest first. */
   readonly items: readonly Item[]
-  /** The newest result of this code, also if it is a bound or in another unit, and so not drawn. */
+  /** The newest result of this code, also if it is not drawn. */
   readonly latest: Item
-  readonly series: readonly { name: string; points: [number, number][] }[]
+  readonly series: readonly { name: string; points: Point[] }[]
+  /** Some results of this test are not drawn. */
+  readonly isPartial: boolean
   /** Only if all results that give a usual range give this one. */
   readonly range: readonly [number, number] | undefined
 }
@@ -24,6 +29,9 @@ interface Reading {
   readonly item: Item
   readonly ms: number
   readonly value: number
+  readonly comparator: string
+  /** A Quantity with the unit of `value`. */
+  readonly quantity: Json
   /** The Observation, or its component. */
   readonly part: Json
 }
@@ -36,21 +44,24 @@ const partKey = ({ part, item }: Reading): string =>
 function readingsOf(item: Item): Reading[] {
   const { json = {}, date, ms } = item
   if (date.length < 10 || ms === -Infinity) return []
-  const parts = 'valueQuantity' in json ? [json] : listOf(json['component']).map(objectOf)
+  const parts = Number.isFinite(numberIn(quantityOf(json)))
+    ? [json]
+    : listOf(json['component']).map(objectOf)
   return parts.flatMap((part) => {
-    const { value, comparator } = objectOf(part['valueQuantity'])
-    // "< 5" is not a point. Nor is a number so extreme that no axis could be drawn for it.
-    if (typeof value !== 'number' || comparator !== undefined) return []
+    const quantity = quantityOf(part)
+    const [value, comparator] = [numberIn(quantity), textAt(quantity, 'comparator')]
+    // No axis could be drawn for an extreme number.
+    if (!Number.isFinite(value) || !/^(?:[<>]=?)?$/.test(comparator)) return []
     if (value !== 0 && Math.abs(Math.log10(Math.abs(value))) > 15) return []
-    return codesOf(part['code']).length > 0 ? [{ item, ms, value, part }] : []
+    return codesOf(part['code']).length > 0 ? [{ item, ms, value, comparator, quantity, part }] : []
   })
 }
 
 function rangeOf(readings: readonly Reading[]): Trend['range'] {
-  const ranges = readings.flatMap(({ part }) =>
+  const ranges = readings.flatMap(({ part, quantity }) =>
     usualRanges(part).map(({ low, high }) => {
-      const units = ['', unitKey(part['valueQuantity'])]
-      const ends = [low, high].filter((end) => units.includes(unitKey(end)))
+      const own = unitKey(quantityOf(part))
+      const ends = [low, high].filter((end) => (unitKey(end) || own) === unitKey(quantity))
       return ends.map((end) => objectOf(end)['value']).filter((end) => Number.isFinite(end))
     }),
   ) as number[][]
@@ -59,14 +70,14 @@ function rangeOf(readings: readonly Reading[]): Trend['range'] {
   return ranges.every(([a, b]) => a === low && b === high) ? [low, high] : undefined
 }
 
-function trendOf(key: string, readings: readonly Reading[], latest: Item): Trend[] {
+function trendOf(key: string, readings: readonly Reading[], all: readonly Item[]): Trend[] {
   const items = [...new Set(readings.map(({ item }) => item))]
-  const [{ item, part }] = readings as [Reading]
+  const [{ item, quantity }] = readings as [Reading]
   const lines = [...groupBy(readings, partKey).values()]
   // The many parts of a panel each get a chart.
   if (lines.length > SERIES_MAX) {
     return lines.flatMap((line, at) =>
-      trendOf(`${key} ${at}`, line, latest).map((each) => ({
+      trendOf(`${key} ${at}`, line, all).map((each) => ({
         ...each,
         name: each.series[0]!.name,
       })),
@@ -76,24 +87,40 @@ function trendOf(key: string, readings: readonly Reading[], latest: Item): Trend
   // All points are placed by the clock of the newest.
   const offset = writtenMs(item.date) - item.ms
   const series = lines.map((line) => ({
-    name: conceptOrCode(line[0]!.part['code']),
-    points: line.map(({ ms, value }): [number, number] => [ms + offset, value]).reverse(),
+    name: conceptWords(line[0]!.part['code']) || codeWords(line[0]!.part['code']),
+    points: line
+      .map(({ ms, value, comparator }): Point =>
+        comparator ? [ms + offset, value, comparator] : [ms + offset, value],
+      )
+      .reverse(),
   }))
   const range = lines.length === 1 ? rangeOf(readings) : undefined
   const name = lines.length === 1 ? series[0]!.name : item.title
-  return [{ key, name, unit: unitWords(part['valueQuantity']), items, latest, series, range }]
+  const [latest, isPartial] = [all[0]!, items.length < all.length]
+  return [{ key, name, unit: unitWords(quantity), items, latest, series, isPartial, range }]
+}
+
+/** In the unit of the newest result of each part, where that is possible. */
+function converted(readings: readonly Reading[], convert: Convert | undefined): Reading[] {
+  const byPart = groupBy(readings, partKey)
+  return readings.map((each) => {
+    const { quantity } = byPart.get(partKey(each))![0]!
+    const value = numberAs(each.quantity, unitKey(quantity), convert)
+    return Number.isFinite(value) ? { ...each, value, quantity } : each
+  })
 }
 
 /** Those with the most results come first. */
-export function trendsOf(items: readonly Item[]): Trend[] {
+export function trendsOf(items: readonly Item[], convert?: Convert): Trend[] {
   const own = items.filter((each) => holds(each) && !hasFlag(each, 'other-subject', 'modified'))
   const results = own.filter(({ json }) => json?.['resourceType'] === 'Observation')
   results.sort((a, b) => compare(b.ms, a.ms))
   return sameThings(results, true)
     .flatMap((all) => {
       const code = codeKeys(all[0]!).join() || all[0]!.key
-      const byUnit = groupBy(all.flatMap(readingsOf), ({ part }) => unitKey(part['valueQuantity']))
-      return [...byUnit].flatMap(([unit, group]) => trendOf(`${code} ${unit}`, group, all[0]!))
+      const readings = converted(all.flatMap(readingsOf), convert)
+      const byUnit = groupBy(readings, ({ quantity }) => unitKey(quantity))
+      return [...byUnit].flatMap(([unit, group]) => trendOf(`${code} ${unit}`, group, all))
     })
     .sort((a, b) => b.items.length - a.items.length || a.name.localeCompare(b.name))
 }

@@ -1,8 +1,9 @@
 /** Puts FHIR's data types into words. Each function gives '' for what it cannot read. */
 import { text } from './words.ts'
 import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { codeName } from './code-names.ts'
 import { isObject, joined, listOf, lookUp, objectOf, textAt, textOf, textsAt } from './json.ts'
-import type { Json } from './json.ts'
+import { valuesAt, type Json } from './json.ts'
 
 /** 0.004 must not become 0, and 1125 must not look like 1.125 to a reader of decimal commas. */
 const NUMBER = new Intl.NumberFormat('en', {
@@ -92,11 +93,17 @@ export function conceptOrCode(value: unknown): string {
 
 /** A code with the name of its system, without which it cannot be looked up. */
 export function codeWords(concept: unknown): string {
-  const [written, code] = [textAt(concept, 'coding.system'), textAt(concept, 'coding.code')]
+  const all = valuesAt(concept, 'coding').map((coding) => {
+    const [written, code] = [textAt(coding, 'system'), textAt(coding, 'code')]
+    const uri = codeSystemUri(written) ?? written
+    return { uri, code, name: codeName(uri, code) }
+  })
+  const best = all.find((each) => each.name) ?? all.find((each) => each.code)
+  const { uri = '', code = '', name } = best ?? {}
   if (/^[a-z-]*$/.test(code)) return humanize(code)
-  const uri = codeSystemUri(written) ?? written
   const short = /\/(icd-[\w-]+|ndc|cvx|cpt)$/.exec(uri)?.[1]?.toUpperCase()
-  return text.code(lookUp(text.systems, uri) ?? short ?? uri, code)
+  const words = text.code(lookUp(text.systems, uri) ?? short ?? uri, code)
+  return name ? `${name} (${words})` : words
 }
 
 export function unitWords(quantity: unknown): string {

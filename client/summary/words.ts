@@ -3,7 +3,7 @@
 const times = (n: string): string => (n === '1' ? 'once' : n === '2' ? 'twice' : `${n} times`)
 const some = (n: string, unit: string): string => `${n} ${unit}${n === '1' ? '' : 's'}`
 /** A table of codes, written as `CODE words, CODE words`. */
-const codes = (list: string): Readonly<Record<string, string>> =>
+export const codes = (list: string): Readonly<Record<string, string>> =>
   Object.fromEntries(list.split(/,\s+/).map((each) => each.split(/ (.*)/, 2)))
 
 export const text = {

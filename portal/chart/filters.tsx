@@ -26,12 +26,6 @@ export function Filters(props: {
   const count = isSet ? text.shown(matching, items.length) : text.records(items.length)
   return (
     <Card>
-      <Field
-        type="search"
-        label={text.find}
-        value={filter.words}
-        onInput={(words) => set({ words })}
-      />
       <details open={startsOpen}>
         <summary>{text.filters}</summary>
         <div class="record-filters">

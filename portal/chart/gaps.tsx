@@ -13,6 +13,10 @@ export interface ShownChart {
   /** The accounts that could not be read, by their hospital's name. */
   readonly failed: readonly { readonly place: string; readonly code: string }[]
   readonly loadedMs: number
+  /** More pages are on their way. */
+  readonly isLoading?: boolean
+  /** It holds only the hits of a search. */
+  readonly isSelection?: boolean
   /** That of break-glass. It goes into the download too. */
   readonly caution?: string
 }

@@ -1,11 +1,13 @@
 /** The records of one kind, a page at a time. */
 import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
 import { dateWords, joined, type Item, type Kind } from 'stele/summary'
 import { text } from '../text/chart.ts'
 import { Button } from '../ui/button.tsx'
 import type { IconName } from '../ui/icon.tsx'
 import { List, Row } from '../ui/list.tsx'
-import { Badge, Card } from '../ui/page.tsx'
+import { Card } from '../ui/page.tsx'
+import { Flags } from './flags.tsx'
 
 const ICONS: Readonly<Record<Kind, IconName>> = {
   allergies: 'alert',
@@ -20,34 +22,47 @@ const ICONS: Readonly<Record<Kind, IconName>> = {
   other: 'info',
 }
 
-export const rowId = ({ key }: Pick<Item, 'key'>): string => `record-${key.replace(' ', '-')}`
+export const PAGE_ROWS = 25
 
-export function Flags({ item }: { readonly item: Item }): JSX.Element | null {
-  if (item.flags.length === 0) return null
+export interface Paging {
+  readonly shown: number
+  readonly onMore: () => void
+}
+
+/** Records of any kinds, such as those of one visit. */
+export function RecordList(props: {
+  readonly items: readonly Item[]
+  readonly onOpen: (item: Item) => void
+}): JSX.Element {
+  const [shown, setShown] = useState(PAGE_ROWS)
+  const paging = { shown, onMore: () => setShown(shown + PAGE_ROWS) }
   return (
-    <span class="record-flags">
-      {item.flags.map(({ words, tone }) => (
-        <Badge key={words} tone={tone}>
-          {words}
-        </Badge>
+    <>
+      {[...Map.groupBy(props.items, ({ kind }) => kind)].map(([kind, items]) => (
+        <KindCard key={kind} {...{ kind, items, ...paging }} onOpen={props.onOpen} />
       ))}
-    </span>
+    </>
   )
 }
 
-export function KindCard(props: {
-  readonly kind: Kind
-  readonly items: readonly Item[]
-  readonly shown: number
-  readonly onMore: () => void
-  readonly onOpen: (item: Item) => void
-}): JSX.Element {
+export function KindCard(
+  props: Paging & {
+    readonly kind: Kind
+    readonly items: readonly Item[]
+    readonly onOpen: (item: Item) => void
+  },
+): JSX.Element {
   const { kind, items, shown, onMore, onOpen } = props
+  const withTime = kind === 'results' || kind === 'vitals'
   const hasMore = items.length > shown
   const lead = hasMore ? text.shown(shown, items.length) : text.records(items.length)
   const placeOf = ({ type, title, date, resource }: Item): string =>
     joined(
-      [kind === 'other' && type !== title ? type : '', dateWords(date), resource.source.name],
+      [
+        kind === 'other' && type !== title ? type : '',
+        dateWords(date, { withTime }),
+        resource.source.name,
+      ],
       ' · ',
     )
   return (
@@ -57,11 +72,7 @@ export function KindCard(props: {
           <Row
             key={item.key}
             icon={ICONS[kind]}
-            title={
-              <bdi id={rowId(item)} class="record-name">
-                {item.title}
-              </bdi>
-            }
+            title={<bdi class="record-name">{item.title}</bdi>}
             detail={
               <>
                 {item.value && <bdi class="record-value">{item.value}</bdi>}

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { chartWords, dateWords, dayWords, joined, numberWords, type Trend } from 'stele/summary'
 import { text } from '../text/chart.ts'
+import { text as summaryText } from '../text/summary.ts'
 import { Select } from '../ui/form.tsx'
 import { LineChart } from '../ui/line-chart.tsx'
 import { Card } from '../ui/page.tsx'
@@ -14,6 +15,7 @@ export function OverTime({ trends }: { readonly trends: readonly Trend[] }): JSX
   const trend = trends.find(({ key }) => key === chosen) ?? trends[0]
   if (trend === undefined) return null
   const { key, unit, series, range, latest } = trend
+  const hasBound = series.some(({ points }) => points.some(([, , sign]) => sign))
   const band =
     range && joined([chartWords.between(numberWords(range[0]), numberWords(range[1])), unit])
   return (
@@ -27,14 +29,20 @@ export function OverTime({ trends }: { readonly trends: readonly Trend[] }): JSX
         />
       )}
       <p class="muted">
-        {joined([text.latest(latest.value, dateWords(latest.date)), band ? text.band(band) : ''])}
+        {joined([
+          text.latest(latest.value, dateWords(latest.date, { withTime: true })),
+          band ? text.band(band) : '',
+        ])}
       </p>
       <LineChart
         key={key}
         label={text.chartOf(nameOf(trend))}
         {...{ series, unit, range }}
         formatWhen={dayWords}
+        formatValue={numberWords}
       />
+      {hasBound && <p class="muted">{summaryText.bounds}</p>}
+      {trend.isPartial && <p class="muted">{summaryText.otherUnits}</p>}
     </Card>
   )
 }

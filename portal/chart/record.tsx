@@ -8,7 +8,7 @@ import { download } from '../ui/download.ts'
 import { Card, Note } from '../ui/page.tsx'
 import { detailsOf, type Detail } from './details.ts'
 import type { AttachedFile } from './files.ts'
-import { Flags } from './groups.tsx'
+import { Flags } from './flags.tsx'
 import { OverTime } from './over-time.tsx'
 
 const CHARACTERS_MAX = 200_000

@@ -1,24 +1,24 @@
-/** The page of a chart, for a patient or a clinician: its lists, or one record. */
+/** The page of a chart, for a patient or a clinician: its tabs, the sources of a line, or one record. */
 import type { ComponentChildren, JSX } from 'preact'
-import { Fragment } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { chartBundle } from 'stele'
-import { isDeviceData, itemsOf, trendsOf, type Item, type Kind } from 'stele/summary'
+import type { Item, Line } from 'stele/summary'
 import { useNetwork } from '../app/session.ts'
 import { text } from '../text/chart.ts'
+import { text as summaryText } from '../text/summary.ts'
 import { Button } from '../ui/button.tsx'
 import { download } from '../ui/download.ts'
 import { formatMoment } from '../ui/format.ts'
-import { Card, Page } from '../ui/page.tsx'
-import { Empty } from '../ui/states.tsx'
-import { applyFilter, NO_FILTER } from './filter.ts'
-import { Filters, KINDS } from './filters.tsx'
+import { Note, Page } from '../ui/page.tsx'
+import { Loading } from '../ui/states.tsx'
+import { NO_FILTER } from './filter.ts'
 import { Gaps, type ShownChart } from './gaps.tsx'
-import { KindCard, rowId } from './groups.tsx'
+import { RecordList } from './groups.tsx'
 import { OverTime } from './over-time.tsx'
+import { PatientHeading } from './patient-heading.tsx'
+import { useReading } from './reading.ts'
 import { RecordView } from './record.tsx'
-import { withPlaceNames } from './sources.ts'
 import { useSteps } from './steps.ts'
+import { Tabs, type View } from './tabs.tsx'
 import './chart.css'
 
 interface Props {
@@ -27,41 +27,68 @@ interface Props {
   readonly lead?: string
   readonly back?: string
   readonly chart: ShownChart
+  /** Headings for a patient or a relative. */
+  readonly everyday?: boolean
   readonly actions?: ComponentChildren
-  /** Shown above the lists, and above each record. */
+  /** Shown above the tabs, and above each record. */
   readonly notices?: ComponentChildren
-  /** Shown above the lists only. */
+  /** Shown above the tabs only. */
   readonly children?: ComponentChildren
-  /** Whose chart it is, for the page of a record. */
+  /** Whose chart it is, if its records do not say. */
   readonly owner?: string
   readonly recordActions?: (item: Item) => ComponentChildren
 }
 
-const ROWS = { first: 5, page: 25 } as const
-/** What matters in an emergency is not put behind "Show more" so soon. */
-const URGENT: readonly Kind[] = ['allergies', 'conditions', 'medicines']
+const buttons = (): HTMLElement[] => [
+  ...document.querySelectorAll<HTMLElement>('.chart-tab button'),
+]
 
 export function ChartViewer(props: Props): JSX.Element {
-  const { title, tabTitle, lead, back, chart, actions, notices, children } = props
-  const network = useNetwork()
-  const items = useMemo(
-    () => itemsOf(withPlaceNames(network, chart.resources)).filter((each) => !isDeviceData(each)),
-    [chart.resources],
-  )
-  const [filter, setFilter] = useState(NO_FILTER)
-  const [shown, setShown] = useState<Partial<Record<Kind, number>>>({})
-  const matching = useMemo(() => applyFilter(items, filter), [items, filter])
+  const { title, tabTitle, lead, back, chart, actions, notices, children, everyday } = props
+  const reading = useReading(useNetwork(), chart)
+  const [view, setView] = useState<View>({ tab: 'summary', filter: NO_FILTER, shown: {} })
   // Only keys are kept, so that a record which leaves the chart also leaves the screen and memory.
-  const steps = useSteps<string>()
-  const item = items.find(({ key }) => key === steps.current)
-  const drawn = item ? items : matching
-  const trends = useMemo(() => trendsOf(drawn), [drawn])
-  const cameFrom = useRef<string>(undefined)
+  const steps = useSteps<ReadonlySet<string>>()
+  const chosen = useMemo(() => {
+    const keys = steps.current
+    return keys ? reading.items().filter(({ key }) => keys.has(key)) : []
+  }, [reading, steps.current])
+  const [item] = chosen
+  const cameFrom = useRef(-1)
   useEffect(() => {
-    if (item !== undefined || cameFrom.current === undefined) return
-    document.getElementById(cameFrom.current)?.closest('button')?.focus()
+    if (item === undefined) buttons()[cameFrom.current]?.focus()
   }, [item === undefined])
 
+  function open(items: readonly Item[]): void {
+    if (item === undefined) cameFrom.current = buttons().findIndex((one) => one.matches(':focus'))
+    steps.push(new Set(items.map(({ key }) => key)))
+  }
+  function openLine({ records }: Pick<Line, 'records'>): void {
+    const ids = new Set(records.map(({ record }) => record))
+    open(reading.items().filter(({ record }) => ids.has(record)))
+  }
+  const heading = chart.resources.length > 0 && (
+    <PatientHeading summary={reading.summary} fallback={props.owner} isLoading={chart.isLoading} />
+  )
+  const cautions = (
+    <>
+      {notices}
+      {chart.isLoading && <Loading label={summaryText.loadingRest} />}
+      {reading.lacksUnits && <Note tone="warning">{summaryText.noUnits}</Note>}
+    </>
+  )
+
+  if (chosen.length > 1) {
+    const isDrawn = ({ key }: Item): boolean => steps.current!.has(key)
+    return (
+      <Page key="sources" title={summaryText.sources} back={() => history.back()}>
+        {heading}
+        {cautions}
+        <OverTime trends={reading.trends().filter(({ items }) => items.some(isDrawn))} />
+        <RecordList items={chosen} onOpen={(next) => open([next])} />
+      </Page>
+    )
+  }
   if (item !== undefined) {
     const { key, type, json, resource } = item
     return (
@@ -69,11 +96,12 @@ export function ChartViewer(props: Props): JSX.Element {
         key={key}
         title={item.title}
         tabTitle={text.record}
-        lead={props.owner ? `${type} · ${props.owner}` : type}
+        lead={type}
         back={() => history.back()}
       >
-        {notices}
-        <RecordView item={item} trends={trends} onOpen={(next) => steps.push(next.key)} />
+        {heading}
+        {cautions}
+        <RecordView item={item} trends={reading.trends()} onOpen={(next) => open([next])} />
         <div class="actions">
           {json && (
             <Button icon="download" onClick={() => download('record.json', resource.bytes!)}>
@@ -85,54 +113,21 @@ export function ChartViewer(props: Props): JSX.Element {
       </Page>
     )
   }
-
-  const open = (next: Item): void => {
-    cameFrom.current = rowId(next)
-    steps.push(next.key)
-  }
-  const byKind = Map.groupBy(matching, ({ kind }) => kind)
-  const unlisted = chart.resources.length - items.length
   return (
-    <Page {...{ title, tabTitle, lead, actions }} {...(back !== undefined && { back })}>
-      {notices}
-      {children}
-      <Gaps chart={chart} />
-      {items.length > 0 && (
-        <Filters items={items} matching={matching.length} filter={filter} onChange={setFilter} />
-      )}
-      {matching.length === 0 && (
-        <Card>
-          <Empty icon="record" title={items.length === 0 ? text.empty : text.noMatch} />
-        </Card>
-      )}
-      {KINDS.map((kind) => {
-        const isLong = URGENT.includes(kind) || byKind.size === 1
-        const rows = shown[kind] ?? (isLong ? ROWS.page : ROWS.first)
-        return (
-          <Fragment key={kind}>
-            {kind === 'results' && <OverTime trends={trends} />}
-            {byKind.has(kind) && (
-              <KindCard
-                kind={kind}
-                items={byKind.get(kind)!}
-                shown={rows}
-                onMore={() => setShown({ ...shown, [kind]: rows + ROWS.page })}
-                onOpen={open}
-              />
-            )}
-          </Fragment>
-        )
-      })}
-      {unlisted > 0 && <p class="muted">{text.deviceRecords(unlisted)}</p>}
-      {chart.resources.length > 0 && (
-        <div class="actions">
-          <Button icon="download" onClick={() => download('records.json', chartBundle(chart))}>
-            {text.downloadAll}
-          </Button>
-          <p class="muted">{text.downloadHint}</p>
-        </div>
-      )}
-      <p class="muted">{text.loadedAt(formatMoment(chart.loadedMs))}</p>
-    </Page>
+    <div class="chart-page">
+      <Page wide {...{ title, tabTitle, lead, actions }} {...(back !== undefined && { back })}>
+        {heading}
+        {cautions}
+        {children}
+        <Gaps chart={chart} />
+        <Tabs
+          {...{ chart, reading, view, everyday }}
+          onView={setView}
+          onOpen={open}
+          onLine={openLine}
+        />
+        <p class="muted">{text.loadedAt(formatMoment(chart.loadedMs))}</p>
+      </Page>
+    </div>
   )
 }

@@ -10,6 +10,7 @@ import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Form } from '../ui/form.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
+import { Problem } from '../ui/states.tsx'
 import { emergencyTarget } from './emergency.ts'
 import { UseFields } from './fields.tsx'
 import { openChart, readChosen, resetChart, type OpenChart } from './open-chart.ts'
@@ -43,7 +44,7 @@ function Patient({ target }: { readonly target: Target }): JSX.Element {
   )
 }
 
-function Purpose({ target, use: given, back }: Props): JSX.Element {
+function Purpose({ target, use: given, back, error }: Props): JSX.Element {
   const session = useSession()
   const [use, setUse] = useState<Use>(given ?? { purpose: 'TREAT', reason: '' })
   const opening = useChange()
@@ -53,6 +54,7 @@ function Purpose({ target, use: given, back }: Props): JSX.Element {
         <Patient target={target} />
         <Form onSubmit={() => opening.run(() => readChosen(session, use))}>
           <UseFields use={use} onChange={setUse} />
+          {error !== undefined && !opening.isPending && <Problem error={error} />}
           <ChangeStatus change={opening} pending={text.opening} />
           <Button kind="primary" submit busy={opening.isPending}>
             {text.open}
@@ -70,7 +72,7 @@ function Opened(props: Props): JSX.Element {
   const actions = (
     <>
       <Button
-        busy={refreshing.isPending}
+        busy={refreshing.isPending || chart!.isLoading === true}
         onClick={() => refreshing.run(() => readChosen(session, use!))}
       >
         {chartText.refresh}

@@ -57,7 +57,7 @@ export async function openEmergency(
     ids: emergencies.map(({ id }) => toHex(id)),
     untilMs: Math.min(...emergencies.map(({ untilMs }) => untilMs)),
     isFull: emergencies.every(({ full }) => full),
-    chart: { ...shownOf(target, found), caution },
+    chart: { ...shownOf({ accounts: target.accounts }, found), caution },
   })
   // One long timer would run late after the device has slept.
   timers = [

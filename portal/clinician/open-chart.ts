@@ -8,6 +8,7 @@ import { errorCode } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import type { Session } from '../app/session.ts'
 import { withAdded } from '../chart/accounts.ts'
+import { withFirstPart } from '../chart/first-part.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { memory } from '../chart/memory.ts'
 import { forgetHits } from './hits.ts'
@@ -21,6 +22,8 @@ export interface OpenChart {
   readonly chart?: ShownChart
   /** The accounts whose consent ended while the chart was open. */
   readonly ended?: readonly PatientAccount[]
+  /** Why a reading broke off after its first part was shown. */
+  readonly error?: unknown
   readonly isChanged?: boolean
   readonly isUnfollowed?: boolean
 }
@@ -44,21 +47,33 @@ export function choosePatient(from: string, target: Target, use?: Use): void {
   navigate(`${from}/chart`)
 }
 
-async function read(session: Session, { accounts, hits }: Target, use: Use): Promise<MergedChart> {
+async function read(
+  session: Session,
+  { accounts, hits }: Target,
+  use: Use,
+  onPart: (chart: ShownChart) => void,
+): Promise<MergedChart> {
   const { client } = session.staff!
   const asked = { purpose: use.purpose, details: { ...session.details, reason: use.reason } }
   if (hits !== undefined) return { ...(await fetchHits(client, { ...asked, hits })), failed: [] }
   const subjects = accounts.map(({ subject }) => ({ subject }))
-  return readMergedChart(client, { ...asked, accounts: subjects })
+  const input = { ...asked, accounts: subjects }
+  return withFirstPart((options) => readMergedChart(client, input, options), onPart)
 }
 
 /** Reads the chosen chart, or reads it again. */
 export async function readChosen(session: Session, use: Use): Promise<void> {
   const { target, state } = openChart.get()!
   const { signal } = following
-  const found = await read(session, target, use).catch((error: unknown) =>
-    errorCode(error) === 'CLIENT_ACCESS_DENIED' ? undefined : explain(error),
-  )
+  const onPart = (chart: ShownChart): void => {
+    if (!signal.aborted && state !== 'open') openChart.set({ target, use, state: 'open', chart })
+  }
+  const found = await read(session, target, use, onPart).catch((error: unknown) => {
+    if (errorCode(error) === 'CLIENT_ACCESS_DENIED') return undefined
+    if (!signal.aborted && openChart.get()!.chart?.isLoading)
+      resetChart({ target, use, state: 'chosen', error })
+    return explain(error)
+  })
   // Meanwhile the clinician chose another patient, or a consent ended.
   if (signal.aborted) return
   const isDenied = ({ code }: { readonly code: string }): boolean => code === 'CLIENT_ACCESS_DENIED'

@@ -2,13 +2,13 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { identityConflictOf } from 'stele/portal'
-import { differsFrom, joined, keyOf, patientKey, peopleIn, type Person } from 'stele/summary'
+import { differsFrom, keyOf, patientKey, peopleIn, type Person } from 'stele/summary'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { ChartViewer } from '../chart/viewer.tsx'
 import { text } from '../text/clinician.ts'
 import { Choice } from '../ui/form.tsx'
 import { Note } from '../ui/page.tsx'
-import { bornWords, personWords, placesOf, type Target } from './target.ts'
+import { personWords, placesOf, type Target } from './target.ts'
 
 export function PatientChart(props: {
   readonly target: Target
@@ -53,7 +53,7 @@ export function PatientChart(props: {
       {note && people.some((each) => !each.isReplaced && differsFrom(each, note)) && (
         <Note tone="danger">{text.noteDiffers(personWords(note))}</Note>
       )}
-      {!hits && unnamed.length > 0 && (
+      {!hits && !chart.isLoading && unnamed.length > 0 && (
         <Note tone="warning">
           {people.length > 0 ? text.noIdentityAt(placesOf(unnamed)) : text.noIdentity}
         </Note>
@@ -65,10 +65,10 @@ export function PatientChart(props: {
   const given = !person && note?.name ? text.givenName(note.name) : ''
   return (
     <ChartViewer
-      title={person?.name || text.chart}
+      title={text.chart}
       tabTitle={text.chart}
-      lead={joined([given, bornWords(person?.birthDate), places], ' · ')}
-      owner={person ? personWords(person) : given || places}
+      lead={places}
+      owner={given}
       chart={shown}
       notices={warnings}
       {...{ back, actions }}

@@ -40,12 +40,18 @@ export const personWords = (person?: Target['note']): string =>
   joined([person?.name || text.noName, bornWords(person?.birthDate)], ' · ')
 
 export function shownOf(
-  { accounts }: Target,
+  { accounts, hits }: Target,
   { resources, missing, failed, added }: Omit<MergedChart, 'faults' | 'requests'>,
 ): ShownChart {
   const unread = failed.map(({ subject, error }) => ({
     place: withAdded(accounts, added).find(isOf(subject))!.source.name,
     code: error.code,
   }))
-  return { resources, missing, failed: unread, loadedMs: Date.now() }
+  return {
+    resources,
+    missing,
+    failed: unread,
+    loadedMs: Date.now(),
+    isSelection: hits !== undefined,
+  }
 }

@@ -75,6 +75,7 @@ export function WardRecords(props: {
       tabTitle={text.recordsTab}
       owner={chart.name}
       chart={chart}
+      everyday
       actions={<Button onClick={onClose}>{text.close}</Button>}
       notices={<Note tone="warning">{text.partial}</Note>}
     />

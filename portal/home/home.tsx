@@ -1,8 +1,8 @@
-/** The patient's first screen: what needs attention, who has access now, and recent activity. */
+/** The patient's first screen: what needs attention, who has access, recent activity and the summary. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Sharing, SharingGroup } from 'stele/portal'
-import { useFeed } from '../activity/feed.ts'
+import { useFeed, type Feed } from '../activity/feed.ts'
 import { EntryRows, FeedState } from '../activity/rows.tsx'
 import { useNetwork } from '../app/session.ts'
 import { ListState } from '../sharing/list-state.tsx'
@@ -14,19 +14,35 @@ import { text as sharingText } from '../text/sharing.ts'
 import { Button } from '../ui/button.tsx'
 import { formatMoment } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
-import { Loaded } from '../ui/load.tsx'
-import { Card, Page } from '../ui/page.tsx'
+import { Loaded, useLoad, type Load } from '../ui/load.tsx'
+import { Card, Note, Page } from '../ui/page.tsx'
 import { Decisions } from './decisions.tsx'
 
 const RECENT = 3
 
 export default function Home(): JSX.Element {
+  const [sharing, feed] = [useSharing(), useFeed(false)]
   return (
     <Page title={text.title}>
       <Decisions />
-      <Access />
-      <Recent />
+      <Access load={sharing} />
+      <Recent feed={feed} />
+      {feed.isReady && (sharing.value ?? sharing.error) !== undefined && <Summary />}
     </Page>
+  )
+}
+
+/** It loads after the other cards, and stands below them, so that it delays and moves nothing. */
+function Summary(): JSX.Element {
+  const { value, error } = useLoad(() => import('./health.tsx'), [])
+  return (
+    <Card title={text.health}>
+      {value && <value.Health />}
+      {error !== undefined && <Note tone="warning">{text.healthUnread}</Note>}
+      <Button kind="quiet" to="/records">
+        {text.seeRecords}
+      </Button>
+    </Card>
   )
 }
 
@@ -35,9 +51,8 @@ function endOf({ terms }: SharingGroup): string {
   return endMs === Infinity ? text.noEnd : text.until(consentDay(endMs - 1))
 }
 
-function Access(): JSX.Element {
+function Access({ load }: { readonly load: Load<Sharing> }): JSX.Element {
   const network = useNetwork()
-  const load = useSharing()
   const [stopping, setStopping] = useState<Stopping>()
   const permitsOf = ({ groups }: Sharing): SharingGroup[] =>
     groups.filter(({ effect }) => effect === 'permit')
@@ -90,8 +105,7 @@ function Access(): JSX.Element {
   )
 }
 
-function Recent(): JSX.Element {
-  const feed = useFeed(false)
+function Recent({ feed }: { readonly feed: Feed }): JSX.Element {
   return (
     <Card title={text.recent}>
       <FeedState feed={feed}>

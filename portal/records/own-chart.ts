@@ -1,10 +1,12 @@
-/** Reads the patient's chart once for a session, because each reading is in the audit trail. */
+/** Keeps the patient's chart for a session, because each reading is in the audit trail. */
 import { listErasures, readMergedChart, toHex } from 'stele'
 import type { ChartResource } from 'stele'
 import type { Network } from '../app/network.ts'
 import type { OwnAccount, Session } from '../app/session.ts'
 import { withAdded } from '../chart/accounts.ts'
+import { withFirstPart } from '../chart/first-part.ts'
 import type { ShownChart } from '../chart/gaps.tsx'
+import { memory, type Memory } from '../chart/memory.ts'
 import { text } from '../text/records.ts'
 
 export interface OwnChart extends ShownChart {
@@ -14,6 +16,13 @@ export interface OwnChart extends ShownChart {
 
 const PURPOSE = 'PATRQT'
 const charts = new WeakMap<Session, Promise<OwnChart>>()
+const homeCharts = new WeakMap<Session, Promise<OwnChart>>()
+const parts = new WeakMap<Session, Memory<OwnChart | undefined>>()
+
+function partOf(session: Session): Memory<OwnChart | undefined> {
+  if (!parts.has(session)) parts.set(session, memory<OwnChart | undefined>(undefined))
+  return parts.get(session)!
+}
 
 /** Reading an erased chart would put a denial into the audit trail. */
 async function isErased({ client, account, suspended }: OwnAccount): Promise<boolean> {
@@ -23,18 +32,23 @@ async function isErased({ client, account, suspended }: OwnAccount): Promise<boo
   return actions.length === 0 && (await listErasures(client)).some(({ all }) => all)
 }
 
-async function read(network: Network, { patientAccounts, details }: Session): Promise<OwnChart> {
+async function read(network: Network, session: Session): Promise<OwnChart> {
+  const { patientAccounts, details } = session
   const gone = await Promise.all(patientAccounts.map(isErased))
   const own = patientAccounts.filter((_, at) => !gone[at])
   const erased = patientAccounts.filter((_, at) => gone[at]).map(({ member }) => member)
   if (own[0] === undefined)
     return { resources: [], missing: [], failed: [], erased, loadedMs: Date.now() }
   const accounts = own.map(({ account, member }) => ({ subject: account.id, account, member }))
-  const { resources, missing, failed, added } = await readMergedChart(own[0].client, {
+  const input = {
     accounts,
     purpose: PURPOSE,
     details: { ...details, reason: text.ownReason },
-  })
+  } as const
+  const { resources, missing, failed, added } = await withFirstPart(
+    (options) => readMergedChart(own[0]!.client, input, options),
+    (part) => partOf(session).set({ ...part, erased }),
+  )
   const unread = failed.map(({ subject, error }) => {
     const { member } = withAdded(accounts, added).find(
       (each) => toHex(each.subject) === toHex(subject),
@@ -44,22 +58,40 @@ async function read(network: Network, { patientAccounts, details }: Session): Pr
   return { resources, missing, failed: unread, erased, loadedMs: Date.now() }
 }
 
-export function ownChart(network: Network, session: Session): Promise<OwnChart> {
-  const known = charts.get(session)
-  if (known !== undefined) return known
+function start(network: Network, session: Session): Promise<OwnChart> {
   const reading = read(network, session)
-  charts.set(session, reading)
   // The caller gets the error. The next call tries again.
-  reading.catch(() => charts.get(session) === reading && charts.delete(session))
+  reading.catch(() => {
+    for (const kept of [charts, homeCharts]) if (kept.get(session) === reading) kept.delete(session)
+  })
   return reading
 }
 
+/** The whole chart. It takes over what Home has read only if that is large, because it may be old. */
+export function ownChart(network: Network, session: Session): Promise<OwnChart> {
+  const large = partOf(session).get() && homeCharts.get(session)
+  if (!charts.has(session)) charts.set(session, large ?? start(network, session))
+  homeCharts.delete(session)
+  return charts.get(session)!
+}
+
+export function homeChart(network: Network, session: Session): Promise<OwnChart> {
+  const reading = charts.get(session) ?? homeCharts.get(session) ?? start(network, session)
+  if (!charts.has(session)) homeCharts.set(session, reading)
+  return reading
+}
+
+/** What can be shown of a large chart until it is whole. */
+export const useFirstPart = (session: Session): OwnChart | undefined => partOf(session).use()
+
 export function forgetChart(session: Session): void {
-  charts.delete(session)
+  for (const kept of [charts, homeCharts]) kept.delete(session)
+  partOf(session).set(undefined)
 }
 
 /** Drops an erased record without another reading. */
 export function forgetRecord(session: Session, { record }: ChartResource): void {
+  partOf(session).set(undefined)
   const without = charts.get(session)?.then((chart) => ({
     ...chart,
     resources: chart.resources.filter((each) => toHex(each.record) !== toHex(record)),

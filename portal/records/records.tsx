@@ -14,7 +14,7 @@ import { joinWords } from '../ui/format.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Note, Page } from '../ui/page.tsx'
 import { ConfirmErasure } from './confirm.tsx'
-import { forgetChart, forgetRecord, ownChart } from './own-chart.ts'
+import { forgetChart, forgetRecord, ownChart, useFirstPart } from './own-chart.ts'
 
 export default function Records(): JSX.Element {
   const [network, session] = [useNetwork(), useSession()]
@@ -22,7 +22,8 @@ export default function Records(): JSX.Element {
   const refreshing = useChange()
   const [doomed, setDoomed] = useState<Item>()
   const [erasedText, setErasedText] = useState<string>()
-  const chart = load.value
+  const part = useFirstPart(session)
+  const chart = load.value ?? (load.error === undefined ? part : undefined)
   if (chart === undefined) {
     return (
       <Page title={text.title}>
@@ -58,6 +59,7 @@ export default function Records(): JSX.Element {
         tabTitle={text.title}
         lead={text.lead(placesOf(session.patientAccounts.map(({ member }) => member)))}
         chart={chart}
+        everyday
         actions={
           <Button busy={refreshing.isPending} onClick={refresh}>
             {chartText.refresh}

@@ -20,6 +20,9 @@ export const text = {
   until: (day: string): string => `until ${day}`,
   noEnd: 'no end date',
   seeSharing: 'See details',
+  health: 'Your health',
+  healthUnread: 'Your summary is not available just now.',
+  seeRecords: 'See where this comes from',
   recent: 'Recent activity',
   seeActivity: 'See all activity',
 }

@@ -6,10 +6,12 @@ import { formatDate, formatNumber } from './format.ts'
 import { Table } from './list.tsx'
 import './line-chart.css'
 
+type Point = readonly [number, number, string?]
+
 export interface Series {
   readonly name: string
-  /** Time in ms and value, oldest first. */
-  readonly points: readonly (readonly [number, number])[]
+  /** Time in ms and value, oldest first. A bound also has its comparator, such as `<`. */
+  readonly points: readonly Point[]
 }
 
 interface Props {
@@ -23,6 +25,7 @@ interface Props {
   readonly margin?: number
   readonly fromZero?: boolean
   readonly formatWhen?: (ms: number) => string
+  readonly formatValue?: (value: number) => string
 }
 
 const DOTS_MAX = 40
@@ -50,6 +53,7 @@ function ticksOf([low, high]: readonly [number, number]): number[] {
 
 export function LineChart(props: Props): JSX.Element | null {
   const { label, series, unit = '', range, margin, formatWhen = formatDate } = props
+  const { formatValue = formatNumber } = props
   const [hasTable, setTable] = useState(false)
   const all = series.flatMap(({ points }) => points)
   if (all.length === 0) return null
@@ -68,41 +72,55 @@ export function LineChart(props: Props): JSX.Element | null {
       <div class="chart-area" role="img" aria-label={label}>
         <div class="chart-ticks">
           {ticks.toReversed().map((tick) => (
-            <span key={tick}>{formatNumber(tick)}</span>
+            <span key={tick}>{formatValue(tick)}</span>
           ))}
         </div>
-        <svg viewBox="0 0 100 100" preserveAspectRatio="none">
-          {range && (
-            <rect
-              class="chart-band"
-              width={100}
-              y={y(range[1])}
-              height={y(range[0]) - y(range[1])}
-            />
+        <div class="chart-plot">
+          <svg viewBox="0 0 100 100" preserveAspectRatio="none">
+            {range && (
+              <rect
+                class="chart-band"
+                width={100}
+                y={y(range[1])}
+                height={y(range[0]) - y(range[1])}
+              />
+            )}
+            <path class="chart-grid" d={ticks.map((tick) => `M0 ${y(tick)}h100`).join('')} />
+            {series.map(({ name, points }, at) => {
+              const places = points.map(([ms, value]) => `${x(ms)} ${y(value)}`)
+              const dots = places.length > DOTS_MAX ? [] : places.filter((_, i) => !points[i]![2])
+              return (
+                <g key={name} class={`chart-series-${at}`}>
+                  {margin !== undefined && (
+                    <polygon
+                      class="chart-margin"
+                      points={[
+                        ...points.map(([ms, value]) => `${x(ms)} ${y(bandOf(value, margin)[1])}`),
+                        ...points
+                          .toReversed()
+                          .map(([ms, value]) => `${x(ms)} ${y(bandOf(value, margin)[0])}`),
+                      ].join(' ')}
+                    />
+                  )}
+                  <polyline points={places.join(' ')} />
+                  <path class="chart-dots" d={dots.map((place) => `M${place}h0`).join('')} />
+                </g>
+              )
+            })}
+          </svg>
+          {all.map(
+            ([ms, value, sign], at) =>
+              sign && (
+                <span
+                  key={at}
+                  class="chart-bound"
+                  style={{ left: `${x(ms)}%`, top: `${y(value)}%` }}
+                >
+                  {sign.startsWith('<') ? '▼' : '▲'}
+                </span>
+              ),
           )}
-          <path class="chart-grid" d={ticks.map((tick) => `M0 ${y(tick)}h100`).join('')} />
-          {series.map(({ name, points }, at) => {
-            const places = points.map(([ms, value]) => `${x(ms)} ${y(value)}`)
-            const dots = places.length > DOTS_MAX ? [] : places
-            return (
-              <g key={name} class={`chart-series-${at}`}>
-                {margin !== undefined && (
-                  <polygon
-                    class="chart-margin"
-                    points={[
-                      ...points.map(([ms, value]) => `${x(ms)} ${y(bandOf(value, margin)[1])}`),
-                      ...points
-                        .toReversed()
-                        .map(([ms, value]) => `${x(ms)} ${y(bandOf(value, margin)[0])}`),
-                    ].join(' ')}
-                  />
-                )}
-                <polyline points={places.join(' ')} />
-                <path class="chart-dots" d={dots.map((place) => `M${place}h0`).join('')} />
-              </g>
-            )
-          })}
-        </svg>
+        </div>
         <div class="chart-times">
           <span>{formatWhen(start)}</span>
           <span>{end > start && formatWhen(end)}</span>
@@ -119,20 +137,20 @@ export function LineChart(props: Props): JSX.Element | null {
       )}
       <details onToggle={(event) => setTable(event.currentTarget.open)}>
         <summary>{text.asTable}</summary>
-        {hasTable && <ChartTable {...{ label, series, unit, formatWhen }} />}
+        {hasTable && <ChartTable {...{ label, series, unit, formatWhen, formatValue }} />}
       </details>
     </figure>
   )
 }
 
 function ChartTable(
-  props: Required<Pick<Props, 'label' | 'series' | 'unit' | 'formatWhen'>>,
+  props: Required<Pick<Props, 'label' | 'series' | 'unit' | 'formatWhen' | 'formatValue'>>,
 ): JSX.Element {
-  const { label, series, unit, formatWhen } = props
-  const byTime = series.map(({ points }) => new Map(points))
+  const { label, series, unit, formatWhen, formatValue } = props
+  const byTime = series.map(({ points }) => new Map(points.map((point) => [point[0], point])))
   const times = [...new Set(byTime.flatMap((each) => [...each.keys()]))].sort((a, b) => b - a)
-  const cell = (value?: number): string =>
-    value === undefined ? '' : `${formatNumber(value)} ${unit}`
+  const cell = (point?: Point): string =>
+    point ? `${point[2] ?? ''} ${formatValue(point[1])} ${unit}`.trim() : ''
   return (
     <Table
       label={label}

@@ -152,12 +152,14 @@ t.test('a chart has only results of one code and unit that hold', async (t) => {
   const points = [
     [Date.UTC(2024, 2, 1), 11],
     [Date.UTC(2024, 2, 3), 13],
+    [Date.UTC(2024, 2, 6), 5, '<'],
   ]
   t.strictSame(
     found.map(({ series, range }) => [series, range]),
     [[[{ name: 'Haemoglobin', points }], [12, 16]]],
   )
-  t.equal(found[0].latest.value, '< 5 g/dL', 'the latest result need not be a point')
+  t.equal(found[0].latest.value, '< 5 g/dL', 'the latest result may be a bound')
+  t.ok(found[0].isPartial, 'it says that a result is not drawn')
   const other = { referenceRange: [{ low: { value: 13 }, high: { value: 17 } }] }
   t.equal(trends(result('01', 1, { referenceRange }), result('02', 2, other))[0].range, undefined)
 })

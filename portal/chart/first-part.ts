@@ -1,0 +1,32 @@
+/** Shows the lists of a large chart while it is read. This takes no further decision on the ledger. */
+import { toHex, type ChartResource } from 'stele'
+import type { ShownChart } from './gaps.tsx'
+
+/** A smaller chart is shown only when it is whole. */
+const LARGE = 500
+/** No results: the report that withdrew one, or a later value, may be on a later page. */
+const LISTED = /^(?:Patient|AllergyIntolerance|Condition|Medication\w*)$/
+
+/** Runs `read`, and calls `onPart` between its pages. It is never called after `read` has ended. */
+export async function withFirstPart<T>(
+  read: (options: { keep(resource: ChartResource): ChartResource }) => Promise<T>,
+  onPart: (chart: ShownChart) => void,
+): Promise<T> {
+  const listed = new Map<string, ChartResource>()
+  let [count, isOver] = [0, false]
+  let timer: ReturnType<typeof setTimeout> | undefined
+  function show(): void {
+    timer = undefined
+    const resources = [...listed.values()]
+    if (!isOver)
+      onPart({ resources, missing: [], failed: [], loadedMs: Date.now(), isLoading: true })
+  }
+  function keep(resource: ChartResource): ChartResource {
+    const isListed = LISTED.test(resource.descriptor.resourceType ?? '')
+    if (isListed) listed.set(`${toHex(resource.record)} ${resource.section}`, resource)
+    count++
+    if (count === LARGE || (count > LARGE && isListed)) timer ??= setTimeout(show)
+    return resource
+  }
+  return read({ keep }).finally(() => (isOver = true))
+}

@@ -1,0 +1,55 @@
+/** Reads a chart's records for the screen: the summary at once, and the rest on first use. */
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import { isDeviceData, itemsOf, loadUnits, summarizeChart, trendsOf } from 'stele/summary'
+import type { Convert, Flag, Item, Summary, Trend } from 'stele/summary'
+import type { Network } from '../app/network.ts'
+import { text } from '../text/summary.ts'
+import type { ShownChart } from './gaps.tsx'
+import { withPlaceNames } from './sources.ts'
+
+export interface Reading {
+  readonly summary: Summary
+  /** Units differ, and the library that converts them could not be loaded. */
+  readonly lacksUnits: boolean
+  items(): readonly Item[]
+  trends(): readonly Trend[]
+}
+
+function once<T>(make: () => T): () => T {
+  let value: T | undefined
+  return () => (value ??= make())
+}
+
+/** A search finds a result without the report that may have withdrawn it. */
+function asHit(item: Item): Item {
+  if (item.json?.['resourceType'] !== 'Observation') return item
+  const flag: Flag = { code: 'unchecked', words: text.reportUnchecked, tone: 'warning' }
+  return { ...item, flags: [...item.flags, flag] }
+}
+
+export function useReading(network: Network, chart: ShownChart): Reading {
+  const [needsUnits, setNeedsUnits] = useState(false)
+  const [units, setUnits] = useState<{ convert?: Convert }>()
+  useEffect(() => {
+    if (!needsUnits) return
+    loadUnits().then(
+      (convert) => setUnits({ convert }),
+      () => setUnits({}),
+    )
+  }, [needsUnits])
+  return useMemo(() => {
+    const [resources, nowMs] = [withPlaceNames(network, chart.resources), Date.now()]
+    // The library is large, so it is loaded only when two units meet.
+    const convert = units?.convert ?? ((): undefined => void setNeedsUnits(true))
+    const items = once(() => {
+      const all = itemsOf(resources, nowMs, convert).filter((each) => !isDeviceData(each))
+      return chart.isSelection ? all.map(asHit) : all
+    })
+    return {
+      summary: summarizeChart(resources, { nowMs, convert }),
+      lacksUnits: units !== undefined && units.convert === undefined,
+      items,
+      trends: once(() => (chart.isSelection ? [] : trendsOf(items(), convert))),
+    }
+  }, [chart.resources, units])
+}

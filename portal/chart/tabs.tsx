@@ -1,0 +1,156 @@
+/** The parts of a chart: its summary, results, visits, documents, and all its records. */
+import type { JSX } from 'preact'
+import { useMemo } from 'preact/hooks'
+import { chartBundle } from 'stele'
+import type { Item, Kind, Line } from 'stele/summary'
+import { text as chartText } from '../text/chart.ts'
+import { text } from '../text/summary.ts'
+import { Button } from '../ui/button.tsx'
+import { download } from '../ui/download.ts'
+import { Card, Note } from '../ui/page.tsx'
+import { Empty } from '../ui/states.tsx'
+import { applyFilter, type Filter } from './filter.ts'
+import { Filters, KINDS } from './filters.tsx'
+import type { ShownChart } from './gaps.tsx'
+import { KindCard, PAGE_ROWS, type Paging } from './groups.tsx'
+import { OverTime } from './over-time.tsx'
+import type { Reading } from './reading.ts'
+import { ResultsTable } from './results-table.tsx'
+import { SummaryView } from './summary-view.tsx'
+import { Visits } from './visits.tsx'
+
+/** What stays while a record is open. */
+export interface View {
+  readonly tab: keyof typeof text.tabs
+  readonly filter: Filter
+  readonly shown: Partial<Record<Kind, number>>
+}
+
+interface Props {
+  readonly chart: ShownChart
+  readonly reading: Reading
+  readonly view: View
+  readonly everyday: boolean | undefined
+  readonly onView: (view: View) => void
+  readonly onOpen: (items: readonly Item[]) => void
+  readonly onLine: (line: Pick<Line, 'records'>) => void
+}
+
+const FIRST_ROWS = 5
+/** What matters in an emergency is not put behind "Show more" so soon. */
+const URGENT: readonly Kind[] = ['allergies', 'conditions', 'medicines']
+
+const nothing = (title: string): JSX.Element => (
+  <Card>
+    <Empty icon="record" title={title} />
+  </Card>
+)
+
+function pagingOf({ view, onView }: Props, kind: Kind, first = PAGE_ROWS): Paging {
+  const shown = view.shown[kind] ?? first
+  const onMore = (): void =>
+    onView({ ...view, shown: { ...view.shown, [kind]: shown + PAGE_ROWS } })
+  return { shown, onMore }
+}
+
+export function Tabs(props: Props): JSX.Element {
+  const { chart, view, onView } = props
+  if (chart.resources.length === 0 && !chart.isLoading) return nothing(chartText.empty)
+  // The summary of a few records would pass for that of the whole.
+  const tabs = chart.isSelection ? [] : (Object.keys(text.tabs) as View['tab'][])
+  const find = (words: string): void =>
+    onView({ ...view, tab: 'all', filter: { ...view.filter, words } })
+  return (
+    <>
+      <div class="chart-tabs no-print">
+        <div role="group" aria-label={text.parts}>
+          {tabs.map((tab) => (
+            <button
+              key={tab}
+              type="button"
+              aria-current={tab === view.tab}
+              onClick={() => onView({ ...view, tab })}
+            >
+              {text.tabs[tab]}
+            </button>
+          ))}
+        </div>
+        <input
+          type="search"
+          autocomplete="off"
+          aria-label={chartText.find}
+          placeholder={chartText.find}
+          value={view.tab === 'all' ? view.filter.words : ''}
+          onInput={(event) => find(event.currentTarget.value)}
+        />
+      </div>
+      <div class="chart-tab stack">
+        {chart.isSelection ? <AllRecords {...props} /> : <Tab {...props} />}
+      </div>
+    </>
+  )
+}
+
+function Tab(props: Props): JSX.Element {
+  const { chart, reading, view, everyday, onView, onOpen, onLine } = props
+  const [{ summary }, { isLoading }, { tab }] = [reading, chart, view]
+  if (tab === 'summary') {
+    const onResults = (): void => onView({ ...view, tab: 'results' })
+    return <SummaryView {...{ summary, everyday, isLoading, onResults }} onOpen={onLine} />
+  }
+  if (isLoading) return <Note>{text.partPending}</Note>
+  if (tab === 'all') return <AllRecords {...props} />
+  const all = reading.items()
+  if (tab === 'results') {
+    if (summary.results.length === 0) return nothing(text.none.results)
+    return (
+      <>
+        <OverTime trends={reading.trends()} />
+        <ResultsTable results={summary.results} items={all} onOpen={onLine} />
+      </>
+    )
+  }
+  const items = all.filter(({ kind }) => kind === tab)
+  if (items.length === 0) return nothing(tab === 'visits' ? text.noVisits : text.noDocuments)
+  const paging = pagingOf(props, tab)
+  if (tab === 'visits') return <Visits {...{ items, all, onOpen, ...paging }} />
+  return <KindCard kind={tab} items={items} {...paging} onOpen={(item) => onOpen([item])} />
+}
+
+function AllRecords(props: Props): JSX.Element {
+  const { chart, reading, view, onView, onOpen } = props
+  const [items, { filter }] = [reading.items(), view]
+  const matching = useMemo(() => applyFilter(items, filter), [items, filter])
+  const byKind = Map.groupBy(matching, ({ kind }) => kind)
+  const unlisted = chart.resources.length - items.length
+  return (
+    <>
+      <Filters
+        {...{ items, filter }}
+        matching={matching.length}
+        onChange={(next) => onView({ ...view, filter: next })}
+      />
+      {matching.length === 0 && nothing(chartText.noMatch)}
+      {KINDS.filter((kind) => byKind.has(kind)).map((kind) => (
+        <KindCard
+          key={kind}
+          kind={kind}
+          items={byKind.get(kind)!}
+          {...pagingOf(
+            props,
+            kind,
+            URGENT.includes(kind) || byKind.size === 1 ? PAGE_ROWS : FIRST_ROWS,
+          )}
+          onOpen={(item) => onOpen([item])}
+        />
+      ))}
+      {unlisted > 0 && <p class="muted">{chartText.deviceRecords(unlisted)}</p>}
+      <div class="actions">
+        <Button icon="download" onClick={() => download('records.json', chartBundle(chart))}>
+          {chartText.downloadAll}
+        </Button>
+        <p class="muted">{chartText.downloadHint}</p>
+      </div>
+    </>
+  )
+}

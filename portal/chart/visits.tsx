@@ -1,0 +1,67 @@
+/** A timeline of visits, newest first. Each leads to what was recorded at it. */
+import type { JSX } from 'preact'
+import { useMemo } from 'preact/hooks'
+import { codesOf, conceptWords, dateWords, joined, listOf, lookUp, objectOf } from 'stele/summary'
+import { chartWords, textsAt, type Item } from 'stele/summary'
+import { text as chartText } from '../text/chart.ts'
+import { text } from '../text/summary.ts'
+import { Button } from '../ui/button.tsx'
+import { Flags } from './flags.tsx'
+import type { Paging } from './groups.tsx'
+
+function visitOf(item: Item): Item | undefined {
+  const { encounter, context } = item.json ?? {}
+  return item.resolve(listOf(encounter ?? objectOf(context)['encounter'] ?? context)[0])
+}
+
+function daysOf({ date, json }: Item): string {
+  const [first, last] = [dateWords(date), dateWords(textsAt(json, 'period.end')[0] ?? '')]
+  if (first === '') return chartText.noDate
+  return last && last !== first ? chartWords.between(first, last) : first
+}
+
+function detailOf({ json = {}, source }: Item): string {
+  const setting = lookUp(chartText.codeWords, codesOf(json['class'])[0] ?? '') ?? ''
+  return joined([setting, ...listOf(json['reasonCode']).map(conceptWords), source], ' · ')
+}
+
+export function Visits(
+  props: Paging & {
+    readonly items: readonly Item[]
+    readonly all: readonly Item[]
+    readonly onOpen: (items: readonly Item[]) => void
+  },
+): JSX.Element {
+  const { items, all, shown, onMore, onOpen } = props
+  const byVisit = useMemo(() => Map.groupBy(all, visitOf), [all])
+  return (
+    <>
+      <ol class="panel timeline" aria-label={text.tabs.visits}>
+        {items.slice(0, shown).map((visit) => {
+          const own = byVisit.get(visit) ?? []
+          return (
+            <li key={visit.key}>
+              <button class="line" type="button" onClick={() => onOpen([visit, ...own])}>
+                <span>{daysOf(visit)}</span>
+                <span>
+                  <bdi class="line-name">{visit.title}</bdi> <Flags item={visit} />
+                  <small>
+                    {joined(
+                      [detailOf(visit), own[0] ? chartText.records(own.length + 1) : ''],
+                      ' · ',
+                    )}
+                  </small>
+                </span>
+              </button>
+            </li>
+          )
+        })}
+      </ol>
+      {items.length > shown && (
+        <Button label={chartText.showMoreOf(text.tabs.visits)} onClick={onMore}>
+          {chartText.showMore}
+        </Button>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,38 @@
+/** The patient's summary on Home. */
+import type { JSX } from 'preact'
+import { navigate } from '../app/router.ts'
+import { useNetwork, useSession } from '../app/session.ts'
+import { Gaps, type ShownChart } from '../chart/gaps.tsx'
+import { useReading } from '../chart/reading.ts'
+import { SummaryView } from '../chart/summary-view.tsx'
+import { homeChart, useFirstPart } from '../records/own-chart.ts'
+import { text as homeText } from '../text/home.ts'
+import { text } from '../text/summary.ts'
+import { useLoad } from '../ui/load.tsx'
+import { Note } from '../ui/page.tsx'
+import { Loading } from '../ui/states.tsx'
+
+export function Health(): JSX.Element {
+  const [network, session] = [useNetwork(), useSession()]
+  const { value, error } = useLoad(() => homeChart(network, session), [session])
+  const part = useFirstPart(session)
+  if (error !== undefined) return <Note tone="warning">{homeText.healthUnread}</Note>
+  const chart = value ?? part
+  return chart ? <Shown chart={chart} /> : <Loading />
+}
+
+function Shown({ chart }: { readonly chart: ShownChart }): JSX.Element {
+  const { summary, lacksUnits } = useReading(useNetwork(), chart)
+  return (
+    <>
+      <Gaps chart={chart} />
+      {lacksUnits && <Note tone="warning">{text.noUnits}</Note>}
+      <SummaryView
+        everyday
+        summary={summary}
+        isLoading={chart.isLoading}
+        onResults={() => navigate('/records')}
+      />
+    </>
+  )
+}
