@@ -43,6 +43,7 @@ export function useReading(network: Network, chart: ShownChart): Reading {
     const convert = units?.convert ?? ((): undefined => void setNeedsUnits(true))
     const items = once(() => {
       const all = itemsOf(resources, nowMs, convert).filter((each) => !isDeviceData(each))
+      all.sort((a, b) => b.ms - a.ms || 0)
       return chart.isSelection ? all.map(asHit) : all
     })
     return {

@@ -87,6 +87,8 @@ export function SummaryView(props: Props): JSX.Element {
   const resultRows = results.map((one) =>
     row(one, resultParts(one), one.isAbnormal ? 'warning' : ''),
   )
+  const resultPanel = panel('results', summary.results.length, resultRows)
+  const hasColumn = results.length > 0 || isLoading
   return (
     <div class="summary">
       {conflicts.length > 0 && (
@@ -115,8 +117,11 @@ export function SummaryView(props: Props): JSX.Element {
             </section>
           )}
         </div>
-        {panel('problems', problems.length, problemRows)}
-        {panel('results', summary.results.length, resultRows)}
+        <div>
+          {panel('problems', problems.length, problemRows)}
+          {!hasColumn && resultPanel}
+        </div>
+        {hasColumn && resultPanel}
       </div>
       {onOpen && past.length > 0 && (
         <details class="panel" open={medicines.length + problems.length === 0}>
@@ -128,11 +133,14 @@ export function SummaryView(props: Props): JSX.Element {
   )
 }
 
+const historyOf = ({ kind, records }: Fact): string =>
+  kind === 'medicines' && records.length > 1 ? text.history(records.length) : ''
+
 const factParts = (fact: Fact, value = ''): JSX.Element => (
   <>
     <bdi class="line-name">{fact.name}</bdi> <Flags item={fact} />
     {value && <br />}
-    <bdi>{value}</bdi> <small>{fact.remarks.join('; ')}</small>
+    <bdi>{value}</bdi> <small>{joined([...fact.remarks, historyOf(fact)], '; ')}</small>
   </>
 )
 

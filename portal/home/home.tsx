@@ -34,10 +34,10 @@ export default function Home(): JSX.Element {
 
 /** It loads after the other cards, and stands below them, so that it delays and moves nothing. */
 function Summary(): JSX.Element {
-  const { value, error } = useLoad(() => import('./health.tsx'), [])
+  const { value, error } = useLoad(() => import('./own-summary.tsx'), [])
   return (
     <Card title={text.health}>
-      {value && <value.Health />}
+      {value && <value.OwnSummary />}
       {error !== undefined && <Note tone="warning">{text.healthUnread}</Note>}
       <Button kind="quiet" to="/records">
         {text.seeRecords}

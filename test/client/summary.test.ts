@@ -151,7 +151,8 @@ t.test('what is current', async (t) => {
       'Relapse',
     ],
     [problem('X', { verificationStatus: { text: 'Refuted' } }), 'past', 'Refuted'],
-    [problem(coded('J45', undefined, ICD)), 'problems', 'ICD-10 code J45'],
+    [problem(coded('J45', undefined, ICD)), 'problems', 'Asthma (ICD-10 code J45)'],
+    [problem(coded('Q79.6', undefined, ICD)), 'problems', 'ICD-10 code Q79.6'],
   ]) {
     const filled = Object.entries(of(json)).filter(([, lines]) => lines.length > 0)
     t.match(filled, { length: 1, 0: [list, [{ text: words }]] }, `${list}: ${words}`)

@@ -86,7 +86,13 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     page = await open('Ben Okafor')
     await see('You are not sharing with anyone')
     await see('Nobody else has asked for your records')
-    const scripts = new Set(page.sent.flatMap((line) => /assets\/[\w.-]+\.js/.exec(line) ?? []))
+    // The summary's script is asked for only after both are shown.
+    await see('Health problems')
+    const first = page.sent.slice(
+      0,
+      page.sent.findIndex((line) => line.includes('assets/own-summary-')),
+    )
+    const scripts = new Set(first.flatMap((line) => /assets\/[\w.-]+\.js/.exec(line) ?? []))
     const sizes = [...scripts].map(
       (name) => gzipSync(readFileSync(join(PORTAL_FOLDER, name))).length,
     )

@@ -59,9 +59,11 @@ const potassium = (at) => ({
 const button = (page, name) => page.getByRole('button', { name })
 const heading = (page, name) => page.getByRole('heading', { name, exact: true })
 const card = (page, name) => page.locator('section', { has: heading(page, name) })
+const tab = (page, name) => page.getByRole('button', { name, exact: true }).click()
 const shown = (page) => page.locator('main').innerText()
 
 async function checkHostile(t, page) {
+  await tab(page, 'Documents')
   await button(page, NAME).first().click()
   await heading(page, NAME).waitFor()
   const text = await shown(page)
@@ -106,7 +108,10 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     'a patient reads, filters and downloads the chart of two hospitals',
     LONG,
     async (t) => {
-      await heading(patient, 'Allergies').waitFor()
+      await heading(patient, 'Health problems').waitFor()
+      t.match(await patient.locator('.patient').innerText(), /Ana Silva[^]*MRN-1001[^]*penicillin/)
+      await checkScreen(t, patient, 'own-summary')
+      await tab(patient, 'All records')
       t.match(
         await card(patient, 'Allergies').innerText(),
         /Allergy to penicillin\s+High risk\s+City Hospital/,
@@ -115,18 +120,20 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
         await card(patient, 'Conditions').innerText(),
         /Acute bronchitis\n[^]*?St Brigid Hospital/,
       )
+      await tab(patient, 'Results')
       await patient
         .getByLabel('Which result')
         .selectOption({ label: 'Hemoglobin [Mass/volume] in Blood (g/dL)' })
       await checkScreen(t, patient, 'records')
       await patient.getByText('Show as a table').click()
-      await patient.locator('tbody tr').first().waitFor()
+      await patient.locator('figure tbody tr').first().waitFor()
       t.equal(
-        await patient.locator('tbody tr').count(),
+        await patient.locator('figure tbody tr').count(),
         4,
         'three results of one hospital, and one of the other',
       )
 
+      await tab(patient, 'All records')
       const [saved] = await Promise.all([
         patient.waitForEvent('download'),
         button(patient, 'Download all records').click(),
@@ -197,6 +204,8 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
         4,
       )
 
+      t.match(await shown(doctor), 'Not checked against its report')
+
       await goTo(doctor, '/patients')
       await button(doctor, 'Eva Silva').waitFor()
       await checkScreen(t, doctor, 'patients')
@@ -206,10 +215,12 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       await button(doctor, 'Open').click()
       await heading(doctor, 'Ana Silva').waitFor()
       t.match(await shown(doctor), 'The patient gave you “Eva Silva')
+      await tab(doctor, 'All records')
       t.notMatch(await shown(doctor), 'immunodeficiency', 'a sensitive record is not shared')
       await checkHostile(t, doctor)
       await button(doctor, 'Back').click()
 
+      await tab(doctor, 'All records')
       await doctor.getByText('Filter by kind').click()
       await doctor.getByLabel('Kind', { exact: true }).selectOption('Conditions')
       await doctor.getByLabel('Hospital', { exact: true }).selectOption('St Brigid Hospital')
@@ -270,8 +281,9 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       await shown(doctor),
       /0[34]:\d\d:\d\d left[^]*may be incomplete[^]*Allergy to penicillin/,
     )
-    t.equal(await heading(doctor, 'Test results').count(), 0)
     await checkScreen(t, doctor, 'emergency-summary')
+    await tab(doctor, 'All records')
+    t.equal(await heading(doctor, 'Test results').count(), 0)
     await button(doctor, 'Open the full chart').click()
     await button(doctor.getByRole('dialog'), 'Open the full chart').click()
     await heading(doctor, 'Test results').waitFor()
@@ -293,6 +305,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     await declare()
     await button(doctor, 'Open the summary').click()
     await see(doctor, 'may belong to different people: ')
+    await tab(doctor, 'All records')
     t.match(await shown(doctor), 'Acute bronchitis')
     await doctor.getByLabel('Ben Okafor').check()
     await heading(doctor, 'Ben Okafor').waitFor()
@@ -327,6 +340,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
 
   await t.test('a patient erases one record', LONG, async (t) => {
     const before = await listErasures(ana.client)
+    await tab(patient, 'All records')
     await button(patient, NAME).first().click()
     await button(patient, 'Erase this record').click()
     await button(patient, 'Erase for good').click()
@@ -347,12 +361,11 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
   await t.test('a long chart comes in pages, and is then erased', LONG, async (t) => {
     const page = await open('Ben Okafor', 1, '/erase')
     await button(page, 'Erase everything').waitFor()
-    const start = performance.now()
     await goTo(page, '/records')
-    await heading(page, 'Test results').waitFor()
-    const count = await page.getByText(/^3\d\d records$/).innerText()
-    t.comment(`${count} were shown after ${Math.round(performance.now() - start)} ms`)
+    await tab(page, 'Results')
     t.match(await shown(page), 'usual range: 3.5 to 5.1 mmol/L')
+    await tab(page, 'All records')
+    await see(page, /^3\d\d records$/)
     await button(page, 'Show more: Test results').click()
     await see(page, /^30 of 3\d\d records/)
     t.equal(await card(page, 'Test results').getByRole('listitem').count(), 30)

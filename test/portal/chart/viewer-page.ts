@@ -41,7 +41,11 @@ const HTML = `<!doctype html><html lang="en"><title>Chart</title>
 /** `show` takes the bundle entries of each hospital, and further fields of the chart. */
 export async function openViewer(t) {
   const { outputFiles } = await build({
-    stdin: { contents: ENTRY, loader: 'tsx', resolveDir: join(import.meta.dirname, '../../../portal') },
+    stdin: {
+      contents: ENTRY,
+      loader: 'tsx',
+      resolveDir: join(import.meta.dirname, '../../../portal'),
+    },
     bundle: true,
     write: false,
     outdir: 'out',

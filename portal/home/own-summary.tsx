@@ -12,7 +12,7 @@ import { useLoad } from '../ui/load.tsx'
 import { Note } from '../ui/page.tsx'
 import { Loading } from '../ui/states.tsx'
 
-export function Health(): JSX.Element {
+export function OwnSummary(): JSX.Element {
   const [network, session] = [useNetwork(), useSession()]
   const { value, error } = useLoad(() => homeChart(network, session), [session])
   const part = useFirstPart(session)
