@@ -68,7 +68,7 @@ export async function* accept(
         const keys = [...numbers, ...(await door.findAccounts(identity)).map(toHex)]
         if ((await queue.lines()).blocks(keys)) return hold()
       }
-      const charted = await chartPart(context, part, { by, scopes }, identity)
+      const charted = await chartPart(context, part, { by, grant, scopes }, identity)
       if ('doubt' in charted)
         return onDoubt === 'hold' ? hold(charted.doubt) : Promise.reject(charted.refusal)
       if (charted.refused > 0) return { charted, ...noticed('MESSAGE_NOT_COLLECTED') }

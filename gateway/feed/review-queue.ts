@@ -260,7 +260,7 @@ export class ReviewQueue {
     const scopes = await remainingScopes(this.#context, grant, by.writerAccount!)
     const [{ part }, { chartPart }] = await Promise.all([this.open(held), import('./steps.ts')])
     requireScopes(scopes, [part])
-    const result = await chartPart(this.#context, part, { by, scopes, decision })
+    const result = await chartPart(this.#context, part, { by, grant, scopes, decision })
     if (!('doubt' in result)) return this.#remove(held)
     Object.assign(held, { doubt: result.doubt, decision: undefined, failure: undefined })
   }

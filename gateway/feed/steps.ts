@@ -9,12 +9,13 @@ import type { Conversion } from '../../interop/conversion.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { looksLikeHl7v2 } from '../../interop/hl7v2/split.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import type { Scopes } from '../auth/scopes.ts'
+import type { Caller } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { labellerOf } from '../core/labeller.ts'
 import { chartLock, enrolmentLocks, withLocks } from '../core/locks.ts'
 import { recordMerge } from '../core/merges.ts'
 import { resolveFor } from '../fhir/write/mismatches.ts'
+import { mayMerge } from './rights.ts'
 
 export interface Doubt {
   readonly reason: string
@@ -23,9 +24,8 @@ export interface Doubt {
 
 export type Charted = StoredUpdate & { readonly account: string }
 
-interface Author {
+interface Author extends Pick<Caller, 'grant' | 'scopes'> {
   readonly by: Authorship
-  readonly scopes: Scopes
   readonly decision?: HeldDecision | undefined
 }
 
@@ -44,7 +44,7 @@ export async function partsOf(
 export async function chartPart(
   context: GatewayContext,
   part: Conversion,
-  { by, scopes, decision: chosen }: Author,
+  { by, grant, scopes, decision: chosen }: Author,
   numbers = recordNumbersOf(part),
 ): Promise<Charted | { readonly doubt: Doubt; readonly refusal: unknown }> {
   const { institution, locks } = context
@@ -52,7 +52,7 @@ export async function chartPart(
     ? { account: fromHex(chosen.account) }
     : chosen?.choice === 'new' && 'new'
   const mayCorrect = scopes.allows('Patient', 'u')
-  const rights = { mayCorrect, mayMerge: mayCorrect && scopes.allows('Patient', 'd') }
+  const rights = { mayCorrect, mayMerge: mayMerge(context, { grant, scopes }) }
   // Only the staff's choice of a patient gets a message past its sender's limit of guesses.
   const found = await withLocks(locks, enrolmentLocks(numbers), () =>
     decision

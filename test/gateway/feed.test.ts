@@ -3,12 +3,14 @@ import { setImmediate } from 'node:timers/promises'
 import fc from 'fast-check'
 import t from 'tap'
 import { toIdentity } from '../../custodian/patient-identity.ts'
+import { Scopes } from '../../gateway/auth/scopes.ts'
+import { profileOf } from '../../gateway/auth/tokens.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { AT_ONCE, Drain } from '../../gateway/feed/drain.ts'
 import { HeldStore } from '../../gateway/feed/held-store.ts'
 import { Lines } from '../../gateway/feed/lines.ts'
 import { ReviewQueue } from '../../gateway/feed/review-queue.ts'
-import { isSamePerson } from '../../gateway/feed/rights.ts'
+import { isSamePerson, mayMerge } from '../../gateway/feed/rights.ts'
 import { serveFeed } from '../../gateway/feed/routes.ts'
 import { SenderStatistics } from '../../gateway/feed/statistics.ts'
 import { silentLogger } from '../../primitives/ports.ts'
@@ -169,3 +171,19 @@ t.test(
     t.match(await register.text(), /^stele_gateway_held_messages 1$/m)
   },
 )
+
+t.test('scopes to write are not enough to merge patients', async (t) => {
+  const ids = ['records', 'engine', 'admissions', 'lab']
+  const clients = ids.map((id) => ({ id, readBack: id === 'records' }))
+  const senders = [
+    { client: 'admissions', registration: true },
+    { application: 'ADT', registration: true },
+    { client: 'lab' },
+  ]
+  const context = { config: { clients, mllp: { client: 'engine' } }, institution: { senders } }
+  const profiles = [...clients.map(profileOf), { ...profileOf(clients[0]), kind: 'clinician' }]
+  const verdicts = (scope) =>
+    profiles.map((profile) => mayMerge(context, { grant: { profile }, scopes: new Scopes(scope) }))
+  t.same(verdicts('system/*.cruds'), [true, true, true, false, false])
+  for (const scope of ['system/*.cru', 'system/*.crd']) t.notOk(verdicts(scope).includes(true))
+})

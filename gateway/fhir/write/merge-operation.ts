@@ -7,7 +7,8 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { changeMerge } from '../../core/merges.ts'
-import { badRequest, Refusal } from '../../core/refusal.ts'
+import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
+import { mayMerge } from '../../feed/rights.ts'
 import { authenticate, baseUrlOf, outcomeOf, sendFhir } from '../http.ts'
 import { readResource } from '../interactions/interactions.ts'
 import { parseFhirJson } from '../json.ts'
@@ -64,6 +65,8 @@ export async function mergeOperation(
   const caller = await authenticate(context, request)
   // It retires a Patient, so the right to update one is not enough.
   for (const permission of ['u', 'd'] as const) requireScope(caller, 'Patient', permission)
+  if (!mayMerge(context, caller))
+    throw forbidden('to merge, a client needs `readBack`, or `registration: true` in `senders`')
   allowOnly(new URL(request.url, 'http://gateway').searchParams, [])
   const input = parseFhirJson(request.body as Uint8Array | undefined)
   const parameters = asList(input['parameter']).map((each) => asObject(each) ?? {})
