@@ -219,6 +219,10 @@ export class CustodianDoorClient implements SectionKeyStore {
     await this.#askIfKnown({ kind: 'settleLabels', value: { subject, inherited } })
   }
 
+  async shareLabels(accounts: Uint8Array[]): Promise<void> {
+    await this.#askIfKnown({ kind: 'shareLabels', value: { accounts } })
+  }
+
   async forgetLabels(subject: Uint8Array): Promise<void> {
     await this.#ask({ kind: 'forgetLabels', value: { subject } })
   }

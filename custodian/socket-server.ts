@@ -15,7 +15,7 @@ import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { Genomes } from './genomics/genomes.ts'
 import { countRequest, genomeCount, genomeStatus } from './genomics/requests.ts'
 import { heldAnswer, heldRequest, type HeldAnswer, type HeldRequest } from './held-messages.ts'
-import { addLabels, finishLabels, labelsAdded, labelsFinished, settleLabels } from './labels/messages.ts'
+import { addLabels, finishLabels, labelsAdded, labelsFinished, settleLabels, shareLabels } from './labels/messages.ts'
 import type { CustodianKeys } from './master-key.ts'
 import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
 import { labelsSchema } from './patient-file.ts'
@@ -52,7 +52,7 @@ export const doorRequest = variant({
   patient: struct({ subject: fixedBytes(32) }),
   reviews: reviewRequest,
   rememberLabels: struct({ subject: fixedBytes(32), labels: labelsSchema }),
-  addLabels, finishLabels, settleLabels,
+  addLabels, finishLabels, settleLabels, shareLabels,
   forgetLabels: struct({ subject: fixedBytes(32) }),
   forgetRecords: struct({ subject: fixedBytes(32), records: array(fixedBytes(32), { max: 1_000_000 }) }),
   backUp: struct({ subject: fixedBytes(32) }),
@@ -292,6 +292,9 @@ export class CustodianDoor {
         const inherited = await this.#keys.patients.labels.finish(asked.value)
         return { kind: 'labelsFinished', value: { inherited, isBackedUp: (await this.#backups?.isCurrent(asked.value.subject)) ?? false } }
       }
+      case 'shareLabels':
+        await this.#keys.patients.labels.share(asked.value.accounts)
+        return { kind: 'kept', value: {} }
       case 'settleLabels':
         await this.#keys.patients.labels.settle(asked.value.subject, asked.value.inherited)
         return { kind: 'kept', value: {} }

@@ -15,6 +15,7 @@ import { createTagDictionary } from '../privacy/tags.ts'
 import { askOnce, type SharedAnswers } from './answers.ts'
 import { EarlierLabels } from './earlier-labels.ts'
 import type { Institution } from './institution.ts'
+import { otherAccounts } from './merged-charts.ts'
 import type { RecordScope } from './record-lookup.ts'
 import { resourceEntry, taggerOf, typeAndCodes } from './resource-entry.ts'
 import { retry } from './retry.ts'
@@ -101,7 +102,8 @@ export async function collectable(
   if (rules.length === 0) return resources
   const resolve = resolverAmong(resources, outer)
   // A resource takes on the topic of what it cites, also in an earlier import.
-  const final = await new EarlierLabels(scope, parts).preview(resources)
+  const others = format === 2 ? await otherAccounts(parts, scope.subject) : []
+  const final = await new EarlierLabels(scope, parts, others).preview(resources)
   const verdicts = rules.map(async ({ owner, isRefused }) => {
     // An erased account has no tag key, and then no tag of its refusals matches.
     const key = equalBytes(owner, scope.subject)

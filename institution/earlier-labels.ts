@@ -52,12 +52,15 @@ type Parts = Pick<Institution, 'client' | 'door'>
 export class EarlierLabels {
   readonly #scope: RecordScope
   readonly #parts: Parts
+  readonly #others: readonly Uint8Array[]
   /** What the custodian was told of each resource that `apply` returned. */
   readonly #told = new Map<object, RememberedLabels>()
   readonly #withMemo = new Set<object>()
   readonly #packed = new Set<object>()
 
-  constructor(scope: RecordScope, parts: Parts) {
+  /** `others` are the merged accounts, whose records a resource may cite too. */
+  constructor(scope: RecordScope, parts: Parts, others: readonly Uint8Array[] = []) {
+    this.#others = others
     this.#scope = scope
     this.#parts = parts
   }
@@ -188,10 +191,15 @@ export class EarlierLabels {
     return { source, name: wellFormed(name), citedAs: [], cites: [], storedAt, keys: [] }
   }
 
-  #add(items: readonly Item[], isPreview = false): Promise<LabelsAdded> {
+  async #add(items: readonly Item[], isPreview = false): Promise<LabelsAdded> {
     const { client, door } = this.#parts
     const asked = { subject: this.#scope.subject, labels: labelsOf(items), isPreview }
-    return retry(client, () => door.addLabels(asked))
+    const all = [asked, ...this.#others.map((subject) => ({ ...asked, subject, isPreview: true }))]
+    const answers = await Promise.all(all.map((each) => retry(client, () => door.addLabels(each))))
+    return {
+      inherited: answers.flatMap(({ inherited }) => inherited),
+      named: answers.flatMap(({ named }) => named),
+    }
   }
 
   #finish(asked: Omit<FinishLabels, 'subject'>): Promise<LabelsFinished> {

@@ -10,6 +10,7 @@ import { requireRoom, spareBytesOf, surelyFit } from './chart-room.ts'
 import { collectable } from './collection.ts'
 import { EarlierLabels } from './earlier-labels.ts'
 import type { Institution } from './institution.ts'
+import { otherAccounts } from './merged-charts.ts'
 import { entryMakerOf, planVersions, type VersionPlan } from './pack-import.ts'
 import type { RecordScope } from './record-lookup.ts'
 import { latestVersion, type StoredChart } from './stored-chart.ts'
@@ -40,7 +41,11 @@ export async function previewChart(
     ? [given, given]
     : await Promise.all([
         collectable(parts, scope, given, { format: 2, resolve }),
-        areNew ? given : new EarlierLabels(scope, parts).preview(given),
+        areNew
+          ? given
+          : otherAccounts(parts, scope.subject).then((others) =>
+              new EarlierLabels(scope, parts, others).preview(given),
+            ),
       ])
   const plan = await planVersions(chart, scope, recognise(resources), client.nowMs())
   const { entryOf } = entryMakerOf(parts, scope)

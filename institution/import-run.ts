@@ -10,12 +10,14 @@ import { closeEntries } from './close-entries.ts'
 import { collectable, resolverAmong } from './collection.ts'
 import { importDirectory, isForDirectory } from './directory.ts'
 import { EarlierLabels, type OpenRecord } from './earlier-labels.ts'
+import { requireTagKey } from './identity-check.ts'
 import type { Institution } from './institution.ts'
+import { otherAccounts } from './merged-charts.ts'
 import { importPacked, type PackImportOptions } from './pack-import.ts'
 import { importResources, type StoredRecord } from './record-import.ts'
 import type { RecordScope } from './record-lookup.ts'
 import { retry } from './retry.ts'
-import { latestVersion, readStoredChart } from './stored-chart.ts'
+import { forgetStoredChart, latestVersion, readStoredChart } from './stored-chart.ts'
 
 export const PATIENTS_AT_ONCE = 4
 /** No retry cures these, so they are thrown only after the other patients are stored. */
@@ -45,6 +47,8 @@ type Route = Readonly<Record<'subject' | 'tagKey', Uint8Array>>
 /** For resources that were worked out from the chart as `parts` has read it. */
 interface Basis extends Partial<Pick<PackImportOptions, 'atRevision' | 'resolve' | 'onStored'>> {
   readonly parts?: Parts
+  /** The caller writes to several merged accounts, and calls `shareLabels` after the last. */
+  readonly sharesLater?: boolean
 }
 
 export class ImportRun {
@@ -89,11 +93,12 @@ export class ImportRun {
   async storePacks(
     route: Route,
     selected: readonly PlannedResource[],
-    { parts = this.parts, resolve = this.#resolve, atRevision, onStored }: Basis = {},
+    { parts = this.parts, resolve = this.#resolve, atRevision, onStored, sharesLater }: Basis = {},
   ): Promise<void> {
     const scope = this.scopeOf(route)
     const own = await this.#withoutDirectory(parts, scope, selected)
-    const { labels, resources } = await this.#begin(scope, own, 2, { parts, resolve })
+    const others = await otherAccounts(parts, scope.subject)
+    const { labels, resources } = await this.#begin(scope, own, 2, { parts, resolve }, others)
     if (atRevision === undefined) this.options.onAccount?.(scope.subject, resources)
     const erasedBefore = this.skipped.erased
     const callbacks = this.#callbacks(scope.subject)
@@ -110,13 +115,33 @@ export class ImportRun {
     })
     this.refused += own.length - resources.length
     if (atRevision !== undefined) this.options.onAccount?.(scope.subject, resources)
+    this.stillOpen.push(await this.#finish(scope, labels))
+    if (this.skipped.erased > erasedBefore) await this.#forgetErased(scope.subject)
+    if (!sharesLater) await this.shareLabels([scope.subject, ...others])
+  }
+
+  /** Closes the records that cite something closed in another of these merged accounts. */
+  async shareLabels(accounts: Uint8Array[]): Promise<void> {
+    if (accounts.length === 1) return
+    const { client, door } = this.parts
+    await retry(client, () => door.shareLabels(accounts))
+    for (const subject of accounts) {
+      const tagKey = await retry(client, () => requireTagKey(door, subject))
+      const scope = this.scopeOf({ subject, tagKey })
+      forgetStoredChart(this.parts, subject)
+      const open = await this.#finish(scope, new EarlierLabels(scope, this.parts))
+      const known = new Set(this.stillOpen.flat().map(({ record, resource }) => record ?? resource))
+      this.stillOpen.push(open.filter(({ record, resource }) => !known.has(record ?? resource)))
+    }
+  }
+
+  async #finish(scope: RecordScope, labels: EarlierLabels): Promise<OpenRecord[]> {
     const { indexSoon } = this.options
     const { open, isBackedUp } = await labels.finishPacks({ indexSoon }, (needs) =>
       closeEntries(this.parts, scope, needs, (count) => (this.relabelled += count)),
     )
     if (!isBackedUp) await retry(this.parts.client, () => this.parts.door.backUp(scope.subject))
-    this.stillOpen.push(open)
-    if (this.skipped.erased > erasedBefore) await this.#forgetErased(scope.subject)
+    return open
   }
 
   /** The custodian was told of every resource, also of those that stayed out as erased. */
@@ -161,9 +186,10 @@ export class ImportRun {
     selected: readonly PlannedResource[],
     format: 1 | 2,
     { parts = this.parts, resolve = this.#resolve }: Basis = {},
+    others: readonly Uint8Array[] = [],
   ): Promise<{ labels: EarlierLabels; resources: PlannedResource[] }> {
     for (const { owner, name } of selected) if (owner === 'directory') this.placed.add(name)
-    const labels = new EarlierLabels(scope, this.parts)
+    const labels = new EarlierLabels(scope, this.parts, others)
     const kept = await collectable(parts, scope, selected, { format, resolve })
     return { labels, resources: await labels.apply(kept) }
   }

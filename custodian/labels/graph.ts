@@ -3,13 +3,13 @@
  * it cites. Levels only rise, so an addition costs only what it raises.
  */
 import { HashIndex, hashText } from '../../interop/fhir/hash-index.ts'
-import { isClosed, packLevel, type Level } from '../../interop/fhir/spread.ts'
+import { isClosed, packLevel, unpackLevel, type Level } from '../../interop/fhir/spread.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import type { RememberedLabels, RememberedResource } from '../patient-file.ts'
+import type { RememberedLabels, RememberedResource, RememberedVerdict } from '../patient-file.ts'
 import { fromJson, idOf, isResource, itemsOf, mergeItems, textOf } from './items.ts'
 import type { Item, ItemJson } from './items.ts'
 import type { Inherited, LabelsAdded } from './messages.ts'
-import { entryKeyIn, ownNames, qualifierOf, recordIdIn } from './names.ts'
+import { entryKeyIn, ownNames, QUALIFIER, qualifierOf, recordIdIn } from './names.ts'
 
 /**
  * A level flows from a resource to its names, and from a name to those who cite it. A record id
@@ -135,6 +135,29 @@ export class LabelGraph {
     return this.#inherited(
       resources === null ? this.#rows.keys() : [...this.#unsettled, ...this.#rowsOf(resources)],
     )
+  }
+
+  /** The level of each closed name and record id, for `lacks` of a merged account. */
+  closedNames(): [term: string, level: number][] {
+    return [...this.#levels].filter(
+      ([term, level]) => /^(?:name|to) /.test(term) && isClosed(level),
+    )
+  }
+
+  /** The verdicts that this account lacks on what it cites in another. They bring no new name. */
+  lacks(closed: ReturnType<LabelGraph['closedNames']>): RememberedVerdict[] {
+    return closed.flatMap(([term, level]) => {
+      const isLacking = (name: string): boolean =>
+        verticesOf(name, 'to').some((vertex) => nameOf(vertex) === term) &&
+        (level & ~this.#level(['name', name])) !== 0 &&
+        // Two senders may both have a Condition/1.
+        this.withName(name.replace(QUALIFIER, '')).length === 0
+      if ((level & ~(this.#levels.get(term) ?? 0)) === 0) return []
+      const { confidentiality, sensitivities } = unpackLevel(level)
+      return [...new Set(this.#resources(term).flatMap(({ cites }) => cites))]
+        .filter(isLacking)
+        .map((name) => ({ name, confidentiality, sensitivities: [...sensitivities] }))
+    })
   }
 
   /** A resource that has risen further in the meantime stays unsettled. */

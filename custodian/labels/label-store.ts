@@ -112,6 +112,21 @@ export class LabelStore {
     )
   }
 
+  /** Passes levels along the references between merged accounts, until none rises. */
+  async share(accounts: readonly Uint8Array[]): Promise<void> {
+    const due = new Set(accounts)
+    for (const from of due) {
+      due.delete(from)
+      const closed = await this.read(from, ({ graph }) => graph.closedNames())
+      for (const to of accounts.filter((each) => each !== from)) {
+        const verdicts = await this.read(to, ({ graph }) => graph.lacks(closed))
+        if (verdicts.length === 0) continue
+        await this.add(to, { verdicts, resources: [] }, 'unsaved')
+        due.add(to)
+      }
+    }
+  }
+
   finish({ subject, packed, others }: FinishLabels): Promise<Inherited[]> {
     return this.#use(subject, async (loaded) => {
       const { unsaved, graph, memosFrom } = loaded.state

@@ -23,6 +23,9 @@ export const labelsAdded = struct({
 })
 export type LabelsAdded = Infer<typeof labelsAdded>
 
+/** The accounts of one merged patient. */
+export const shareLabels = struct({ accounts: array(subject, { max: 32 }) })
+
 /** After a write is committed. */
 export const finishLabels = struct({
   subject,

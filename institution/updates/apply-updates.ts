@@ -1,21 +1,19 @@
 /** Applies one patient's conversions in order, and starts again if another writer comes between. */
 import { setImmediate } from 'node:timers/promises'
 import { fullUrlOf, resolverOf } from '../../interop/fhir/facets.ts'
-import { packLevel } from '../../interop/fhir/spread.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { registeredMs } from '../../interop/updates/patient.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { withAnswers } from '../answers.ts'
 import { collectionRule } from '../collection.ts'
-import { EarlierLabels } from '../earlier-labels.ts'
 import { requireTagKey } from '../identity-check.ts'
 import type { ImportRun } from '../import-run.ts'
+import { otherAccounts } from '../merged-charts.ts'
 import { Overtaken } from '../pack-import.ts'
 import { IMPORT_DEFAULTS, retry } from '../retry.ts'
 import { readStoredChart } from '../stored-chart.ts'
 import { keepBody, pending } from './bodies.ts'
-import { atLeast, CurrentChart } from './current-chart.ts'
+import { CurrentChart } from './current-chart.ts'
 import { draftUpdate, type Drafted } from './drafts.ts'
 import type { SentConversion } from './messages.ts'
 import { WorkingView } from './working-view.ts'
@@ -59,11 +57,8 @@ export function applyUpdates<Input>(
       collectionRule(parts, subject),
     ])
     const homes = [first]
-    for (const other of first.chart.stored.log.merged ?? []) {
-      if (other === toHex(subject)) continue
-      const { head, chart } = (await readStoredChart(parts, fromHex(other))).log
-      if (!head.erased && !chart.isClosed) homes.push(await openChart(run, fromHex(other), parts))
-    }
+    const others = await otherAccounts(parts, subject)
+    for (const other of others) homes.push(await openChart(run, other, parts))
     const view = new WorkingView(homes.map(({ chart }) => chart))
     const drafted: Drafted[] = []
     for (const input of inputs) {
@@ -77,18 +72,14 @@ export function applyUpdates<Input>(
     // The originals go last, because they make a second delivery a resend.
     homes.sort((a, b) => Number(a.chart === view.home) - Number(b.chart === view.home))
     for (const { chart, route } of homes) {
-      let own = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
-      // The custodian remembers labels by account, and a record may cite one of another.
-      for (const other of own.length > 0 ? view.charts.filter((each) => each !== chart) : []) {
-        const there = await new EarlierLabels(other.scope, parts).preview(own)
-        own = own.map((each, at) => atLeast(each, packLevel(there[at]!)))
-      }
+      const own = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
       const newestFirst = [...groupBy(own, ({ name }) => name).values()].flatMap((versions) =>
         versions.reverse(),
       )
       // Even with nothing to store, it finishes a relabelling that a crash cut short.
       await run.storePacks(route, newestFirst, {
         parts,
+        sharesLater: true,
         atRevision: chart.stored.log.head.revision,
         resolve: (reference) => resolve(reference) ?? chart.authorOf(reference),
         onStored(resource, stored) {
@@ -98,6 +89,7 @@ export function applyUpdates<Input>(
         },
       })
     }
+    await run.shareLabels([subject, ...others])
     return drafted
   })
 }

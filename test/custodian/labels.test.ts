@@ -256,3 +256,36 @@ t.test('a file too large for one copy is divided', async (t) => {
     [items.slice(0, 2), items.slice(2)],
   )
 })
+
+t.test('merged accounts give the levels that one account would', async (t) => {
+  const { store } = await open(t)
+  const nameOf = ([n, isRecordId]) => `Condition/${isRecordId ? toHex(id(n)) : n}`
+  const row = fc.record({
+    account: fc.nat(2),
+    cites: fc.array(fc.tuple(fc.nat(5), fc.boolean()).map(nameOf), { maxLength: 2 }),
+    level: fc.constantFrom('', '', '', 'R', 'V'),
+  })
+  const levelsOf = (graph) => graph.needs(null).map((each) => `${each.resource.name} ${each.level}`)
+  const property = fc.asyncProperty(fc.array(row, { minLength: 6, maxLength: 6 }), async (rows) => {
+    const [accounts, all] = [[0, 1, 2].map(() => randomBytes(32)), []]
+    for (const [n, { account, cites, level }] of rows.entries()) {
+      const items = [resource(n, cites), ...(level ? [verdict(`Condition/${n}`, level)] : [])]
+      all.push(...items)
+      await store.labels.add(accounts[account], labelsOf(items), 'unsaved')
+    }
+    await store.labels.share(accounts)
+    const found = accounts.map((each) => store.labels.read(each, ({ graph }) => levelsOf(graph)))
+    deepEqual(
+      (await Promise.all(found)).flat().sort(),
+      levelsOf(LabelGraph.of(labelsOf(all))).sort(),
+    )
+  })
+  await t.resolves(fc.assert(property, { seed: 40, numRuns: 40 }))
+})
+
+t.test('a merged account takes no verdict on its own records, or on uncited ones', async (t) => {
+  const names = ['Condition/1', 'Condition/3', 'labelled Patient']
+  const other = LabelGraph.of(labelsOf(names.map((name) => verdict(name))))
+  const own = LabelGraph.of(labelsOf([resource(1), resource(2, [names[0], names[2]])]))
+  t.same(own.lacks(other.closedNames()), [verdict('labelled Patient')])
+})

@@ -315,6 +315,43 @@ t.test('a claimed account gets the labels of a merged one, and no content', LONG
   t.same(historyOf(await chartOf(home), fromHex(child.id)).map(levelOf), ['V'])
 })
 
+t.test('labels follow references between merged accounts, also later', LONG, async (t) => {
+  const [old, number] = [newNumber(), newNumber()]
+  const { account: from } = await send(message('ADT^A04', old))
+  const { account: into } = await send(message('ADT^A04', number))
+  const write = async (account, resourceType, more) => {
+    const body = { resourceType, subject: { reference: `Patient/${toHex(account)}` }, ...more }
+    const path = [resourceType, more.id ?? []].flat().join('/')
+    const { json, text } = await fhir(1, more.id ? 'PUT' : 'POST', path, body)
+    if (json.resourceType !== resourceType) throw new Error(text)
+    return json.id
+  }
+  const id = await write(from, 'Condition', { code: { text: 'Fever' } })
+  await send(message('ADT^A40', number, `MRG|${old}`))
+  const done = { status: 'completed', code: { text: 'Infusion' } }
+  const treatment = { ...done, reasonReference: [{ reference: `Condition/${id}` }] }
+  const records = [await write(into, 'Procedure', done), await write(into, 'Procedure', treatment)]
+  const levels = async () => {
+    const chart = await chartOf(into)
+    return records.map((each) => levelOf(historyOf(chart, fromHex(each)).at(-1)))
+  }
+  t.same(await levels(), ['N', 'N'])
+  await write(from, 'Condition', { id, code: { text: 'HIV positive' } })
+  t.same(await levels(), ['N', 'V'], 'raised later')
+
+  const [another, labelled] = [randomUUID(), { code: { text: 'HIV positive' } }]
+  const [{ record }] = await put(
+    JSON.stringify({ resourceType: 'Condition', id: another, ...labelled }),
+    { subject: from },
+  )
+  const reasonReference = [{ reference: `Condition/${toHex(record)}` }]
+  const [stored] = await put(
+    JSON.stringify({ resourceType: 'Procedure', id: 'p', ...done, reasonReference }),
+    { subject: into },
+  )
+  t.equal(stored.confidentiality, 'V', 'closed from the start')
+})
+
 t.test('a version opens only in its own chart', LONG, async (t) => {
   const [number, kept] = [newNumber(), new Map()]
   const here = withOldCustodian((keys) => kept.set(toHex(keys.pack), keys))
