@@ -474,7 +474,7 @@ const fhir: Rows = {
   'PUT /fhir/:type/:id': ['client'],
   'POST /fhir/$import': ['client'],
   'POST /fhir/$ingest': ['client'],
-  'POST /fhir/Patient/$merge': ['client', '(with the scopes `Patient.u` and `Patient.d`)'],
+  'POST /fhir/Patient/$merge': ['client', '(if trusted to merge, with `Patient.u` and `.d`)'],
   'DELETE /fhir/:type': [],
   'DELETE /fhir/:type/:id': [],
   'PATCH /fhir/:type': [],

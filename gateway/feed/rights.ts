@@ -3,10 +3,10 @@ import type { PatientIdentity } from '../../custodian/patient-identity.ts'
 import { hasSameName, isUnnamed } from '../../custodian/patient-matching.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
+import { callerOf, type Grant } from '../auth/caller.ts'
 import { Scopes } from '../auth/scopes.ts'
 import { readStanding } from '../auth/standing.ts'
-import { profileOf, Tokens } from '../auth/tokens.ts'
+import { Tokens } from '../auth/tokens.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { forbidden } from '../core/refusal.ts'
 
@@ -19,24 +19,6 @@ export function requireScopes(scopes: Scopes, parts: readonly Conversion[]): voi
     const barred = entry.find(({ resource }) => !scopes.allows(resource.resourceType, 'c'))
     if (barred) throw forbidden(`the token lacks the scope ${barred.resource.resourceType}.c`)
   }
-}
-
-/**
- * A merge can send an unclaimed patient's new records to another's wallet, so scopes to write are
- * not enough. The caller must read every chart anyway, carry the feed, or be named as registration.
- */
-export function mayMerge(
-  { config, institution }: GatewayContext,
-  { grant: { profile }, scopes }: Pick<Caller, 'grant' | 'scopes'>,
-): boolean {
-  if (profile.kind !== 'service') return false
-  const client = config.clients.find((each) => profileOf(each).id === profile.id)
-  if (!client || !scopes.allows('Patient', 'u') || !scopes.allows('Patient', 'd')) return false
-  return (
-    client.readBack ||
-    client.id === config.mllp?.client ||
-    institution.senders.some((each) => each.registration && each.client === client.id)
-  )
 }
 
 /** The scopes that a sender had and still has. Throws if it has been shut out since. */

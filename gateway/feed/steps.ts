@@ -10,12 +10,12 @@ import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { looksLikeHl7v2 } from '../../interop/hl7v2/split.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Caller } from '../auth/caller.ts'
+import { mayMerge } from '../auth/may-merge.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { labellerOf } from '../core/labeller.ts'
 import { chartLock, enrolmentLocks, withLocks } from '../core/locks.ts'
 import { recordMerge } from '../core/merges.ts'
 import { resolveFor } from '../fhir/write/mismatches.ts'
-import { mayMerge } from './rights.ts'
 
 export interface Doubt {
   readonly reason: string
