@@ -20,6 +20,7 @@ import { serveInvitations } from './portal/invitations.ts'
 import { serveImports } from './portal/imports.ts'
 import { serveMerges } from './portal/merges.ts'
 import { servePages } from './portal/pages.ts'
+import { servePatientDetails } from './portal/patient-details.ts'
 import { serveSamples } from './portal/samples.ts'
 import { serveSettings } from './portal/settings.ts'
 import { serveStaff } from './portal/staff.ts'
@@ -45,6 +46,7 @@ const PARTS: readonly Part[] = [
   serveImports,
   serveFeed,
   serveMerges,
+  servePatientDetails,
   serveStudies,
   serveCredentials,
   serveStaff,

@@ -350,6 +350,7 @@ const portal: Rows = {
   mergePatients: OFFICE,
   unmergePatients: OFFICE,
   listPatientMerges: OFFICE,
+  patientDetails: STEWARDS,
   previewImport: OFFICE,
   startImport: OFFICE,
   importStatus: ['administrator', '(or other office staff, for their own import)'],

@@ -37,6 +37,14 @@ export interface PatientMerge extends ComparedPatients {
   readonly actions: readonly MergeAction[]
 }
 
+/** For a privacy officer or an administrator. `patient` is null at any other institution. */
+export const getPatientDetails = (
+  client: Client,
+  at: PortalAddress,
+  account: string,
+): Promise<{ readonly patient: PatientDetails | null }> =>
+  callPortalSigned(client, at, 'patientDetails', { account })
+
 type PairCall = (client: Client, at: PortalAddress, pair: PatientPair) => Promise<ComparedPatients>
 
 /** Also takes a record number, or `system|value`, for each patient. */

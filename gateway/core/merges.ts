@@ -65,30 +65,31 @@ export async function comparePair(
   context: GatewayContext,
   pair: PatientPair,
 ): Promise<ComparedPatients> {
-  const { client, door } = context.institution
+  const { client } = context.institution
   const statusOf = (account: string) =>
     getMergeStatus(client, fromHex(account), {
       signal: context.signal,
       consistency: 'linearizable',
     })
-  const [from, into, closed] = await Promise.all([
-    statusOf(pair.from),
-    statusOf(pair.into),
-    closedAmong(context, [pair.from, pair.into]),
-  ])
-  const detailsOf = async (account: string): Promise<PatientDetails> => {
-    const known = closed.has(account) ? NO_IDENTITY : await door.identity(fromHex(account))
-    const { names, birthDates, identifiers, deceased } = known
-    return { account, names, birthDates, identifiers, deceased }
-  }
+  const [from, into] = await Promise.all([statusOf(pair.from), statusOf(pair.into)])
   const survivors = into.merged ?? [pair.into]
   const isAsked = from.questions.some(({ other }) => survivors.includes(other))
   return {
-    from: await detailsOf(pair.from),
-    into: await detailsOf(pair.into),
+    from: await patientDetails(context, pair.from),
+    into: await patientDetails(context, pair.into),
     state: survivors.includes(pair.from) ? 'merged' : isAsked ? 'waiting' : 'separate',
     keptRefusals: from.kept + into.kept,
   }
+}
+
+export async function patientDetails(
+  context: GatewayContext,
+  account: string,
+): Promise<PatientDetails> {
+  const isClosed = (await closedAmong(context, [account])).has(account)
+  const known = isClosed ? NO_IDENTITY : await context.institution.door.identity(fromHex(account))
+  const { names, birthDates, identifiers, deceased } = known
+  return { account, names, birthDates, identifiers, deceased }
 }
 
 /** The states come from the ledger, so they also show what the patient or a sender did since. */

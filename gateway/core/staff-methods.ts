@@ -1,10 +1,26 @@
 /** Methods that the gateway carries out with the operator key for staff with a certified role. */
 import { type Static, type TSchema } from 'typebox'
+import { actsAsAuditor } from '../../contracts/identity/auditors.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import type { PortalApi } from './api.ts'
+import type { GatewayContext } from './context.ts'
 import { requireRole, type Signer } from './signatures.ts'
 
 export const RECORDS_OFFICE: readonly Role[] = ['administrator', 'clerk']
+
+/** A privacy officer has the certified role, or an auditor's account whose role has not ended. */
+export async function requireSteward(
+  { institution: { client }, signal }: GatewayContext,
+  signer: Signer,
+): Promise<void> {
+  const isAuditor =
+    signer.isOwn &&
+    (await remoteState(client, 'final', { signal }).read((reader) =>
+      actsAsAuditor(reader, signer.account, signer, BigInt(client.nowMs())),
+    ))
+  if (!isAuditor) requireRole(signer, ['privacy-officer', 'administrator'])
+}
 
 type Define = <S extends TSchema>(
   method: string,

@@ -1,7 +1,5 @@
 /** The API of studies, for researchers, stewards, patients and the other members' gateways. */
 import { Type, type Static, type TSchema } from 'typebox'
-import { actsAsAuditor } from '../../contracts/identity/auditors.ts'
-import { remoteState } from '../../datasets/remote-state.ts'
 import { STUDY_FILE_CHARACTERS_MAX } from '../../client/studies/studies.ts'
 import type { StudyFile } from '../../client/studies/study-types.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -13,6 +11,7 @@ import { requireRole, type Signer } from '../core/signatures.ts'
 import { readSignedBody, signedParamsOf } from '../core/signed-body.ts'
 import { forbidden } from '../core/refusal.ts'
 import { addToLog } from '../core/request-log.ts'
+import { requireSteward } from '../core/staff-methods.ts'
 import { forgetErased } from './erased.ts'
 import { Jobs } from './jobs.ts'
 import { STEP_BYTES_MAX, STEP_METHOD, STEPS, type Step } from './steps.ts'
@@ -29,19 +28,6 @@ const named = Type.Object({ study }, CLOSED)
 function requireResearcher(signer: Signer): void {
   if (signer.kind === 'institution') throw forbidden('a person must request a study')
   requireRole(signer, ['researcher', 'public-health-officer'])
-}
-
-/** A privacy officer has the certified role, or an auditor's account whose role has not ended. */
-async function requireSteward(
-  { institution: { client }, signal }: GatewayContext,
-  signer: Signer,
-): Promise<void> {
-  const isAuditor =
-    signer.isOwn &&
-    (await remoteState(client, 'final', { signal }).read((reader) =>
-      actsAsAuditor(reader, signer.account, signer, BigInt(client.nowMs())),
-    ))
-  if (!isAuditor) requireRole(signer, ['privacy-officer', 'administrator'])
 }
 
 function requirePatient({ kind, isOwn }: Signer): void {

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { describeAlerts, listAlerts, toHex, watchAlerts } from 'stele'
 import { listEmergencyReviews, reviewEmergency, type PendingReview } from 'stele/emergency'
+import { getPatientDetails } from 'stele/portal'
 import { useNoticeWatch } from '../emergency/use-notice-watch.ts'
 import { text as common } from '../text/common.ts'
 import { text } from '../text/reviews.ts'
@@ -93,6 +94,16 @@ export default function Reviews(): JSX.Element {
   )
 }
 
+function Patient({ account }: { readonly account: string }): JSX.Element {
+  const { client, at } = useStaff()
+  const { value, error } = useLoad(() => getPatientDetails(client, at, account), [account])
+  if (value === undefined) return <>{error === undefined ? common.loading : text.patientUnread}</>
+  if (value.patient === null) return <>{text.patientElsewhere}</>
+  const { names, birthDates, identifiers } = value.patient
+  const parts = [names[0] ?? text.patientUnnamed, birthDates[0], identifiers[0]?.value]
+  return <bdi>{parts.filter(Boolean).join(' · ')}</bdi>
+}
+
 function Pending(props: {
   readonly review: PendingReview
   readonly isBusy: boolean
@@ -112,6 +123,7 @@ function Pending(props: {
     >
       <Facts
         items={[
+          [text.patient, <Patient key="patient" account={toHex(review.subject)} />],
           [text.used, formatMoment(review.sinceMs)],
           [text.reason, reason],
           [text.opened, text.access(review.full, Date.now() < review.untilMs)],

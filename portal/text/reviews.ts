@@ -5,6 +5,10 @@ export const text = {
   queue: 'Emergency access to review',
   empty: 'Nothing waits for review',
   unknownClinician: 'A clinician whose name could not be loaded',
+  patient: 'Patient',
+  patientElsewhere: 'A patient of another institution, whose privacy officer sees the name.',
+  patientUnnamed: 'No name is on file.',
+  patientUnread: 'The name could not be loaded just now.',
   used: 'Used',
   opened: 'Asked for',
   access: (isFull: boolean, isOpen: boolean): string =>

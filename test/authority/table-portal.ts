@@ -112,6 +112,7 @@ async function* office(scene) {
       })
     ).json.id
   const pair = { from: await duplicate(), into: await duplicate() }
+  yield call('patientDetails', { account: pair.from })
   yield call('comparePatients', pair)
   yield call('mergePatients', pair)
   yield call('listPatientMerges')

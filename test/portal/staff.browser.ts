@@ -372,6 +372,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
 
     const officer = await open('Jo Weber', '/reviews', DESKTOP)
     await see(officer, details.reason)
+    await see(officer, /Silva.*1984/i)
     await see(officer, 'No alerts')
     await checkScreen(t, officer, 'reviews')
     await button(officer, 'Justified').click()
