@@ -47,8 +47,8 @@ export function summaryOf(one: ChartResource, links = linksOf([])): Record<Cell,
 }
 
 /** The `resources` of `--json`. */
-export function chartRows(resources: readonly ChartResource[]): object[] {
-  const links = linksOf(resources)
+export function chartRows(resources: readonly ChartResource[], linked = resources): object[] {
+  const links = linksOf(linked)
   return resources.map((one) => ({ ...one, bytes: one.bytes?.length, ...summaryOf(one, links) }))
 }
 
@@ -80,8 +80,8 @@ export function summaryPage(summary: Summary): string {
   return joined(parts, '\n\n')
 }
 
-export function chartTable(resources: readonly ChartResource[]): string {
-  const links = linksOf(resources)
+export function chartTable(resources: readonly ChartResource[], linked = resources): string {
+  const links = linksOf(linked)
   const rows = resources.map((resource) => {
     const { date, resourceType, codes, writer } = resource.descriptor
     const { title, value } = summaryOf(resource, links)

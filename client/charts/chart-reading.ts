@@ -12,7 +12,7 @@ import { decideChart } from '../packs/decide-chart.ts'
 import { parseDescriptor } from '../packs/descriptor.ts'
 import { entryContent } from '../packs/open-entries.ts'
 import type { OpenedEntry } from '../packs/open-entries.ts'
-import { applyFilter, isNarrowed, timeOf } from './filter.ts'
+import { applyFilter, isNarrowed, reportsFor, timeOf } from './filter.ts'
 import { listOlderRecords, readOlderRecords } from './format-1.ts'
 import type { OlderRecord } from './format-1.ts'
 import { provenAccount, signedOf, sourceFinder } from './sources.ts'
@@ -85,21 +85,29 @@ export class ChartReading {
   async *#narrowed(part: EntryPart): AsyncGenerator<ChartResource[]> {
     const passing = (page: readonly ChartResource[]): ChartResource[] =>
       applyFilter(page, { ...this.#input, latest: false })
+    const { onReport } = this.#options
     const found = new Map<string, ChartResource>()
     for await (const page of this.#whole('descriptor')) {
       for (const { record } of page) found.delete(toHex(record))
-      for (const each of passing(page)) found.set(toHex(each.record), each)
+      for (const each of onReport ? page : passing(page)) found.set(toHex(each.record), each)
     }
     const wanted = applyFilter([...found.values()], this.#input)
     if (part === 'descriptor' || wanted.length === 0) return yield wanted
-    const records = wanted.filter(({ format }) => format === 2).map(({ record }) => record)
+    const reports = onReport ? reportsFor(wanted, [...found.values()]) : []
+    const asked = [...new Set([...wanted, ...reports])]
+    const own = new Set(wanted.map(({ record }) => toHex(record)))
+    const sorted = (page: readonly ChartResource[]): ChartResource[] => {
+      for (const each of page) if (!own.has(toHex(each.record))) onReport?.(each)
+      return passing(page.filter(({ record }) => own.has(toHex(record))))
+    }
+    const records = asked.filter(({ format }) => format === 2).map(({ record }) => record)
     for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax) {
       const batch = records.slice(at, at + PAGE_LIMITS.entriesMax)
       // A record may have been corrected since its descriptor was read.
-      for await (const page of this.#packed({ part, records: batch })) yield passing(page)
+      for await (const page of this.#packed({ part, records: batch })) yield sorted(page)
     }
-    const older = wanted.flatMap(({ record }) => this.#older!.get(toHex(record)) ?? [])
-    if (older.length > 0) yield passing(await this.#readOlder(older))
+    const older = asked.flatMap(({ record }) => this.#older!.get(toHex(record)) ?? [])
+    if (older.length > 0) yield sorted(await this.#readOlder(older))
   }
 
   async #readOlder(records: readonly OlderRecord[]): Promise<ChartResource[]> {

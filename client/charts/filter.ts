@@ -53,6 +53,16 @@ export function applyFilter<T extends Described>(items: readonly T[], filter: Ch
   return latest === true ? newest(passing, filter) : passing
 }
 
+/** What could withdraw a wanted result: any report, also through a panel of the result's day. */
+export function reportsFor<T extends Described>(wanted: readonly T[], all: readonly T[]): T[] {
+  const ofType = (items: readonly T[], type: string): T[] => applyFilter(items, { types: [type] })
+  const dayOf = ({ descriptor }: T): string | undefined => descriptor.date?.slice(0, 10)
+  const days = new Set(ofType(wanted, 'Observation').map(dayOf))
+  const reports = ofType(all, 'DiagnosticReport')
+  if (days.size === 0 || reports.length === 0) return []
+  return reports.concat(ofType(all, 'Observation').filter((each) => days.has(dayOf(each))))
+}
+
 /** The clinical time in ms. An undated resource is older than all others. */
 export function timeOf({ date = '' }: Descriptor): number {
   // Without a zone, `Date` would use that of the reader's machine.

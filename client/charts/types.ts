@@ -36,6 +36,8 @@ export interface ChartOptions extends SendOptions, WaitOptions {
   readonly bytesMax?: number
   /** Reports on the format 1 records, which are read one by one. */
   readonly onProgress?: (done: number, total: number) => void
+  /** With a filter that keeps a result, also reads the records that could withdraw it, and gets each. */
+  readonly onReport?: (resource: ChartResource) => void
   /** Gets the patient's accounts that the reader may open, the survivor of a merge first. */
   readonly onAccounts?: (accounts: readonly Uint8Array[]) => void
 }

@@ -9,6 +9,7 @@ import type { MergedChart } from '../../../client/actions/read-chart.ts'
 import { bundlePieces } from '../../../client/charts/bundle.ts'
 import { isDate, isNarrowed } from '../../../client/charts/filter.ts'
 import type { ChartFilter } from '../../../client/charts/filter.ts'
+import type { ChartResource } from '../../../client/charts/types.ts'
 import { loadUnits, summarizeChart } from '../../../client/summary/index.ts'
 import { mustBeWritable } from '../../../host/files.ts'
 import { OPENING_ACTIONS } from '../../../primitives/calls/labels.ts'
@@ -192,6 +193,12 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
             ? await partsOfPatient(person, patient, options)
             : await ownParts(person, isRelationGiven(command)))
     const asked = { kind: 'read', purpose, subject: patient as Uint8Array } as const
+    // Also those that `--latest` drops after the accounts are merged.
+    const opened: ChartResource[] = []
+    const keep = (each: ChartResource): ChartResource => {
+      opened.push(spool.keep(each))
+      return opened.at(-1)!
+    }
     const chart = await readMergedChart(
       isAnonymous ? await goAnonymous(person, asked, options) : client,
       {
@@ -207,10 +214,11 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
       {
         ...(wait !== undefined && { keyWaitMs: wait * 1000 }),
         onProgress,
-        keep: (each) => spool.keep(each),
+        keep,
+        ...(out === undefined && { onReport: keep }),
       },
     )
-    await report(chart, parts, options, isNarrowed(filter))
+    await report(chart, parts, options, isNarrowed(filter) ? opened : undefined)
   } finally {
     spool.close()
     await client.transport.close()
@@ -225,8 +233,10 @@ async function report(
   chart: MergedChart,
   parts: readonly ChartPart[],
   { out, json, action, directory }: ChartCommandOptions,
-  narrowed: boolean,
+  /** With a filter: all that was read, including the reports of its results. */
+  opened: readonly ChartResource[] | undefined,
 ): Promise<void> {
+  const narrowed = opened !== undefined
   const { resources, missing, faults, requests } = chart
   const failed = chart.failed.map(({ subject, error }) => ({
     subject,
@@ -247,9 +257,10 @@ async function report(
     await pipeline(bundlePieces(chart), file)
     if (json === true) printJson({ ...outcome, bytes: file.bytesWritten, out })
     else print(`wrote ${counted(resources.length, 'resource')} to ${out}`)
-  } else if (json === true) printJson({ ...outcome, summary, resources: chartRows(resources) })
+  } else if (json === true)
+    printJson({ ...outcome, summary, resources: chartRows(resources, opened) })
   else if (resources.length > 0)
-    print(chartTable(resources) + (summary ? `\n\n${summaryPage(summary)}` : ''))
+    print(chartTable(resources, opened) + (summary ? `\n\n${summaryPage(summary)}` : ''))
   else print(narrowed ? 'no resource that you may see matches' : 'no resources to show')
   for (const line of chartWarnings(chart)) say(line)
   for (const each of failed)

@@ -176,6 +176,8 @@ function report(
     const how = anonymous === true ? 'raise --limit' : `see them with --after ${result.next}`
     if (result.next !== null) say(`there are more hits: ${how}`)
   }
+  if (read?.resources.some(({ descriptor }) => descriptor.resourceType === 'Observation'))
+    say('note: results are not checked against their reports; `stele chart` marks withdrawn ones')
   for (const line of searchWarnings(result, read)) say(line)
   if (!complete) process.exitCode = EXIT.incomplete
 }
