@@ -24,7 +24,10 @@ export function toBase64(bytes: Uint8Array): string {
 export function maybeFromBase64(text: string): Uint8Array | undefined {
   try {
     const decoded = atob(text)
-    return btoa(decoded) === text ? new Uint8Array(decoded.length).map((_, i) => decoded.charCodeAt(i)) : undefined
+    if (btoa(decoded) !== text) return undefined
+    const out = new Uint8Array(decoded.length)
+    for (let i = 0; i < out.length; i++) out[i] = decoded.charCodeAt(i)
+    return out
   } catch {
     return undefined
   }

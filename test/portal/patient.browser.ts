@@ -345,6 +345,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
       faults.omits = false
 
       await goTo(page, '/home')
+      await see('Health problems')
       await button('Stop sharing with Dr Rao').click()
       await see('They may still read your records, because you also share with: Lakeside Clinic.')
       await page.context().setOffline(true)
