@@ -30,7 +30,8 @@ function timingWords(timing: Json): string {
   return joined([
     span('period') && unit
       ? words.every(span('frequency'), span('period'), timeUnit(unit))
-      : (named ?? (/\p{L}/u.test(own) ? own : unless(span('frequency'), words.times))),
+      : (named ??
+        (/\p{L}/u.test(own) ? words.written(own) : unless(span('frequency'), words.times))),
     unless(list('dayOfWeek'), words.on),
     joined([length(span('offset'), 'min'), list('when')]),
     unless(list('timeOfDay').replaceAll(/(?<=:\d\d):\d\d/g, ''), words.at),
@@ -67,10 +68,10 @@ function stepWords(dosage: Json): string {
     lowered(conceptWords(site)),
     reason || asNeededBoolean === true ? words.asNeeded(lowered(conceptWords(reason))) : '',
     ...limits.map((limit) => unless(limit, words.limit)),
-    ...valuesAt(dosage, 'additionalInstruction').map(conceptWords),
+    ...valuesAt(dosage, 'additionalInstruction').map(conceptWords).map(words.written),
   ]
   // The text may be the whole dosage or only a remark, so neither replaces the other.
-  const written = textAt(dosage, 'text', 'patientInstruction')
+  const written = words.written(textAt(dosage, 'text', 'patientInstruction'))
   const all = joined(parts, ', ')
   if (written === '') return all && !parts[0] ? `${all}, ${words.noDose}` : all
   const isSaid = all === '' || ` ${written} `.toLowerCase().includes(` ${all} `.toLowerCase())

@@ -12,6 +12,7 @@ import { standingOf } from './standing.ts'
 import { isSummarized, summarize, withContained } from './summarize.ts'
 import type { Source, Summary } from './types.ts'
 import { instantOf } from './values.ts'
+import { inEnglish } from './words.ts'
 
 export interface IpsOptions extends ReadOptions {
   /** For the section Alerts, such as that a hospital's records could not be read. */
@@ -136,7 +137,8 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
 /** For the `resources` of a chart that was read. */
 export function ipsOfChart(resources: readonly ChartResource[], options: IpsOptions): Json {
   const entries = resources.flatMap((each) => [entryOf(each)].filter(isSummarized))
-  return ipsOf(entries, options)
+  // Its titles and cautions are English, and so is the rest of its narrative.
+  return inEnglish(() => ipsOf(entries, options))
 }
 
 /** The records of any Bundle, for `summarize`. Those of `ipsOf` keep their own sources. */

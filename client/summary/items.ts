@@ -122,7 +122,7 @@ export const reactionsOf = (json: unknown): string[] =>
     return distinct([...signs, textAt(each, 'description')])
   })
 
-function valueOf(json: Json): string {
+export function valueOf(json: Json): string {
   if (json['resourceType'] === 'Observation') return resultWords(json) || componentWords(json)
   const lines = [
     dosageWords(json),

@@ -2,14 +2,14 @@
 import { groupBy } from '../../primitives/group-by.ts'
 import { dosagesOf, endOf, lastDayOf } from './course.ts'
 import { dosageKey } from './dosage.ts'
-import { hasFlag, reactionsOf, type Kind, type Reading } from './items.ts'
+import { hasFlag, reactionsOf, valueOf, type Kind, type Reading } from './items.ts'
 import { compare, distinct, joined, textAt, textsAt } from './json.ts'
 import { conflictOf, factOf, firstOfEach, flagWords, nameKey, nameOf } from './lines.ts'
 import { placeOf, recordWords, sameThings } from './lines.ts'
 import { contradicts, deniedBy, standingOf } from './standing.ts'
 import { RISKS, type Allergy, type Fact, type Medicine, type Summary } from './types.ts'
 import { codeWords, conceptWords, dateWords, folded, instantOf } from './values.ts'
-import { text } from './words.ts'
+import { inEnglish, text } from './words.ts'
 
 /** Something current. Lists have the newest first. */
 interface Thing {
@@ -109,7 +109,7 @@ function allergyOf(thing: Thing): Allergy {
 function medicineOf(thing: Thing, summary: Summary): Medicine {
   const { lead, current } = thing
   const dosed = [lead, ...current].filter(({ value }) => value)
-  const doses = firstOfEach(dosed, ({ value }) => dosageKey(value))
+  const doses = inEnglish(() => firstOfEach(dosed, ({ json }) => dosageKey(valueOf(json!))))
   // Orders of one day and place, such as a regular dose and one when needed, belong together.
   const differ = distinct(doses.map(placeOf)).length > 1
   if (differ) summary.conflicts.push(conflictOf('dosage', doses[0]!, doses.slice(1)))

@@ -28,7 +28,7 @@ export const folded = (written: string): string => foldedWords(written).join(' '
 /** `entered-in-error` or `birthPlace` as words. */
 export function humanize(name: string): string {
   const words = name.replaceAll(/(?<=[a-z])(?=[A-Z])|[-_]/g, ' ').toLowerCase()
-  return words.charAt(0).toUpperCase() + words.slice(1)
+  return lookUp(text.names, name) ?? words.charAt(0).toUpperCase() + words.slice(1)
 }
 
 export const numberWords = (value: unknown): string =>

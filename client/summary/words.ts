@@ -91,6 +91,8 @@ export const text = {
     Procedure: 'Procedure',
     ServiceRequest: 'Request for care',
   },
+  /** FHIR's own names of elements and codes. English spells them out. */
+  names: {} as Readonly<Record<string, string>>,
   systems: codes(`http://loinc.org LOINC, http://snomed.info/sct SNOMED CT,
     http://www.nlm.nih.gov/research/umls/rxnorm RxNorm, http://www.whocc.no/atc ATC`),
   code: (system: string, code: string): string => `${system || 'Local'} code ${code}`,
@@ -128,6 +130,8 @@ export const text = {
         return `${/^1?$/.test(n) ? '' : `${times(n)} `}every ${some(period, unit)}`
       return n === '' ? `per ${unit}` : `${times(n)} ${unit === 'hour' ? 'an' : 'a'} ${unit}`
     },
+    /** The prescriber's own words, to which a language can add a warning. */
+    written: (words: string): string => words,
     bare: (dose: string): string => `a dose of ${dose},`,
     on: (days: string): string => `on ${days}`,
     at: (what: string): string => `at ${what}`,
@@ -178,6 +182,24 @@ export const text = {
 }
 
 export type ChartWords = typeof text
+
+const copy = (): ChartWords => ({
+  ...text,
+  dosage: { ...text.dosage },
+  summary: { ...text.summary },
+})
+const ENGLISH = copy()
+
+/** For a reading whose outcome must not depend on the reader's language. `read` must not wait. */
+export function inEnglish<T>(read: () => T): T {
+  const own = copy()
+  setChartWords(ENGLISH)
+  try {
+    return read()
+  } finally {
+    setChartWords(own)
+  }
+}
 
 /** Sets the language of all later readings in this page or process. Records keep their own words. */
 export function setChartWords({ dosage, summary, ...rest }: ChartWords): void {

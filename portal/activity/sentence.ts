@@ -1,7 +1,8 @@
 /** Words an audit entry for the patient. It uses nothing that the requester typed. */
 import type { AuditRecord } from 'stele'
-import { capacityOf, PURPOSE_WORDS, typeNoun } from 'stele/portal'
+import { capacityOf } from 'stele/portal'
 import { text } from '../text/activity.ts'
+import { PURPOSE_WORDS, typeNoun } from '../text/audit-words.ts'
 import { roleName } from '../text/common.ts'
 import { joinWords } from '../ui/format.ts'
 import { isOwn } from './feed.ts'

@@ -66,6 +66,7 @@ export function SummaryView(props: Props): JSX.Element {
         </header>
         {(isLoading || count === 0) && <p>{isLoading ? pending : text.none[kind]}</p>}
         {rows.length > 0 && <ul>{rows}</ul>}
+        {kind === 'medicines' && count > 0 && text.untranslated && <p>{text.untranslated}</p>}
         {count > rows.length && (
           <button class="line line-more" type="button" onClick={onResults}>
             {text.allResults(count)}

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact'
 import type { Bill } from 'stele/portal'
 import { text } from '../text/claims.ts'
+import { LOCALE } from '../text/common.ts'
 import { formatDate } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Facts, type Tone } from '../ui/page.tsx'
@@ -12,7 +13,11 @@ export const toneOf = ({ state }: Bill): Tone =>
 export function money({ details }: Bill, cents: number): string {
   const currency = /^[A-Z]{3}$/.exec(details?.currency ?? '')?.[0]
   const style = currency && ({ style: 'currency', currency } as const)
-  return (cents / 100).toLocaleString('en', { ...style, minimumFractionDigits: 2 })
+  // British English would write US$ for $.
+  return (cents / 100).toLocaleString(LOCALE.replace('en-GB', 'en'), {
+    ...style,
+    minimumFractionDigits: 2,
+  })
 }
 
 export function Lines({
@@ -37,7 +42,7 @@ export function Lines({
           <Row
             key={number}
             title={`${text.service(code)} (${code})`}
-            detail={`${formatDate(Date.parse(`${date}T12:00`))}. ${isDecided ? decision?.reason : ''}`}
+            detail={`${formatDate(Date.parse(`${date}T12:00`))}. ${isDecided ? text.decision(decision?.reason ?? '') : ''}`}
             aside={money(bill, charge)}
           />
         ))}

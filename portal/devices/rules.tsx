@@ -8,7 +8,7 @@ import { measures, text } from '../text/devices.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Choice, Field, Select, type Option } from '../ui/form.tsx'
-import { formatNumber } from '../ui/format.ts'
+import { formatNumber, parseNumber } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card } from '../ui/page.tsx'
@@ -115,8 +115,7 @@ function AddRule(
   const [carer, setCarer] = useState(carers[0]!.value)
   async function save(): Promise<void> {
     const { min, max } = MEASURES[measure]
-    // "1,000" could mean two numbers, so a comma is refused.
-    const value = /^\d+(?:\.\d{1,4})?$/.test(typed.trim()) ? Number(typed) : NaN
+    const value = parseNumber(typed)
     if (!(value >= min && value <= max))
       throw new UserError(words.badValue(formatNumber(min), formatNumber(max)))
     await setAlertRule(client, at, { measure, carer, [side]: value })

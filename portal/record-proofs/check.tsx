@@ -3,7 +3,6 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import {
   challengeLink,
-  describeStatement,
   newChallenge,
   PROOF_TEXT_MAX,
   readChallenge,
@@ -100,7 +99,7 @@ function Verdict(props: {
   const day = attestedMs + new Date(attestedMs).getTimezoneOffset() * 60_000
   return (
     <Page title={text.holds} back={props.onBack}>
-      <Card title={describeStatement(statement)} tone="good">
+      <Card title={text.statement(statement)} tone="good">
         <Facts
           items={[
             [text.from, institution(issuer.member).name],

@@ -2,7 +2,6 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import {
-  describeStatement,
   getFeature,
   makeRecordProof,
   prepareRecordProofs,
@@ -51,7 +50,7 @@ export default function MakeProof(): JSX.Element {
   const prove = async (): Promise<void> => {
     const challenge = asked ?? { statement: statementOf(draft), nonce: null }
     const proof = await makeRecordProof(account.client, institution(account.member), challenge)
-    setMade({ proof, fact: describeStatement(challenge.statement) })
+    setMade({ proof, fact: text.statement(challenge.statement) })
   }
   const isPasting = asked === undefined && draft.kind === 'request'
 
@@ -82,7 +81,7 @@ export default function MakeProof(): JSX.Element {
       ) : (
         <Note>
           <p>{text.asked}</p>
-          <p class="row-title">{describeStatement(asked.statement)}</p>
+          <p class="row-title">{text.statement(asked.statement)}</p>
           <p>{text.askedHint}</p>
         </Note>
       )}

@@ -30,7 +30,7 @@ export function statementOf(draft: Draft): Statement {
 const optionsOf = <K extends string>(labels: Record<K, string>): Option<K>[] =>
   (Object.keys(labels) as K[]).map((value) => ({ value, label: labels[value] }))
 const byName = <T extends { name: string }>(list: readonly T[]): Option<T>[] =>
-  list.map((value) => ({ value, label: value.name }))
+  list.map((value) => ({ value, label: text.nameOf(value.name) }))
 
 export function StatementFields(props: {
   readonly draft: Draft

@@ -1,8 +1,8 @@
 /** Says in plain sentences what a consent means, also one that was made outside the portal. */
-import { PURPOSE_WORDS, typeNoun } from 'stele/portal'
 import type { PlainActor, PlainCondition, PlainRule } from 'stele/portal'
 import type { SharedTerms, Sharing, SharingChoices } from 'stele/portal'
 import type { Network } from '../app/network.ts'
+import { PURPOSE_WORDS, typeNoun } from '../text/audit-words.ts'
 import { LOCALE } from '../text/common.ts'
 import { text } from '../text/sharing.ts'
 import { joinWords } from '../ui/format.ts'

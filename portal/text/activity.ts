@@ -54,10 +54,10 @@ export const text = {
     write: ['change', 'could change'],
     append: ['add to', 'could add to'],
     export: ['export', 'could export'],
-  } as const,
+  } satisfies Record<string, [string, string]>,
   records,
   counted: (count: number, noun: string): string => `${count} ${noun}`,
-  otherRecords: ['other record', 'other records'] as const,
+  otherRecords: ['other record', 'other records'] as [string, string],
   forPurpose: (purpose: string): string => ` for ${purpose}`,
   capacities: {
     emergency: ' in an emergency',

@@ -30,6 +30,8 @@ export const text = {
     cancelled: 'Cancelled',
   } satisfies Record<Bill['state'], string>,
   service: (code: string): string => SERVICES.find(([codes]) => codes.test(code))?.[1] ?? 'Service',
+  /** The payer's sentences about a line. */
+  decision: (reason: string): string => reason,
   total: 'Billed',
   planPays: 'The plan pays',
   patientPays: 'The patient pays',

@@ -1,5 +1,10 @@
 /** The words of the screens that make and check a proof. */
+import { describeStatement } from 'stele/portal'
+
 export const text = {
+  /** Of a test or a vaccine that the SDK knows. */
+  nameOf: (name: string): string => name,
+  statement: describeStatement,
   title: 'Prove one fact',
   lead: 'Show that one thing in your record is true, without your name or your record.',
   what: 'Which fact?',

@@ -16,6 +16,8 @@ export const text = {
     results: 'Latest test results',
     notes: 'Also on record',
   },
+  /** A translation warns here that records keep their own language. */
+  untranslated: '',
   none: {
     allergies: 'These records list no current allergy. That does not rule one out.',
     medicines: 'These records list no current medicine. There may still be some.',

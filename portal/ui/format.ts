@@ -17,6 +17,12 @@ export const formatTime = (ms: number): string => TIME.format(ms)
 export const formatNumber = (value: number): string => NUMBER.format(value)
 export const joinWords = (words: readonly string[]): string => LIST.format(words)
 
+/** NaN for what could mean two numbers: "1,000", and outside English also "1.000". */
+export function parseNumber(typed: string): number {
+  const form = LOCALE.startsWith('en') ? /^\d+(?:\.\d{1,4})?$/ : /^\d+(?:[.,]\d{1,2})?$/
+  return form.test(typed.trim()) ? Number(typed.replace(',', '.')) : NaN
+}
+
 /** "Today", "Yesterday" or the date. */
 export function formatDay(ms: number): string {
   const now = new Date()

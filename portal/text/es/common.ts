@@ -1,5 +1,4 @@
 import type * as en from '../common.ts'
-import { roleName as inEnglish } from '../common.ts'
 
 /** Dates and numbers follow the browser's region, also where the browser is not in Spanish. */
 function localeOf(tags: readonly string[]): string {
@@ -8,6 +7,7 @@ function localeOf(tags: readonly string[]): string {
 }
 
 export const LOCALE = localeOf(navigator.languages)
+export const DECIMAL_SIGN = (0.5).toLocaleString(LOCALE).charAt(1)
 
 export const counted = (n: number, one: string, many = `${one}s`): string =>
   `${n} ${Math.abs(n) === 1 ? one : many}`
@@ -48,6 +48,22 @@ export const text: typeof en.text = {
 
 const ROLES: Readonly<Record<string, string>> = {
   patient: 'Paciente',
+  physician: 'Profesional de medicina',
+  nurse: 'Profesional de enfermería',
+  pharmacist: 'Profesional de farmacia',
+  clerk: 'Auxiliar de oficina',
+  researcher: 'Profesional de investigación',
+  therapist: 'Terapeuta',
+  midwife: 'Profesional de partería',
+  dentist: 'Dentista',
+  technician: 'Personal técnico',
+  paramedic: 'Personal paramédico',
+  'public-health-officer': 'Responsable de salud pública',
+  'privacy-officer': 'Responsable de privacidad',
+  auditor: 'Responsable de privacidad',
+  administrator: 'Responsable de administración',
+  payer: 'Personal del seguro',
+  'care-coordinator': 'Responsable de coordinar la atención',
 }
 
-export const roleName: typeof en.roleName = (role) => ROLES[role] ?? inEnglish(role)
+export const roleName: typeof en.roleName = (role) => ROLES[role.replaceAll(' ', '-')] ?? role

@@ -1,0 +1,58 @@
+import type * as en from '../health-links.ts'
+import { counted } from './common.ts'
+
+export const text: typeof en.text = {
+  title: 'Dé su resumen a cualquier médico',
+  lead: 'Para un médico que no usa Stele. Imprímalo, guárdelo o cree un enlace.',
+  sensitive: 'Incluir mis registros delicados',
+  leftOut:
+    'Estos registros delicados quedan fuera. Un médico puede necesitarlos para darle un tratamiento seguro.',
+  included: 'Estos registros delicados están incluidos.',
+  preview: 'Lo que verá el médico',
+  print: 'Imprimir',
+  download: 'Guardar como archivo',
+  copies:
+    'El archivo es un Resumen Internacional del Paciente (IPS), en inglés. Un papel o un archivo entregado no se puede retirar.',
+  incomplete: 'Algunos registros no se pudieron leer al crear este resumen.',
+  printed: (day) => `Impreso por el paciente el ${day}. Puede estar incompleto.`,
+  newLink: 'Crear un enlace',
+  newLinkLead: 'Contiene su resumen tal como está ahora. No incluirá cambios posteriores.',
+  period: '¿Cuánto tiempo debe servir?',
+  periods: { hour: '1 hora', day: '1 día', week: '1 semana', month: '30 días', year: '1 año' },
+  passcode: 'Clave del enlace',
+  passcodeHint: 'Invente una nueva y dígasela al médico. No podremos volver a mostrarla.',
+  passcodeShort: (count) => `Use al menos ${count} letras o números.`,
+  make: 'Crear el enlace',
+  tooMany: 'Tiene demasiados enlaces. Desactive uno o imprima su resumen.',
+  tooLarge: 'Su resumen es demasiado grande para un enlace. Imprímalo o guárdelo.',
+  noHost: 'Ninguno de sus hospitales puede guardar un enlace ahora. Imprima o guarde su resumen.',
+  ready: 'Su enlace SMART Health Link',
+  readyHint:
+    'Deje que el médico escanee este código. Si envía el enlace, mande la clave por otro medio.',
+  qr: 'Código QR de su enlace',
+  link: 'Enlace',
+  copy: 'Copiar el enlace',
+  copied: 'Copiado.',
+  links: 'Sus enlaces',
+  linksLead: 'Si desactiva un enlace, el médico conserva lo que haya guardado.',
+  made: (when) => `Enlace creado: ${when}`,
+  until: (when) => `Sirve hasta: ${when}`,
+  opened: (count) => `Se abrió ${counted(count, 'vez', 'veces')}.`,
+  wrong: (count) => `Claves incorrectas: ${count}.`,
+  ended: {
+    revoked: 'Usted lo desactivó.',
+    expired: 'Ya venció.',
+    locked: 'Se desactivó tras demasiadas claves incorrectas.',
+    used: 'Se desactivó porque se abrió demasiadas veces.',
+    account: 'Se desactivó porque cambió su cuenta o las claves de su cuenta.',
+  },
+  show: 'Mostrar el código',
+  stop: 'Desactivar este enlace',
+  unread: (places) => `No pudimos consultar sus enlaces en ${places}.`,
+  openings: 'Sus enlaces se abrieron',
+  openingsLead: 'Cada persona escribió su propio nombre. No podemos comprobarlo.',
+  opening: (who) => `“${who}” abrió su resumen`,
+  allOpenings: 'Ver todo',
+  keepCopies:
+    'Un enlace que usted creó puede conservar una copia de su resumen hasta que lo desactive.',
+}

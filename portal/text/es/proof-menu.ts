@@ -1,0 +1,3 @@
+import type * as en from '../proof-menu.ts'
+
+export const text: typeof en.text = { proofs: 'Comprobantes' }

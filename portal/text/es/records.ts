@@ -1,0 +1,73 @@
+import type * as en from '../records.ts'
+import { counted } from './common.ts'
+
+export const text: typeof en.text = {
+  title: 'Sus registros',
+  lead: (places) => `De ${places}.`,
+  opening: 'Abriendo sus registros…',
+  ownReason: 'Consulté mis propios registros',
+  erasedAt: (places) => `Sus registros en ${places} se borraron.`,
+
+  eraseTitle: 'Borrar registros',
+  eraseLead: 'Puede borrar registros para siempre. Nadie podrá recuperarlos.',
+  goes: 'Qué se pierde',
+  goesList: [
+    'Nadie podrá volver a abrir aquí un registro borrado. Ni usted, ni un médico en una emergencia.',
+    'Cada hospital destruye las claves del registro.',
+  ],
+  stays: 'Qué no podemos borrar',
+  staysList: [
+    'Las copias que otros guardaron al leer sus registros.',
+    'Los archivos y las copias de seguridad del propio hospital. Pregunte por ellos al hospital.',
+    'Los datos que ya se dieron a un estudio.',
+    'El historial de con quién compartió y quién leyó qué. No contiene sus registros.',
+  ],
+  instead: '¿Solo quiere que alguien deje de leer? Entonces no necesita borrar.',
+  toSharing: 'Ir a Compartir',
+  one: 'Borrar un registro',
+  oneHow: 'Abra el registro y elija “Borrar este registro”.',
+  toRecords: 'Ir a sus registros',
+  all: 'Borrar todo en un hospital',
+  allButton: 'Borrar todo',
+  finish: 'Terminar de borrar',
+  erased: 'Borrado',
+  allQuestion: (place) => `¿Borrar todo en ${place}?`,
+  allWarning: (place) =>
+    `Se borrarán todos sus registros de ${place} y dejará de compartir allí. ${place} no podrá agregar registros nuevos si usted no vuelve a unirse.`,
+  noUndo: 'Esto no se puede deshacer. Si quiere una copia, descárguela antes.',
+  word: 'BORRAR',
+  typeWord: (word) => `Escriba ${word} para continuar`,
+  wrongWord: (word) => `Escriba la palabra ${word}. No se ha borrado nada.`,
+  confirm: 'Borrar para siempre',
+  erasing: 'Borrando…',
+  allDone: (place) => `Se borró todo en ${place}. Es definitivo.`,
+  eraseRecord: 'Borrar este registro',
+  recordQuestion: '¿Borrar este registro?',
+  recordWarning: (title, place) =>
+    `Se borrará “${title}”, de ${place}. Nadie podrá volver a abrirlo aquí, ni en una emergencia.`,
+  recordLimits:
+    'No podemos borrar las copias que otros guardaron ni los archivos del propio hospital.',
+  recordDone: 'El registro se borró. Es definitivo.',
+  seeConfirmations: 'Ver qué hospitales lo confirmaron',
+
+  past: 'Lo que ha borrado',
+  pastLead: 'Cada hospital confirma cuando ha destruido las claves.',
+  nothingErased: 'No se ha borrado nada',
+  pastAll: (place) => `Todo en ${place}`,
+  pastSome: (n, place) => `${counted(n, 'registro')} en ${place}`,
+  byHospital: 'Lo pidió el hospital.',
+  delayed: (when) =>
+    `Nadie puede abrir estos registros ahora. Se borrarán para siempre (${when}). Si no quiere eso, avise antes a su hospital.`,
+  allDelayed: (place) =>
+    `Todo en ${place} está cerrado. Su cuenta tiene claves nuevas, así que hay una espera antes del borrado definitivo.`,
+  recordDelayed:
+    'El registro está cerrado. Su cuenta tiene claves nuevas, así que hay una espera antes del borrado definitivo.',
+  closed: 'Cerrado',
+  undone: 'Su hospital detuvo este borrado.',
+  allConfirmed: 'Todos los hospitales lo confirmaron.',
+  waiting: 'Nadie puede abrir estos registros ahora. Falta que algunos hospitales lo confirmen.',
+  confirmed: 'Confirmado',
+  notYet: 'Aún no',
+  unreachable: 'No responde',
+  earlier: 'Ver los anteriores',
+}

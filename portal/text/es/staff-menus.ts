@@ -1,0 +1,13 @@
+import type * as en from '../staff-menus.ts'
+
+export const menus: typeof en.menus = {
+  invite: 'Invitar',
+  import: 'Importar',
+  merges: 'Fusiones',
+  feed: 'Mensajes',
+  staff: 'Personal',
+  reviews: 'Revisiones',
+  proposals: 'Propuestas',
+  network: 'Red',
+  emergency: 'Emergencia',
+}
