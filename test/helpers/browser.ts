@@ -90,8 +90,8 @@ export async function startBrowser(t) {
       console.error(`${page.url()} showed:\n${await page.locator('body').innerText()}`, page.faults)
     await browser.close()
   })
-  return async function openDevice(url, viewport = PHONE) {
-    const context = await browser.newContext({ viewport, reducedMotion: 'reduce' })
+  return async function openDevice(url, viewport = PHONE, options = {}) {
+    const context = await browser.newContext({ viewport, reducedMotion: 'reduce', ...options })
     context.setDefaultTimeout(WAIT_MS)
     const page = await context.newPage()
     explainTimeouts(page, (self) => self)
