@@ -148,8 +148,8 @@ const STUDY_FORMAT = 'client/studies/study-types.ts'
 /** A file belongs to the add-on that names its folder. A screen's words are named by their file. */
 function addOnOf(path: string): string | undefined {
   const [, command] = /^cli\/commands\/([^/]+)\//.exec(path) ?? []
-  const [, words] = /^portal\/text\/([^/]+)\.ts$/.exec(path) ?? []
-  const folder = words ?? path.split('/').slice(0, -1)[1]
+  const [, words] = /^portal\/text\/(?:\w+\/)?([^/]+)\.ts$/.exec(path) ?? []
+  const folder = words?.replace(/^proofs$/, 'record-proofs') ?? path.split('/').slice(0, -1)[1]
   return Object.keys(ADD_ONS).find((name) => name === folder || ADD_ONS[name] === command)
 }
 
