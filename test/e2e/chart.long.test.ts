@@ -359,6 +359,25 @@ t.test(
   },
 )
 
+t.test('a filter does not hide that a report withdrew its result', async (t) => {
+  const citing = (resourceType, element, { descriptor: cited }, status) => {
+    const made = observation('24323-8', '2021-01-01', { resourceType })
+    const json = { resourceType, id: made.descriptor.id, status }
+    json[element] = [{ reference: `Observation/${cited.id}` }]
+    return { ...made, bytes: new TextEncoder().encode(JSON.stringify(json)) }
+  }
+  const result = observation('718-7', '2021-01-01')
+  const panel = citing('Observation', 'hasMember', result, 'final')
+  const report = citing('DiagnosticReport', 'result', panel, 'entered-in-error')
+  const { id } = await patient([result, panel, report])
+  const { stdout } = await asRao('chart', '--subject', toHex(id), '--code', '718-7', '--json')
+  t.match(JSON.parse(stdout), {
+    count: 1,
+    requests: { length: 2 },
+    resources: [{ value: /^Its report was withdrawn/ }],
+  })
+})
+
 t.test('format 1 records stand beside packed ones, or are counted as missing', async (t) => {
   const packed = observation('718-7', '2021-01-01')
   const scan = {

@@ -1,0 +1,33 @@
+// What a large chart shows while it is read.
+import { setTimeout as nextTurn } from 'node:timers/promises'
+import t from 'tap'
+import { withFirstPart } from '../../portal/chart/first-part.ts'
+
+const results = (length) => Array.from({ length }, () => 'Observation')
+
+/** The types in each part that is shown. */
+async function partsOf(...pages) {
+  const parts = []
+  let n = 0
+  async function read({ keep }) {
+    for (const page of pages) {
+      await nextTurn()
+      for (const resourceType of page)
+        keep({ record: Uint8Array.of(++n >> 8, n), section: 1, descriptor: { resourceType } })
+    }
+  }
+  await withFirstPart(read, ({ resources }) =>
+    parts.push(resources.map(({ descriptor }) => descriptor.resourceType).join()),
+  )
+  await nextTurn()
+  return parts
+}
+
+t.test('lists grow between pages, and hold no result', async (t) => {
+  t.strictSame(await partsOf(['Patient', ...results(600)], ['Condition'], ['DiagnosticReport']), [
+    'Patient',
+    'Patient,Condition',
+  ])
+  t.strictSame(await partsOf(['Patient'], ['Condition']), [], 'a small chart comes whole')
+  t.strictSame(await partsOf(['Patient', ...results(600)]), [], 'no part follows the whole')
+})
