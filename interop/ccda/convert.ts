@@ -48,7 +48,7 @@ export function convertCcda(
       day: attribute(document, 'effectiveTime', 'value')?.slice(0, 8),
       labels: [],
     },
-    [...all(document, 'confidentialityCode'), ...all(document, 'component/*/confidentialityCode')],
+    labelsOfEveryEntry(document),
   )
   const person = patientOf(header, patientRole(document))
   // Without an identifier, two documents with equal demographics may be of two people.
@@ -61,6 +61,18 @@ export function convertCcda(
     all(document, path).forEach(() => output.skip(`header ${path.split('/').at(-1)}`))
   }
   return { ...output.finish(), recorded, sender, type: 'CDA', event: '', isCharted: true }
+}
+
+/** A restriction that the header shares with a section is that section's alone. */
+function labelsOfEveryEntry(document: Element): Element[] {
+  const header = [
+    ...all(document, 'confidentialityCode'),
+    ...all(document, 'component/*/confidentialityCode'),
+  ]
+  const sections = descendants(document).filter(({ name }) => name === 'section')
+  const parts = sections.flatMap((each) => all(each, 'confidentialityCode'))
+  const codes = new Set(parts.map((each) => each.attributes['code']))
+  return header.filter(({ attributes: { code = '' } }) => !(/^[RV]$/.test(code) && codes.has(code)))
 }
 
 function originOf(document: Element): Origin {

@@ -24,6 +24,7 @@ const NOTE_TYPES: ReadonlySet<string> = new Set([
 ])
 const VISIT_TYPES: ReadonlySet<string> = new Set(['Encounter', 'EpisodeOfCare'])
 const FILE_TYPES: ReadonlySet<string> = new Set(['Binary', 'DocumentReference', 'Media'])
+export const DOCUMENT_TYPES: ReadonlySet<string> = new Set(['Composition', 'DocumentReference'])
 
 const PLAIN_REFERENCE = /^[A-Z][A-Za-z]*\/[\w.-]+$/
 
@@ -73,7 +74,9 @@ export function findCitations(
       ...(entry === undefined ? referenceNames(reference) : [entry.key]),
       ...identifiersOf(target['identifier']).map((each) => identifierName(type, each)),
     ]
-    const isSetting = !isNote && (member === 'encounter' || member === 'context')
+    // A document is as closed as its most sensitive entry, which says nothing about the others.
+    const isEntry = entry !== undefined && !FILE_TYPES.has(resourceType) && lists(entry, own)
+    const isSetting = !isNote && (member === 'encounter' || member === 'context' || isEntry)
     for (const name of names) {
       if (/^Patient[/?#]/.test(name)) continue
       cites.set(isSetting ? labelled(name) : name, name === entry?.key)
@@ -97,8 +100,25 @@ export function findCitations(
   if (resourceType === 'Patient') return { citedAs, labelledAs: [PATIENT_LABEL], cites }
   if (DIRECTORY_TYPES.has(resourceType)) return { citedAs, labelledAs: own, cites }
   if (VISIT_TYPES.has(resourceType)) labelledAs.push(...own.map(labelled))
+  if (DOCUMENT_TYPES.has(resourceType) && entriesOf(item).size > 1) labelledAs.push(...own.map(labelled))
   return { citedAs: [...own, ...citedAs], labelledAs, cites }
 }
+
+const listed = new WeakMap<Citable, Set<string>>()
+
+function entriesOf(document: Citable): Set<string> {
+  if (!listed.has(document)) {
+    const links = document.links.filter(({ member }) => member === 'entry' || member === 'related')
+    listed.set(document, new Set(links.flatMap(({ target }) => referenceNames(asText(target['reference'])))))
+  }
+  return listed.get(document)!
+}
+
+/** Whether a document lists the resource of these names among others. */
+const lists = (document: Citable, names: readonly string[]): boolean =>
+  DOCUMENT_TYPES.has(document.resourceType) &&
+  entriesOf(document).size > 1 &&
+  names.some((name) => entriesOf(document).has(name))
 
 /** The name that a reference cites when its target is in another file. */
 export function referenceNames(reference: string | undefined): string[] {

@@ -2,7 +2,7 @@
 import type { Labeller } from '../labels/labeller.ts'
 import { compareConfidentiality, joinVerdicts, type Verdict } from '../labels/verdict.ts'
 import type { FhirResource } from './bundle.ts'
-import { findCitations, referenceNames, type Citations } from './citations.ts'
+import { DOCUMENT_TYPES, findCitations, referenceNames, type Citations } from './citations.ts'
 import { coarseClass } from './classes.ts'
 import { authorReference, mainCodings, recordDate } from './fields.ts'
 import { asObject, asText, valuesAt } from './json.ts'
@@ -12,6 +12,7 @@ import { isLasting, nameResources, requestedName, type Naming } from './names.ts
 import type { Mention } from './patients.ts'
 import { areTwoServers, fullName, indexReferences } from './references.ts'
 import type { RawResource } from './source.ts'
+import { packLevel } from './spread.ts'
 import {
   findMentions,
   findSubject,
@@ -71,7 +72,7 @@ export function describeResources(
     descriptions.map((description, at) => ({ ...description, bytes: resources[at]!.bytes })),
   )
   const citables = items.map((item, at) => ({ ...item, key: keyOf(item, namings[at]!) }))
-  const bundleVerdict = judgeBundle(resources, labeller)
+  const ofEntries = judgeBundle(resources, labeller)
 
   return citables.map((citable, at) => {
     const { raw, resourceType, resource, reference, key } = citable
@@ -83,6 +84,7 @@ export function describeResources(
       const name = referenceNames(url).find((each) => each.startsWith('Binary/'))
       return name !== undefined && awaited.push({ name, path }) > 0
     })
+    const bundleVerdict = at === 0 ? judgeBundle([raw], labeller) : ofEntries
     const citations = findCitations(citable, resolve)
     return {
       raw,
@@ -98,19 +100,35 @@ export function describeResources(
   })
 }
 
-/** The labels of a bundle hold for its entries. So do those of the Composition of a document. */
-function judgeBundle([first]: readonly RawResource[], labeller: Labeller): Verdict | undefined {
+/**
+ * The labels of a bundle hold for its entries. So do those of a document, unless its sender has
+ * labelled the entries that account for them: they are then only the highest of its parts.
+ */
+function judgeBundle(
+  [first, ...entries]: readonly RawResource[],
+  labeller: Labeller,
+): Verdict | undefined {
   const security = first?.bundle?.security ?? []
   const own = security.length > 0 ? labeller.judgeLabels({ meta: { security } }) : undefined
   if (first?.bundle?.type !== 'document' || first.resourceType !== 'Composition') return own
   const document = labeller.judgeLabels(first.json)
-  if (compareConfidentiality(document.confidentiality, 'N') <= 0) return own
-  return own === undefined ? document : joinVerdicts(own, document)
+  const whole = own === undefined ? document : joinVerdicts(own, document)
+  if (compareConfidentiality(whole.confidentiality, 'N') <= 0) return own
+  const parts = entries.reduce((bits, { json }) => bits | packLevel(labeller.judgeLabels(json)), 0)
+  const isExplained = whole.unjudged.length === 0 && (packLevel(whole) | parts) === parts
+  return isExplained ? undefined : whole
 }
 
 /** "Reactive" under an HIV panel is an HIV result, whatever its own code says. */
 function judgeHeading({ resourceType, resource }: Item, labeller: Labeller): Verdict {
   const labels = labeller.judgeLabels(resource)
+  if (DOCUMENT_TYPES.has(resourceType)) {
+    const { type, category, title, description } = resource
+    return joinVerdicts(
+      labels,
+      labeller.judge(resourceType, { type, category, title, description }),
+    )
+  }
   if (resourceType !== 'DiagnosticReport' && resourceType !== 'Observation') return labels
   return joinVerdicts(labels, labeller.judge(resourceType, { code: resource['code'] }))
 }

@@ -12,6 +12,8 @@ export interface Link {
 }
 
 const URL_MEMBERS: ReadonlySet<string> = new Set(['url', 'valueUrl', 'valueUri'])
+/** They say where a document shows the resource, and take nothing from that document. */
+const NARRATIVE_LINK = /\/StructureDefinition\/(?:narrativeLink|originalText|textLink)$/i
 
 /** References along any path, in contained resources and extensions too, in document order. */
 export function linksOf(resource: JsonObject): Link[] {
@@ -20,6 +22,8 @@ export function linksOf(resource: JsonObject): Link[] {
     if (Array.isArray(value)) return value.forEach((each) => walk(each, member, root))
     const object = value as JsonObject
     if (typeof object !== 'object' || object === null) return
+    const { url } = object
+    if (member === 'extension' && typeof url === 'string' && NARRATIVE_LINK.test(url)) return
     const isResource = 'resourceType' in object
     const isReference =
       typeof object['reference'] === 'string' ||

@@ -53,6 +53,7 @@ const NESTING_MAX = 3
 const LABEL_KEYS = new Set(['security', 'securityLabel', 'confidentiality'])
 const GENETIC_TYPES = new Set(['MolecularSequence', 'GenomicStudy'])
 const ICD_10_IN_TEXT = /(?<![\w.-])[A-Z]\d\d\.\d[\dA-Z]{0,3}(?![\w-]|\.\d)/g
+const NOTE_TYPE = /^(?:DocumentReference|Binary|Composition|ClinicalImpression|Communication)$/
 const DATE_TIME = /^\d{4}-[\d:.+TZ-]+$/
 const ICD_10_CATEGORY = /^[A-Z]\d\d$/
 
@@ -217,8 +218,11 @@ export class ResourceScan {
   }
 
   #judgeWords(text: string, path: string, owner: Owner): void {
-    this.#judges.findWords(text, owner.type.startsWith('Immunization'), (term, rule) =>
-      this.#findings.add('word', path, term, rule),
+    this.#judges.findWords(
+      text,
+      owner.type.startsWith('Immunization'),
+      (term, rule) => this.#findings.add('word', path, term, rule),
+      NOTE_TYPE.test(owner.type) || path.startsWith('presentedForm'),
     )
     for (const code of text.match(ICD_10_IN_TEXT) ?? [])
       this.#judgeCode('ICD-10', code, path, owner)

@@ -3,14 +3,16 @@ import type { Sensitivity } from '../fhir/sensitivity-table.ts'
 import { DRUG_NAMES, HARMLESS_DRUG_PHRASES } from './data/drug-names.ts'
 import { HARMLESS_CONTEXTS, HARMLESS_PHRASES, VACCINE_TARGETS, WORDS } from './data/words.ts'
 import type { WordList } from './lists.ts'
+import { withoutNegativeScreening } from './screening.ts'
 import { ruleOf, type Rule } from './verdict.ts'
 import { WordMatcher, type Term } from './word-matcher.ts'
 
-/** `vaccination` says that the text belongs to an immunization record. */
+/** `vaccination` says that the text belongs to an immunization record, and `isNote` to a note. */
 export type FindWords = (
   text: string,
   vaccination: boolean,
   report: (term: string, rule: Rule) => void,
+  isNote?: boolean,
 ) => void
 
 let builtIn: WordMatcher | undefined
@@ -23,9 +25,12 @@ export function createWordFinder(lists: readonly WordList[]): FindWords {
       : new WordMatcher(
           lists.flatMap((rule) => rule.words.map((text) => ({ text, matchCase: false, rule }))),
         )
-  return (text, vaccination, report) => {
+  return (text, vaccination, report, isNote) => {
     builtIn ??= new WordMatcher(builtInTerms())
-    builtIn.scan(text, ({ term, rule, context }) => {
+    let hasWords = false
+    if (isNote) builtIn.scan(text, () => (hasWords = true))
+    const rest = hasWords ? withoutNegativeScreening(text) : ''
+    builtIn.scan(isNote ? rest : text, ({ term, rule, context }) => {
       if (vaccination && VACCINE_TARGETS.includes(term)) return
       if (HARMLESS_CONTEXTS.some(([terms, near]) => terms.includes(term) && near.test(context())))
         return

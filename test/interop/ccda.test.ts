@@ -220,6 +220,11 @@ t.test('confidentiality codes close their part and the original', async (t) => {
   const restricted = ['PatientN', 'ConditionR', 'DocumentReferenceR']
   t.same(await levels(ccda(open, { level: 'R' })), restricted, 'a section opens nothing')
   t.same(await levels(ccda(open, { level: 'LOCAL7' })), restricted, 'an unknown code closes')
+  t.same(
+    await levels(ccda(open + closed, { level: 'V' })),
+    ['PatientN', 'ConditionN', 'ConditionV', 'DocumentReferenceV'],
+    'a header that repeats the code of a section closes no other',
+  )
   const marking = `<entryRelationship><observation><code code="SECCLASSOBS"/><value code="R"/></observation></entryRelationship>`
   t.same(await levels(ccda(problems(problem(ASTHMA, marking)))), restricted, 'an entry marking')
 })

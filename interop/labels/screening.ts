@@ -1,0 +1,75 @@
+/**
+ * Removes routine screening with a negative answer from the text of a note. Every word of such a
+ * statement must be known, so an unclear one stays. The lists are model-labelled.
+ */
+const anyOf = (list: string): string => `(?:${list.trim().split(/,\s+/).join('|')})`
+
+/** What everybody is asked. A test for HIV or for drugs tells something whatever its result. */
+const TOPIC = anyOf(`(?:intimate.partner|domestic|partner|family) (?:violence|abuse), ipv, dv,
+  (?:(?:physical|sexual|emotional|verbal|elder|child) )?abuse, violence, depression, anxiety,
+  (?:depressed|low) mood, depressed, depressive symptoms, anhedonia, panic attacks, hallucinations,
+  (?:suicidal|homicidal)(?: ideations?| thoughts)?, suicidality, suicide(?: risk)?, self.harm,
+  (?:substance|drug|alcohol|etoh) (?:use|abuse|misuse), unhealthy alcohol use, use of alcohol, etoh,
+  (?:illicit|illegal|recreational|street|iv|intravenous) drugs?(?: use)?, (?:marijuana|cannabis)(?: use)?`)
+const TOOL = anyOf('phq(?:.?[29])?, gad.?[27], audit.c, dast(?:.?10)?, hark, hits, c.ssrs')
+const ORDINARY = anyOf(`tobacco(?: use)?, alcohol, drugs, smoking, vaping, fevers?, chills, down,
+  (?:(?:chest|abdominal|back|joint) )?pain, cough, nausea, vomiting, headaches?, dizziness, fatigue,
+  insomnia, shortness of breath, palpitations, weight loss, falls, neglect, hopeless, si, hi`)
+const FILLER = anyOf(`any, an?, ever, been, feeling, felt, experienc(?:ed|ing), us(?:e|ed|ing),
+  (?:history|hx|signs|symptoms|evidence|thoughts|victim) of, concerns? (?:for|about|regarding)`)
+const ITEM = `(?:${FILLER} ){0,4}(?:${TOPIC}|${TOOL}|${ORDINARY})`
+const listOf = (between: string): string => `${ITEM}(?:(?:${between})${ITEM}){0,12}`
+const LIST = listOf(',? (?:n?or|and) |, | ?/ ?')
+const PAIR = listOf(' (?:n?or|and) | ?/ ?')
+const SCREEN = anyOf('screen(?:ing|ed)?s?, questionnaire, assessment, asked')
+const ROUTINE = '(?:(?:an?|the) )?(?:(?:routine(?:ly)?|annual|universal|standard) )?'
+const WHO = '(?:(?:the )?(?:patient|pt|she|he|they) )?(?:also |was )?'
+const SUBJECT = `${WHO}${ROUTINE}(?:${SCREEN} (?:for|of|about) )?${PAIR}(?: \\(${ITEM}\\))?(?: ${SCREEN})?(?: \\((?:${ITEM}|procedure)\\))?(?: (?:was )?(?:done|performed|completed)(?: and)?)?`
+const IS = '(?: today)?[ :=?(–—-]{1,4}(?:(?:result|score|answer):? )?(?:(?:was|is|were|of) )?'
+const NO = `(?:${WHO}denie[sd]|negative|neg|no concerns|none reported|(?<=(?:[:=?–—-]|${SCREEN}) ?)(?:none|never|no))`
+const HEADING = `(?:(?:psych|psychiatric|mental health|${SUBJECT}(?<=${SCREEN}|\\)| use)): )?`
+const DENIAL = `(?:denie[sd]|(?:${ROUTINE}${SCREEN} (?:was )?)?negative (?:${SCREEN} )?for|does not use)`
+/** The scores that their questionnaires call negative or minimal. */
+const LOW_SCORE = `(?:(?:phq.?2|gad.?2|audit.c)${IS}[0-2]|(?:phq.?9|gad.?7)${IS}[0-4]|(?:hark|dast(?:.?10)?)${IS}0)(?:/\\d\\d?)?`
+const WHEN = '(?: (?:today|at home|reported|disclosed|identified|in the (?:past|last) year))?'
+const STATEMENT = [
+  `${WHO}${DENIAL} ${LIST}`,
+  // "No fever, depression" may list a diagnosis.
+  `${WHO}(?:reports |has )?no (?:${LIST},? n?or )?${listOf(' n?or |/')}`,
+  `${SUBJECT}${IS}${NO}\\)?`,
+  `negative ${PAIR} ${SCREEN}`,
+  `${LOW_SCORE}(?:,? \\(?negative\\)?)?`,
+  `(?:(?:with)?in the (?:past|last) year,? )?(?:do|have|are) you (?:${LIST}|(?:${FILLER} ){0,3}afraid of your partner(?: or ex.partner)?)${WHEN}${IS}${NO}`,
+  `${WHO}feels safe`,
+].join('|')
+const NEGATIVE = new RegExp(
+  `${HEADING}(?:${STATEMENT})${WHEN}(?: \\((?:${TOOL}|${LOW_SCORE})\\))?(?:$|,? and |, )`,
+  'iy',
+)
+const DOUBT =
+  /\b(?:but|however|(?:al)?though|despite|except|suspect|suspicio|bruis|fearful|unreliable|inconsistent|declined|relapse|sober)/i
+/** A line goes on if the next begins in lower case, or holds only the answer, as a table's cell does. */
+const WRAP = /\n(?=[a-z]|(?:No|None|Never|Negative|NEGATIVE|Denie[sd]|\d)\.?(?:\n|$))/g
+const SENTENCE_CHARS_MAX = 300
+
+function isNegativeFrom(sentence: string, start: number): boolean {
+  NEGATIVE.lastIndex = start
+  while (NEGATIVE.test(sentence)) if (NEGATIVE.lastIndex === sentence.length) return true
+  return false
+}
+
+export function withoutNegativeScreening(text: string): string {
+  const lines = text.replace(/\s+/g, (gap) => (/[\r\n]/.test(gap) ? '\n' : ' '))
+  const sentences = lines.replace(WRAP, '\r').split(/(?<=\n|[.;][ \r])/)
+  return sentences
+    .map((written, at) => {
+      if (written.length > SENTENCE_CHARS_MAX) return written
+      const sentence = written.replaceAll('\r', ' ').replace(/^[-*• ]+|[.;\s]+$/g, '')
+      // What comes before it, such as "Social history:", stays, and is judged like any other text.
+      const starts = [0, ...[...sentence.matchAll(/[:,] /g)].map(({ index }) => index + 2)]
+      const start = starts.find((each) => isNegativeFrom(sentence, each))
+      const isClear = start !== undefined && !DOUBT.test(`${sentence} ${sentences[at + 1] ?? ''}`)
+      return isClear ? `${sentence.slice(0, start)}\n` : written
+    })
+    .join('')
+}
