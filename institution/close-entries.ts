@@ -10,9 +10,10 @@ import { groupBy } from '../primitives/group-by.ts'
 import { changeChart, sendChartCall } from './chart-writes.ts'
 import type { Need, OpenRecord } from './earlier-labels.ts'
 import type { RecordScope } from './record-lookup.ts'
+import { withAllergyMark } from './resource-entry.ts'
 import { latestVersion, type PackParts, type StoredChart } from './stored-chart.ts'
 
-type Relabelling = EntryLabels & { readonly kinds: readonly LabelKind[] }
+export type Relabelling = EntryLabels & { readonly kinds: readonly LabelKind[] }
 
 /** The new labels of packed records, and the records that no relabelling can close. */
 export function planClosing(
@@ -55,7 +56,7 @@ export function planClosing(
     raised.set(toHex(record), { ...now, confidentiality, tags: [...now.tags, ...missing] })
   }
   return {
-    raised: [...raised.values()],
+    raised: [...raised.values()].map((each) => withAllergyMark(each, scope.tags)),
     open: [...open.values()].sort((a, b) => (a.resource < b.resource ? -1 : 1)),
   }
 }
@@ -68,21 +69,29 @@ export async function closeEntries(
   onRelabelled: (count: number) => void,
 ): Promise<OpenRecord[]> {
   if (needs.length === 0) return []
-  const { client } = parts
   return changeChart(parts, scope.subject, async (chart) => {
     const { raised, open } = planClosing(chart, scope, needs)
-    let { revision } = chart.log.head
-    for (const alike of groupBy(raised, ({ kinds }) => kinds.join()).values()) {
-      for (const part of divideLabels(alike)) {
-        const labels = packLabelsOf(part, alike[0]!.kinds, client.random)
-        await sendChartCall(client, 'relabel', {
-          subject: scope.subject,
-          revision: revision++,
-          labels,
-        })
-        onRelabelled(part.length)
-      }
-    }
+    await sendLabels(parts, chart, raised, onRelabelled)
     return open
   })
+}
+
+export async function sendLabels(
+  { client }: PackParts,
+  chart: StoredChart,
+  changed: readonly Relabelling[],
+  onRelabelled?: (count: number) => void,
+): Promise<void> {
+  let { revision } = chart.log.head
+  for (const alike of groupBy(changed, ({ kinds }) => kinds.join()).values()) {
+    for (const part of divideLabels(alike)) {
+      const labels = packLabelsOf(part, alike[0]!.kinds, client.random)
+      await sendChartCall(client, 'relabel', {
+        subject: chart.log.chart.subject,
+        revision: revision++,
+        labels,
+      })
+      onRelabelled?.(part.length)
+    }
+  }
 }

@@ -6,6 +6,8 @@ import type { FhirResource } from '../interop/fhir/bundle.ts'
 import { SYSTEM, type Coding } from '../interop/fhir/codings.ts'
 import { facetsOf, fullUrlOf, type Resolver } from '../interop/fhir/facets.ts'
 import { REFERENCE_SYSTEM } from '../interop/fhir/record.ts'
+import { equalBytes } from '../primitives/bytes.ts'
+import { ALLERGY_MARK } from '../primitives/calls/allergy-mark.ts'
 import { SteleError } from '../primitives/error.ts'
 import { PACK_BYTES } from '../privacy/packs/pack-format.ts'
 import type { TagDictionary, TagMeaning } from '../privacy/tags.ts'
@@ -50,6 +52,17 @@ export function typeAndCodes(resourceType: string, codes: readonly Coding[]): Ta
   ]
 }
 
+/** The labels of a stored record, with the mark if and only if it is an allergy at level R. */
+export function withAllergyMark<T extends Pick<EntryInput, 'tags' | 'confidentiality'>>(
+  labels: T,
+  { tagOf }: TagDictionary,
+): T {
+  const type = tagOf(typeAndCodes('AllergyIntolerance', [])[0]!)
+  const tags = labels.tags.filter((tag) => !equalBytes(tag, ALLERGY_MARK))
+  const isDue = labels.confidentiality === 'R' && tags.some((tag) => equalBytes(tag, type))
+  return { ...labels, tags: isDue ? [...tags, ALLERGY_MARK] : tags }
+}
+
 /** With a `source`, it looks for every kind of label. Throws `IMPORT_RESOURCE_TOO_LARGE`. */
 export function resourceEntry(
   resource: FhirResource & { readonly moreTags?: readonly TagMeaning[] },
@@ -86,6 +99,7 @@ export function resourceEntry(
     ...(source === undefined ? [] : [{ kind: 'source', ...source } as const]),
   ]
   const tags = [...new Set(meanings.map(tagOf))]
+  if (resourceType === 'AllergyIntolerance' && confidentiality === 'R') tags.push(ALLERGY_MARK)
   if (tags.length > ENTRY_TAGS_MAX) throw tooManyTags()
   const fullUrl = fullUrlOf(resource)
   const descriptor = encodeDescriptor({

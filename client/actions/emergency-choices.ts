@@ -17,8 +17,10 @@ import type { ListedDirective } from './directives.ts'
 export interface EmergencyChoices {
   /** Break-glass opens nothing. */
   readonly optedOut: boolean
-  /** The highest level that break-glass opens. `N` is the default: no restricted data. */
+  /** The highest level that break-glass opens. `N` is the default. */
   readonly level: 'N' | 'R' | 'V'
+  /** From protocol 3 on, `N` also opens allergies at level R, unless this is set. */
+  readonly allergiesRefused?: boolean
 }
 
 export interface ShownEmergencyChoices extends EmergencyChoices {
@@ -31,6 +33,7 @@ type Options = ConsentOptions & ForPatient
 /** The permits cover only the restricted levels, since break-glass needs no consent for the others. */
 const RULES = {
   optOut: { effect: 'deny', purposes: ['BTG'] },
+  noAllergies: { effect: 'deny', purposes: ['BTG'], actions: ['query', 'read'], levels: ['R'] },
   R: { effect: 'permit', purposes: ['BTG'], levels: ['R'], confidentialityMax: 'R' },
   V: { effect: 'permit', purposes: ['BTG'], levels: ['R', 'V'], confidentialityMax: 'V' },
 } as const satisfies Record<string, RuleChoices>
@@ -78,6 +81,7 @@ export async function getEmergencyChoices(
   return {
     optedOut: overall.some(({ effect }) => effect === 'deny'),
     level: made.includes('V') ? 'V' : made.includes('R') ? 'R' : 'N',
+    ...(made.includes('noAllergies') && { allergiesRefused: true }),
     others: others.map(({ id }) => id),
   }
 }
@@ -88,11 +92,17 @@ export async function getEmergencyChoices(
  */
 export async function setEmergencyChoices(
   client: Client,
-  { optedOut, level }: Partial<EmergencyChoices>,
+  {
+    optedOut,
+    allergiesRefused,
+    level = allergiesRefused ? 'N' : undefined,
+  }: Partial<EmergencyChoices>,
   options: Options = {},
 ): Promise<ShownEmergencyChoices> {
   if (level !== undefined && !['N', 'R', 'V'].includes(level))
     throw invalid('level', 'must be N, R or V')
+  if (allergiesRefused && level !== 'N')
+    throw invalid('level', 'must be N if allergies are refused')
   const directives = await inForce(client, options)
   const signer = client.signer(options.account).id
   const ensure = async (choice: Choice, isWanted: boolean): Promise<void> => {
@@ -105,10 +115,12 @@ export async function setEmergencyChoices(
   }
   // What closes data comes first, in case a later step fails.
   if (optedOut === true) await ensure('optOut', true)
+  if (allergiesRefused === true) await ensure('noAllergies', true)
   if (level !== undefined) {
     for (const other of ['V', 'R'] as const) if (other !== level) await ensure(other, false)
     if (level !== 'N') await ensure(level, true)
   }
+  if (allergiesRefused === false || (level ?? 'N') !== 'N') await ensure('noAllergies', false)
   if (optedOut === false) await ensure('optOut', false)
   return getEmergencyChoices(client, options)
 }

@@ -130,7 +130,7 @@ export function asClinician(sources: UseSources, use: Use, only: Only): Judgemen
   )
 }
 
-/** No consent is needed, but restricted data needs one that is given for emergencies. */
+/** No consent is needed, but restricted data other than allergies needs one for emergencies. */
 export function inEmergency(
   sources: UseSources,
   use: Use,
@@ -156,7 +156,7 @@ export function inEmergency(
       const verdict = consents.on(items)
       if (verdict.cause === 'refusal') return verdict
       if (!emergency.full && !items.every(isInSummary)) return NOT_IN_SUMMARY
-      if (items.every(isNormal)) return opened
+      if (items.every(isNormal) || verdict.cause === 'implicit') return opened
       return verdict.ground === undefined ? RESTRICTED : allowedBy(verdict)
     },
   })

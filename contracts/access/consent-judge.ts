@@ -1,5 +1,6 @@
 /** What a patient's grants and directives say about one use, with the implicit policy behind them. */
 import { equalBytes } from '../../primitives/bytes.ts'
+import { isAllergyRefusal, isRestrictedAllergy } from '../../primitives/calls/allergy-mark.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
 import type { Labelled, RuleUse, Ruling } from '../../primitives/calls/directive-matcher.ts'
@@ -99,10 +100,19 @@ export function consentJudge(
     mayRestOn(id) && (equalBytes(author, patient) || !namesPerson(sources, inherited, author))
   const binding =
     merged && use.scope === 'emergency' ? withoutStrangers(inherited, merged) : inherited
+  const exact = binding.filter(({ terms }) => isAllergyRefusal(terms))
+  const blurred = binding.filter((each) => !exact.includes(each))
+  const opensAllergies =
+    use.scope === 'emergency' &&
+    sources.protocol >= AUTHORITY_PROTOCOL &&
+    mayRestOn(IMPLICIT_BASIS) &&
+    !(merged !== undefined && isBinderInDoubt(reader, merged, use.subject))
   const judges = [
     grantsJudge(sources, use, mayRestOn),
     directivesJudge(sources, use, directives, mayPermit),
-    inheritedJudge(sources, use, binding),
+    inheritedJudge(sources, use, blurred),
+    directivesJudge(sources, use, exact, () => false),
+    opensAllergies ? allergyJudge(sources, use, directives, blurred) : undefined,
     isOverridden || !mayRestOn(IMPLICIT_BASIS) ? undefined : implicitJudge(sources, use),
   ].filter((each) => each !== undefined)
   const strongest = (verdicts: readonly Verdict[]): Verdict =>
@@ -226,6 +236,33 @@ function directivesJudge(
     overall: combine([matcher.overall]),
     on: (items) => combine(items.map(matcher.rulingsOn), items),
   }
+}
+
+/**
+ * Opens allergies at level R to break-glass. Unlike normal data, they stay closed under a standing
+ * refusal that does not name emergencies. The limits of a permit for someone are no such refusal.
+ */
+function allergyJudge(
+  sources: UseSources,
+  use: ConsentUse,
+  own: readonly ListedDirective[],
+  inherited: readonly ListedDirective[],
+): ConsentJudge {
+  const isStanding = ({ terms: { rules } }: ListedDirective): boolean =>
+    rules[0]!.effect === 'deny' || rules[0]!.actors.length === 0
+  const asked = { ...ruleUse(sources, use, [...own, ...inherited]), scope: 'all' } as const
+  const elsewhere = rulingsOnAnything(inherited.filter(isStanding), asked)
+  // Not metered, so that the cost does not count allergies. Each entry has paid for these rules once.
+  const { rulingsOn } = directiveMatcher(
+    own.filter(isStanding).map(({ terms }) => terms),
+    asked,
+  )
+  const opens = (item: Labelled): boolean =>
+    isNormal(item) ||
+    (isRestrictedAllergy(item) &&
+      [...elsewhere, ...rulingsOn(item)].every(({ effect }) => effect !== 'deny'))
+  const opened: Verdict = { cause: 'implicit', ground: { id: IMPLICIT_BASIS, until: undefined } }
+  return { overall: NO_CONSENT, on: (items) => (items.every(opens) ? opened : NO_CONSENT) }
 }
 
 /** The base policies of IHE PCF. None of them opens restricted data. */

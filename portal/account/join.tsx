@@ -5,6 +5,7 @@ import { createWallet, exportWallet } from 'stele'
 import { newRecoveryCode, type PortalLink } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import { usePortal } from '../app/session.ts'
+import { Choices } from '../emergency/choices.tsx'
 import { text } from '../text/account-screens.ts'
 import { Button } from '../ui/button.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
@@ -140,9 +141,12 @@ function Redeem({
     return refresh(portal, vault)
   }, [vault])
   const needsCode = joined.value !== undefined && vault.keyring.isCodeNew
+  const isPatient = invited.kind === 'patient'
+  const [isAsking, setAsking] = useState(isPatient)
   useEffect(() => {
-    if (needsCode) navigate('/account/code', { replace: true })
-  }, [needsCode])
+    if (needsCode && !isAsking) navigate('/account/code', { replace: true })
+  }, [needsCode, isAsking])
+  if (needsCode && isAsking) return <Choices onDone={() => setAsking(false)} />
   return (
     <Loaded load={joined} label={text.joining(name)}>
       {() =>
@@ -151,6 +155,7 @@ function Redeem({
             <div role="status">
               <Note tone="good">{text.added(name)}</Note>
             </div>
+            {isPatient && <Choices />}
             <Button kind="primary" to="/">
               {text.done}
             </Button>

@@ -16,10 +16,15 @@ import { requireAll } from './accounts.ts'
 /** Where hospitals differ, the form starts from the choices that open least. */
 function strictestOf(all: readonly EmergencyChoices[]): EmergencyChoices {
   const level = (['N', 'R', 'V'] as const).find((each) => all.some((one) => one.level === each))
-  return { optedOut: all.some(({ optedOut }) => optedOut), level: level ?? 'N' }
+  return {
+    optedOut: all.some(({ optedOut }) => optedOut),
+    level: level ?? 'N',
+    allergiesRefused: all.some(({ allergiesRefused }) => allergiesRefused),
+  }
 }
 
-export function Choices(): JSX.Element {
+/** With `onDone`, it is a step of joining. */
+export function Choices({ onDone }: { readonly onDone?: () => void }): JSX.Element {
   const { patientAccounts } = useSession()
   const present = useLoad(
     (signal) =>
@@ -27,8 +32,12 @@ export function Choices(): JSX.Element {
     [patientAccounts],
   )
   return (
-    <Card title={text.choices} lead={text.choicesLead}>
-      <Loaded load={present}>{(all) => <ChoicesForm all={all} onChange={present.reload} />}</Loaded>
+    <Card title={onDone ? text.question : text.choices} lead={text.choicesLead}>
+      <Loaded load={present}>
+        {(all) => <ChoicesForm all={all} onChange={present.reload} onDone={onDone} />}
+      </Loaded>
+      {onDone && <p class="muted">{text.changeLater}</p>}
+      {onDone && <Button onClick={onDone}>{text.later}</Button>}
     </Card>
   )
 }
@@ -36,6 +45,7 @@ export function Choices(): JSX.Element {
 function ChoicesForm(props: {
   readonly all: readonly ShownEmergencyChoices[]
   readonly onChange: () => void
+  readonly onDone: (() => void) | undefined
 }): JSX.Element {
   const { all } = props
   const network = useNetwork()
@@ -43,6 +53,7 @@ function ChoicesForm(props: {
   const [chosen, setChosen] = useState(() => strictestOf(all))
   const change = useChange()
   const { optedOut, level } = chosen
+  const allergiesRefused = level === 'N' && chosen.allergiesRefused === true
   const choose = (part: Partial<EmergencyChoices>): void => {
     if (change.isPending) return setChosen({ ...chosen })
     change.reset()
@@ -52,7 +63,7 @@ function ChoicesForm(props: {
     change.run(async () => {
       const outcomes = await Promise.all(
         patientAccounts.map(({ client, member }) =>
-          setEmergencyChoices(client, chosen).then(
+          setEmergencyChoices(client, { ...chosen, allergiesRefused }).then(
             (now) => ({ member, isRefused: now.optedOut }),
             (error: unknown) => ({ member, isRefused: false, error }),
           ),
@@ -62,8 +73,10 @@ function ChoicesForm(props: {
       requireAll(network, outcomes)
       if (!optedOut && outcomes.some(({ isRefused }) => isRefused))
         throw new UserError(text.stillRefused)
+      props.onDone?.()
     })
-  const differs = new Set(all.map((each) => `${each.optedOut} ${each.level}`)).size > 1
+  const differs =
+    new Set(all.map((each) => `${each.optedOut} ${each.level} ${each.allergiesRefused}`)).size > 1
   return (
     <Form onSubmit={save}>
       {differs && <Note tone="warning">{text.differs}</Note>}
@@ -74,6 +87,14 @@ function ChoicesForm(props: {
           checked={!optedOut}
           onChange={(on) => choose({ optedOut: !on })}
         />
+        {!optedOut && level === 'N' && (
+          <Check
+            label={text.allergies}
+            hint={text.allergiesHint}
+            checked={!allergiesRefused}
+            onChange={(on) => choose({ allergiesRefused: !on })}
+          />
+        )}
         {!optedOut && (
           <Check
             label={text.sensitive}
@@ -93,7 +114,7 @@ function ChoicesForm(props: {
       </div>
       {all.some(({ others }) => others.length > 0) && <Note>{text.otherRules}</Note>}
       <Button kind="primary" submit busy={change.isPending}>
-        {text.saveChoices}
+        {props.onDone ? text.saveAndGoOn : text.saveChoices}
       </Button>
       <ChangeStatus change={change}>{text.saved}</ChangeStatus>
     </Form>

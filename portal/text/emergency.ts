@@ -28,6 +28,13 @@ export const text = {
   allow: 'Allow emergency access',
   refusing:
     'If this is off, doctors cannot see your allergies or medicines, even to save your life.',
+  allergies: 'Include allergies that are sensitive',
+  allergiesHint:
+    'Such as an allergy to a medicine for depression. This works once your hospitals have agreed to it. The most private ones, such as to an HIV medicine, stay closed.',
+  question: 'What may doctors see in an emergency?',
+  changeLater: 'You can change this at any time under Emergency.',
+  saveAndGoOn: 'Save and continue',
+  later: 'Decide later',
   sensitive: 'Include sensitive records',
   sensitiveHint: 'Such as mental health and sexual health.',
   mostPrivate: 'Also include the most private records',

@@ -25,8 +25,11 @@ export async function identify(page, birthDate) {
   await press(page, 'Continue')
 }
 
-/** Returns the recovery code, and leaves its screen. */
+/** Returns the recovery code, and leaves its screen. A patient first keeps the emergency defaults. */
 export async function keepRecoveryCode(page) {
+  const question = page.getByRole('button', { name: 'Save and continue' })
+  await question.or(page.locator('.recovery-code')).waitFor()
+  if (await question.isVisible()) await question.click()
   const code = await page.locator('.recovery-code').innerText()
   await press(page, 'I have kept my code')
   await page.locator('.recovery-code').waitFor({ state: 'detached' })

@@ -38,9 +38,17 @@ Example:
       level: options.veryRestricted === true ? 'V' : 'R',
     }),
   ).option('--very-restricted', 'also open level V')
-  add('deny-restricted', 'keep restricted data closed in emergencies (the default)', () => ({
+  add('deny-restricted', 'keep restricted data closed, except allergies (the default)', () => ({
     level: 'N',
   }))
+  add('deny-restricted-allergies', 'keep all restricted data closed, even allergies', () => ({
+    allergiesRefused: true,
+  }))
+  add(
+    'allow-restricted-allergies',
+    'let break-glass open allergies at level R (the default)',
+    () => ({ allergiesRefused: false }),
+  )
 }
 
 async function run(change: Change, options: ChoiceOptions, command: Command): Promise<void> {

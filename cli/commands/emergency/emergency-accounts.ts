@@ -72,15 +72,21 @@ export async function atEach(
 }
 
 const LEVEL_WORDS = {
-  N: 'restricted data stays closed',
+  N: 'restricted data stays closed, except allergies at level R from protocol 3 on',
   R: 'it also opens restricted data, but not very restricted data',
   V: 'it also opens restricted and very restricted data',
 }
 
-export function choicesText({ hospital, optedOut, level, others }: AccountChoices): string {
+export function choicesText({
+  hospital,
+  optedOut,
+  level,
+  allergiesRefused,
+  others,
+}: AccountChoices): string {
   const choice = optedOut
     ? 'opted out, so break-glass opens nothing'
-    : `break-glass is allowed; ${LEVEL_WORDS[level]}`
+    : `break-glass is allowed; ${allergiesRefused ? 'restricted data stays closed, even allergies' : LEVEL_WORDS[level]}`
   if (others.length === 0) return `${hospital}: ${choice}`
   const ids = others.map(short).join(', ')
   return `${hospital}: ${choice}\n  other consents also decide about emergencies: ${ids} (see \`stele consent list\`)`
