@@ -227,6 +227,13 @@ export class CustodianDoorClient implements SectionKeyStore {
     await this.#ask({ kind: 'forgetLabels', value: { subject } })
   }
 
+  /** As `addLabels`, but the custodian first forgets what it knew of these resources. */
+  async replaceLabels(value: AddLabels): Promise<LabelsAdded> {
+    const answer = await this.#askIfKnown({ kind: 'replaceLabels', value })
+    if (answer?.kind === 'labelsAdded') return answer.value
+    throw new SteleError({ code: 'CUSTODIAN_REFUSED', message: 'the custodian cannot relabel; restart it with this release' })
+  }
+
   /** Forgets the names and labels of erased records, which a later export has brought back. */
   async forgetRecords(subject: Uint8Array, records: readonly Uint8Array[]): Promise<void> {
     await this.#ask({ kind: 'forgetRecords', value: { subject, records: [...records] } }, LABELS_TIMEOUT_MS)

@@ -53,6 +53,7 @@ export const doorRequest = variant({
   reviews: reviewRequest,
   rememberLabels: struct({ subject: fixedBytes(32), labels: labelsSchema }),
   addLabels, finishLabels, settleLabels, shareLabels,
+  replaceLabels: addLabels,
   forgetLabels: struct({ subject: fixedBytes(32) }),
   forgetRecords: struct({ subject: fixedBytes(32), records: array(fixedBytes(32), { max: 1_000_000 }) }),
   backUp: struct({ subject: fixedBytes(32) }),
@@ -287,6 +288,8 @@ export class CustodianDoor {
         return { kind: 'labels', value: await this.#keys.patients.rememberLabels(asked.value.subject, asked.value.labels) }
       case 'addLabels':
         return { kind: 'labelsAdded', value: await this.#keys.patients.labels.begin(asked.value) }
+      case 'replaceLabels':
+        return { kind: 'labelsAdded', value: await this.#keys.patients.labels.replace(asked.value) }
       case 'finishLabels': {
         if (asked.value.others !== null) this.#indexer?.written(asked.value.subject, asked.value.indexSoon)
         const inherited = await this.#keys.patients.labels.finish(asked.value)
@@ -314,7 +317,7 @@ const ONLY_STORING: ReadonlySet<DoorRequest['kind']> = new Set(['keepKeys', 'kee
 
 function accountStoredFor(asked: DoorRequest): Uint8Array | undefined {
   if (asked.kind === 'keepEnrolment') return asked.value.account
-  const stores = ONLY_STORING.has(asked.kind) || asked.kind === 'claimIdentity' || asked.kind === 'claimNoted' || asked.kind === 'rememberLabels' || asked.kind === 'addLabels'
+  const stores = ONLY_STORING.has(asked.kind) || asked.kind === 'claimIdentity' || asked.kind === 'claimNoted' || asked.kind === 'rememberLabels' || asked.kind === 'addLabels' || asked.kind === 'replaceLabels'
   return stores && 'subject' in asked.value ? asked.value.subject : undefined
 }
 
@@ -322,7 +325,7 @@ function accountStoredFor(asked: DoorRequest): Uint8Array | undefined {
 function changedSubject({ kind, value }: DoorRequest): Uint8Array | undefined {
   if (kind === 'keepEnrolment') return value.tagKey === null ? undefined : value.account
   if (kind === 'claimIdentity' || kind === 'claimNoted') return value.mode === 'check' ? undefined : value.subject
-  if (kind === 'addLabels') return value.isPreview ? undefined : value.subject
+  if (kind === 'addLabels' || kind === 'replaceLabels') return value.isPreview ? undefined : value.subject
   return kind === 'keepRelation' || kind === 'rememberLabels' || kind === 'forgetLabels' ? value.subject : undefined
 }
 

@@ -82,6 +82,17 @@ export class EarlierLabels {
     return this.#raise(resources, await this.#add(items, true))
   }
 
+  /** As `apply`, but what earlier imports said of these same resources no longer counts. */
+  async replace(
+    resources: readonly PlannedResource[],
+    isPreview: boolean,
+  ): Promise<PlannedResource[]> {
+    const { client, door } = this.#parts
+    const labels = labelsOf(resources.flatMap((each) => itemsOf(this.#labelsOf(each))))
+    const asked = { subject: this.#scope.subject, labels, isPreview }
+    return this.#raise(resources, await retry(client, () => door.replaceLabels(asked)))
+  }
+
   /** The descriptor for the entry of a resource from `apply`, with its memo if that fits. */
   describe(resource: object, entry: MemoEntry, tagKey: Uint8Array): Uint8Array {
     const items = itemsOf(this.#told.get(resource)!)

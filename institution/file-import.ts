@@ -26,13 +26,16 @@ export async function importFile(
   { resourceType, codes, ...rest }: FileInput,
 ): Promise<StoredRecord> {
   const meanings = [...typeAndCodes(resourceType, codes), { kind: 'source', ...source } as const]
+  const record = idInChart(subject, parts.client.random.bytes(16))
+  // A file has no id, so this is the tag by which the patient can share it alone.
+  const own = /[RV]/.test(rest.confidentiality) ? tags.padding(record).slice(0, 1) : []
   const entry: EntryInput = {
     ...rest,
-    record: idInChart(subject, parts.client.random.bytes(16)),
+    record,
     version: 1,
     summary: false,
     internal: false,
-    tags: meanings.map(taggerOf(tags)),
+    tags: [...meanings.map(taggerOf(tags)), ...own],
     descriptor: encodeDescriptor({ resourceType, codes, confidentiality: rest.confidentiality }),
   }
   const kinds = ['type', 'code', 'source'] as const

@@ -2,7 +2,7 @@
 import type { Authorship } from '../client/packs/descriptor.ts'
 import type { EntryInput } from '../client/packs/plan-packs.ts'
 import type { FhirResource } from '../interop/fhir/bundle.ts'
-import { resolverOf, type Resolver } from '../interop/fhir/facets.ts'
+import { fullUrlOf, resolverOf, type Resolver } from '../interop/fhir/facets.ts'
 import type { Naming } from '../interop/fhir/names.ts'
 import type { KnownResource } from '../interop/fhir/record.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
@@ -209,7 +209,9 @@ export async function importPacked(
       })
       const entry = entryOf(resource, resolve, by)
       const tags = withFirstTags(entry.tags, chart.byId(place.record), place.known, tagOf)
-      const built = { ...entry, tags, ...place, note }
+      // Without an id, this is the tag by which the patient can share it alone.
+      const own = (resource.id ?? fullUrlOf(resource)) ? [] : scope.tags.padding(place.record)
+      const built = { ...entry, tags: [...tags, ...own.slice(0, 1)], ...place, note }
       return { ...built, descriptor: describe?.(resource, built) ?? built.descriptor }
     })
     await appendEntries(parts, chart, {

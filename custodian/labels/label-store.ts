@@ -127,6 +127,26 @@ export class LabelStore {
     }
   }
 
+  /** As `begin`, in place of these resources' references and of the verdicts that are theirs alone. */
+  replace({ subject, labels, isPreview }: AddLabels): Promise<LabelsAdded> {
+    return this.#use(subject, async (loaded) => {
+      const { graph, recovery } = loaded.state
+      const [known, ids] = [labelsOf([...graph.items()]), new Set(labels.resources.map(idOf))]
+      const resources = known.resources.filter((each) => !ids.has(idOf(each)))
+      const outdated = new Set(known.resources.flatMap(({ citedAs }) => citedAs))
+      for (const { citedAs } of resources) for (const name of citedAs) outdated.delete(name)
+      const verdicts = known.verdicts.filter(({ name }) => !outdated.has(name))
+      const next = LabelGraph.of(labels, LabelGraph.of({ verdicts, resources }))
+      if (!isPreview) {
+        await this.#migrate(loaded)
+        // The memos of stored entries would bring the old labels back in a recovery.
+        const frames = addFrames(next.items(), () => 'copied')
+        await this.#files.replace(subject, encoded([newEpoch(null), recovery], frames))
+      }
+      return next.about(labels.resources)
+    })
+  }
+
   finish({ subject, packed, others }: FinishLabels): Promise<Inherited[]> {
     return this.#use(subject, async (loaded) => {
       const { unsaved, graph, memosFrom } = loaded.state

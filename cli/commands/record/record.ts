@@ -40,6 +40,7 @@ import { consentListOptions, listUnderConsent } from './list-chart.ts'
 import type { ConsentListOptions } from './list-chart.ts'
 import { putFhir } from './put-fhir.ts'
 import { registerReopen } from './reopen.ts'
+import { registerRelabel } from './relabel.ts'
 import { registerRepack } from './repack.ts'
 import { registerWithdraw } from './withdraw.ts'
 import { accountId, patientId } from '../../support/references.ts'
@@ -114,6 +115,7 @@ Examples:
   registerReopen(record)
   registerErase(record)
   registerRepack(record)
+  registerRelabel(record)
 }
 
 /** Commander would keep the last value and drop the others. */
