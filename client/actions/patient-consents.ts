@@ -1,20 +1,19 @@
 /** Stores, amends and explains the consents of one patient account, grants and directives alike. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import type { RuleUse } from '../../primitives/calls/directive-matcher.ts'
-import type { Actor, DirectiveTerms } from '../../primitives/calls/directives.ts'
+import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { signedOf } from '../charts/sources.ts'
 import { invalid } from '../consent-choices.ts'
 import { sendUntilAccepted } from '../consent-sequence.ts'
-import type { Client, SignedOptions } from '../create-client.ts'
+import type { Client } from '../create-client.ts'
 import { asGrant } from '../directives/amend.ts'
 import { overridesOf } from '../directives/conflicts.ts'
 import type { Override } from '../directives/conflicts.ts'
+import { requesterOf } from '../directives/requester.ts'
 import { isCurrent, meansTheSame, storedConsents, storedDirectives } from '../directives/stored.ts'
 import type { PatientAccount, StoredConsent } from '../directives/stored.ts'
 import { revokeConsent } from './consent.ts'
 import type { ConsentOptions } from './consent.ts'
 import { setDirective } from './directives.ts'
-import { getAccount } from './identity.ts'
 import { sendAndWait } from './wait-for-receipt.ts'
 
 type Options = Pick<ConsentOptions, 'signal' | 'waitMs'>
@@ -118,26 +117,4 @@ export async function findOverrides(
     const isAll = found.length === actors.length && found.every(({ extent }) => extent === 'all')
     return found.length === 0 ? [] : [{ directive: other, extent: isAll ? 'all' : 'part' }]
   })
-}
-
-/** Someone who is this actor, and of whom nothing else is known. */
-async function requesterOf(
-  client: Client,
-  actor: Actor | undefined,
-  signed: SignedOptions,
-): Promise<RuleUse['requester']> {
-  const unknown = { account: new Uint8Array(32), member: 0, role: undefined, specialty: undefined }
-  const anyone = { ...unknown, groups: [] }
-  if (actor === undefined) return anyone
-  if (actor.kind === 'group')
-    return { ...unknown, member: actor.value.member, groups: [actor.value.group] }
-  if (actor.kind === 'anonymous') return { ...anyone, role: actor.value }
-  if (actor.kind !== 'account') return { ...anyone, [actor.kind]: actor.value }
-  const { member, attributes } = await getAccount(client, actor.value, signed)
-  const [role, specialty] = ['role', 'specialty'].map(
-    (name) =>
-      attributes.find(({ attribute, until }) => attribute === name && until > client.nowMs())
-        ?.value,
-  )
-  return { account: actor.value, member, role, specialty, groups: [] }
 }

@@ -4,6 +4,7 @@ import { isRefusal } from '../../primitives/calls/directives.ts'
 import { getMergeStatus } from '../actions/on-demand.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { Client } from '../create-client.ts'
+import { splitIncluded } from './included.ts'
 import { isCurrent, meansTheSame, storedDirectives, translated } from './stored.ts'
 import type { PatientAccount, StoredConsent } from './stored.ts'
 
@@ -28,8 +29,9 @@ export async function restateRefusals(
   const copies = (await refusalsAt(at)).filter(({ author }) => equalBytes(author, at.patient))
   for (const from of own.filter((each) => each !== at && merged.includes(toHex(each.patient)))) {
     const items = (await refusalsAt(from)).flatMap((refusal) => {
-      const terms = translated(refusal.terms, from.tags, at.tags)
-      const copy = terms && copies.find((each) => meansTheSame(each.terms, terms, nowMs))
+      const terms = translated(splitIncluded(refusal.terms).base, from.tags, at.tags)
+      const copy =
+        terms && copies.find((each) => meansTheSame(splitIncluded(each.terms).base, terms, nowMs))
       return copy ? [{ refusal: versionOf(refusal), copy: versionOf(copy) }] : []
     })
     const call = { contract: 'identity', call: 'restateRefusals', args: { items } } as const

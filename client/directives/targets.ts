@@ -6,6 +6,7 @@ import type { ConsentChoices } from '../consent-choices.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { provenPeople, withLinked } from '../staff/people.ts'
 import { actorOf } from './choices.ts'
+import { splitIncluded } from './included.ts'
 import { isCurrent, meansTheSame, translated } from './stored.ts'
 import type { PatientAccount, StoredConsent } from './stored.ts'
 
@@ -69,11 +70,17 @@ export function matchTarget(
   if ('granteeOf' in target) return ofGrantee(granteeOf(found.consent))
   const { terms, kind } = found.consent
   const there = new Map(
-    accounts.map((at) => [at, at === found.at ? terms : translated(terms, found.at.tags, at.tags)]),
+    accounts.map((at) => [
+      at,
+      at === found.at ? terms : translated(splitIncluded(terms).base, found.at.tags, at.tags),
+    ]),
   )
   return select((each, at) => {
     const wanted = there.get(at)
-    return each.kind === kind && wanted !== undefined && meansTheSame(each.terms, wanted, nowMs)
+    // Included records differ between accounts, and make a directive of what is a grant elsewhere.
+    const own = at === found.at ? each.terms : splitIncluded(each.terms).base
+    const isAlike = each.kind === kind || own !== each.terms || splitIncluded(terms).base !== terms
+    return isAlike && wanted !== undefined && meansTheSame(own, wanted, nowMs)
   })
 }
 

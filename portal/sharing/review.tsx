@@ -2,10 +2,11 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { toHex } from 'stele'
-import { refusalsAgainst, saveSharing } from 'stele/portal'
+import { INCLUDED_MAX, refusalsAgainst, saveSharing } from 'stele/portal'
 import type { HospitalOutcome, SharingChoices } from 'stele/portal'
 import { useSession } from '../app/session.ts'
 import { text as common } from '../text/common.ts'
+import { text as leftOut } from '../text/left-out.ts'
 import { text } from '../text/sharing-steps.ts'
 import { text as sharing } from '../text/sharing.ts'
 import { Button } from '../ui/button.tsx'
@@ -17,6 +18,7 @@ import { Card, Note, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { savingOf, type Draft } from './draft.ts'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
+import { LeftOutCard, useInclusion } from './left-out.tsx'
 import { choiceSentences } from './sentences.ts'
 import { usePlaces, useSharer } from './sharer.ts'
 
@@ -37,15 +39,19 @@ export function Review({ draft, choices, replaced, lead, onBack }: Props): JSX.E
   const closing = useChange()
   const [savedMs, setSavedMs] = useState(0)
   const refusals = useLoad(() => refusalsAgainst(sharer, choices), [sharer, choices])
+  const inclusion = useInclusion(choices)
+  const { check, included } = inclusion
   const covered = saving.isFinal ? saving.outcomes : session.patientAccounts
   const sentences = [
-    ...choiceSentences(choices, draft.name),
+    ...choiceSentences({ ...choices, included }, draft.name),
+    ...(saving.isFinal ? inclusion.sentences : []),
     sharing.covers(places(covered.map(({ member }) => member))),
     text.newRecords,
   ]
 
   async function save(): Promise<HospitalOutcome[]> {
-    const outcomes = await saveSharing(sharer, choices, savingOf(session))
+    if (included.length > INCLUDED_MAX) throw new UserError(leftOut.tooMany)
+    const outcomes = await saveSharing(sharer, { ...choices, included }, savingOf(session))
     if (outcomes.length === 0) throw new UserError(text.noChart)
     setSavedMs(sharer.client.nowMs())
     if (draft.request && outcomes.every(({ error }) => !error))
@@ -105,6 +111,9 @@ export function Review({ draft, choices, replaced, lead, onBack }: Props): JSX.E
       {...(!saving.change.isPending && { back: onBack })}
     >
       {summary}
+      <div inert={saving.change.isPending}>
+        <LeftOutCard of={inclusion} isForCare={choices.purpose === 'TREAT'} />
+      </div>
       {replaced.length > 0 && (
         <Note>
           <p class="row-title">{text.replaces}</p>
@@ -118,9 +127,11 @@ export function Review({ draft, choices, replaced, lead, onBack }: Props): JSX.E
       </p>
       <Loaded load={refusals}>{() => refused}</Loaded>
       <EverywhereStatus of={saving} pending={text.saving} />
-      <Button kind="primary" busy={saving.change.isPending} onClick={() => saving.run(save)}>
-        {saving.needsRetry ? common.retry : text.confirm}
-      </Button>
+      {(check.value ?? check.error) !== undefined && (
+        <Button kind="primary" busy={saving.change.isPending} onClick={() => saving.run(save)}>
+          {saving.needsRetry ? common.retry : text.confirm}
+        </Button>
+      )}
     </Page>
   )
 }

@@ -99,6 +99,10 @@ export const text = {
   someTopics: (topics: string): string =>
     `This includes ${topics}. Other sensitive topics stay closed.`,
   unsorted: 'It includes private files with no topic, such as scans.',
+  included: (n: number): string =>
+    n === 1
+      ? 'As an exception, they can read 1 record that you chose.'
+      : `As an exception, they can read ${n} records that you chose.`,
   whyAndWhen: (purpose: string, day: string): string => `It is for ${purpose}, until ${day}.`,
 
   rule: {

@@ -18,6 +18,7 @@ import { checkScreen, goTo, signInAs, startBrowser, optionalMenuItems } from '..
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { spawnStele } from '../helpers/stele.ts'
+import { safetySteps } from './chart/safety-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -370,4 +371,5 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
   )
   await stopAll()
   t.strictSame(await groups(), [], 'refusals and institutions can be stopped too')
+  await t.test('is told what is left out', LONG, (t) => safetySteps(t, net, openDevice))
 })

@@ -16,6 +16,7 @@ import { SteleError } from '../../../primitives/error.ts'
 import { explainUnlisted } from '../../support/consent-accounts.ts'
 import type { AccountsOptions, ConsentAccount, Patient } from '../../support/consent-accounts.ts'
 import { meaningOf, warningsAbout } from './consent-text.ts'
+import { noteLeftOut } from './left-out.ts'
 import { EXIT, print, printJson, say, suggest } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
 import { report } from './everywhere.ts'
@@ -63,6 +64,7 @@ export async function saveChanges(
   const isDry = options.dryRun === true
   if (options.json !== true) (isDry ? print : say)(meaning.join('\n'))
   for (const warning of warnings) say(`warning: ${warning}`)
+  for (const { at, terms } of changes) if (!at.error) await noteLeftOut(client, at, terms)
   if (isDry) {
     if (options.json === true) printJson({ dryRun: true, meaning, warnings })
     return say('note: this was a dry run, and nothing was changed')

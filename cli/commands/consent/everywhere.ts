@@ -19,6 +19,7 @@ import { counted } from '../../support/chart-text.ts'
 import type { Person, PersonOptions } from '../../support/command-options.ts'
 import { ownAccountsOf } from '../../support/consent-accounts.ts'
 import { warningsAbout } from './consent-text.ts'
+import { noteLeftOut } from './left-out.ts'
 import { EXIT, explain, print, printJson, say, suggest, table } from '../../support/output.ts'
 import { hospitalName } from '../../support/patient-accounts.ts'
 
@@ -135,6 +136,7 @@ export async function warnOfRefusals(
   const grant = asListed(compileConsent(choices, wallet.tags(relation), client.nowMs(), () => true))
   const terms = grantAsDirective(grant, at.tags)
   for (const warning of await warningsAbout(client, at, { id, terms })) say(`warning: ${warning}`)
+  await noteLeftOut(client, at, terms)
 }
 
 /** After a grant at one account. The consent stands, so a note that fails is only a warning. */

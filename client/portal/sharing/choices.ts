@@ -1,5 +1,5 @@
 /** The choices of the portal's sharing steps, and the terms that they stand for. */
-import { toHex } from '../../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
 import type { ConsentChoices } from '../../consent-choices.ts'
@@ -21,6 +21,15 @@ export type SharingTopic = (typeof SHARING_TOPICS)[number]
 
 export type Grantee = ConsentChoices['grantee']
 
+/** One record, by a tag that it has in the patient's account. Both are in hex. */
+export interface IncludedRecord {
+  readonly account: string
+  readonly tag: string
+}
+
+/** It leaves room for the types among the 512 tags of a condition. */
+export const INCLUDED_MAX = 448
+
 export interface SharingChoices {
   readonly grantee: Grantee
   /** FHIR resource types. Undefined for all. */
@@ -31,6 +40,14 @@ export interface SharingChoices {
   readonly purpose: SharingPurpose
   /** The last day, `YYYY-MM-DD` in UTC. */
   readonly until: string
+  /** Single records that open whatever the types and topics are. From `checkSharing`. */
+  readonly included?: readonly IncludedRecord[]
+}
+
+/** An account gets only its own tags, because equal ones would link the patient's accounts. */
+export function includedAt({ included = [] }: SharingChoices, patient: Uint8Array): Uint8Array[] {
+  const own = included.filter(({ account }) => account === toHex(patient))
+  return [...new Set(own.map(({ tag }) => tag))].map(fromHex)
 }
 
 export const granteeKey = (grantee: Grantee): string =>

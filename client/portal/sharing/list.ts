@@ -5,6 +5,7 @@ import { groupBy } from '../../../primitives/group-by.ts'
 import { attemptInto } from '../../audit/attempt.ts'
 import { loadRequesters, type Requester } from '../../audit/requesters.ts'
 import { attempt } from '../../charts/own-accounts.ts'
+import { splitIncluded } from '../../directives/included.ts'
 import { isCurrent, storedConsents, type StoredConsent } from '../../directives/stored.ts'
 import { granteeOf } from '../../directives/targets.ts'
 import { withCommonMeanings } from '../../fhir-consent/export-conditions.ts'
@@ -80,16 +81,27 @@ export async function listSharing(
     )
     const tags = current.length > 0 ? at.tags && withCommonMeanings(at.tags) : undefined
     return current.map((consent) => {
-      const rules = plainRules(consent.terms, tags, nowMs)
-      return { at, consent, tags, rules, meaning: JSON.stringify([rules, consent.terms.exclusive]) }
+      const [{ base, tags: own }, grantee] = [splitIncluded(consent.terms), granteeOf(consent)]
+      const choices = grantee && choicesOf(base, grantee, tags, nowMs)
+      // Each hospital has other records to include, and it is still one sharing.
+      const rules = plainRules(choices ? base : consent.terms, tags, nowMs)
+      const included = own.map((tag) => ({ account: toHex(at.patient), tag: toHex(tag) }))
+      return {
+        at,
+        consent,
+        choices,
+        included,
+        rules,
+        meaning: JSON.stringify([rules, consent.terms.exclusive]),
+      }
     })
   })
   const termsOf = (same: typeof all): SharedTerms => {
-    const { consent, rules, tags } = same[0]!
-    const grantee = granteeOf(consent)
+    const { rules, choices } = same[0]!
+    const included = same.flatMap((each) => each.included)
     return {
       rules,
-      choices: grantee && choicesOf(consent.terms, grantee, tags, nowMs),
+      choices: choices && { ...choices, ...(included.length > 0 && { included }) },
       copies: same.map(({ at, consent: copy }) => ({ at, consent: copy })),
       missingAt: lists
         .filter(({ at, isOpen }) => isOpen && !same.some((each) => each.at === at))

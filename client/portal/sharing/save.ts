@@ -9,6 +9,7 @@ import { grantOnce, storeAtEach } from '../../charts/consent-steps.ts'
 import { invalid } from '../../consent-choices.ts'
 import type { Client } from '../../create-client.ts'
 import { asGrant } from '../../directives/amend.ts'
+import { splitIncluded, withIncluded } from '../../directives/included.ts'
 import { restateRefusals } from '../../directives/restate.ts'
 import { isCurrent, meansTheSame, storedConsents, translated } from '../../directives/stored.ts'
 import type { StoredConsent } from '../../directives/stored.ts'
@@ -16,7 +17,7 @@ import { granteeOf, linkedTo } from '../../directives/targets.ts'
 import type { Holder } from '../../wallet-holder.ts'
 import { accountsOf, atEach, hasChart } from './accounts.ts'
 import type { HospitalOutcome, Sharer, SharerAccount } from './accounts.ts'
-import { compileSharing, granteeKey, SHARING_TOPICS } from './choices.ts'
+import { compileSharing, granteeKey, includedAt, SHARING_TOPICS } from './choices.ts'
 import type { Grantee, SharingChoices } from './choices.ts'
 import type { SharedTerms } from './list.ts'
 import { isOwnResearchConsent } from './research.ts'
@@ -28,7 +29,7 @@ export interface Saving {
   readonly saveWallet: () => Promise<void>
 }
 
-const isOf = (grantee: Grantee, consent: StoredConsent): boolean => {
+export const isOf = (grantee: Grantee, consent: StoredConsent): boolean => {
   const own = granteeOf(consent)
   return own !== undefined && granteeKey(own) === granteeKey(grantee)
 }
@@ -41,7 +42,7 @@ export function saveSharing(
 ): Promise<HospitalOutcome[]> {
   const { client } = sharer
   const termsAt = (at: SharerAccount): DirectiveTerms =>
-    compileSharing(choices, at.tags, client.nowMs())
+    withIncluded(compileSharing(choices, at.tags, client.nowMs()), includedAt(choices, at.patient))
   return storeEverywhere(sharer, termsAt, choices.grantee, saving)
 }
 
@@ -55,7 +56,7 @@ export function extendSharing(
   const termsAt = (at: SharerAccount): DirectiveTerms => {
     const own = copies.find((each) => each.at.relation === at.relation)
     if (own !== undefined) return own.consent.terms
-    const terms = translated(consent.terms, from.tags, at.tags)
+    const terms = translated(splitIncluded(consent.terms).base, from.tags, at.tags)
     if (terms === undefined) throw invalid('tags', 'must be known to the wallet at both accounts')
     for (const tag of consent.terms.rules.flatMap(conditionsOf).flatMap(({ tags }) => tags)) {
       const meaning = from.tags?.meaningOf(tag)

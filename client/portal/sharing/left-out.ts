@@ -1,0 +1,131 @@
+/** Finds the allergies, current medicines and documents that a sharing would leave out. */
+import { toHex } from '../../../primitives/bytes.ts'
+import type { RuleUse } from '../../../primitives/calls/directive-matcher.ts'
+import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import type { TagDictionary } from '../../../privacy/tags.ts'
+import type { ChartResource } from '../../charts/types.ts'
+import { readingUnder, tagsIn, type RecordLabels } from '../../directives/record-labels.ts'
+import { TAG_SYSTEMS } from '../../fhir-consent/vocabulary.ts'
+import { hasFlag, itemsOf, type Item } from '../../summary/items.ts'
+import { textAt, textsAt } from '../../summary/json.ts'
+import { nameOf, sameThings } from '../../summary/lines.ts'
+import { standingOf } from '../../summary/standing.ts'
+import { compileSharing, type IncludedRecord, type SharingChoices } from './choices.ts'
+
+export interface LeftOut {
+  readonly kind: 'allergies' | 'medicines' | 'documents'
+  readonly name: string
+  /** Of a document, as written, or ''. */
+  readonly date: string
+  /** The ids of its closed records, in hex. */
+  readonly records: readonly string[]
+  /** What to add to the choices' `included`. Empty if there is an obstacle. */
+  readonly include: readonly IncludedRecord[]
+  /** `refused`: another consent closes it. `untagged`: no rule can name it alone. */
+  readonly obstacle: 'refused' | 'untagged' | undefined
+  /** The names of other closed records that would open with it, because they have the same id. */
+  readonly alsoOpens: readonly string[]
+}
+
+export interface AccountLabels {
+  readonly patient: Uint8Array
+  readonly tags: TagDictionary | undefined
+  readonly labels: ReadonlyMap<string, RecordLabels>
+  /** The directives that stay in force beside the new one. */
+  readonly others: readonly DirectiveTerms[]
+  readonly requester: RuleUse['requester']
+}
+
+type Thing = Pick<LeftOut, 'kind' | 'name' | 'date'> & { readonly parts: readonly Item[] }
+
+const FILE_PATHS = ['content.attachment.url', 'content.url', 'presentedForm.url']
+
+/** Without its Medication a prescription has no name, and without its Binary a note has no text. */
+const neededBy = (item: Item): Item[] =>
+  [
+    item.json?.['medicationReference'],
+    ...FILE_PATHS.flatMap((path) => textsAt(item.json, path)).map((reference) => ({ reference })),
+  ]
+    .flatMap((reference) => (reference === undefined ? [] : (item.resolve(reference) ?? [])))
+    .filter(({ json }) => /^(?:Medication|Binary)$/.test(textAt(json, 'resourceType')))
+
+function currentThings(items: readonly Item[], kind: Thing['kind'], nowMs: number): Thing[] {
+  return sameThings(items.filter((each) => each.kind === kind)).flatMap((all) => {
+    const current = all.filter((each) => /current|note/.test(standingOf(each, nowMs)))
+    if (current.length === 0) return []
+    // History stays closed, but an order without the later word that it was stopped would mislead.
+    const since = current.reduce((latest, { ms }) => Math.max(latest, ms), -Infinity)
+    const against = all.filter(
+      (each) =>
+        hasFlag(each, 'refuted') || (hasFlag(each, 'stopped', 'not-taken') && each.ms >= since),
+    )
+    return [{ kind, name: nameOf(current[0]!), date: '', parts: [...current, ...against] }]
+  })
+}
+
+function documents(items: readonly Item[], types: SharingChoices['types']): Thing[] {
+  const all = items.filter(({ kind, json }) => kind === 'documents' || json?.['presentedForm'])
+  const files = new Set(all.flatMap(neededBy))
+  return all
+    .filter((each) => !files.has(each) && !hasFlag(each, 'entered-in-error'))
+    .filter(({ resource }) => types?.includes(resource.descriptor.resourceType ?? '') ?? true)
+    .map((each) => ({ kind: 'documents', name: each.title, date: each.date, parts: [each] }))
+}
+
+/** Its first padding tag belongs to one record alone. Most packed records have only their id's tag. */
+function namingTags({ json, resource, fullUrl }: Item, tags: TagDictionary): string[] {
+  const id = textAt(json, 'id')
+  const local = fullUrl?.replace(/^.*\/([A-Z][A-Za-z]+\/[^/]+)(?:\/_history\/.*)?$/, '$1')
+  const value = id ? `${textAt(json, 'resourceType')}/${id}` : (local ?? '')
+  const clean = value.toWellFormed().replaceAll('\0', '\uFFFD')
+  const instance = tags.tagOf({ kind: 'instance', system: TAG_SYSTEMS.reference, value: clean })
+  return [tags.padding(resource.record)[0]!, instance].map(toHex)
+}
+
+/** Judges the choices without their `included` records, so that those are listed too. */
+export function findLeftOut(
+  resources: readonly ChartResource[],
+  accounts: readonly AccountLabels[],
+  choices: SharingChoices,
+  nowMs: number,
+): LeftOut[] {
+  const items = itemsOf(resources, nowMs)
+  const closed = accounts.flatMap(({ patient, tags, labels, others, requester }) => {
+    const use = { requester, purpose: choices.purpose, timeMs: BigInt(nowMs) }
+    const judge = readingUnder(compileSharing(choices, tags, nowMs), others, use)
+    return items.flatMap((item) => {
+      const own = labels.get(item.record)
+      if (own === undefined || judge(own) === 'open') return []
+      const isRefused = judge(own) === 'refused'
+      return [{ item, tags, account: toHex(patient), has: tagsIn(own), isRefused }]
+    })
+  })
+  const byItem = new Map(closed.map((each) => [each.item, each]))
+  const byTag = groupBy(
+    closed.flatMap(({ item, has, isRefused }) =>
+      (isRefused ? [] : has).map((tag) => ({ tag, item })),
+    ),
+    ({ tag }) => tag,
+  )
+  return [
+    ...currentThings(items, 'allergies', nowMs),
+    ...currentThings(items, 'medicines', nowMs),
+    ...documents(items, choices.types),
+  ].flatMap(({ parts, ...thing }): LeftOut[] => {
+    const needed = new Set([...parts, ...parts.flatMap(neededBy)])
+    const missing = [...needed].flatMap((each) => byItem.get(each) ?? [])
+    if (missing.length === 0) return []
+    const named = missing.flatMap(({ item, tags, account, has }) => {
+      const tag = tags && namingTags(item, tags).find((each) => has.includes(each))
+      return tag ? [{ account, tag }] : []
+    })
+    const untagged = named.length < missing.length ? 'untagged' : undefined
+    const obstacle = missing.some(({ isRefused }) => isRefused) ? 'refused' : untagged
+    const include = obstacle ? [] : named
+    const opened = include.flatMap(({ tag }) => byTag.get(tag)!).map(({ item }) => item)
+    const alsoOpens = [...new Set(opened.filter((each) => !needed.has(each)).map(nameOf))]
+    const records = missing.map(({ item }) => item.record)
+    return [{ ...thing, records, include, obstacle, alsoOpens }]
+  })
+}

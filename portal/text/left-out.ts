@@ -1,0 +1,33 @@
+/** What a sharing leaves out, and how the patient includes it. */
+export const text = {
+  checking: 'Checking what this leaves out…',
+  title: 'What this leaves out',
+  counts: {
+    allergies: (n: number): string => (n === 1 ? '1 allergy' : `${n} allergies`),
+    medicines: (n: number): string => (n === 1 ? '1 current medicine' : `${n} current medicines`),
+    documents: (n: number): string => (n === 1 ? '1 document' : `${n} documents`),
+  },
+  kinds: { allergies: 'Allergies', medicines: 'Current medicines', documents: 'Documents' },
+  leavesOut: (counts: string): string => `This leaves out ${counts}.`,
+  nothing: 'This leaves out none of the allergies and current medicines in your records today.',
+  risk: 'A doctor who does not know about an allergy or a medicine could give you something that harms you. They are not told that anything is missing.',
+  include: (counts: string): string => `Include ${counts}`,
+  opens:
+    'Tick what you want to include. They can then read those whole records, with any notes and later corrections. That can show what you are treated for. It does not open the rest of the topic, or new prescriptions.',
+  dated: (name: string, date: string): string => `${name} (${date})`,
+  alsoOpens: (names: string): string => `This also opens: ${names}.`,
+  obstacles: {
+    refused: (name: string): string =>
+      `${name}: you have refused this before. To include it, remove that refusal under Sharing.`,
+    untagged: (name: string): string =>
+      `${name}: this cannot be included by itself. Go back and tick its kind or topic, or private files.`,
+  },
+  showAll: (n: number): string => `Show all ${n} documents`,
+  tooMany: 'That is too many single records. Untick some, or go back and tick their topic.',
+  included: (names: string): string => `You chose to include: ${names}.`,
+  failed:
+    'We could not check what this leaves out. An allergy or a medicine may be missing, so tell your doctor about them yourself.',
+  unchecked: (hospitals: string): string =>
+    `We could not check all your records at ${hospitals}. An allergy or a medicine may be missing, so tell your doctor about them yourself.`,
+  checkAgain: 'Check again',
+}
