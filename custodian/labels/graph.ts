@@ -2,6 +2,7 @@
  * The verdicts and references of one account, and the level that each resource inherits from what
  * it cites. Levels only rise, so an addition costs only what it raises.
  */
+import { PATIENT_LABEL } from '../../interop/fhir/citations.ts'
 import { HashIndex, hashText } from '../../interop/fhir/hash-index.ts'
 import { isClosed, packLevel, unpackLevel, type Level } from '../../interop/fhir/spread.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -147,6 +148,8 @@ export class LabelGraph {
   /** The verdicts that this account lacks on what it cites in another. They bring no new name. */
   lacks(closed: ReturnType<LabelGraph['closedNames']>): RememberedVerdict[] {
     return closed.flatMap(([term, level]) => {
+      // After a wrong merge it would close a stranger's whole chart for good, also in emergencies.
+      if (term === nameOf(['name', PATIENT_LABEL])) return []
       const isLacking = (name: string): boolean =>
         verticesOf(name, 'to').some((vertex) => nameOf(vertex) === term) &&
         (level & ~this.#level(['name', name])) !== 0 &&

@@ -283,9 +283,9 @@ t.test('merged accounts give the levels that one account would', async (t) => {
   await t.resolves(fc.assert(property, { seed: 40, numRuns: 40 }))
 })
 
-t.test('a merged account takes no verdict on its own records, or on uncited ones', async (t) => {
-  const names = ['Condition/1', 'Condition/3', 'labelled Patient']
+t.test('a merged account takes verdicts only on the foreign records that it cites', async (t) => {
+  const names = ['Condition/1', 'Condition/3', 'labelled Patient', 'labelled Encounter/4']
   const other = LabelGraph.of(labelsOf(names.map((name) => verdict(name))))
-  const own = LabelGraph.of(labelsOf([resource(1), resource(2, [names[0], names[2]])]))
-  t.same(own.lacks(other.closedNames()), [verdict('labelled Patient')])
+  const own = LabelGraph.of(labelsOf([resource(1), resource(2, names.toSpliced(1, 1))]))
+  t.same(own.lacks(other.closedNames()), [verdict('labelled Encounter/4')])
 })
