@@ -88,17 +88,16 @@ export async function getEmergencyChoices(
 
 /**
  * Changes the given choices at one account, and is safe to repeat. It leaves other directives
- * alone, so check the result: one of them may still be an opt-out.
+ * alone, so check the result: one of them may still be an opt-out. Asking for the level `N` refuses
+ * restricted allergies too, unless `allergiesRefused` is false.
  */
 export async function setEmergencyChoices(
   client: Client,
-  {
-    optedOut,
-    allergiesRefused,
-    level = allergiesRefused ? 'N' : undefined,
-  }: Partial<EmergencyChoices>,
+  choices: Partial<EmergencyChoices>,
   options: Options = {},
 ): Promise<ShownEmergencyChoices> {
+  const { optedOut, allergiesRefused = choices.level && choices.level === 'N' } = choices
+  const { level = allergiesRefused ? 'N' : undefined } = choices
   if (level !== undefined && !['N', 'R', 'V'].includes(level))
     throw invalid('level', 'must be N, R or V')
   if (allergiesRefused && level !== 'N')
@@ -120,7 +119,7 @@ export async function setEmergencyChoices(
     for (const other of ['V', 'R'] as const) if (other !== level) await ensure(other, false)
     if (level !== 'N') await ensure(level, true)
   }
-  if (allergiesRefused === false || (level ?? 'N') !== 'N') await ensure('noAllergies', false)
+  if (allergiesRefused === false) await ensure('noAllergies', false)
   if (optedOut === false) await ensure('optOut', false)
   return getEmergencyChoices(client, options)
 }

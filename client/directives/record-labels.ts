@@ -23,7 +23,10 @@ export async function recordLabels(
   if (head.erased || chart.isClosed) return found
   const list = (page: object) =>
     client.callSigned('record_list', { subject: toHex(patient), ...page }, { account })
-  for (const { record, version, sections } of originals > 0 ? await collectPages(list) : []) {
+  for (const { record, version, sections, state } of originals > 0
+    ? await collectPages(list)
+    : []) {
+    if (state !== undefined) continue
     const body = sections.at(-1)!
     const tags = body.tags.map(fromHex)
     const own = { ...body, class: body.class as CoarseClass, summary: false, internal: false }

@@ -111,7 +111,7 @@ t.test('the officer sees the name and the reason, and can end the access', SLOW,
   })
 })
 
-t.test('older records need the second step, and restricted ones the patient', SLOW, async (t) => {
+t.test('older records need the second step, and allergies can be refused', SLOW, async (t) => {
   await put(allergy('latex'), '--format', '1')
   await put(allergy('iodine', 'R'))
   let files = 0
@@ -121,11 +121,15 @@ t.test('older records need the second step, and restricted ones the patient', SL
     t.match(JSON.parse(bundle).meta.tag, [{ code: 'break-glass', display: EMERGENCY_CAUTION }])
     return ['latex', 'iodine'].filter((id) => bundle.includes(`"id":"${id}"`))
   }
+  t.same(await opened('open'), ['iodine'], 'a restricted allergy opens by default')
+  await stele('emergency', 'deny-restricted', '--as', 'ben')
   t.same(await opened('open'), [])
   await stele('emergency', 'allow-restricted', '--as', 'ben')
   t.same(await opened('open'), ['iodine'])
   t.match(await json('emergency', 'deny-restricted', '--as', 'ben'), [{ level: 'N' }])
   t.same(await opened('extend'), ['latex'])
+  await stele('emergency', 'allow-restricted-allergies', '--as', 'ben')
+  t.same(await opened('extend'), ['latex', 'iodine'])
 })
 
 t.test('an opt-out closes an open emergency until the patient opts in', SLOW, async (t) => {

@@ -38,11 +38,8 @@ Example:
       level: options.veryRestricted === true ? 'V' : 'R',
     }),
   ).option('--very-restricted', 'also open level V')
-  add('deny-restricted', 'keep restricted data closed, except allergies (the default)', () => ({
+  add('deny-restricted', 'keep all restricted data closed in emergencies, even allergies', () => ({
     level: 'N',
-  }))
-  add('deny-restricted-allergies', 'keep all restricted data closed, even allergies', () => ({
-    allergiesRefused: true,
   }))
   add(
     'allow-restricted-allergies',

@@ -31,8 +31,8 @@ export function registerRelabel(record: Command): void {
   const command = record
     .command('relabel')
     .description('label stored records again by the present rules')
-    .option('--fhir <path...>', 'the FHIR files that the records were imported from')
-    .option('--source <name>', 'the --source of that import')
+    .option('--fhir <path...>', 'the FHIR files that were imported')
+    .option('--source <name>', 'the --source that they had')
     .option('--subject <patient>', "the patient's name, identifier or account id", accountId)
     .option('--all', "every patient, without files; run it on the custodian's machine")
     .option('--without-topic', 'also lower levels that no sensitive topic explains')
