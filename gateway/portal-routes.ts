@@ -8,6 +8,7 @@ import type { GatewayContext } from './core/context.ts'
 import { serveCredentials } from './credentials/routes.ts'
 import { serveDevices } from './devices/routes.ts'
 import { serveFeed } from './feed/routes.ts'
+import { serveHealthLinks } from './health-links/routes.ts'
 import { serveProofs } from './record-proofs/routes.ts'
 import { serveDrugs } from './drugs/routes.ts'
 import { notFound, refusalOf } from './core/refusal.ts'
@@ -34,6 +35,7 @@ type Part = (api: PortalApi, context: GatewayContext) => void | Promise<void>
 const PARTS: readonly Part[] = [
   serveAccessRequests,
   serveInvitations,
+  serveHealthLinks,
   serveCoin,
   serveTrials,
   serveClaims,

@@ -19,6 +19,8 @@ export const OPEN_ROUTES = {
     'GET /settings.json',
     'GET /samples',
     'GET /samples/:name',
+    'GET /viewer.html',
+    'OPTIONS /shl/*',
     'OPTIONS /api/*',
   ],
   fhir: [

@@ -39,6 +39,7 @@ if (!isBuilt()) {
       reportCompressedSize: false,
       chunkSizeWarningLimit: 1000,
       rolldownOptions: {
+        input: ['index.html', 'viewer.html'].map((page) => join(root, 'portal', page)),
         // The SDK has no side effects on import, so a page loads only the functions that it uses.
         treeshake: {
           moduleSideEffects: (id) =>

@@ -122,7 +122,7 @@ const HOMES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^(?:@medplum\/.*|ajv.*)$/, ['interop']],
   [/^saxes$/, ['interop', 'host']],
   [/^aws4fetch$/, ['host']],
-  [/^jose$/, ['gateway']],
+  [/^jose(?:\/.*)?$/, ['gateway', 'client']],
   [/^(?:preact|stele)(?:\/.*)?$/, ['portal']],
   [/^(?:uqr|@lhncbc\/ucum-lhc)$/, ['client']],
   [/^(?:csv-parse|read-excel-file|fflate)(?:\/.*)?$/, ['interop']],

@@ -10,7 +10,7 @@ export { interpretationWords, statusWords, type Flag, type ReadOptions } from '.
 export { isDeviceData, itemsOf, keyOf, referenceWords, typeWords } from './items.ts'
 export type { Item, Kind } from './items.ts'
 export { isObject, joined, listOf, lookUp, objectOf, textOf, textsAt, utf8Of } from './json.ts'
-export type { Json } from './json.ts'
+export { resourceOf, type Json } from './json.ts'
 export { differsFrom, patientKey, peopleIn, type Person } from './people.ts'
 export { trendsOf, type Trend } from './trends.ts'
 export { codesOf, conceptOrCode, conceptWords, dateWords, dayWords, foldedWords } from './values.ts'

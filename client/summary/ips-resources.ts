@@ -111,7 +111,8 @@ export function ipsResource(reading: Reading, target: Target): Json {
   const code = shown['code'] ?? cleaned(concept) ?? { text: title }
   if (kind === 'allergies') {
     const note = cleaned(listOf(json['note']).map((each) => ({ text: textAt(each, 'text') })))
-    const { clinicalStatus = { coding: [{ system: ALLERGY_STATUS, code: 'active' }] } } = shown
+    const active = { coding: [{ system: ALLERGY_STATUS, code: 'active' }] }
+    const { status, clinicalStatus = status ? undefined : active } = shown
     return { ...shown, meta, clinicalStatus, code, note, patient: target.patient }
   }
   const common = { ...shown, meta, subject: target.patient }

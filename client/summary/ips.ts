@@ -5,7 +5,7 @@ import type { ReadOptions } from './flags.ts'
 import { ipsPatient, ipsResource, SOURCE } from './ips-resources.ts'
 import { entryOf, hasFlag, read, type Reading } from './items.ts'
 import { compare, objectOf, textAt, valuesAt, type Json } from './json.ts'
-import { codeKeys, firstOfEach, nameOf, sourceOf } from './lines.ts'
+import { codeKeys, firstOfEach, nameOf, sameThings, sourceOf } from './lines.ts'
 import { isCited, Links, type Entry } from './links.ts'
 import { holds } from './results.ts'
 import { standingOf } from './standing.ts'
@@ -58,24 +58,23 @@ function evidenceOf(summary: Summary, readings: readonly Reading[], nowMs: numbe
     records.flatMap((each) => bySource.get(keyOf(each)) ?? [])
   const spelling = (each: Reading): string => `${nameOf(each)} ${codeKeys(each)}`
   const { allergies, medicines, problems, notes, results, conflicts } = summary
-  const listed = [...allergies, ...medicines, ...problems, ...notes].flatMap(
-    ({ records, kind }) => {
-      const all = behind(records).filter((each) => !hasFlag(each, 'entered-in-error'))
-      const live = all.filter((each) => standingOf(each, nowMs) !== 'past')
-      const renewal = (one: Reading): string =>
-        [one.source, one.type, spelling(one), sourceOf(one).text].join()
-      // An old record may be all that shows two names to mean one thing.
-      const bridges = firstOfEach(live, spelling)[1] ? firstOfEach([...live, ...all], spelling) : []
-      return [...(kind === 'medicines' ? firstOfEach(live, renewal) : live), ...bridges]
-    },
-  )
+  const disputed = new Set(conflicts.flatMap(({ records }) => behind(records)))
+  const renewal = (one: Reading): string =>
+    [one.source, one.type, spelling(one), sourceOf(one).text].join()
+  const listed = [...allergies, ...medicines, ...problems, ...notes].flatMap((fact) => {
+    const all = behind(fact.records)
+    const live = all.filter((each) => disputed.has(each) || standingOf(each, nowMs) !== 'past')
+    // An old record may be all that shows two names to mean one thing.
+    const bridges = sameThings(live).length > 1 ? firstOfEach([...live, ...all], spelling) : []
+    return [...(fact.kind === 'medicines' ? firstOfEach(live, renewal) : live), ...bridges]
+  })
   const latest = results.flatMap(({ records, earlier }) => {
     const sinceMs = instantOf(earlier[0]?.date ?? '')
     return behind(records).filter(
       (one) => holds(one) && (one.ms >= sinceMs || one.ms === -Infinity),
     )
   })
-  return new Set([...listed, ...latest, ...conflicts.flatMap(({ records }) => behind(records))])
+  return new Set([...listed, ...latest, ...disputed])
 }
 
 /** A document Bundle with new ids, in which every reference resolves. It takes what `summarize` takes. */

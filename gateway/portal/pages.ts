@@ -6,6 +6,7 @@ import type { FastifyInstance } from 'fastify'
 import { PORTAL_FOLDER } from '../../host/portal-build.ts'
 import { invalidConfig, type GatewayConfig } from '../config/config.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { viewerPolicy } from './viewer-policy.ts'
 import { pageLanguage } from './language.ts'
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -60,8 +61,12 @@ export function servePages(app: FastifyInstance, { config }: GatewayContext): vo
     let compressed: Buffer | undefined
     app.get(name === 'index.html' ? '/' : `/${name}`, (request, reply) => {
       reply.type(type).headers({
-        'content-security-policy': policy,
-        'cross-origin-opener-policy': 'same-origin',
+        // A browser refuses a sandboxed page that has an opener policy.
+        ...(name === 'viewer.html'
+          ? { 'content-security-policy': viewerPolicy(config.portal!.url) }
+          : { 'content-security-policy': policy, 'cross-origin-opener-policy': 'same-origin' }),
+        // To the sandboxed viewer, its own scripts are of another origin.
+        ...(name.startsWith('assets/') && { 'access-control-allow-origin': '*' }),
         // The names of assets hold a hash of their content.
         'cache-control': name.startsWith('assets/') ? 'max-age=31536000, immutable' : 'no-cache',
         vary: 'accept-encoding',

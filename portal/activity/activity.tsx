@@ -1,6 +1,7 @@
 /** Who read what, when and why, by day and from all the patient's hospitals. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { LinkOpenings } from '../health-links/links.tsx'
 import { text } from '../text/activity.ts'
 import { Button } from '../ui/button.tsx'
 import { Check } from '../ui/form.tsx'
@@ -29,6 +30,7 @@ export default function Activity(): JSX.Element {
         onChange={(isOn) => setWithOwn((lastChoice = isOn))}
       />
       <MergeHistory />
+      <LinkOpenings />
       <FeedState feed={feed}>
         {days.map((day) => (
           <Card key={day} title={day}>

@@ -1,6 +1,7 @@
 /** Asks for a typed word before an erasure, which cannot be undone. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { LinksToStop } from '../health-links/links.tsx'
 import { text as common } from '../text/common.ts'
 import { text } from '../text/records.ts'
 import { Button } from '../ui/button.tsx'
@@ -40,6 +41,7 @@ export function ConfirmErasure(props: {
           </Button>
         </div>
       </Form>
+      <LinksToStop />
     </Dialog>
   )
 }

@@ -6,6 +6,7 @@ import { extendSharing } from 'stele/portal'
 import type { SharedTerms, Sharing, SharingGroup } from 'stele/portal'
 import { useNetwork, useSession } from '../app/session.ts'
 import { text as common } from '../text/common.ts'
+import { text as linkText } from '../text/health-links.ts'
 import { text } from '../text/sharing.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
@@ -53,6 +54,9 @@ export default function SharingScreen(): JSX.Element {
           </>
         )}
       </Loaded>
+      <Button icon="print" to="/sharing/summary">
+        {linkText.title}
+      </Button>
       {stopping && (
         <StopDialog {...stopping} onChange={load.reload} onClose={() => setStopping(undefined)} />
       )}

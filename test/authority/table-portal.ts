@@ -137,6 +137,33 @@ async function* people(scene) {
   yield call('recordStaffDeparture', { account }, once)
 }
 
+async function* healthLinks(scene) {
+  const call = gatewayOf(scene, 1)
+  const passcode = random(4)
+  const link = { file: 'a..b.c.d', salt: random(), passcode, validMs: 3_600_000 }
+  const { id } = yield call('healthLink_create', link, { by: 'patient' })
+  yield call('healthLink_list', {}, { secret: [id, 'patient'] })
+  /** `ask` adds the text to its secret. */
+  const route = (name, ask) => ({
+    name,
+    async send({ words }) {
+      const response = await ask(words.includes('bearer') ? '' : 'x')
+      if (response.ok) return response.text()
+      throw Object.assign(new Error(await response.text()), { code: response.status })
+    },
+  })
+  const manifest = yield route('POST /shl/:id', (wrong) =>
+    fetch(`${scene.at(1).portal}/shl/${id}`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ recipient: 'Ito', passcode: passcode + wrong, embeddedLengthMax: 0 }),
+    }),
+  )
+  const [{ location }] = JSON.parse(manifest).files
+  yield route('GET /shl/files/:id', (wrong) => fetch(location + wrong))
+  yield call('healthLink_revoke', { id }, { by: 'patient' })
+}
+
 async function* patients(scene) {
   const {
     callers: { patient, doctor },
@@ -422,6 +449,7 @@ export const PORTAL_CASES = [
   office,
   people,
   patients,
+  healthLinks,
   credentials,
   studies,
   claims,

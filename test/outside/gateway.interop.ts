@@ -18,6 +18,7 @@ import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { validateWithHapi } from './hapi.ts'
+import { healthLinkSteps } from './health-link-steps.ts'
 import { pythonWithClients } from './python.ts'
 
 t.setTimeout(0)
@@ -199,4 +200,6 @@ t.test('the gateway', LONG, async (t) => {
     const errors = await validateWithHapi(t, toJudge)
     for (const name of Object.keys(toJudge)) t.strictSame(errors[name], [], name)
   })
+
+  await t.test('a published client opens a health link', LONG, (t) => healthLinkSteps(t, net))
 })

@@ -10,6 +10,7 @@ import { installed, run } from './cache.ts'
 
 const POM = join(import.meta.dirname, 'hapi/pom.xml')
 const SOURCE = join(import.meta.dirname, 'hapi/Validate.java')
+const IPS = 'hl7.fhir.uv.ips@2.0.0'
 const COPY_JARS = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies'
 
 async function install(folder: string): Promise<void> {
@@ -27,12 +28,20 @@ export async function installHapi(): Promise<string> {
   return installed('hapi', recipe, install)
 }
 
+/** HL7's profiles of the International Patient Summary. Only their own files are needed. */
+export const installIpsProfiles = (): Promise<string> =>
+  installed('ips', IPS, async (folder) => {
+    await run('npm', ['pack', IPS, '--ignore-scripts', '--pack-destination', folder])
+    const archive = join(folder, `${IPS.replace('@', '-')}.tgz`)
+    await run('tar', ['-xzf', archive, '-C', folder, '--strip-components=1'])
+  })
+
 /** The JVM reads one line of resources, and answers with one line of errors. */
 const startHapi = shared(async (t) => {
-  const hapi = await installHapi()
+  const [hapi, profiles] = await Promise.all([installHapi(), installIpsProfiles()])
   // The quick compiler and the simple collector use least CPU in a run this short.
   const flags = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Dfile.encoding=UTF-8']
-  const jvm = spawn('java', [...flags, '-cp', `${hapi}:${join(hapi, '*')}`, 'Validate'])
+  const jvm = spawn('java', [...flags, '-cp', `${hapi}:${join(hapi, '*')}`, 'Validate', profiles])
   const log = text(jvm.stderr)
   const answers = createInterface(jvm.stdout)[Symbol.asyncIterator]()
   await once(jvm, 'spawn')

@@ -2,12 +2,15 @@
 import { RELEASES } from '../compat/release.ts'
 import { hasRelease, installRelease } from '../compat/released.ts'
 import { deployTool } from './deploy-tools.ts'
-import { installHapi } from './hapi.ts'
+import { installHapi, installIpsProfiles } from './hapi.ts'
+import { installLinkClient } from './health-link-steps.ts'
 import { installPrometheus } from './prometheus.ts'
 import { pythonWithClients } from './python.ts'
 
 const folders = await Promise.all([
   installHapi(),
+  installIpsProfiles(),
+  installLinkClient(),
   pythonWithClients(),
   installPrometheus(),
   deployTool('helm'),

@@ -1,6 +1,8 @@
 // Compares the verdicts of our validator with those of HAPI's.
 import t from 'tap'
+import { ipsOf } from '../../client/summary/index.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
+import { CHART } from '../client/ips-chart.ts'
 import { INVALID, VALID } from '../interop/validation-cases.ts'
 import { validateWithHapi } from './hapi.ts'
 
@@ -26,4 +28,14 @@ t.test('our validator and HAPI agree', { timeout: 280_000 }, async (t) => {
       { issues, hapi: theirs[name] },
     )
   }
+})
+
+t.test('our summaries meet the IPS profiles', { timeout: 280_000 }, async (t) => {
+  const [full, empty] = [CHART, []].map((each) =>
+    JSON.stringify(ipsOf(each, { nowMs: Date.UTC(2025, 5) })),
+  )
+  const broken = empty.replace('48765-2', '29762-2')
+  const errors = await validateWithHapi(t, { full, empty, broken })
+  t.strictSame([errors.full, errors.empty], [[], []])
+  t.match(errors.broken.join(), /uv-ips/, 'one without a section for allergies does not')
 })

@@ -4,6 +4,7 @@ import { switchOnFeatures } from '../../cli/demo/features.ts'
 import { FEATURES } from '../../primitives/calls/features.ts'
 import { startBrowser } from '../helpers/browser.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { linkSteps } from './chart/links-steps.ts'
 import { coinSteps } from './features/coin-steps.ts'
 import { drugSteps } from './features/drugs-steps.ts'
 import { claimRules } from './features/claims-rules.ts'
@@ -22,3 +23,4 @@ await t.test('coins', LONG, (t) => coinSteps(t, network, openDevice))
 await t.test('drug tracing', LONG, (t) => drugSteps(t, network, openDevice))
 await t.test('an insurance claim', LONG, (t) => claimSteps(t, network, openDevice))
 await t.test('refused and denied claims', LONG, (t) => claimRules(t, network))
+await t.test('a summary for any doctor', LONG, (t) => linkSteps(t, network, openDevice))

@@ -1,0 +1,78 @@
+/** The methods with which this institution's patients manage their SMART Health Links. */
+import { Type } from 'typebox'
+import { HEALTH_LINK_LIMITS as LIMITS } from '../../client/health-links/types.ts'
+import { provenStanding } from '../../client/portal/standing.ts'
+import { catchUp } from '../../client/proven-rows.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { actorOf, type Actor } from '../core/acting.ts'
+import type { PortalApi } from '../core/api.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { closedAmong, erasedAmong } from '../core/ledger.ts'
+import { badRequest, forbidden } from '../core/refusal.ts'
+import { CLOSED, hex32, nothing } from '../core/schemas.ts'
+import type { Signer } from '../core/signatures.ts'
+import { HealthLinks, LIST_BYTES_MAX, plainPasscode } from './links.ts'
+import { serveManifests } from './manifest.ts'
+
+const SWEEP_PAUSE_MS = 3_600_000
+const FILE_BYTES_MAX = LIMITS.lengthMax + 2048
+
+const newLink = Type.Object(
+  {
+    file: Type.String({ pattern: '^[\\w-]+\\.(\\.[\\w-]+){3}$', maxLength: LIMITS.lengthMax }),
+    salt: hex32,
+    passcode: Type.String({ maxLength: LIMITS.passcodeMax }),
+    validMs: Type.Integer({ minimum: 1, maximum: LIMITS.validMsMax }),
+  },
+  CLOSED,
+)
+const byId = Type.Object({ id: Type.String({ maxLength: 43 }) }, CLOSED)
+
+function ownerOf(signer: Signer): Actor {
+  if (signer.isOwn && signer.kind === 'patient') return actorOf(signer)
+  throw forbidden('this institution keeps links only for its own patients')
+}
+
+/** None for an account that is suspended or erased, or whose erasure waits. */
+async function keysOf(context: GatewayContext, account: string): Promise<string[]> {
+  const { institution, signal } = context
+  await catchUp(institution.client, { signal })
+  const [found, closed] = await Promise.all([
+    provenStanding(institution.client, fromHex(account), { signal }),
+    closedAmong(context, [account]),
+  ])
+  if (found === undefined || found.suspended || closed.size > 0) return []
+  return found.signKeys.map(({ key }) => toHex(key))
+}
+
+export async function serveHealthLinks(api: PortalApi, context: GatewayContext): Promise<void> {
+  const links = new HealthLinks({
+    lists: await context.store('health-links', LIST_BYTES_MAX),
+    files: await context.store('health-link-files', FILE_BYTES_MAX),
+    keysOf: (account) => keysOf(context, account),
+    isErased: async (account) => (await erasedAmong(context, [account])).size > 0,
+    nowMs: Date.now,
+  })
+  context.every('dropping health links that have ended', SWEEP_PAUSE_MS, () =>
+    links.sweep(context.signal),
+  )
+  serveManifests(api.app, links, context.config.portal!.url)
+
+  api.signed(
+    'healthLink_create',
+    newLink,
+    async (link, signer) => {
+      if (plainPasscode(link.passcode).length < LIMITS.passcodeMin)
+        throw badRequest(`the passcode needs at least ${LIMITS.passcodeMin} characters`)
+      return links.create(ownerOf(signer), link)
+    },
+    { bodyBytesMax: FILE_BYTES_MAX, perMinute: 120 },
+  )
+  api.signed('healthLink_list', nothing, async (_, signer) => ({
+    links: await links.list(ownerOf(signer).account),
+  }))
+  api.signed('healthLink_revoke', byId, async ({ id }, signer) => {
+    await links.revoke(ownerOf(signer).account, id)
+    return {}
+  })
+}

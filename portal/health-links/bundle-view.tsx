@@ -1,0 +1,86 @@
+/** A Bundle as its summary and its own text. The patient's preview and the doctor's viewer share it. */
+import type { JSX } from 'preact'
+import { useMemo } from 'preact/hooks'
+import { bundleEntries, codesOf, conceptWords, dateWords, listOf, objectOf } from 'stele/summary'
+import { summarize, textOf, textsAt, typeWords, type Json, type ReadOptions } from 'stele/summary'
+import { narrativeText } from '../chart/narrative.ts'
+import { PatientHeading } from '../chart/patient-heading.tsx'
+import { SummaryView } from '../chart/summary-view.tsx'
+import { text } from '../text/link-viewer.ts'
+import { joinWords } from '../ui/format.ts'
+import { Card, Note } from '../ui/page.tsx'
+import './health-links.css'
+
+const ALERTS = '104605-1'
+/** The sections whose entries the summary shows. */
+const SUMMARIZED = /^(?:48765-2|10160-0|11450-4|30954-2|8716-3)$/
+const SHOWN =
+  /^(?:Composition|Patient|Practitioner\w*|Organization|Device|AllergyIntolerance|Condition|Medication\w*|Observation|DiagnosticReport)$/
+const DEPTH_MAX = 8
+
+const sectionsOf = (parent: Json, depth = 0): Json[] =>
+  listOf(depth < DEPTH_MAX ? parent['section'] : [])
+    .map(objectOf)
+    .flatMap((each) => [each, ...sectionsOf(each, depth + 1)])
+
+function read(bundle: Json, options: ReadOptions) {
+  const entries = bundleEntries(bundle, text.source)
+  const summary = summarize(entries, options)
+  const composition =
+    entries.find(({ json }) => json?.['resourceType'] === 'Composition')?.json ?? {}
+  const sections = sectionsOf(composition).map((each) => {
+    const [code = ''] = codesOf(each['code'])
+    return {
+      code,
+      title: textOf(each['title']) || conceptWords(each['code']) || text.section,
+      words: narrativeText(textsAt(each, 'text.div').join('')),
+      isRepeated: SUMMARIZED.test(code) && Boolean(listOf(each['entry'])[0] ?? each['emptyReason']),
+    }
+  })
+  const alerts = sections
+    .flatMap(({ code, words }) => (code === ALERTS ? words.split('\n') : []))
+    .filter((line) => line && !summary.conflicts.some((each) => each.text === line))
+  const types = new Set(textsAt(entries, 'json.resourceType').filter((type) => !SHOWN.test(type)))
+  return {
+    summary,
+    alerts,
+    sections: sections.filter(({ code, words }) => words && code !== ALERTS),
+    others: [...types].map(typeWords),
+    date: textOf(composition['date']) || textOf(bundle['timestamp']),
+  }
+}
+
+export function BundleView({
+  bundle,
+  options,
+}: {
+  readonly bundle: Json
+  readonly options: ReadOptions
+}): JSX.Element {
+  const { summary, alerts, sections, others, date } = useMemo(() => read(bundle, options), [bundle])
+  return (
+    <div class="stack bundle">
+      <PatientHeading summary={summary} />
+      {date && <p>{text.made(dateWords(date))}</p>}
+      {alerts.length > 0 && (
+        <Note tone="warning">
+          <p class="written">{alerts.join('\n')}</p>
+        </Note>
+      )}
+      <SummaryView summary={summary} />
+      {sections.length > 0 && (
+        <div class={sections.every(({ isRepeated }) => isRepeated) ? 'no-print' : undefined}>
+          <Card title={text.written}>
+            {sections.map(({ title, words, isRepeated }, at) => (
+              <details key={at} open={!isRepeated}>
+                <summary>{title}</summary>
+                <p class="written">{words}</p>
+              </details>
+            ))}
+          </Card>
+        </div>
+      )}
+      {others.length > 0 && <Note>{text.others(joinWords(others))}</Note>}
+    </div>
+  )
+}

@@ -1,0 +1,52 @@
+/** The patient's summary with and without her sensitive records. */
+import { ordinaryResources } from 'stele/portal'
+import { ipsOfChart, loadUnits, summarizeChart } from 'stele/summary'
+import type { IpsOptions, Json, Summary } from 'stele/summary'
+import type { Network } from '../app/network.ts'
+import type { Session } from '../app/session.ts'
+import type { ShownChart } from '../chart/gaps.tsx'
+import { withPlaceNames } from '../chart/sources.ts'
+import { ownChart } from '../records/own-chart.ts'
+import { text } from '../text/health-links.ts'
+
+export interface Content {
+  readonly chart: ShownChart
+  /** The lines that are missing or different without the sensitive records. */
+  readonly sensitive: readonly string[]
+  readonly options: IpsOptions
+  bundleOf(withSensitive: boolean): Json
+}
+
+const linesOf = ({
+  allergies,
+  medicines,
+  notes,
+  problems,
+  results,
+  conflicts,
+}: Summary): string[] =>
+  [allergies, medicines, notes, problems, results, conflicts].flat().map((line) => line.text)
+
+export async function loadContent(network: Network, session: Session): Promise<Content> {
+  const [chart, convert] = await Promise.all([ownChart(network, session), loadUnits()])
+  const all = withPlaceNames(network, chart.resources)
+  const open = new Set(
+    await ordinaryResources(
+      session.patientAccounts.map(({ client }) => client),
+      all,
+    ),
+  )
+  // Of a Patient, only the heading is passed on, and a summary is useless without it.
+  const ordinary = all.filter(
+    (each) => open.has(each) || each.descriptor.resourceType === 'Patient',
+  )
+  const cautions = chart.missing.length + chart.failed.length > 0 ? [text.incomplete] : []
+  const options = { nowMs: Date.now(), convert, cautions }
+  const kept = new Set(linesOf(summarizeChart(ordinary, options)))
+  return {
+    chart,
+    options,
+    sensitive: linesOf(summarizeChart(all, options)).filter((line) => !kept.has(line)),
+    bundleOf: (withSensitive) => ipsOfChart(withSensitive ? all : ordinary, options),
+  }
+}

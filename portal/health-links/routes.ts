@@ -1,0 +1,6 @@
+/** The summary for a doctor outside the network. Sharing leads to it. */
+import { isPatient, type Route } from '../app/router.ts'
+
+export const routes: readonly Route[] = [
+  { path: '/sharing/summary', isFor: isPatient, load: () => import('./give.tsx') },
+]

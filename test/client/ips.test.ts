@@ -1,0 +1,84 @@
+// A chart as an International Patient Summary. test/outside/validator.interop.ts gives it to HAPI.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import t from 'tap'
+import { bundleEntries, ipsOf, summarize } from '../../client/summary/index.ts'
+import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+import { CHART } from './ips-chart.ts'
+
+const options = { nowMs: Date.UTC(2025, 5, 15) }
+const CURRENT = ['allergies', 'medicines', 'problems']
+
+/** The lines of the chart, and those of its IPS. */
+function linesOf(entries, lists) {
+  const bundle = JSON.parse(JSON.stringify(ipsOf(entries, options)))
+  const summaries = [entries, bundleEntries(bundle, 'file')].map((each) => summarize(each, options))
+  return summaries.map((one) => lists.map((list) => [one[list]].flat().map(({ text }) => text)))
+}
+
+t.test('it holds the summary and nothing else', async (t) => {
+  const [ours, theirs] = linesOf(CHART, [...CURRENT, 'patient', 'results', 'notes', 'conflicts'])
+  t.strictSame(
+    ours.map(({ length }) => length),
+    [1, 1, 1, 1, 2, 1, 1],
+  )
+  t.strictSame(theirs, ours)
+  const { entry } = ipsOf(CHART, { ...options, cautions: ['South did not answer.'] })
+  const text = JSON.stringify(entry)
+  t.notMatch(text, 'SECRET')
+  t.strictSame(
+    [...new Set(text.match(/(?<="reference":")[^"]+/g))].sort(),
+    entry
+      .slice(1)
+      .map(({ fullUrl }) => fullUrl)
+      .sort(),
+    'every reference resolves, and every entry has an id of its own and is cited',
+  )
+  const [alerts, allergies] = entry[0].resource.section
+  t.match(alerts.text.div, /South did not answer.*Records disagree/)
+  t.match(allergies.text.div, '&lt;b&gt;Latex&lt;/b&gt; &amp; nuts')
+})
+
+t.test('an empty section says that nothing is available, and denies nothing', async (t) => {
+  const [, ...sections] = ipsOf([], options).entry[0].resource.section
+  const reasons = sections.map(({ emptyReason }) => emptyReason.coding[0].code)
+  t.strictSame(reasons, Array(3).fill('unavailable'))
+})
+
+t.test('any chart keeps its current lists', async (t) => {
+  const one = fc.constantFrom
+  const record = fc.record({
+    resourceType: one(
+      'AllergyIntolerance',
+      'Condition',
+      'MedicationRequest',
+      'MedicationStatement',
+    ),
+    source: one('North', 'South'),
+    text: one('Alpha', 'Beta', 'Gamma', 'None known'),
+    code: one(undefined, '11', '22'),
+    status: one('active', 'active', 'stopped', 'on-hold', 'completed', 'entered-in-error'),
+    recordedDate: one(undefined, '2020', '2024-03-04', '2025-01-01'),
+    dosage: one(undefined, [{ text: '1 mg' }], [{ text: '2 mg' }]),
+  })
+  const keeps = (list) => {
+    const entries = list.map(({ source, text, code, ...json }, at) => {
+      const key = json.resourceType.startsWith('Med') ? 'medicationCodeableConcept' : 'code'
+      const concept = { text, coding: code && [{ system: 'http://snomed.info/sct', code }] }
+      return { source, record: `r${at}`, json: { ...json, [key]: concept } }
+    })
+    const [ours, theirs] = linesOf(entries, CURRENT).map((lists) => lists.flat().sort().join('\n'))
+    if (ours !== theirs) throw new Error(`${ours}\nbecame\n${theirs}`)
+  }
+  const property = fc.property(fc.array(record, { maxLength: 20, size: 'max' }), keeps)
+  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 300, includeErrorInReport: true }))
+})
+
+const folder = corpusPath('ips')
+t.test('published summaries keep theirs', { skip: !folder && CORPUS_ABSENT }, async (t) => {
+  for (const name of readdirSync(folder).filter((each) => each.endsWith('.json'))) {
+    const entries = bundleEntries(JSON.parse(readFileSync(join(folder, name), 'utf8').trim()), name)
+    t.strictSame(...linesOf(entries, [...CURRENT, 'results']), name)
+  }
+})
