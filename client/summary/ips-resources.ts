@@ -5,6 +5,7 @@ import { firstOfEach } from './lines.ts'
 import { containedIn, type Entry, type Links } from './links.ts'
 import type { PatientLine } from './types.ts'
 import { nameWords } from './values.ts'
+import { text } from './words.ts'
 
 export const SOURCE = 'urn:stele:source:'
 
@@ -52,7 +53,7 @@ export function ipsPatient(line: PatientLine, people: readonly unknown[]): Json 
   return {
     resourceType: 'Patient',
     identifier: cleaned(firstOfEach(ids, (id) => `${textAt(id, 'system')}|${textAt(id, 'value')}`)),
-    name: [(name && cleaned(written)) || { text: name || 'Name not recorded' }],
+    name: [(name && cleaned(written)) || { text: name || text.summary.nobody }],
     gender: /^(?:male|female|other)$/.test(sex) ? sex : 'unknown',
     ...(birthDate ? { birthDate } : { _birthDate: UNKNOWN }),
     ...(deathDate

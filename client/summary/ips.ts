@@ -12,6 +12,7 @@ import { standingOf } from './standing.ts'
 import { isSummarized, summarize, withContained } from './summarize.ts'
 import type { Source, Summary } from './types.ts'
 import { instantOf } from './values.ts'
+import { text as chartWords } from './words.ts'
 import { inEnglish } from './words.ts'
 
 export interface IpsOptions extends ReadOptions {
@@ -20,16 +21,12 @@ export interface IpsOptions extends ReadOptions {
 }
 
 const SECTIONS = [
-  ['allergies', '48765-2', 'Allergies and intolerances'],
-  ['medicines', '10160-0', 'Medicines'],
-  ['conditions', '11450-4', 'Problems'],
-  ['results', '30954-2', 'Results'],
-  ['vitals', '8716-3', 'Vital signs'],
+  ['allergies', '48765-2'],
+  ['medicines', '10160-0'],
+  ['conditions', '11450-4'],
+  ['results', '30954-2'],
+  ['vitals', '8716-3'],
 ] as const
-const TITLE = 'International Patient Summary'
-// These two are the same whether or not anything was withheld.
-const CAUTION = 'Compiled by software, and not reviewed by a clinician. It may be incomplete.'
-const EMPTY = 'No information is available here. This does not mean that there are none.'
 const UNAVAILABLE = {
   coding: [
     { system: 'http://terminology.hl7.org/CodeSystem/list-empty-reason', code: 'unavailable' },
@@ -79,7 +76,7 @@ function evidenceOf(summary: Summary, readings: readonly Reading[], nowMs: numbe
 
 /** A document Bundle with new ids, in which every reference resolves. It takes what `summarize` takes. */
 export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
-  const summary = summarize(records, options)
+  const [summary, words] = [summarize(records, options), chartWords.ips]
   const entries = records
     .filter(isSummarized)
     .sort((a, b) => compare(a.source, b.source) || compare(a.record, b.record))
@@ -103,25 +100,32 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
   const chosen = readings.filter((each) => each.kind !== 'other' && evidence.has(each))
   const references = chosen.map((each) => add(ipsResource(each, { links, patient, add })))
   const { allergies, medicines, problems, results, notes, conflicts } = summary
-  const sections = SECTIONS.flatMap(([kind, code, title]): Json[] => {
+  const sections = SECTIONS.flatMap(([kind, code]): Json[] => {
     const facts = [...allergies, ...medicines, ...problems, ...results, ...notes]
     const lines = facts.filter((each) => each.kind === kind).map(({ text }) => text)
     const cited = references.filter((_, at) => chosen[at]!.kind === kind)
-    const section = { title, code: loinc(code), text: narrative(lines[0] ? lines : [EMPTY]) }
+    const section = {
+      title: words[kind],
+      code: loinc(code),
+      text: narrative(lines[0] ? lines : [words.empty]),
+    }
     if (cited.length > 0) return [{ ...section, entry: cited }]
     return kind === 'results' || kind === 'vitals' ? [] : [{ ...section, emptyReason: UNAVAILABLE }]
   })
-  const alerts = [...(options.cautions ?? []), ...conflicts.map(({ text }) => text), CAUTION]
+  const alerts = [...(options.cautions ?? []), ...conflicts.map(({ text }) => text), words.caution]
   add({
     resourceType: 'Composition',
-    text: narrative([TITLE, summary.patient.text]),
+    text: narrative([words.title, summary.patient.text]),
     status: 'final',
     type: loinc('60591-5'),
     subject: patient,
     date,
     author: [add({ resourceType: 'Device', deviceName: [{ name: 'Stele', type: 'model-name' }] })],
-    title: TITLE,
-    section: [{ title: 'Alerts', code: loinc('104605-1'), text: narrative(alerts) }, ...sections],
+    title: words.title,
+    section: [
+      { title: words.alerts, code: loinc('104605-1'), text: narrative(alerts) },
+      ...sections,
+    ],
   })
   return {
     resourceType: 'Bundle',

@@ -144,6 +144,18 @@ export const text = {
     noDose: 'no dose recorded',
     none: 'no dosage recorded',
   },
+  ips: {
+    title: 'International Patient Summary',
+    alerts: 'Alerts',
+    allergies: 'Allergies and intolerances',
+    medicines: 'Medicines',
+    conditions: 'Problems',
+    results: 'Results',
+    vitals: 'Vital signs',
+    // These two are the same whether or not anything was withheld.
+    caution: 'Compiled by software, and not reviewed by a clinician. It may be incomplete.',
+    empty: 'No information is available here. This does not mean that there are none.',
+  },
   summary: {
     nobody: 'No personal details',
     age: (n: number, unit: 'day' | 'month' | 'year'): string => some(String(n), unit),

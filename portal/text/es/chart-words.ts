@@ -175,6 +175,17 @@ export const text: typeof en.text = {
     noDose: 'no se anotó la dosis',
     none: 'no se anotó cómo usarlo',
   },
+  ips: {
+    title: 'Resumen internacional del paciente',
+    alerts: 'Alertas',
+    allergies: 'Alergias e intolerancias',
+    medicines: 'Medicamentos',
+    conditions: 'Problemas de salud',
+    results: 'Resultados',
+    vitals: 'Signos vitales',
+    caution: 'Lo preparó un programa y no lo revisó ningún profesional. Puede estar incompleto.',
+    empty: 'Aquí no hay información disponible. Eso no significa que no haya nada.',
+  },
   summary: {
     nobody: 'Sin datos personales',
     age: (n, unit) => some(String(n), { day: 'día', month: 'mes', year: 'año' }[unit]),
