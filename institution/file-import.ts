@@ -4,6 +4,7 @@ import type { EntryInput } from '../client/packs/plan-packs.ts'
 import type { CustodianDoorClient } from '../custodian/socket-client.ts'
 import type { Coding } from '../interop/fhir/codings.ts'
 import { idInChart } from '../primitives/calls/pack-labels.ts'
+import type { TagMeaning } from '../privacy/tags.ts'
 import { appendEntries, changeChart } from './chart-writes.ts'
 import { requireCollectable } from './collection.ts'
 import type { StoredRecord } from './record-import.ts'
@@ -16,6 +17,8 @@ import type { PackParts } from './stored-chart.ts'
 export interface FileInput extends Pick<EntryInput, 'class' | 'confidentiality'> {
   readonly resourceType: string
   readonly codes: readonly Coding[]
+  /** Undefined if the content was not labelled. */
+  readonly topics?: readonly TagMeaning[] | undefined
   /** A stream is read again if an attempt fails. */
   readonly content: EntryInput['content']
 }
@@ -23,12 +26,16 @@ export interface FileInput extends Pick<EntryInput, 'class' | 'confidentiality'>
 export async function importFile(
   parts: PackParts & { readonly door: Pick<CustodianDoorClient, 'backUp'> },
   { subject, tags, source }: RecordScope,
-  { resourceType, codes, ...rest }: FileInput,
+  { resourceType, codes, topics, ...rest }: FileInput,
 ): Promise<StoredRecord> {
-  const meanings = [...typeAndCodes(resourceType, codes), { kind: 'source', ...source } as const]
   const record = idInChart(subject, parts.client.random.bytes(16))
   // A file has no id, so this is the tag by which the patient can share it alone.
   const own = /[RV]/.test(rest.confidentiality) ? tags.padding(record).slice(0, 1) : []
+  const meanings = [
+    ...typeAndCodes(resourceType, codes),
+    { kind: 'source', ...source } as const,
+    ...(topics ?? []),
+  ]
   const entry: EntryInput = {
     ...rest,
     record,
@@ -38,7 +45,7 @@ export async function importFile(
     tags: [...meanings.map(taggerOf(tags)), ...own],
     descriptor: encodeDescriptor({ resourceType, codes, confidentiality: rest.confidentiality }),
   }
-  const kinds = ['type', 'code', 'source'] as const
+  const kinds = ['type', 'code', 'source', ...(topics ? (['topic'] as const) : [])] as const
   await requireCollectable(parts, subject, entry, kinds)
   // First, because a second run would store the file twice.
   await retry(parts.client, () => parts.door.backUp(subject))

@@ -29,9 +29,14 @@ if (!isBuilt()) {
     logLevel: 'error',
     resolve: { conditions: ['stele-source', ...defaultClientConditions] },
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
+    worker: {
+      format: 'es',
+      rolldownOptions: { treeshake: { moduleSideEffects: (id) => id.includes('/unpdf/') } },
+    },
     build: {
       outDir,
       emptyOutDir: false,
+      license: { fileName: 'licenses.txt' },
       target: 'es2022',
       // The content security policy allows no `data:` URL.
       assetsInlineLimit: 0,
@@ -55,6 +60,13 @@ if (!isBuilt()) {
       renameSync(join(outDir, page), join(outDir, `${page}.${language}`))
   }
   await build(options)
+  // Vite's list lacks what only a worker imports: PDF.js and its decoders.
+  const unpdf = join(root, 'node_modules/unpdf')
+  const notices = readdirSync(join(unpdf, 'dist/licenses')).map((name) => `dist/licenses/${name}`)
+  for (const name of ['LICENSE', ...notices.sort()]) {
+    const notice = `\n## unpdf: ${name}\n\n${readFileSync(join(unpdf, name), 'utf8')}`
+    writeFileSync(join(outDir, 'licenses.txt'), notice, { flag: 'a' })
+  }
   writeFileSync(join(outDir, STAMP), stamp)
   // Another process may have built the same sources meanwhile, and may be reading them.
   if (isBuilt()) rmSync(outDir, { recursive: true })

@@ -121,6 +121,7 @@ const HOMES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^(?:fastify|@fastify\/.*|prom-client)$/, ['rpc', 'gateway']],
   [/^(?:@medplum\/.*|ajv.*)$/, ['interop']],
   [/^saxes$/, ['interop', 'host']],
+  [/^unpdf(?:\/.*)?$/, ['interop', 'portal']],
   [/^aws4fetch$/, ['host']],
   [/^jose(?:\/.*)?$/, ['gateway', 'client']],
   [/^(?:preact|stele)(?:\/.*)?$/, ['portal']],
@@ -146,7 +147,7 @@ t.test('every package that is imported stands in package.json, production code i
   const wrong = outside.filter(({ from, specifier, typeOnly }) => {
     const name = names(specifier)
     // The portal ships as a bundle, so its libraries are needed only to build it.
-    if (from.room === 'portal') return name !== 'stele' && !(name in manifest.devDependencies)
+    if (from.room === 'portal') return name !== 'stele' && !(name in manifest.devDependencies || (name === 'unpdf' && name in manifest.dependencies))
     const allowed = name in manifest.dependencies || ((from.room === 'bench' || typeOnly) && (name in manifest.devDependencies || `@types/${name}` in manifest.devDependencies))
     return !allowed
   })

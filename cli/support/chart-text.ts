@@ -8,6 +8,7 @@ import { isCited, Links, type Entry } from '../../client/summary/links.ts'
 import type { Fact, Result, Summary } from '../../client/summary/types.ts'
 import { dateWords } from '../../client/summary/values.ts'
 import { groupBy } from '../../primitives/group-by.ts'
+import { documentText, isBinary } from './note-text.ts'
 import { bad, dim, plain, table } from './output.ts'
 
 type Cell = 'title' | 'value'
@@ -27,9 +28,14 @@ export function cell(text: string | undefined): string {
 /** A chart may be larger than memory, so its resources are parsed one at a time. */
 export function linksOf(resources: Iterable<ChartResource>): Links<Entry> {
   function* entries(): Generator<Entry> {
-    for (const each of resources) yield entryOf(each)
+    for (const each of resources) {
+      const entry = entryOf(each)
+      // A Binary is large, so it is parsed again when a note cites it.
+      const get = (): unknown => entryOf(each).json
+      yield isBinary(entry) ? Object.defineProperty(entry, 'json', { get }) : entry
+    }
   }
-  return new Links(entries(), isCited)
+  return new Links(entries(), (each) => isCited(each) || isBinary(each))
 }
 
 /** What a resource is about, and its state and result. Statuses stay in FHIR's codes. */
@@ -43,7 +49,8 @@ export function summaryOf(one: ChartResource, links = linksOf([])): Record<Cell,
     return { title, value: bytes ? `file of ${counted(bytes.length, 'byte')}` : '' }
   const states = flags.map((flag) => (flag.isStatus ? flag.code : flag.words))
   if (statusOf(json['clinicalStatus']) === 'resolved') states.unshift('resolved')
-  return { title, value: joined([...distinct(states), reading.value], ', ') }
+  const note = documentText({ ...reading, json }, links)
+  return { title, value: joined([...distinct(states), reading.value, note], ', ') }
 }
 
 /** The `resources` of `--json`. */

@@ -6,6 +6,7 @@ export type { Entry } from './links.ts'
 export type { Convert } from './quantities.ts'
 export type { Allergy, Conflict, Fact, Line, Medicine, Result, Source, Summary } from './types.ts'
 
+export * from '../documents/index.ts'
 export { interpretationWords, statusWords, type Flag, type ReadOptions } from './flags.ts'
 export { isDeviceData, itemsOf, keyOf, referenceWords, typeWords } from './items.ts'
 export type { Item, Kind } from './items.ts'

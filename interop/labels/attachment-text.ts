@@ -1,4 +1,5 @@
 /** Decodes the bytes of an attachment into text, or finds that they are not text. */
+import { isPdf, readPdf } from './pdf-text.ts'
 
 /** Their content is compressed, encoded or a picture, even where the first bytes look like text. */
 const BINARY_TYPES =
@@ -14,6 +15,14 @@ export interface DecodedText {
 }
 
 export function decodeBase64(data: string, contentType: string): DecodedText {
+  if (isPdf(Buffer.from(data.slice(0, 400), 'base64'))) {
+    const bytes = Buffer.from(data, 'base64')
+    const pdf = readPdf(bytes)
+    // Text that only quotes the start of a PDF is still searched.
+    return pdf.text || BINARY_TYPES.test(contentType) || bytes.includes('endobj')
+      ? pdf
+      : { ...decodeBytes(bytes, contentType), complete: false }
+  }
   if (BINARY_TYPES.test(contentType)) return { text: '', complete: false }
   // Some senders put the text itself where base64 belongs.
   if (/[^\w+/=\s-]|=\s*[^=\s]/.test(data)) return { text: data, complete: false }

@@ -3,22 +3,30 @@ import { chartWords, codesOf, conceptOrCode, humanize } from 'stele/summary'
 import { interpretationWords, isObject, joined, listOf, lookUp } from 'stele/summary'
 import { objectOf, referenceWords, resultWords, statusWords, textOf } from 'stele/summary'
 import { textsAt, typeWords, valueWords, type Item } from 'stele/summary'
-import type { Json } from 'stele/summary'
+import {
+  isAttachment,
+  narrativeOf,
+  type AttachedFile,
+  type Json,
+  type NotePart,
+} from 'stele/summary'
 import { text } from '../text/chart.ts'
-import { attachmentOf, fileOf, type AttachedFile } from './files.ts'
-import { narrativeText } from './narrative.ts'
+import { text as documentText } from '../text/documents.ts'
+import { filesOf } from './files.ts'
 
 export interface Detail {
   readonly label: string
   readonly words: string
   /** The record that it refers to. */
   readonly target?: Item | undefined
+  /** The narrative of a section. */
+  readonly note?: readonly NotePart[]
   readonly parts?: readonly Detail[]
 }
 
 export interface Details {
   readonly facts: readonly Detail[]
-  readonly narrative: string
+  readonly narrative: readonly NotePart[]
   readonly files: readonly AttachedFile[]
   /** Codes, identifiers and addresses, which only a professional needs. */
   readonly codes: readonly Detail[]
@@ -45,11 +53,7 @@ const isReference = (json: Json): boolean =>
   (('display' in json || isObject(json['identifier'])) &&
     Object.keys(json).every((key) => REFERENCE.test(key)))
 
-const isAttachment = (key: string, json: Json): boolean =>
-  'contentType' in json || /(?:^a|A)ttachment$|^(?:presentedForm|photo)$/.test(key)
-
 class Reader {
-  readonly files: AttachedFile[] = []
   readonly codes: Detail[] = []
   isCut = false
   readonly #item: Item
@@ -75,16 +79,14 @@ class Reader {
     if (Array.isArray(value)) return value.flatMap((each) => this.#field(key, each, depth + 1))
     if (!isObject(value)) return line(this.#primitive(key, value, label))
     if (/^(?:modifierE|e)xtension$/.test(key)) return this.#extension(key, value, depth)
-    if (typeof value['div'] === 'string') return line(narrativeText(value['div']))
+    if (typeof value['div'] === 'string')
+      return [{ label, words: '', note: narrativeOf(value['div'], documentText.added) }]
     if (/(?:^i|I)dentifier$/.test(key)) {
       const words = joined([textOf(value['value']), textOf(value['system'])], ' · ')
       this.codes.push({ label: conceptOrCode(value['type']) || label, words })
       return []
     }
-    if (isAttachment(key, value)) {
-      this.files.push(attachmentOf(value))
-      return []
-    }
+    if (isAttachment(key, value)) return []
     if (isReference(value)) {
       const target = this.#item.resolve(value)
       const words = target?.title ?? referenceWords(this.#item, value)
@@ -148,15 +150,17 @@ class Reader {
 }
 
 export function detailsOf(item: Item): Details {
-  const { json, resource, title } = item
-  const none = { facts: [], narrative: '', codes: [], isCut: false }
-  if (json === undefined) return { ...none, files: resource.bytes ? [fileOf(resource.bytes)] : [] }
-  if (json['resourceType'] === 'Binary') return { ...none, files: [attachmentOf(json)] }
+  const [{ json, title }, files] = [item, filesOf(item)]
+  if (json === undefined || json['resourceType'] === 'Binary')
+    return { facts: [], narrative: [], files, codes: [], isCut: false }
   const { text: written, ...rest } = json
   const reader = new Reader(item)
   const facts = reader
     .fields(rest, 0)
     .filter(({ label, words }) => label !== text.fields.code || words !== title)
-  const narrative = narrativeText(textOf(objectOf(written)['div']) || textOf(written))
-  return { facts, narrative, files: reader.files, codes: reader.codes, isCut: reader.isCut }
+  const narrative = narrativeOf(
+    textOf(objectOf(written)['div']) || textOf(written),
+    documentText.added,
+  )
+  return { facts, narrative, files, codes: reader.codes, isCut: reader.isCut }
 }

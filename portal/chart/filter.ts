@@ -1,5 +1,6 @@
 /** Narrows the records that are loaded. Nothing here asks the network. */
 import { foldedWords, textsAt, type Item, type Kind } from 'stele/summary'
+import { wordsInside } from '../documents/search.ts'
 import { text } from '../text/chart.ts'
 
 export interface Filter {
@@ -50,6 +51,8 @@ export function applyFilter(items: readonly Item[], filter: Filter): Item[] {
       (filter.kind === undefined || item.kind === filter.kind) &&
       (filter.member === undefined || item.resource.source.member === filter.member) &&
       isWithin(item.date, filter) &&
-      words.every((word) => searchableText(item).includes(word)),
+      words.every(
+        (word) => searchableText(item).includes(word) || wordsInside(item).includes(word),
+      ),
   )
 }

@@ -1,13 +1,12 @@
-/** Everything that one record says, as text. */
+/** Everything that one record says. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
-import { dateWords, numberWords, type Item, type Trend } from 'stele/summary'
+import { dateWords, type Item, type Trend } from 'stele/summary'
+import { FileCard } from '../documents/file-card.tsx'
+import { NoteView } from '../documents/note-view.tsx'
 import { text } from '../text/chart.ts'
-import { Button } from '../ui/button.tsx'
-import { download } from '../ui/download.ts'
 import { Card, Note } from '../ui/page.tsx'
 import { detailsOf, type Detail } from './details.ts'
-import type { AttachedFile } from './files.ts'
 import { Flags } from './flags.tsx'
 import { OverTime } from './over-time.tsx'
 
@@ -29,14 +28,21 @@ export function RecordView(
     ...(writer === undefined ? [] : [{ label: text.writer, words: writer }]),
     { label: text.date, words: dateWords(item.date) || text.noDate },
   ]
+  const cards = files.map((file, at) => <FileCard key={`${item.key} ${at}`} file={file} />)
   return (
     <>
       {negation && <Note tone="danger">{text.doesNotApply(negation.words)}</Note>}
+      {item.kind === 'documents' && (
+        <>
+          <Flags item={item} />
+          {cards}
+        </>
+      )}
       <Card>
         {item.value && item.json?.['resourceType'] === 'Observation' && (
           <p class="record-result written">{item.value}</p>
         )}
-        <Flags item={item} />
+        {item.kind !== 'documents' && <Flags item={item} />}
         <DetailList details={[...origin, ...facts]} onOpen={onOpen} />
         {isCut && <Note tone="warning">{text.cutShort}</Note>}
         {codes.length > 0 && (
@@ -47,14 +53,12 @@ export function RecordView(
         )}
       </Card>
       <OverTime trends={trends.filter(({ items }) => items.includes(item))} />
-      {narrative && (
+      {narrative.length > 0 && (
         <Card title={text.summary}>
-          <LongText words={narrative} />
+          <NoteView note={narrative} />
         </Card>
       )}
-      {files.map((file, at) => (
-        <FileCard key={at} file={file} />
-      ))}
+      {item.kind !== 'documents' && cards}
     </>
   )
 }
@@ -63,8 +67,8 @@ function DetailList(props: Opens & { readonly details: readonly Detail[] }): JSX
   const { details, onOpen } = props
   return (
     <dl class="facts record-facts">
-      {details.map(({ label, words, target, parts = [] }, at) => (
-        <div key={at} class={parts.length > 0 ? 'record-parts' : undefined}>
+      {details.map(({ label, words, target, note, parts = [] }, at) => (
+        <div key={at} class={note || parts.length > 0 ? 'record-parts' : undefined}>
           <dt>{label}</dt>
           <dd>
             {target ? (
@@ -74,6 +78,7 @@ function DetailList(props: Opens & { readonly details: readonly Detail[] }): JSX
             ) : (
               <LongText words={words} />
             )}
+            {note && <NoteView note={note} />}
             {target && target.kind !== 'other' && <Linked item={target} />}
             {parts.length > 0 && <DetailList details={parts} onOpen={onOpen} />}
           </dd>
@@ -99,26 +104,5 @@ function LongText({ words }: { readonly words: string }): JSX.Element {
       <p class="written">{words.slice(0, CHARACTERS_MAX)}</p>
       {words.length > CHARACTERS_MAX && <Note tone="warning">{text.cutShort}</Note>}
     </>
-  )
-}
-
-function FileCard({ file }: { readonly file: AttachedFile }): JSX.Element {
-  const { title, name, bytes, problem } = file
-  const size = bytes && text.fileSize(numberWords(Math.ceil(bytes.length / 1000)))
-  return (
-    <Card title={title} lead={size}>
-      {file.text === undefined ? (
-        <p class="muted">{problem ?? text.fileNotShown}</p>
-      ) : (
-        <LongText words={file.text} />
-      )}
-      {bytes && (
-        <div class="actions">
-          <Button icon="download" onClick={() => download(name, bytes)}>
-            {text.downloadFile}
-          </Button>
-        </div>
-      )}
-    </Card>
   )
 }

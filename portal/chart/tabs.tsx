@@ -3,12 +3,14 @@ import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { chartBundle } from 'stele'
 import type { Item, Kind, Line } from 'stele/summary'
+import { useNoteSearch } from '../documents/search.ts'
 import { text as chartText } from '../text/chart.ts'
 import { text } from '../text/summary.ts'
 import { Button } from '../ui/button.tsx'
 import { download } from '../ui/download.ts'
 import { Card, Note } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
+import { withoutCitedFiles } from './files.ts'
 import { applyFilter, type Filter } from './filter.ts'
 import { Filters, KINDS } from './filters.tsx'
 import type { ShownChart } from './gaps.tsx'
@@ -110,7 +112,7 @@ function Tab(props: Props): JSX.Element {
       </>
     )
   }
-  const items = all.filter(({ kind }) => kind === tab)
+  const items = withoutCitedFiles(all).filter(({ kind }) => kind === tab)
   if (items.length === 0) return nothing(tab === 'visits' ? text.noVisits : text.noDocuments)
   const paging = pagingOf(props, tab)
   if (tab === 'visits') return <Visits {...{ items, all, onOpen, ...paging }} />
@@ -119,10 +121,12 @@ function Tab(props: Props): JSX.Element {
 
 function AllRecords(props: Props): JSX.Element {
   const { chart, reading, view, onView, onOpen } = props
-  const [items, { filter }] = [reading.items(), view]
-  const matching = useMemo(() => applyFilter(items, filter), [items, filter])
+  const [all, { filter }] = [reading.items(), view]
+  const items = useMemo(() => withoutCitedFiles(all), [all])
+  const search = useNoteSearch(items, filter.words.trim() !== '')
+  const matching = useMemo(() => applyFilter(items, filter), [items, filter, search])
   const byKind = Map.groupBy(matching, ({ kind }) => kind)
-  const unlisted = chart.resources.length - items.length
+  const unlisted = chart.resources.length - all.length
   return (
     <>
       <Filters
@@ -130,6 +134,7 @@ function AllRecords(props: Props): JSX.Element {
         matching={matching.length}
         onChange={(next) => onView({ ...view, filter: next })}
       />
+      {search.notice && <Note>{search.notice}</Note>}
       {matching.length === 0 && nothing(chartText.noMatch)}
       {KINDS.filter((kind) => byKind.has(kind)).map((kind) => (
         <KindCard

@@ -14,9 +14,7 @@ const hooks = registerHooks({
   resolve: (name, context, next) => next(name === 'stele/summary' ? source : name, context),
 })
 const { detailsOf } = await import('../../portal/chart/details.ts')
-const { attachmentOf, fileOf } = await import('../../portal/chart/files.ts')
 const { applyFilter, NO_FILTER } = await import('../../portal/chart/filter.ts')
-const { narrativeText } = await import('../../portal/chart/narrative.ts')
 hooks.deregister()
 
 const utf8 = (text) => new TextEncoder().encode(text)
@@ -54,10 +52,9 @@ t.test('every Synthea resource reads as words', { skip: !synthea && CORPUS_ABSEN
     const items = itemsOf(entry.map(({ resource, fullUrl }) => stored(resource, { fullUrl })))
     for (const item of items) {
       const { title, value, kind, json } = item
-      const { facts, narrative, isCut } = detailsOf(item)
-      const shown = [title, value, narrative, ...lines(facts)]
-      // Synthea's narrative names its own web site.
-      faults.push(...shown.filter((line) => raw.test(line) && line !== narrative))
+      const { facts, isCut } = detailsOf(item)
+      const shown = [title, value, ...lines(facts)]
+      faults.push(...shown.filter((line) => raw.test(line)))
       if (isCut || facts.length === 0) faults.push(`${title} is not shown in full`)
       if (kind !== 'other' && (title === item.type || !item.date)) faults.push(`${title} is bare`)
       if (json.resourceType === 'Observation' && !value) faults.push(`${title} has no result`)
@@ -162,25 +159,6 @@ t.test('a chart has only results of one code and unit that hold', async (t) => {
   t.ok(found[0].isPartial, 'it says that a result is not drawn')
   const other = { referenceRange: [{ low: { value: 13 }, high: { value: 17 } }] }
   t.equal(trends(result('01', 1, { referenceRange }), result('02', 2, other))[0].range, undefined)
-})
-
-t.test('narratives and files become plain text', async (t) => {
-  t.equal(
-    narrativeText(
-      '<div><p>a &lt;b&gt; &#233;</p><table><tr><td>WBC</td><td>10<sup>3</sup></td></tr></table><del>no</del><script>x()</script></div>',
-    ),
-    'a <b> é\nWBC | 10^3\n<del>no</del><script>x()</script>',
-  )
-  const svg = attachmentOf({ contentType: 'image/svg+xml', data: btoa('<svg onload="x()"/>') })
-  t.match(svg, { text: '<svg onload="x()"/>', name: 'file.txt' })
-  t.equal(
-    attachmentOf({ contentType: 'text/plain; charset=iso-8859-1', data: btoa('\xe9') }).text,
-    'é',
-  )
-  t.match(attachmentOf({ data: '!' }).problem, 'damaged')
-  t.match(attachmentOf({ url: 'https://example.invalid/a' }).problem, 'somewhere else')
-  const pdf = fileOf(utf8('%PDF-1.7'))
-  t.strictSame([pdf.name, pdf.text], ['file.pdf', undefined])
 })
 
 t.test('filters', async (t) => {

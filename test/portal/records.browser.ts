@@ -66,15 +66,11 @@ async function checkHostile(t, page) {
   await tab(page, 'Documents')
   await button(page, NAME).first().click()
   await heading(page, NAME).waitFor()
-  const text = await shown(page)
-  for (const part of [
-    `Narrative ${SCRIPT}${IMAGE}`,
-    `Page ${IMAGE}`,
-    `Body ${SCRIPT}${IMAGE}`,
-    SVG,
-  ])
-    t.ok(text.includes(part), `shown as text: ${part.slice(0, 20)}`)
-  t.equal(await page.locator('main').locator('script, img, iframe, object, [onload]').count(), 0)
+  for (const words of ['Narrative [picture]', `Page ${IMAGE}`, 'Body [picture]'])
+    await page.getByText(words, { exact: true }).waitFor()
+  await page.waitForFunction(() => document.querySelector('.picture img')?.naturalWidth)
+  const active = 'script, img:not([src^="blob:"]), iframe, object, [onload], [onerror]'
+  t.equal(await page.locator('main').locator(active).count(), 0)
   t.equal(await page.evaluate(() => window.ran), undefined)
   t.notMatch(`${page.url()} ${await page.title()}`, /Letter|Silva/)
 }

@@ -23,6 +23,7 @@ import { mustBeWritable } from '../../../host/files.ts'
 import { openInput } from '../../../host/large-input.ts'
 import { importOptions, withPlan } from '../../support/import-options.ts'
 import type { ImportOptions } from '../../support/import-options.ts'
+import { topicFacets } from '../../../interop/fhir/facets.ts'
 import { refuseCohortVcf } from '../../../interop/genomics/recognize.ts'
 import { requireCollectable } from '../../../institution/collection.ts'
 import { typeAndCodes } from '../../../institution/resource-entry.ts'
@@ -35,6 +36,7 @@ import { accessInput, askOptions } from '../access/access.ts'
 import type { AskOptions } from '../access/access.ts'
 import { registerCheck } from './check.ts'
 import { registerSummary } from './summary.ts'
+import { judgePdf } from './file-level.ts'
 import { registerErase } from './erase.ts'
 import { consentListOptions, listUnderConsent } from './list-chart.ts'
 import type { ConsentListOptions } from './list-chart.ts'
@@ -125,7 +127,7 @@ function once(value: string, earlier?: string): string {
 }
 
 /** Options of `put` that apply to only one kind of input. */
-const ONLY_FOR = { fhir: ['source', 'samePerson', 'unreadable', 'labelList'], file: ['type', 'code', 'class'] }
+const ONLY_FOR = { fhir: ['source', 'samePerson'], file: ['type', 'code', 'class'] }
 
 function warnOfIgnored(command: Command, other: keyof typeof ONLY_FOR): void {
   for (const option of command.options) {
@@ -153,7 +155,7 @@ async function put(options: PutOptions, command: Command): Promise<void> {
   }
 }
 
-async function putFile(desk: Institution, { subject, file, type, code = [], class: coarse, confidentiality = 'N', format, json }: PutOptions & { readonly subject: Uint8Array }, tags: TagDictionary): Promise<void> {
+async function putFile(desk: Institution, { subject, file, type, code = [], class: coarse, format, json, ...labelling }: PutOptions & { readonly subject: Uint8Array }, tags: TagDictionary): Promise<void> {
   if (type === '') throw new SteleError({ code: 'USAGE_INPUT', message: '--type is empty' })
   const codes = code.map((each) => {
     const at = each.lastIndexOf('|')
@@ -162,6 +164,12 @@ async function putFile(desk: Institution, { subject, file, type, code = [], clas
   })
   const { content, size } = await openInput(file!)
   await refuseCohortVcf(content instanceof Uint8Array ? [content] : content)
+  const verdict = await judgePdf({ content, size }, labelling)
+  const asked = labelling.confidentiality ?? 'N'
+  const confidentiality = verdict?.confidentiality ?? asked
+  const topics = verdict && topicFacets(verdict.sensitivities)
+  if (confidentiality !== asked) say(`the PDF is labelled ${confidentiality}; see docs/staff/labelling.md`)
+  if (!verdict && (labelling.unreadable ?? labelling.labelList)) say('warning: --unreadable and --label-list are ignored; they apply only to --fhir and to a PDF')
   const described = { resourceType: type, codes: codes.map(({ system, value }) => ({ system, code: value })) }
   const section: SectionInput = { plaintext: content, class: coarse, confidentiality, meanings: [{ kind: 'type', system: RESOURCE_TYPE_SYSTEM, value: type }, ...codes] }
   const descriptor = new TextEncoder().encode(JSON.stringify(described))
@@ -171,7 +179,7 @@ async function putFile(desk: Institution, { subject, file, type, code = [], clas
   if (size > bytesMax) throw new SteleError({ code: 'CLIENT_RECORD_INVALID', message: 'the file is larger than `stele record get` can read; split it', details: { bytes: size, bytesMax } })
   if (!isPacked) await requireCollectable(desk, subject, { ...section, tags: typeAndCodes(type, described.codes).map((meaning) => tags.tagOf(meaning)) }, ['type'])
   const { record, version, height } = isPacked
-    ? await importFile(desk, { subject, tags, source: SOURCE }, { ...described, content, class: coarse, confidentiality })
+    ? await importFile(desk, { subject, tags, source: SOURCE }, { ...described, content, class: coarse, confidentiality, topics })
     : await storeRecord({ client: desk.client, keyStore: desk.door }, { subject, tags, descriptor, sections: [section], custodians: [desk.member], provenance })
   if (json === true) printJson({ record: toHex(record), version, height })
   else print(toHex(record))

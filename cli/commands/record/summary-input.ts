@@ -17,6 +17,7 @@ import { applyUpdate } from '../../../interop/updates/apply.ts'
 import { keysOf } from '../../../interop/updates/keys.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
+import { isBinary, isDocument } from '../../support/note-text.ts'
 import { plain, say } from '../../support/output.ts'
 
 /** The bundle, message or document that a row came in. */
@@ -82,7 +83,9 @@ function newestOf(chosen: number[], decisions: Decisions, origins: Origin[]): En
     const source = textAt(json, 'meta.source').replace(/#.*/, '') || origin.source
     const isReplaced = textAt(json, 'link.type') === 'replaced-by'
     const record = id ? `${type}/${id}` : fullUrl
-    return [{ json, source, record, fullUrl, isReplaced, origin, row }].filter(isSummarized)
+    return [{ json, source, record, fullUrl, isReplaced, origin, row }].filter(
+      (each) => isSummarized(each) || isDocument(each) || isBinary(each),
+    )
   })
   // References cross files, as in a bulk export, except from a bundle whose ids another one uses.
   const accounts = new Map<Origin, string>()

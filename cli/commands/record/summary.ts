@@ -1,15 +1,20 @@
 /** `stele record summary`: the reconciled summary of files, without a node. */
 import type { Command } from 'commander'
 import { loadUnits, summarize } from '../../../client/summary/index.ts'
+import { read } from '../../../client/summary/items.ts'
+import { joined } from '../../../client/summary/json.ts'
+import { Links, type Entry } from '../../../client/summary/links.ts'
 import { DIFFERS } from '../../../client/summary/patient.ts'
-import { foldedWords } from '../../../client/summary/values.ts'
+import { dateWords, foldedWords } from '../../../client/summary/values.ts'
 import type { PlannedPatient } from '../../../interop/fhir/patients.ts'
 import { summaryPage } from '../../support/chart-text.ts'
-import { print, printJson, table } from '../../support/output.ts'
+import { documentText, isDocument } from '../../support/note-text.ts'
+import { plain, print, printJson, table } from '../../support/output.ts'
 import { usage } from '../../support/usage.ts'
 import { readEntries } from './summary-input.ts'
 
 const LISTED_MAX = 20
+const DOCUMENTS_MAX = 3
 const HELP = `
 Examples:
   stele record summary city.json lakeside.xml lab-results.hl7
@@ -28,8 +33,25 @@ export function registerSummary(record: Command): void {
     .action(async (paths: string[], { patient, json }: { patient?: string; json?: boolean }) => {
       const entries = await readEntries(paths, (all) => choose(all, patient))
       const summary = summarize(entries, { nowMs: Date.now(), convert: await loadUnits() })
-      if (json === true) printJson(summary)
-      else print(summaryPage(summary))
+      const documents = latestDocuments(entries)
+      if (json === true) return printJson({ ...summary, documents })
+      print(summaryPage(summary))
+      const lines = documents.map(({ text }) => plain(text))
+      if (lines[0]) print(['\nLatest documents', ...lines].join('\n  '))
+    })
+}
+
+function latestDocuments(entries: readonly Entry[]): { text: string }[] {
+  const links = new Links(entries)
+  return entries
+    .filter(isDocument)
+    .map((each) => read(each, links, { nowMs: Date.now() }))
+    .sort((a, b) => b.ms - a.ms || 0)
+    .slice(0, DOCUMENTS_MAX)
+    .map((each) => {
+      const { title, date, flags, source, record } = each
+      const heading = joined([title, dateWords(date), ...flags.map(({ words }) => words)], ', ')
+      return { text: joined([heading, documentText(each, links)], ': '), source, record }
     })
 }
 

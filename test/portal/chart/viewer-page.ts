@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { build } from 'esbuild'
 import { DESKTOP, startBrowser } from '../../helpers/browser.ts'
 
-const ENTRY = `
+export const ENTRY = `
 import './ui/theme.css'
 import './ui/layout.css'
 import './ui/controls.css'
@@ -51,7 +51,7 @@ export async function openViewer(t) {
     outdir: 'out',
     format: 'esm',
     conditions: ['stele-source'],
-    external: ['pdfjs-dist', 'unpdf', '*?url', '*?worker'],
+    external: ['*?worker&url'],
     jsx: 'automatic',
     jsxImportSource: 'preact',
     logLevel: 'error',

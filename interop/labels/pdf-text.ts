@@ -1,0 +1,82 @@
+/** Reads a PDF's text in a thread with limits on time and memory. The caller's thread waits. */
+import { createHash } from 'node:crypto'
+import { extname } from 'node:path'
+import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
+import { LRUCache } from 'lru-cache'
+import type { DecodedText } from './attachment-text.ts'
+
+export const PDF_BYTES_MAX = 32_000_000
+const LIMITS = { startMs: 30_000, readMs: 5000, growthBytes: 400_000_000, idleMs: 60_000 }
+const UNREAD: DecodedText = { text: '', complete: false }
+
+/** An import judges a resource more than once. */
+const recent = new LRUCache<string, DecodedText>({
+  maxSize: 4_000_000,
+  sizeCalculation: ({ text }) => text.length + 1000,
+})
+let thread: ReturnType<typeof start> | undefined
+/** When the last two files broke a limit. Two in a minute pause reading, or they could stall a server. */
+let overruns = [-Infinity, -Infinity]
+
+export const isPdf = (bytes: Uint8Array): boolean =>
+  /^[^<{]{0,200}%PDF-\d/.test(String.fromCharCode(...bytes.subarray(0, 206)))
+
+function start() {
+  const { port1: port, port2 } = new MessageChannel()
+  const signal = new Int32Array(new SharedArrayBuffer(4))
+  const worker = new Worker(
+    new URL(`./pdf-worker${extname(import.meta.filename)}`, import.meta.url),
+    {
+      execArgv: [],
+      env: {},
+      workerData: { port: port2, signal },
+      transferList: [port2],
+    },
+  )
+  // The message might quote the file.
+  worker.on('error', ({ name }: Error) => process.emitWarning(`the PDF reader failed: ${name}`))
+  worker.unref()
+  return { worker, port, signal, idle: setTimeout(stop, LIMITS.idleMs).unref() }
+}
+
+function stop(): void {
+  clearTimeout(thread?.idle)
+  void thread?.worker.terminate()
+  thread = undefined
+  recent.clear()
+}
+
+/** Watches the memory of the process, because a heap limit does not cover unpacked streams. */
+function receive(waitMs: number): unknown {
+  const { port, signal } = thread!
+  const [untilMs, bytesMax] = [
+    performance.now() + waitMs,
+    process.memoryUsage.rss() + LIMITS.growthBytes,
+  ]
+  for (;;) {
+    const seen = Atomics.load(signal, 0)
+    const received = receiveMessageOnPort(port)
+    if (received) return received.message
+    if (performance.now() > untilMs || process.memoryUsage.rss() > bytesMax) break
+    Atomics.wait(signal, 0, seen, 10)
+  }
+  overruns = [overruns[1]!, performance.now()]
+  return stop()
+}
+
+export function readPdf(bytes: Uint8Array): DecodedText {
+  if (bytes.length > PDF_BYTES_MAX || performance.now() - overruns[0]! < LIMITS.idleMs)
+    return UNREAD
+  const key = createHash('sha256').update(bytes).digest('base64')
+  if (recent.has(key)) return recent.get(key)!
+  if (thread === undefined) {
+    thread = start()
+    if (!receive(LIMITS.startMs)) return UNREAD
+  }
+  const copy = new Uint8Array(bytes)
+  thread.idle.refresh()
+  thread.port.postMessage(copy, [copy.buffer])
+  const result = (receive(LIMITS.readMs) as DecodedText | undefined) ?? UNREAD
+  recent.set(key, result)
+  return result
+}

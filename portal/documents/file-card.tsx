@@ -1,0 +1,42 @@
+/** A file, open in the page if its format allows. It can always be downloaded. */
+import type { JSX } from 'preact'
+import { useMemo } from 'preact/hooks'
+import { contentOf, noteText, numberWords, type AttachedFile } from 'stele/summary'
+import { text } from '../text/chart.ts'
+import { text as documentText } from '../text/documents.ts'
+import { Button } from '../ui/button.tsx'
+import { download } from '../ui/download.ts'
+import { Card } from '../ui/page.tsx'
+import { NoteView } from './note-view.tsx'
+import { blobOf, PdfPages, Picture, PICTURES } from './picture.tsx'
+
+export function FileCard({ file }: { readonly file: AttachedFile }): JSX.Element {
+  const [{ bytes, problem }, title] = [file, file.title || text.file]
+  const { format, note, body } = useMemo(() => contentOf(file, documentText.added), [file])
+  const blob = useMemo(() => bytes && PICTURES.test(format) && blobOf(bytes, format), [file])
+  const size = bytes && text.fileSize(numberWords(Math.ceil(bytes.length / 1000)))
+  // A downloaded SVG would run its scripts when opened.
+  const name = `file.${format === 'svg' ? 'txt' : format}`
+  function view(): JSX.Element {
+    if (!bytes)
+      return <p class="muted">{problem === 'damaged' ? text.fileDamaged : text.fileElsewhere}</p>
+    if (blob) return <Picture blob={blob} alt={noteText(note ?? [], documentText.added) || title} />
+    if (format === 'pdf') return <PdfPages bytes={bytes} />
+    return note ? <NoteView note={note} /> : <p class="muted">{text.fileNotShown}</p>
+  }
+  return (
+    <>
+      <Card title={title} lead={size}>
+        {view()}
+        {bytes && (
+          <div class="actions">
+            <Button icon="download" onClick={() => download(name, bytes)}>
+              {text.downloadFile}
+            </Button>
+          </div>
+        )}
+      </Card>
+      {body && <FileCard file={body} />}
+    </>
+  )
+}

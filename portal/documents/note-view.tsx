@@ -1,0 +1,56 @@
+/** Shows a note. Its markup is written anew from the tree, and then passes through DOMPurify. */
+import type { JSX } from 'preact'
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import { attachmentOf, contentOf, NOTE_ATTRIBUTES, NOTE_TAGS, type NotePart } from 'stele/summary'
+import { text as chartText } from '../text/chart.ts'
+import { text } from '../text/documents.ts'
+import { Loaded, useLoad } from '../ui/load.tsx'
+import { Note } from '../ui/page.tsx'
+import { blobOf, showIn } from './picture.tsx'
+import './documents.css'
+
+const CHARACTERS_MAX = 1_000_000
+
+async function elementsOf(note: readonly NotePart[]): Promise<{ nodes: Node; isCut: boolean }> {
+  const { default: purify } = await import('dompurify')
+  const sources: string[] = []
+  function write(part: NotePart): string {
+    if (typeof part === 'string')
+      return part.replace(/[&<>"]/g, (each) => `&#${each.charCodeAt(0)};`)
+    const [{ name, attributes }, inner] = [part, part.parts.map(write).join('')]
+    if (name === 'img')
+      return `<img alt="${inner}" data-at="${sources.push(attributes['src']!) - 1}">`
+    const pairs = Object.entries(attributes).map(([key, value]) => ` ${key}="${write(value)}"`)
+    return name === 'br' ? '<br>' : `<${name}${pairs.join('')}>${inner}</${name}>`
+  }
+  const html = note.map(write).join('')
+  const nodes = purify.sanitize(html.slice(0, CHARACTERS_MAX), {
+    ALLOWED_TAGS: NOTE_TAGS,
+    ALLOWED_ATTR: [...NOTE_ATTRIBUTES, 'alt'],
+    RETURN_DOM_FRAGMENT: true,
+  })
+  for (const image of nodes.querySelectorAll('img')) {
+    const file = attachmentOf({ url: sources[Number(image.dataset['at'])] })
+    if (file.bytes) showIn(image, blobOf(file.bytes, contentOf(file).format))
+  }
+  // Most screen readers pass over `del` in silence.
+  for (const { dataset } of nodes.querySelectorAll('del'))
+    Object.assign(dataset, { start: text.struckStart, end: text.struckEnd })
+  // A wide table scrolls, also by keyboard.
+  for (const table of nodes.querySelectorAll('table')) table.tabIndex = 0
+  return { nodes, isCut: html.length > CHARACTERS_MAX }
+}
+
+export function NoteView({ note }: { readonly note: readonly NotePart[] }): JSX.Element {
+  const holder = useRef<HTMLDivElement>(null)
+  const load = useLoad(() => elementsOf(note), [note])
+  useLayoutEffect(() => holder.current!.replaceChildren(load.value?.nodes ?? ''), [load.value])
+  return (
+    <>
+      <Loaded load={load}>
+        {({ isCut }) => isCut && <Note tone="warning">{chartText.cutShort}</Note>}
+      </Loaded>
+      <div class="document" dir="auto" ref={holder} />
+    </>
+  )
+}

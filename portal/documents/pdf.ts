@@ -1,0 +1,72 @@
+/** Reads the pages of PDFs in a worker, which is stopped if a page takes too long. */
+
+export interface PdfRequest {
+  /** Absent if the file is that of the last request. */
+  readonly bytes: Uint8Array | undefined
+  readonly number: number
+  readonly draws: boolean
+}
+
+export interface PdfPage {
+  readonly pages: number
+  readonly words: string
+  readonly isPartial: boolean
+  readonly picture?: Blob
+}
+
+type Answer = PdfPage | 'locked' | 'failed'
+type Policy = { createScriptURL(url: string): string }
+
+/** The first page includes the download of PDF.js. */
+const PAGE_MS_MAX = 45_000
+
+async function startWorker(): Promise<Worker> {
+  const { default: url } = await import('./pdf-worker.ts?worker&url')
+  const { trustedTypes } = self as {
+    trustedTypes?: { createPolicy(name: string, rules: Policy): unknown }
+  }
+  const policy = trustedTypes?.createPolicy('pdf', { createScriptURL: () => url }) as
+    Policy | undefined
+  return new Worker(policy?.createScriptURL(url) ?? url, { type: 'module' })
+}
+
+export class PdfReader {
+  #worker: Promise<Worker> | undefined
+  #open: Uint8Array | undefined
+  #turn: Promise<unknown> = Promise.resolve()
+  #isClosed = false
+
+  page(bytes: Uint8Array, number: number, draws = false): Promise<Answer> {
+    const ask = (): Promise<Answer> => this.#ask(bytes, number, draws)
+    return (this.#turn = this.#turn.then(ask, ask))
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#stop()
+  }
+
+  #stop(): void {
+    void this.#worker?.then((worker) => worker.terminate())
+    this.#worker = this.#open = undefined
+  }
+
+  async #ask(bytes: Uint8Array, number: number, draws: boolean): Promise<Answer> {
+    if (this.#isClosed) return 'failed'
+    const worker = await (this.#worker ??= startWorker())
+    const { port1, port2 } = new MessageChannel()
+    // A view would take along all the other records of its buffer.
+    worker.postMessage({ bytes: bytes === this.#open ? undefined : bytes.slice(), number, draws }, [
+      port2,
+    ])
+    this.#open = bytes
+    const answer = await new Promise<Answer | void>((resolve) => {
+      port1.onmessage = ({ data }) => resolve(data)
+      worker.onerror = () => resolve()
+      setTimeout(resolve, PAGE_MS_MAX)
+    })
+    port1.close()
+    if (!answer) this.#stop()
+    return answer ?? 'failed'
+  }
+}
