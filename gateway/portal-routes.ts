@@ -19,6 +19,8 @@ import { PortalApi } from './core/api.ts'
 import { serveClusterStatus } from './portal/cluster-status.ts'
 import { serveInvitations } from './portal/invitations.ts'
 import { serveImports } from './portal/imports.ts'
+import { serveDocuments } from './portal/documents.ts'
+import { serveReports } from './portal/reports.ts'
 import { serveMerges } from './portal/merges.ts'
 import { servePages } from './portal/pages.ts'
 import { servePatientDetails } from './portal/patient-details.ts'
@@ -46,6 +48,8 @@ const PARTS: readonly Part[] = [
   serveWalletCopies,
   //
   serveImports,
+  serveDocuments,
+  serveReports,
   serveFeed,
   serveMerges,
   servePatientDetails,

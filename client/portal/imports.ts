@@ -1,14 +1,8 @@
 /** Previews and imports a file through the institution's gateway, as an administrator or clerk. */
-import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { plainBytes } from '../../privacy/web-crypto.ts'
 import type { Client } from '../create-client.ts'
-import {
-  callPortalSigned,
-  postToPortal,
-  signedMethod,
-  type PortalAddress,
-} from '../gateway/call.ts'
+import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
+import { uploadSigned } from '../gateway/upload.ts'
 
 export const UPLOAD_BYTES_MAX: number = 64 * 1024 * 1024
 
@@ -86,22 +80,14 @@ export interface ImportStatus {
   readonly error?: { readonly code: string; readonly message: string; readonly retryable: boolean }
 }
 
-async function upload<T>(
+function upload<T>(
   client: Client,
   at: PortalAddress,
   method: string,
   { name, bytes }: Upload,
   more: object,
 ): Promise<T> {
-  const body = plainBytes(bytes)
-  const sha256 = toHex(new Uint8Array(await crypto.subtle.digest('SHA-256', body)))
-  const params = { name: name.toWellFormed(), size: bytes.length, sha256, ...more }
-  const headers = {
-    'content-type': 'application/octet-stream',
-    'stele-params': encodeURIComponent(JSON.stringify(params)),
-    ...client.signedHeaders(signedMethod(at.member, method), params),
-  }
-  return postToPortal(at, method, { headers, body })
+  return uploadSigned(client, at, method, bytes, { name: name.toWellFormed(), ...more })
 }
 
 /** Stores nothing, and the gateway does not keep the file. */

@@ -100,6 +100,8 @@ export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: Re
   if (json['criticality'] === 'high') add('high-risk', text.highRisk, 'danger')
   if (textsAt(json, 'meta.tag.code').includes('possible-duplicate'))
     add('possible-duplicate', text.duplicate)
+  if (type === 'DocumentReference' && textsAt(json, 'meta.tag.code').includes('PATRPT'))
+    add('from-patient', text.fromPatient)
   for (const part of [json, ...listOf(json['component']).map(objectOf)])
     flags.push(...resultFlags(part, part === json ? '' : conceptOrCode(part['code']), convert))
   if (flags.length < 2) return flags

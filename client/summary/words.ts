@@ -102,6 +102,7 @@ export const text = {
   starts: (day: string): string => `Starts ${day}`,
   expired: (day: string): string => `Prescription expired ${day}`,
   withdrawn: 'Its report was withdrawn',
+  fromPatient: 'From the patient',
   duplicate: 'Possible duplicate',
   about: (whom: string): string => `About ${whom || 'someone or something else'}`,
   above: 'Above the range',

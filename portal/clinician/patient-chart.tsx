@@ -8,6 +8,7 @@ import { ChartViewer } from '../chart/viewer.tsx'
 import { text } from '../text/clinician.ts'
 import { Choice } from '../ui/form.tsx'
 import { Note } from '../ui/page.tsx'
+import { AddNote, WithdrawOwn } from '../writing/chart-actions.tsx'
 import { personWords, placesOf, type Target } from './target.ts'
 
 export function PatientChart(props: {
@@ -71,7 +72,14 @@ export function PatientChart(props: {
       owner={given}
       chart={shown}
       notices={warnings}
-      {...{ back, actions }}
+      back={back}
+      actions={
+        <>
+          <AddNote resources={shown.resources} />
+          {actions}
+        </>
+      }
+      recordActions={(item) => <WithdrawOwn key={item.key} item={item} />}
     >
       {only && (
         <Choice

@@ -13,6 +13,7 @@ import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { joinWords } from '../ui/format.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Note, Page } from '../ui/page.tsx'
+import { ReportMistake } from '../writing/report.tsx'
 import { ConfirmErasure } from './confirm.tsx'
 import { forgetChart, forgetRecord, ownChart, useFirstPart } from './own-chart.ts'
 
@@ -66,9 +67,12 @@ export default function Records(): JSX.Element {
           </Button>
         }
         recordActions={(item) => (
-          <Button kind="danger" icon="trash" onClick={() => setDoomed(item)}>
-            {text.eraseRecord}
-          </Button>
+          <>
+            <ReportMistake key={item.key} item={item} />
+            <Button kind="danger" icon="trash" onClick={() => setDoomed(item)}>
+              {text.eraseRecord}
+            </Button>
+          </>
         )}
       >
         <ChangeStatus change={refreshing} pending={chartText.refreshing} />

@@ -125,6 +125,29 @@ async function* office(scene) {
   yield call('importStatus', { job })
 }
 
+async function* writing(scene) {
+  const call = gatewayOf(scene, 1)
+  const patient = toHex(scene.callers.patient.id)
+  yield call('document_patients', { text: MRN, birthDate: '1984-06-02' })
+  const add = ({ client, id, words }) => {
+    if (!id) return call.upload('document_add', {}, Buffer.from('{}\n')).send({})
+    const whose = words.includes('anyPatient')
+      ? { kind: 'own', patient: toHex(id) }
+      : { kind: 'scan', patient }
+    const document = { id: '1', title: 'Referral', files: [Buffer.from('Knee pain.')], ...whose }
+    return api.addDocument(client, scene.at(1), document)
+  }
+  yield { name: 'document_add', at: [1], send: add }
+  const { subject, record } = await add(scene.callers['doctor without consent'])
+  const [id, message] = [random(8), 'It was the other knee.']
+  const report = { id, subject, record, about: '', reason: 'incorrect', message, isPrivate: false }
+  yield call('report_send', report)
+  yield call('report_own', {}, { secret: [message, 'patient'] })
+  yield call('report_list')
+  yield call('report_answer', { id, patient, outcome: 'accepted', message: 'Thank you.' })
+  yield call('document_withdraw', { subject, record, reason: 'entered-in-error' })
+}
+
 async function* people(scene) {
   const call = gatewayOf(scene, 1)
   const once = { by: 'administrator' }
@@ -447,6 +470,7 @@ async function* feed(scene) {
 
 export const PORTAL_CASES = [
   office,
+  writing,
   people,
   patients,
   healthLinks,

@@ -1,0 +1,31 @@
+/** Adding documents, and reports of wrong records. The gateway decides who may do what. */
+import { isPatient, type Route } from '../app/router.ts'
+import { text } from '../text/writing-menu.ts'
+import { isOffice, readsReports, writesNotes } from './roles.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/upload',
+    isFor: isPatient,
+    menu: { label: text.addDocument, icon: 'upload', order: 64 },
+    load: () => import('./upload.tsx'),
+  },
+  {
+    path: '/corrections',
+    isFor: isPatient,
+    menu: { label: text.corrections, icon: 'inbox', order: 66 },
+    load: () => import('./own-reports.tsx'),
+  },
+  {
+    path: '/write',
+    isFor: (session) => writesNotes(session) || isOffice(session),
+    menu: { label: text.addDocument, icon: 'plus', order: 246 },
+    load: () => import('./write.tsx'),
+  },
+  {
+    path: '/reports',
+    isFor: readsReports,
+    menu: { label: text.corrections, icon: 'alert', order: 247 },
+    load: () => import('./received.tsx'),
+  },
+]

@@ -1,0 +1,153 @@
+// What an uploaded document may hold, a patient's limits, and the life of a report, without a network.
+import t from 'tap'
+import { DOCUMENT_LIMITS, REPORT_LIMITS } from '../../client/portal/writing-terms.ts'
+import { GatewayContext } from '../../gateway/core/context.ts'
+import { forbidden } from '../../gateway/core/refusal.ts'
+import {
+  contentTypeOf,
+  documentReference,
+  readDocument,
+} from '../../gateway/portal/document-content.ts'
+import { DocumentLimits } from '../../gateway/portal/document-limits.ts'
+import { withUploadPlan } from '../../gateway/portal/import-plan.ts'
+import { ReportStore } from '../../gateway/portal/reports-store.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+
+// Each change syncs the disk, which is slow on a busy machine.
+t.setTimeout(0)
+const SLOW = { timeout: 600_000 }
+const NOW_MS = Date.UTC(2030, 0, 1)
+const SCAN = { id: '1', patient: 'a'.repeat(64), kind: 'scan', title: 'Knee', sizes: [2, 3] }
+const read = (changes, rest = 'a\nbcd') =>
+  readDocument(Buffer.from(`${JSON.stringify({ ...SCAN, ...changes })}\n${rest}`), NOW_MS)
+
+function setUp(t) {
+  const clock = { ms: NOW_MS }
+  const config = { dataDir: t.testdir(), file: (path) => path, labelLists: [] }
+  const parts = {
+    institution: { client: { nowMs: () => clock.ms } },
+    masterKey: new Uint8Array(32),
+  }
+  return { clock, start: () => new GatewayContext(config, parts) }
+}
+
+t.test('the bytes tell the type of a file', async (t) => {
+  const typeOf = (text) => contentTypeOf(Buffer.from(text, 'latin1'))
+  for (const [start, type] of [
+    ['\r\n%PDF-1.4\n\0', 'application/pdf'],
+    ['\0\0\0\x18ftypheic', 'image/heic'],
+    ['II*\0', 'image/tiff'],
+    ['{\\rtf1 a}', 'application/rtf'],
+    ['BMI is 24\r\n\f', 'text/plain; charset=utf-8'],
+    ['25 \xb5g \x96 daily\x1a', 'text/plain; charset=windows-1252'],
+    ['\xff\xfea\0b\0', 'text/plain; charset=utf-16le'],
+    ['<5 mmol', 'text/plain; charset=utf-8'],
+    ['\xef\xbb\xbf<!DOCTYPE html>', 'text/html; charset=utf-8'],
+    ['<ClinicalDocument>', 'application/xml; charset=utf-8'],
+  ])
+    t.equal(typeOf(start), type)
+  for (const start of ['', ' \n', 'MZ\x90\0', 'PK\x03\x04', '\0\0\0\x18ftypmp42'])
+    t.throws(() => typeOf(start), { code: 'DOCUMENT_TYPE_REFUSED' })
+})
+
+t.test('a sender gives only a title, a date, text and files', async (t) => {
+  t.same(read().files.map(String), ['a\n', 'bcd'])
+  t.equal(read({ title: ' Left\n\u202eknee\x1b ' }).title, 'Left knee')
+  for (const changes of [
+    { author: 'Dr Rao' },
+    { title: '\0 ' },
+    { sizes: [2] },
+    { sizes: [2, 4] },
+    { text: 'A scan has none.' },
+    { date: '2030-01-03' },
+    { date: '2029-02-30' },
+    { kind: 'note', date: '2029-01-01' },
+  ])
+    t.throws(() => read(changes), { code: 'GATEWAY_BAD_REQUEST' }, JSON.stringify(changes))
+  t.throws(() => read({ kind: 'note', text: ' ', sizes: [] }, ''), /needs text or a file/)
+  t.throws(() => readDocument(Buffer.from('%PDF-'), NOW_MS), /one line of JSON/)
+})
+
+t.test('each kind is valid FHIR, and the labeller reads its title and files', SLOW, async (t) => {
+  const context = setUp(t).start()
+  const by = { writer: 'Dr Rao', writerAccount: 'b'.repeat(64) }
+  function judge(document) {
+    const bytes = Buffer.from(JSON.stringify(documentReference(document, by, NOW_MS)))
+    return withUploadPlan(context, { name: 'a.json', bytes }, async (plan) => [
+      ...plan.warnings,
+      ...plan.allResources().map(({ confidentiality }) => confidentiality),
+    ])
+  }
+  for (const changes of [
+    { kind: 'note' },
+    { kind: 'letter' },
+    { date: '2001-02-03' },
+    { kind: 'own' },
+  ])
+    t.same(await judge(read(changes)), ['N'])
+  t.same(await judge(read({ title: 'HIV clinic' })), ['V'])
+  t.same(await judge({ ...read(), files: [Buffer.from('\ufeffHIV positive', 'utf16le')] }), ['V'])
+})
+
+t.test("a patient's uploads are bounded for a year, across restarts", SLOW, async (t) => {
+  const { clock, start } = setUp(t)
+  let limits = new DocumentLimits(start())
+  const add = (id, task = async () => {}, patient = 'ana') =>
+    limits.counted(patient, id, DOCUMENT_LIMITS.patientBytesMax / 2, task)
+  await t.rejects(add('refused', () => Promise.reject(forbidden('no'))))
+  await t.rejects(add('unknown', () => Promise.reject(new Error('timed out'))))
+  const both = await Promise.allSettled([add('1'), add('2')])
+  t.same(
+    both.map(({ reason }) => reason?.code),
+    [undefined, 'DOCUMENT_LIMIT_REACHED'],
+  )
+  limits = new DocumentLimits(start())
+  await t.rejects(add('2'), { code: 'DOCUMENT_LIMIT_REACHED' })
+  await t.resolves(add('unknown'), 'a retry counts once')
+  await t.resolves(add('2', undefined, 'ben'))
+  clock.ms += 365 * DAY_MS
+  await t.resolves(add('2'))
+})
+
+t.test("slow uploads keep out no clinician's note", async (t) => {
+  const limits = new DocumentLimits(undefined)
+  const stalled = Promise.withResolvers()
+  const send = (kind, id, size = DOCUMENT_LIMITS.bytesMax) =>
+    limits.inMemory({ kind, account: Uint8Array.of(id) }, size, () => stalled.promise)
+  const running = [1, 1, 2, 3].flatMap((id) => [send('patient', id), send('clinician', 10 + id)])
+  running.push(send('clinician', 20, 500))
+  await t.rejects(send('patient', 4), { code: 'GATEWAY_RATE_LIMITED' })
+  await t.rejects(send('clinician', 11, 500), { code: 'GATEWAY_RATE_LIMITED' })
+  stalled.resolve()
+  await t.resolves(Promise.all(running))
+  await t.resolves(send('patient', 4))
+})
+
+t.test('a report follows its record, and has one answer', SLOW, async (t) => {
+  const { clock, start } = setUp(t)
+  const states = {}
+  const reports = new ReportStore(start(), async (_patient, { id }) => states[id] ?? 'normal')
+  const send = (id) => reports.add('ana', { id, isPrivate: false })
+  const seen = async (isOfficer) =>
+    (await reports.received(isOfficer)).items.map(({ id }) => id).join('')
+  const answer = (id, message) =>
+    reports.answer({ patient: 'ana', id, outcome: 'accepted', message }, false)
+  for (const id of 'aabcd') await send(id).then(() => clock.ms++)
+  await answer('a', 'Yes')
+  await t.resolves(answer('a', 'Yes'))
+  await send('a')
+  await t.rejects(answer('a', 'No'), { code: 'REPORT_ANSWERED' })
+  t.equal(await seen(false), 'bcda')
+
+  Object.assign(states, { b: 'sensitive', c: 'hidden', d: 'erased' })
+  t.same([await seen(false), await seen(true)], ['a', 'ba'])
+  await t.rejects(answer('b', 'Yes'), { code: 'GATEWAY_NOT_FOUND' })
+  clock.ms += (REPORT_LIMITS.keptDays + 1) * DAY_MS
+  await reports.sweep()
+  Object.assign(states, { c: 'normal', d: 'normal' })
+  t.equal(await seen(true), 'bc', 'an erasure that was undone loses no report')
+
+  for (let count = 2; count < REPORT_LIMITS.openMax; count++) await send(`${count}`)
+  await t.rejects(send('more'), { code: 'REPORT_LIMIT_REACHED' })
+  await t.resolves(send('b'))
+})
