@@ -13,7 +13,6 @@ import { isSummarized, summarize, withContained } from './summarize.ts'
 import type { Source, Summary } from './types.ts'
 import { instantOf } from './values.ts'
 import { text as chartWords } from './words.ts'
-import { inEnglish } from './words.ts'
 
 export interface IpsOptions extends ReadOptions {
   /** For the section Alerts, such as that a hospital's records could not be read. */
@@ -140,8 +139,7 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
 /** For the `resources` of a chart that was read. */
 export function ipsOfChart(resources: readonly ChartResource[], options: IpsOptions): Json {
   const entries = resources.flatMap((each) => [entryOf(each)].filter(isSummarized))
-  // Its titles and cautions are English, and so is the rest of its narrative.
-  return inEnglish(() => ipsOf(entries, options))
+  return ipsOf(entries, options)
 }
 
 /** The records of any Bundle, for `summarize`. Those of `ipsOf` keep their own sources. */

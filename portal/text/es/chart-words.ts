@@ -186,6 +186,18 @@ export const text: typeof en.text = {
     caution: 'Lo preparó un programa y no lo revisó ningún profesional. Puede estar incompleto.',
     empty: 'Aquí no hay información disponible. Eso no significa que no haya nada.',
   },
+  ips: {
+    title: 'Resumen Internacional del Paciente',
+    alerts: 'Alertas',
+    allergies: 'Alergias e intolerancias',
+    medicines: 'Medicamentos',
+    conditions: 'Problemas de salud',
+    results: 'Resultados',
+    vitals: 'Signos vitales',
+    caution:
+      'Lo elaboró un programa y no lo revisó un profesional de la salud. Puede estar incompleto.',
+    empty: 'Aquí no hay información disponible. Eso no permite descartar nada.',
+  },
   summary: {
     nobody: 'Sin datos personales',
     age: (n, unit) => some(String(n), { day: 'día', month: 'mes', year: 'año' }[unit]),

@@ -12,7 +12,7 @@ export const text: typeof en.text = {
   print: 'Imprimir',
   download: 'Guardar como archivo',
   copies:
-    'El archivo es un Resumen Internacional del Paciente (IPS), en inglés. Un papel o un archivo entregado no se puede retirar.',
+    'El archivo es un Resumen Internacional del Paciente (IPS). Si el médico no lee español, cambie antes el idioma en Cuenta. Un papel o un archivo entregado no se puede retirar.',
   incomplete: 'Algunos registros no se pudieron leer al crear este resumen.',
   printed: (day) => `Impreso por el paciente el ${day}. Puede estar incompleto.`,
   newLink: 'Crear un enlace',

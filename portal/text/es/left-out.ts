@@ -16,7 +16,7 @@ export const text: typeof en.text = {
   risk: 'Un médico que no sabe de una alergia o un medicamento podría darle algo que le haga daño. Al médico no se le avisa de que falta algo.',
   include: (counts) => `Incluir ${counts}`,
   opens:
-    'Marque lo que quiere incluir. Podrán leer esos registros completos, con las notas y las correcciones futuras. Eso puede revelar por qué recibe tratamiento. Sus otros registros delicados siguen cerrados, y los nuevos también.',
+    'Marque lo que quiere incluir. Podrán leer esos registros completos, con las notas y las correcciones futuras. Eso puede revelar por qué recibe tratamiento. No abre el resto del tema ni las recetas nuevas.',
   dated: (name, date) => `${name} (${date})`,
   alsoOpens: (names) => `Esto también abre: ${names}.`,
   obstacles: {
