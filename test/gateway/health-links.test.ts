@@ -151,7 +151,7 @@ t.test('links and openings are bounded, and no opening is pushed out', SLOW, asy
   const { open } = await make()
   const [link] = await lists.get('ana')
   const opening = { timeMs: 0, recipient: 'Dr Ito' }
-  await lists.put('ana', [{ ...link, openings: Array(99).fill(opening) }])
+  await lists.put('ana', [{ ...link, openings: Array.from({ length: 99 }, () => opening) }])
   await open()
   await t.rejects(open(), ENDED)
   async function createBeside(length, more) {
