@@ -4,6 +4,8 @@ import { dateWords } from '../summary/values.ts'
 import { allNamed, tag, tagsIn, wordsIn, type Tag } from './tree.ts'
 import type { DocumentWords } from './words.ts'
 
+const SOCIAL_SECURITY = '2.16.840.1.113883.4.1'
+
 export const tagsAt = (from: Tag, path: string): Tag[] =>
   path
     .split('.')
@@ -32,10 +34,11 @@ function sectionsOf(from: Tag): Tag[] {
 export function cdaPage(document: Tag, words: DocumentWords): Tag {
   const at = (path: string): Tag[] => tagsAt(document, path)
   const patient = 'recordtarget.patientrole'
+  const ids = at(`${patient}.id`).filter(({ attributes }) => attributes['root'] !== SOCIAL_SECURITY)
   const header = [
     [words.patient, at(`${patient}.patient.name`).map(nameWords)],
     [words.born, at(`${patient}.patient.birthtime`).map(timeWords)],
-    [words.number, at(`${patient}.id`).map(({ attributes }) => attributes['extension'] ?? '')],
+    [words.number, ids.map(({ attributes }) => attributes['extension'] ?? '')],
     [words.date, at('effectivetime').map(timeWords)],
     [words.visit, at('componentof.encompassingencounter.effectivetime').map(timeWords)],
     [words.author, at('author').flatMap(namesIn)],

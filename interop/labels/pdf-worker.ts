@@ -11,8 +11,10 @@ type Page = Awaited<ReturnType<Pdf['getPage']>>
 const LIMITS = { pages: 300, characters: 2_000_000, imagePixels: 2_000_000 }
 /** Logos may cover this share of a page, within this share of its height from the top or bottom. */
 const LOGO = { area: 0.05, margin: 0.17 }
-/** Counts of numbers in paths. Rules and boxes are short; handwriting and outlined letters are not. */
-const PATHS = { simple: 20, total: 400 }
+/** Rules and tables have no curved or slanted strokes. Handwriting and outlined letters have many. */
+const STROKES_MAX = 60
+/** The length of each step of a path, by its code: move, line, two kinds of curve, and close. */
+const STEP_LENGTHS = [3, 3, 7, 5, 1]
 const HARMLESS = /TT: |standardFontDataUrl|Indexing all|ICC|fake worker/
 const TEXT_ANNOTATIONS = /^(?:Link|Widget|Text|FreeText|Popup|Highlight|Underline|StrikeOut)$/
 const NAMES = new Map(Object.entries(OPS).map(([name, code]) => [code, name]))
@@ -29,6 +31,15 @@ const isGarbled = (text: string): boolean =>
   count(text, /(?![\s\uf0a7\uf0b7])[\p{Cc}\p{Co}\ufffd]/gu) > 2 ||
   count(text, /[aeiouy]/gi) < count(text, /[a-z]/gi) / 5 ||
   count(text, /[!"#$%&'+@]/g) > count(text, /\p{L}/gu) / 2
+
+function strokesIn(path: ArrayLike<number>): number {
+  let strokes = 0
+  for (let at = 0; at < path.length; at += STEP_LENGTHS[path[at]!]!) {
+    const isSlanted = path[at + 1] !== path[at - 2] && path[at + 2] !== path[at - 1]
+    if (path[at] === 2 || path[at] === 3 || (path[at] === 1 && isSlanted)) strokes++
+  }
+  return strokes
+}
 
 async function showsOnly(text: string, page: Page): Promise<boolean> {
   const { fnArray, argsArray } = await page.getOperatorList({ annotationMode: 0 })
@@ -48,8 +59,9 @@ async function showsOnly(text: string, page: Page): Promise<boolean> {
     else if (name === 'paintFormXObjectBegin' && args[0]) matrix = Util.transform(matrix, args[0])
     else if (name === 'showText') for (const glyph of args[0]) glyphs += glyph?.unicode ?? ''
     else if (name === 'constructPath') {
-      const length = args[1][0]?.length ?? 0
-      if (length > PATHS.simple && !isInMargin(args[2])) drawn += length
+      const strokes = strokesIn(args[1][0] ?? [])
+      // Four make a bullet or a rounded box.
+      if (strokes > 0 && strokes !== 4 && !isInMargin(args[2])) drawn += strokes
     } else if (/^paint(?:Inline)?Image/.test(name)) {
       if (!name.endsWith('XObject') || !isInMargin([0, 0, 1, 1])) return false
       logos += Math.abs(matrix[0]! * matrix[3]! - matrix[1]! * matrix[2]!) / (width * height)
@@ -58,7 +70,7 @@ async function showsOnly(text: string, page: Page): Promise<boolean> {
   if (text.trim() === '' && logos + drawn > 0) return false
   // The text leaves out what lies beyond the edge of a cropped page.
   const isAllRead = count(glyphs, /[a-z]/gi) <= count(text, /[a-z]/gi)
-  return isAllRead && logos <= LOGO.area && drawn <= PATHS.total && !isGarbled(glyphs)
+  return isAllRead && logos <= LOGO.area && drawn <= STROKES_MAX && !isGarbled(glyphs)
 }
 
 async function read(pdf: Pdf, texts: unknown[]): Promise<void> {

@@ -28,13 +28,18 @@ export function RecordView(
     ...(writer === undefined ? [] : [{ label: text.writer, words: writer }]),
     { label: text.date, words: dateWords(item.date) || text.noDate },
   ]
+  // A letter matters more than the fields that describe it.
+  const isLetter = item.kind === 'documents' && files.length > 0 && facts.length > 0
   const cards = files.map((file, at) => <FileCard key={`${item.key} ${at}`} file={file} />)
   return (
     <>
       {negation && <Note tone="danger">{text.doesNotApply(negation.words)}</Note>}
-      {item.kind === 'documents' && (
+      {isLetter && (
         <>
-          <Flags item={item} />
+          <Card>
+            <Flags item={item} />
+            <DetailList details={origin} onOpen={onOpen} />
+          </Card>
           {cards}
         </>
       )}
@@ -42,8 +47,8 @@ export function RecordView(
         {item.value && item.json?.['resourceType'] === 'Observation' && (
           <p class="record-result written">{item.value}</p>
         )}
-        {item.kind !== 'documents' && <Flags item={item} />}
-        <DetailList details={[...origin, ...facts]} onOpen={onOpen} />
+        {!isLetter && <Flags item={item} />}
+        <DetailList details={isLetter ? facts : [...origin, ...facts]} onOpen={onOpen} />
         {isCut && <Note tone="warning">{text.cutShort}</Note>}
         {codes.length > 0 && (
           <details>
@@ -58,7 +63,7 @@ export function RecordView(
           <NoteView note={narrative} />
         </Card>
       )}
-      {item.kind !== 'documents' && cards}
+      {!isLetter && cards}
     </>
   )
 }

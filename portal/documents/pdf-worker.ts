@@ -7,7 +7,8 @@ import type { PdfPage, PdfRequest } from './pdf.ts'
 const SIDE_PIXELS = 2200
 /** An A4 page at 600 dpi has 35 million. */
 const IMAGE_PIXELS_MAX = 80_000_000
-const HARMLESS = /fake worker|TT: |standardFontDataUrl|system font|Indexing all|ICC/
+/** The device's fonts stand in for the standard ones, which PDF.js calls Foxit. */
+const HARMLESS = /fake worker|TT: |standardFontDataUrl|Foxit|system font|Indexing all|ICC/
 
 /** All that PDF.js needs of a document. */
 const ownerDocument = {
@@ -25,7 +26,7 @@ let isPartial = false
 // A warning is the only sign that PDF.js has skipped something.
 Object.assign(console, { warn: (message: string) => (isPartial ||= !HARMLESS.test(message)) })
 // The decoders of CCITT, JBIG2 and JPEG 2000 come as modules, so nothing needs to be fetched.
-Object.assign(self, { window: self, fetch: () => Promise.reject(new Error('no requests')) })
+Object.assign(self, { window: self, fetch: (url: string) => Promise.reject(new Error(url)) })
 // Without this property, PDF.js computes masks itself instead of using filters.
 Reflect.deleteProperty(OffscreenCanvasRenderingContext2D.prototype, 'filter')
 registerImageDecoders()

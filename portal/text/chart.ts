@@ -63,7 +63,6 @@ export const text = {
   fileDamaged: 'This file is damaged, so we cannot show it.',
   fileNotShown: 'Download this file to open it.',
   cutShort: 'This is too long to show in full. Download the record to see the rest.',
-  picture: '[picture]',
   notLoaded: 'Not among these records',
   doesNotApply: (why: string): string => `Take care: this record is marked “${why}”.`,
   /** Codes that often come without words. */

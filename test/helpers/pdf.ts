@@ -18,7 +18,7 @@ export function pdfOf(
     '<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>',
     ...objects,
     ...pages.flatMap((content, at) => [
-      `<</Type/Page/Parent 2 0 R/MediaBox[0 0 595 842]/Contents ${numberOf(at) + 1} 0 R/Resources<</Font<</F1 3 0 R>>${resources}>>${page}>>`,
+      `<</Type/Page/Parent 2 0 R/MediaBox[0 0 595 842]/Contents ${numberOf(at) + 1} 0 R/Resources<</Font<</F1 3 0 R/F2<</Type/Font/Subtype/Type1/BaseFont/Symbol>>>>${resources}>>${page}>>`,
       stream(content, filter),
     ]),
   ]

@@ -20,6 +20,7 @@ t.test('the text decides, wherever it stands', async (t) => {
   t.equal(judge(pdfOf([KNEE, ''])), 'N')
   t.equal(judge(pdfOf([KNEE]), 'application/octet-stream'), 'N')
   t.equal(judge(pdfOf([`${picture(120, 50, 60, 760)}${KNEE}60 500 400 20 re S`])), 'N', 'a logo')
+  t.equal(judge(pdfOf([`${KNEE}${'60 500 400 20 re '.repeat(99)}S`])), 'N', 'a table')
   const closed = judge(Buffer.from('HIV positive'), 'text/plain')
   t.match(closed, 'HIV')
   for (const [name, pdf] of Object.entries({

@@ -35,7 +35,12 @@ t.test('documents', LONG, async (t) => {
         ),
         file(cda(`${table}<list><caption>Next</caption><item>Rest</item></list>`), 'text/xml'),
         { url: 'Binary/b' },
-        file(pdfOf([lines('Mitral valve'), lines('Aortic valve')])),
+        file(
+          pdfOf([
+            lines('Mitral valve'),
+            `${lines('Aortic valve')}BT /F2 14 Tf 60 600 Td (m) Tj ET`,
+          ]),
+        ),
       ),
       { resourceType: 'Binary', id: 'b', ...file('{\\rtf1 Give {\\strike aspirin} nothing}') },
     )
@@ -45,6 +50,7 @@ t.test('documents', LONG, async (t) => {
     t.strictSame(await page.locator('.document img').evaluate(darkHalves), [true, false])
     await press('Next page')
     await see(page, 'Aortic valve')
+    t.equal(await page.getByText('may be missing').count(), 0, 'a standard font is no gap')
     await press('Zoom in')
     await checkScreen(t, page, 'documents')
   })

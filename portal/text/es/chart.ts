@@ -63,7 +63,6 @@ export const text: typeof en.text = {
   fileDamaged: 'Este archivo está dañado y no podemos mostrarlo.',
   fileNotShown: 'Descargue este archivo para abrirlo.',
   cutShort: 'Es demasiado largo para mostrarlo entero. Descargue el registro para ver el resto.',
-  picture: '[imagen]',
   notLoaded: 'No está entre estos registros',
   doesNotApply: (why) => `Atención: este registro está marcado como “${why}”.`,
   codeWords: {
