@@ -1,4 +1,5 @@
 /** Bounds the uploads in memory, and what one patient adds in a year. */
+import { LRUCache } from 'lru-cache'
 import { DOCUMENT_LIMITS as LIMITS } from '../../client/portal/writing-terms.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { DAY_MS } from '../../primitives/time.ts'
@@ -13,6 +14,8 @@ const POOL_BYTES_MAX = 4 * LIMITS.bytesMax
 export const SMALL_BYTES = 1_000_000
 /** A retry can arrive before the gateway knows that the first connection is dead. */
 const PER_ACCOUNT_MAX = 2
+/** Retries and refusals use none of a patient's yearly limit, but the labeller reads each. */
+const TRIES_PER_HOUR = 30
 
 interface Counted {
   readonly id: string
@@ -26,6 +29,7 @@ const total = (list: readonly { readonly size: number }[]): number =>
 export class DocumentLimits {
   readonly #context: GatewayContext
   readonly #running = new Set<{ account: string; pool: string; size: number }>()
+  readonly #tries = new LRUCache<string, number>({ max: 10_000, ttl: 3_600_000, noUpdateTTL: true })
 
   constructor(context: GatewayContext) {
     this.#context = context
@@ -46,6 +50,10 @@ export class DocumentLimits {
 
   /** Counts first, so that a crash cannot store for free. A retry counts once, and a refusal not at all. */
   async counted<T>(patient: string, id: string, size: number, task: () => Promise<T>): Promise<T> {
+    const tries = (this.#tries.get(patient) ?? 0) + 1
+    if (tries > TRIES_PER_HOUR)
+      throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many uploads; try again in an hour')
+    this.#tries.set(patient, tries)
     const store = await this.#store()
     return store.exclusive(patient, async () => {
       const nowMs = this.#context.institution.client.nowMs()

@@ -105,6 +105,8 @@ t.test("a patient's uploads are bounded for a year, across restarts", SLOW, asyn
   await t.rejects(add('2'), { code: 'DOCUMENT_LIMIT_REACHED' })
   await t.resolves(add('unknown'), 'a retry counts once')
   await t.resolves(add('2', undefined, 'ben'))
+  for (let tries = 1; tries < 30; tries++) await add('2', undefined, 'ben')
+  await t.rejects(add('2', undefined, 'ben'), { code: 'GATEWAY_RATE_LIMITED' })
   clock.ms += 365 * DAY_MS
   await t.resolves(add('2'))
 })
