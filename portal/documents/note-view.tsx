@@ -17,11 +17,16 @@ async function elementsOf(note: readonly NotePart[]): Promise<{ nodes: Node; isC
   function write(part: NotePart): string {
     if (typeof part === 'string')
       return part.replace(/[&<>"]/g, (each) => `&#${each.charCodeAt(0)};`)
-    const [{ name, attributes }, inner] = [part, part.parts.map(write).join('')]
-    if (name === 'img')
-      return `<img alt="${inner}" data-at="${sources.push(attributes['src']!) - 1}">`
-    const pairs = Object.entries(attributes).map(([key, value]) => ` ${key}="${write(value)}"`)
-    return name === 'br' ? '<br>' : `<${name}${pairs.join('')}>${inner}</${name}>`
+    const { name, attributes, parts } = part
+    const source = attributes['src']
+    const kept = source
+      ? { alt: parts[0]!, 'data-at': String(sources.push(source) - 1) }
+      : attributes
+    const pairs = Object.entries<NotePart>(kept).map(([key, value]) => ` ${key}="${write(value)}"`)
+    const start = `<${name}${pairs.join('')}>`
+    return name === 'br' || name === 'img'
+      ? start
+      : `${start}${parts.map(write).join('')}</${name}>`
   }
   const html = note.map(write).join('')
   const nodes = purify.sanitize(html.slice(0, CHARACTERS_MAX), {

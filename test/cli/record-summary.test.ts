@@ -56,6 +56,27 @@ t.test('two hospitals give one summary, and two people do not', SLOW, async (t) 
   t.match((await run(north)).stdout, /^Ida Berg[^]*Allergies: unknown[^]*Digoxin/)
 })
 
+t.test('the latest documents come with their text', SLOW, async (t) => {
+  const resources = [
+    { resourceType: 'Patient', id: 'n' },
+    {
+      resourceType: 'Binary',
+      id: 'b',
+      contentType: 'text/html',
+      data: btoa('<s>5</s> 2 &micro;g'),
+    },
+    {
+      resourceType: 'DocumentReference',
+      status: 'current',
+      description: 'Plan',
+      subject: { reference: 'Patient/n' },
+      content: [{ attachment: { url: 'Binary/b' } }],
+    },
+  ]
+  writeFileSync(join(folder, 'note.ndjson'), resources.map((one) => JSON.stringify(one)).join('\n'))
+  t.match((await summary('note.ndjson')).documents, [{ text: 'Plan: [struck out: 5] 2 µg' }])
+})
+
 t.test('the newer version of a resource counts', SLOW, async (t) => {
   const version = (versionId, status) =>
     bundle(`${versionId}.json`, 'n', ['Ida'], 'Digoxin', { status, meta: { versionId } })

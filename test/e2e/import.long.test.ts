@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import t from 'tap'
 import { startImportScene } from '../helpers/import-scene.ts'
+import { lines as pdfLines, pdfOf } from '../helpers/pdf.ts'
 import { spawnStele } from '../helpers/stele.ts'
 
 t.setTimeout(290_000)
@@ -184,6 +185,14 @@ t.test('of two people imported into one account at once, one is refused', async 
   )
   t.same((await Promise.all(both)).map(({ code }) => code).sort(), [0, 1])
   t.equal((await scene.records(account)).length, 1)
+})
+
+t.test('a PDF that is stored as a file is labelled by its text', async (t) => {
+  const account = await scene.newPatient()
+  const file = write('letter.pdf', pdfOf([pdfLines('She is HIV positive and feels well.')]))
+  const stored = await scene.run('record', 'put', '--subject', account.id, '--file', file)
+  t.match(stored, { code: 0, stderr: /the PDF is labelled [RV]/ })
+  t.equal(await scene.read(account, stored.stdout.trim()), undefined)
 })
 
 t.test('no option is dropped without a word', async (t) => {
