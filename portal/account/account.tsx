@@ -15,7 +15,9 @@ import { Card, Note, Page } from '../ui/page.tsx'
 import { Empty, Problem } from '../ui/states.tsx'
 import { refresh } from './enter.ts'
 import { LinkedAccounts } from './linked-accounts.tsx'
+import { SignedIn, WasShutOut } from './signed-in.tsx'
 import { changeStored, removals } from './storage.ts'
+import { announceRemoval } from './upkeep.ts'
 import { currentVault, type Vault } from './vault.ts'
 import './account.css'
 
@@ -57,6 +59,8 @@ function Own({ vault }: { readonly vault: Vault }): JSX.Element {
   const isKept = useLoad(() => navigator.storage.persisted(), [])
   const [isRemoving, setRemoving] = useState(false)
   const { isCodeNew } = vault.keyring
+  const isShutOut =
+    hospitals.value?.length !== 0 && hospitals.value?.every(({ state }) => state === 'shutOut')
   const add = (
     <Button icon="plus" to="/join">
       {text.addHospital}
@@ -64,6 +68,7 @@ function Own({ vault }: { readonly vault: Vault }): JSX.Element {
   )
   return (
     <>
+      {isShutOut && <WasShutOut />}
       {isCodeNew && <Note tone="warning">{text.codeNotKept}</Note>}
       <Card title={text.hospitals} actions={add}>
         <Loaded load={hospitals}>
@@ -76,6 +81,7 @@ function Own({ vault }: { readonly vault: Vault }): JSX.Element {
                   <Row
                     key={at}
                     icon="hospital"
+                    tone={state === 'rotating' ? 'danger' : undefined}
                     title={portal.network.institution(member).name}
                     detail={text.states[state === 'ready' && !hasCopy ? 'noCopy' : state]}
                   >
@@ -89,6 +95,7 @@ function Own({ vault }: { readonly vault: Vault }): JSX.Element {
           }
         </Loaded>
       </Card>
+      {!isShutOut && <SignedIn keyring={vault.keyring} />}
       <Card title={text.signingIn}>
         <List>
           <Row
@@ -124,6 +131,7 @@ function Remove(props: { readonly isCodeNew: boolean; readonly onClose: () => vo
   const removing = useChange()
   const remove = (): Promise<boolean> =>
     removing.run(async () => {
+      await announceRemoval(network, currentVault()!)
       await changeStored(network.settings.chain, () => Promise.resolve(undefined))
       removals.postMessage(null)
       signOut()

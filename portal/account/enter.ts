@@ -1,16 +1,21 @@
 /** Starts the session of an unlocked wallet, and keeps the session in step with it. */
+import { walletInForce } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import type { Portal } from '../app/session.ts'
 import type { Hospital } from './upkeep.ts'
 import { setCurrentVault, type Vault } from './vault.ts'
 
-/** The accounts and tag keys that the session was started with. */
+/** The accounts, keys and tag keys that the session was started with. */
 let shown: string | undefined
 
 /** Starts the session again only if the wallet has gained or lost something. */
 export async function showVault({ signIn }: Portal, vault: Vault): Promise<void> {
-  const enrolled = vault.keyring.wallet.relations.filter(({ account }) => account !== undefined)
-  const now = enrolled.map(({ account, tagKey }) => `${account} ${tagKey !== undefined}`).join()
+  const enrolled = walletInForce(vault.keyring).relations.filter(
+    ({ account }) => account !== undefined,
+  )
+  const now = enrolled
+    .map(({ account, tagKey, laterSeeds = [] }) => [account, !tagKey, laterSeeds.length])
+    .join()
   if (now === shown) return
   setCurrentVault(vault)
   await signIn(vault.openWallet())
@@ -24,7 +29,13 @@ export async function refresh(portal: Portal, vault: Vault): Promise<Hospital[]>
 }
 
 export async function enter(portal: Portal, vault: Vault): Promise<void> {
-  const { wallet, isCodeNew } = vault.keyring
+  const { wallet, isCodeNew, rotating = {} } = vault.keyring
+  // The account's screen says where a lost device is not shut out yet.
+  if (
+    wallet.relations.some(({ account, seed }) => account && seed in rotating) &&
+    location.hash !== '#/join'
+  )
+    navigate('/account')
   // Without an account there is nothing to show until an interrupted joining is finished.
   if (wallet.relations.every(({ account }) => account === undefined)) await refresh(portal, vault)
   else {

@@ -7,7 +7,7 @@ import { text } from '../text/account-screens.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Field, Form } from '../ui/form.tsx'
-import { Card, Page } from '../ui/page.tsx'
+import { Card, Note, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { LockFirst, Restore } from './restore.tsx'
 
@@ -42,6 +42,7 @@ export default function Recover(): JSX.Element {
   )
   return (
     <Page title={text.recover} back="/">
+      {copy && <Note>{text.lostDevice}</Note>}
       {copy ? <Restore copy={copy} /> : session ? <LockFirst /> : form}
     </Page>
   )

@@ -1,7 +1,7 @@
 /** Shows a new recovery code until the person has kept it, and makes another on request. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { newRecoveryCode } from 'stele/portal'
+import { newRecoveryCode, type PortalInstitution } from 'stele/portal'
 import { navigate } from '../app/router.ts'
 import { usePortal } from '../app/session.ts'
 import { text } from '../text/account-screens.ts'
@@ -58,7 +58,9 @@ export default function RecoveryCode(): JSX.Element {
 function Code({ vault }: { readonly vault: Vault }): JSX.Element {
   const portal = usePortal()
   const stored = useLoad(async () => {
-    const hospitals = (await refresh(portal, vault)).filter(({ state }) => state === 'ready')
+    const hospitals = (await refresh(portal, vault)).filter(
+      ({ state }) => state === 'ready' || state === 'rotating',
+    )
     if (!hospitals.some(({ hasCopy }) => hasCopy))
       throw hospitals[0]?.error ?? new UserError(text.noHospital)
     const where = (has: boolean) =>
@@ -75,36 +77,46 @@ function Code({ vault }: { readonly vault: Vault }): JSX.Element {
     })
   return (
     <Loaded load={stored}>
-      {({ code, at, notAt }) => {
-        const use = text.useCodeAt(joinWords(at.map(({ name, portal: url }) => `${name} (${url})`)))
-        const file = [text.codeFileTitle, code, use, text.codeWarning].join('\n\n')
-        return (
-          <>
-            <Card>
-              <p class="recovery-code" translate={false}>
-                {code}
-              </p>
-              <p>{use}</p>
-              <div class="actions">
-                <Button icon="print" onClick={() => print()}>
-                  {text.print}
-                </Button>
-                <Button icon="download" onClick={() => download(text.codeFile, `${file}\n`)}>
-                  {text.save}
-                </Button>
-              </div>
-            </Card>
-            <Note tone="warning">{text.codeWarning}</Note>
-            {notAt.length > 0 && (
-              <Note>{text.codeNotAt(joinWords(notAt.map(({ name }) => name)))}</Note>
-            )}
-            <Button kind="primary" busy={keeping.isPending} onClick={keep}>
-              {text.codeKept}
-            </Button>
-            <ChangeStatus change={keeping} />
-          </>
-        )
-      }}
+      {({ code, at, notAt }) => (
+        <>
+          <CodeCard code={code} at={at} />
+          {notAt.length > 0 && (
+            <Note>{text.codeNotAt(joinWords(notAt.map(({ name }) => name)))}</Note>
+          )}
+          <Button kind="primary" busy={keeping.isPending} onClick={keep}>
+            {text.codeKept}
+          </Button>
+          <ChangeStatus change={keeping} />
+        </>
+      )}
     </Loaded>
+  )
+}
+
+export function CodeCard(props: {
+  readonly code: string
+  readonly at: readonly PortalInstitution[]
+}): JSX.Element {
+  const { code, at } = props
+  const use = text.useCodeAt(joinWords(at.map(({ name, portal: url }) => `${name} (${url})`)))
+  const file = [text.codeFileTitle, code, use, text.codeWarning].join('\n\n')
+  return (
+    <>
+      <Card>
+        <p class="recovery-code" translate={false}>
+          {code}
+        </p>
+        <p>{use}</p>
+        <div class="actions">
+          <Button icon="print" onClick={() => print()}>
+            {text.print}
+          </Button>
+          <Button icon="download" onClick={() => download(text.codeFile, `${file}\n`)}>
+            {text.save}
+          </Button>
+        </div>
+      </Card>
+      <Note tone="warning">{text.codeWarning}</Note>
+    </>
   )
 }

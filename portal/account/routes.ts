@@ -18,6 +18,7 @@ export const routes: readonly Route[] = [
     load: () => import('./account.tsx'),
   },
   { path: '/account/device', isFor: hasVault, load: () => import('./add-device.tsx') },
+  { path: '/account/shut-out', isFor: hasVault, load: () => import('./shut-out.tsx') },
   { path: '/account/lock', isFor: hasVault, load: () => import('./change-lock.tsx') },
   { path: '/account/code', isFor: hasVault, load: () => import('./recovery-code.tsx') },
 ]

@@ -1,7 +1,7 @@
 /** The unlocked wallet of this browser. Every change reads the stored one again, and merges. */
 import { exportWallet, importWallet } from 'stele'
-import { lockBox, mergeWallets, openBox } from 'stele/portal'
-import type { InvitationSecret, Invitee, WalletCopy } from 'stele/portal'
+import { lockBox, mergeWallets, openBox, walletInForce } from 'stele/portal'
+import type { InvitationSecret, Invitee, SignedInDevice, WalletCopy } from 'stele/portal'
 import type { OpenWallet } from '../app/session.ts'
 import { text } from '../text/account.ts'
 import { UserError } from '../ui/states.tsx'
@@ -18,6 +18,8 @@ export interface Keyring extends WalletCopy {
   readonly joinings: readonly Joining[]
   /** The person has not yet confirmed that they have kept the recovery code. */
   readonly isCodeNew: boolean
+  /** This browser's entry in `devices`. */
+  readonly device?: SignedInDevice
 }
 
 /** Adds a passkey or a passphrase that opens `key`. */
@@ -82,7 +84,7 @@ export class Vault {
 
   /** A wallet to work with. Its `save` stores only what has changed in it. */
   openWallet(): OpenWallet {
-    const wallet = importWallet(this.#keyring.wallet)
+    const wallet = importWallet(walletInForce(this.#keyring))
     let base = exportWallet(wallet)
     const save = async (): Promise<void> => {
       const mine = exportWallet(wallet)
