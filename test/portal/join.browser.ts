@@ -31,6 +31,7 @@ import {
 } from '../helpers/portal-join.ts'
 import { press, unlockWithPasskey } from '../helpers/portal-join.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { shutOutSteps } from './chart/shut-out-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -317,6 +318,8 @@ t.test('a patient joins, adds a hospital and a device, and recovers', LONG, asyn
   await see(fresh, 'You join by invitation')
   await Promise.all([phone, laptop, fresh].map((page) => page.context().close()))
 })
+
+t.test('a patient shuts out a lost device', LONG, (t) => shutOutSteps(t, net, openDevice))
 
 t.test('staff join, and are locked out when idle', LONG, async (t) => {
   const invitee = {
