@@ -176,17 +176,6 @@ export const text: typeof en.text = {
     none: 'no se anotó cómo usarlo',
   },
   ips: {
-    title: 'Resumen internacional del paciente',
-    alerts: 'Alertas',
-    allergies: 'Alergias e intolerancias',
-    medicines: 'Medicamentos',
-    conditions: 'Problemas de salud',
-    results: 'Resultados',
-    vitals: 'Signos vitales',
-    caution: 'Lo preparó un programa y no lo revisó ningún profesional. Puede estar incompleto.',
-    empty: 'Aquí no hay información disponible. Eso no significa que no haya nada.',
-  },
-  ips: {
     title: 'Resumen Internacional del Paciente',
     alerts: 'Alertas',
     allergies: 'Alergias e intolerancias',
