@@ -74,7 +74,7 @@ function medicineParts(reading: Reading, shown: Json, { links, add }: Target): J
   const drug = links.target(reading, json['medicationReference'])
   const named = drug && { code: { text: title }, ...shownOf(drug) }
   const parts = listOf(json['supportingInformation'])
-    .flatMap((each) => containedIn(json, each) ?? [])
+    .map((each) => objectOf(containedIn(json, each)))
     .filter(({ ingredient }) => ingredient)
     .map((each, at) => ({ ...shownOf(each), id: `part-${at}` }))
   return {
