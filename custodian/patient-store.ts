@@ -35,7 +35,6 @@ import {
 import type { PatientFile, RememberedLabels } from './patient-file.ts'
 import {
   compareIdentities,
-  hasName,
   correctIdentity,
   identifying,
   IDENTITY_FIELDS,
@@ -51,6 +50,7 @@ import { joinedNumberLookup, withSplitNumbers } from './joined-numbers.ts'
 import type { PatientIdentity } from './patient-identity.ts'
 import { distinctAccounts, HOLDERS_MAX } from './patient-keys.ts'
 import { decisionKeys, identifierKeys, idKeys, indexKeys, termKeys } from './patient-keys.ts'
+import { PatientList } from './patient-list.ts'
 import {
   differences,
   holds,
@@ -110,6 +110,7 @@ export class PatientStore {
   readonly #files: EncryptedFiles
   readonly #index: EncryptedFiles
   readonly #joined: ReturnType<typeof joinedNumberLookup>
+  readonly #everyone: PatientList
   readonly #locks = new KeyedLock()
 
   constructor({ directory }: { readonly directory: string }, masterKey: Uint8Array) {
@@ -118,6 +119,7 @@ export class PatientStore {
       masterKey,
     )
     this.#joined = joinedNumberLookup(this.#files)
+    this.#everyone = new PatientList(this.#files)
     this.#index = new EncryptedFiles(
       { directory: join(directory, 'patient-index'), appended: true },
       masterKey,
@@ -199,31 +201,17 @@ export class PatientStore {
     return changed
   }
 
-  /**
-   * The first patients with this identifier value, name or account id prefix. That reads every
-   * patient file, whereas an identifier written as `system|value` is found in the index.
-   */
+  /** By identifier value, name or account id prefix, or in the index by `system|value`. */
   async search(wanted: string): Promise<PatientMatches> {
-    const matches: PatientMatches[number][] = []
-    const add = (account: Uint8Array, { names, birthDates }: PatientIdentity): number =>
-      matches.push({ account, name: names[0] ?? '', birthDate: birthDates[0] ?? '' })
-
     const [, system, value] = /^([^|]+)\|(.+)$/.exec(wanted) ?? []
-    if (system !== undefined && value !== undefined) {
-      const accounts = await this.find({ ...NO_IDENTITY, identifiers: [{ system, value }] })
-      for (const account of accounts) add(account, await this.identity(account))
-      return matches
-    }
-    const lower = wanted.toLowerCase()
-    for await (const { id, value: bytes } of this.#files.entries()) {
-      const { identity } = decodePatientFile(bytes)
-      const isMatch =
-        (lower.length >= 4 && toHex(id).startsWith(lower)) ||
-        identity.identifiers.some((each) => each.value.toLowerCase() === lower) ||
-        identity.names.some((name) => hasName(name, wanted))
-      if (isMatch && add(id, identity) === HOLDERS_MAX) break
-    }
-    return matches
+    if (system === undefined || value === undefined) return this.#everyone.search(wanted)
+    const accounts = await this.find({ ...NO_IDENTITY, identifiers: [{ system, value }] })
+    return Promise.all(
+      accounts.map(async (account) => {
+        const { names, birthDates } = await this.identity(account)
+        return { account, name: names[0] ?? '', birthDate: birthDates[0] ?? '' }
+      }),
+    )
   }
 
   /** Compares a claim with what is known and, as `mode` says, remembers it in the same step. */
@@ -297,6 +285,7 @@ export class PatientStore {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       wasDamaged = true
       await store.delete(account)
+      this.#everyone.forget(account)
     }
     await this.#file(account).catch(destroyIn(this.#files))
     await this.labels.read(account, () => undefined).catch(destroyIn(this.labels))
@@ -309,6 +298,7 @@ export class PatientStore {
     const stays = (holder: Uint8Array): boolean => !accounts.some((one) => equalBytes(one, holder))
     for (const account of accounts) {
       await this.#locks.run(toHex(account), () => this.#files.delete(account))
+      this.#everyone.forget(account)
       await this.labels.delete(account)
     }
     for await (const { id, value } of this.#index.entries(onDamaged)) {
@@ -374,6 +364,7 @@ export class PatientStore {
     const bytes = encodeIdentityFile(after.identity)
     if (equalBytes(bytes, encodeIdentityFile(before.identity))) return
     await this.#files.put(account, hasLabels(after) ? encodePatientFile(after) : bytes)
+    this.#everyone.noteChange(account)
   }
 
   /** For each key, the accounts whose files really have it. */

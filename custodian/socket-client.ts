@@ -34,6 +34,8 @@ const GENOMES_TIMEOUT_MS = 30_000
 const LABELS_TIMEOUT_MS = 120_000
 /** An update may wait for an election, and then for up to a hundred packs. */
 const UPDATE_TIMEOUT_MS = 300_000
+/** The first search by name after a start reads every patient's file. That goes on after a timeout. */
+const SEARCH_TIMEOUT_MS = 60_000
 const FACT_TIMEOUT_MS = 90_000
 const CATCH_UP_TIMEOUT_MS = 3_000
 /** Backups and searches wait on their connections, and must leave some for writes. */
@@ -131,7 +133,7 @@ export class CustodianDoorClient implements SectionKeyStore {
 
   /** The first patients with this identifier (`value` or `system|value`), name or account id prefix. */
   async searchPatients(text: string): Promise<PatientMatches> {
-    const answer = await this.#ask({ kind: 'searchPatients', value: { text } })
+    const answer = await this.#ask({ kind: 'searchPatients', value: { text } }, SEARCH_TIMEOUT_MS)
     invariant(answer.kind === 'patients', 'the response fits the request')
     return answer.value
   }
