@@ -5,6 +5,7 @@ import { FEATURES } from '../../primitives/calls/features.ts'
 import { startBrowser } from '../helpers/browser.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { linkSteps } from './chart/links-steps.ts'
+import { spanishSteps } from './chart/spanish-steps.ts'
 import { coinSteps } from './features/coin-steps.ts'
 import { writingRules } from './chart/writing-rules.ts'
 import { drugSteps } from './features/drugs-steps.ts'
@@ -19,6 +20,7 @@ const network = await startSampleNetwork(t)
 await switchOnFeatures(network.network.directory, FEATURES)
 const openDevice = await startBrowser(t)
 
+await t.test('the portal in Spanish', LONG, (t) => spanishSteps(t, network, openDevice))
 await t.test('a proof about a record', LONG, (t) => proofsSteps(t, network, openDevice))
 await t.test('coins', LONG, (t) => coinSteps(t, network, openDevice))
 await t.test('drug tracing', LONG, (t) => drugSteps(t, network, openDevice))
