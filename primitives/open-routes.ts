@@ -14,6 +14,7 @@ export const OPEN_ROUTES = {
   portal: [
     'GET /',
     'GET /icon.svg',
+    'GET /licenses.txt',
     'GET /manifest.webmanifest',
     'GET /service-worker.js',
     'GET /settings.json',

@@ -33,7 +33,7 @@ async function elementsOf(note: readonly NotePart[]): Promise<{ nodes: Node; isC
     ALLOWED_TAGS: NOTE_TAGS,
     ALLOWED_ATTR: [...NOTE_ATTRIBUTES, 'alt'],
     RETURN_DOM_FRAGMENT: true,
-  })
+  })!
   for (const image of nodes.querySelectorAll('img')) {
     const file = attachmentOf({ url: sources[Number(image.dataset['at'])] })
     if (file.bytes) showIn(image, blobOf(file.bytes, contentOf(file).format))
