@@ -16,7 +16,8 @@ export const text: typeof en.text = {
   invitedBy: (hospital) => `${hospital} le envió una invitación`,
   invitedAs: (name, role) => `Esta invitación es para ${name}. Función: ${roleName(role)}.`,
   birthDate: 'Su fecha de nacimiento',
-  birthDateHint: 'Así sabemos que la invitación llegó a la persona correcta.',
+  birthDateHint:
+    'Así sabemos que la invitación llegó a la persona correcta. Fíjese en si va primero el día o el mes.',
   wrongBirthDate: (left) =>
     `Esa no es la fecha que tiene su hospital. Tiene ${counted(left, 'intento')} más.`,
   invitationEnded: 'Esta invitación ya no sirve. Pida una nueva a su hospital.',

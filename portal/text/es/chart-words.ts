@@ -190,7 +190,7 @@ export const text: typeof en.text = {
   summary: {
     nobody: 'Sin datos personales',
     age: (n, unit) => some(String(n), { day: 'día', month: 'mes', year: 'año' }[unit]),
-    sexes: codes('female sexo femenino, male sexo masculino, other otro sexo'),
+    sexes: codes('female femenino, male masculino, other otro sexo'),
     born: (day) => `nació: ${day}`,
     died: (day) => (day ? `FALLECIÓ: ${day}` : 'FALLECIÓ, sin fecha anotada'),
     numbers: (numbers) => `n.º ${numbers}`,

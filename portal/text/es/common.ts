@@ -15,7 +15,7 @@ export const counted = (n: number, one: string, many = `${one}s`): string =>
 export const text: typeof en.text = {
   product: 'Stele',
   device: 'el portal',
-  development: 'Red de prueba. No escriba datos de salud reales.',
+  development: 'Red de prueba. No use datos reales.',
   offline: 'No tiene conexión. Lo que ve puede no estar al día.',
   skip: 'Ir al contenido',
   menu: 'Principal',

@@ -40,7 +40,7 @@ export const text: typeof en.text = {
   tabs: {
     summary: 'Resumen',
     results: 'Resultados',
-    visits: 'Consultas',
+    visits: 'Visitas',
     documents: 'Documentos',
     all: 'Todo',
   },
@@ -48,7 +48,7 @@ export const text: typeof en.text = {
   latest: 'Último',
   earlier: 'Anteriores',
   resultsTable: 'Cada prueba, con lo más reciente primero',
-  noVisits: 'Estos registros no indican consultas',
+  noVisits: 'Estos registros no indican visitas',
   noDocuments: 'Estos registros no tienen documentos',
   bounds: 'Un triángulo marca un límite: el valor real está más allá, hacia donde apunta.',
   otherUnits: 'No se dibujan los resultados en otra unidad o sin número.',
