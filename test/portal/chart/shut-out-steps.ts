@@ -129,11 +129,7 @@ export async function shutOutSteps(t, net, openDevice) {
     await t.rejects(sdk.ownWalletCopy(owner), { code: 'GATEWAY_UNAUTHENTICATED' })
     await t.rejects(recover(owner.at.member, oldCode), UNKNOWN, 'the old code')
     await t.rejects(stele.listAudit(client), { code: 'RPC_UNAUTHENTICATED' }, 'the trail')
-    await t.rejects(
-      chartOf(client, client.signer().id),
-      { code: 'SIGNER_NOT_ACTIVE' },
-      'the chart',
-    )
+    await t.rejects(chartOf(client, client.signer().id), { code: 'SIGNER_NOT_ACTIVE' }, 'the chart')
   }
   await t.rejects(sdk.takeWallet(clientOf(), at(1), token), UNKNOWN, 'its link for a device')
   await eventually(async () => ends.length === 2, Boolean)
