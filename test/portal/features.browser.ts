@@ -8,6 +8,7 @@ import { linkSteps } from './chart/links-steps.ts'
 import { spanishSteps } from './chart/spanish-steps.ts'
 import { coinSteps } from './features/coin-steps.ts'
 import { writingRules } from './chart/writing-rules.ts'
+import { writingSteps } from './chart/writing-steps.ts'
 import { drugSteps } from './features/drugs-steps.ts'
 import { claimRules } from './features/claims-rules.ts'
 import { claimSteps } from './features/claims-steps.ts'
@@ -27,4 +28,5 @@ await t.test('drug tracing', LONG, (t) => drugSteps(t, network, openDevice))
 await t.test('an insurance claim', LONG, (t) => claimSteps(t, network, openDevice))
 await t.test('refused and denied claims', LONG, (t) => claimRules(t, network))
 await t.test('a summary for any doctor', LONG, (t) => linkSteps(t, network, openDevice))
+await t.test('notes, uploads and reports', LONG, (t) => writingSteps(t, network, openDevice))
 await t.test('the rules on documents and reports', LONG, (t) => writingRules(t, network))

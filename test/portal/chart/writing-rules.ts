@@ -84,8 +84,11 @@ export async function writingRules(t, network) {
   const { descriptor, bytes } = chart.get(scan.record)
   t.match(descriptor, { writer: 'Kim Adler', date: '2009-03-04', confidentiality: 'R' })
   t.ok(JSON.parse(Buffer.from(bytes)).content[0].attachment.data === photo.toString('base64'))
-  t.same(summaryOf(chart.get(own.record)), { title: 'Quince ward', value: 'From the patient' })
-  t.same(summaryOf(chart.get(first.record)), { title: 'Quince ward', value: '' })
+  t.same(summaryOf(chart.get(own.record)), {
+    title: 'Quince ward',
+    value: 'From the patient, Knee pain.',
+  })
+  t.same(summaryOf(chart.get(first.record)), { title: 'Quince ward', value: 'Walks well.' })
   const served = await network.fhir(1, 'GET', `DocumentReference/${own.record}`)
   t.match(served.json, {
     author: [{ reference: `Patient/${patient}` }],
