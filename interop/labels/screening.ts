@@ -14,8 +14,9 @@ const TOPIC = anyOf(`(?:intimate.partner|domestic|partner|family) (?:violence|ab
 const TOOL = anyOf('phq(?:.?[29])?, gad.?[27], audit.c, dast(?:.?10)?, hark, hits, c.ssrs')
 const ORDINARY = anyOf(`tobacco(?: use)?, alcohol, drugs, smoking, vaping, fevers?, chills, down,
   (?:(?:chest|abdominal|back|joint) )?pain, cough, nausea, vomiting, headaches?, dizziness, fatigue,
-  insomnia, shortness of breath, palpitations, weight loss, falls, neglect, hopeless, si, hi`)
-const FILLER = anyOf(`any, an?, ever, been, feeling, felt, experienc(?:ed|ing), us(?:e|ed|ing),
+  insomnia, shortness of breath, palpitations, weight loss, falls, neglect, hopeless, si, hi, plan, intent`)
+const FILLER =
+  anyOf(`any, an?, current or past, past or present, ever, been, feeling, felt, experienc(?:ed|ing), us(?:e|ed|ing),
   (?:history|hx|signs|symptoms|evidence|thoughts|victim) of, concerns? (?:for|about|regarding)`)
 const ITEM = `(?:${FILLER} ){0,4}(?:${TOPIC}|${TOOL}|${ORDINARY})`
 const listOf = (between: string): string => `${ITEM}(?:(?:${between})${ITEM}){0,12}`
@@ -26,7 +27,7 @@ const ROUTINE = '(?:(?:an?|the) )?(?:(?:routine(?:ly)?|annual|universal|standard
 const WHO = '(?:(?:the )?(?:patient|pt|she|he|they) )?(?:also |was )?'
 const SUBJECT = `${WHO}${ROUTINE}(?:${SCREEN} (?:for|of|about) )?${PAIR}(?: \\(${ITEM}\\))?(?: ${SCREEN})?(?: \\((?:${ITEM}|procedure)\\))?(?: (?:was )?(?:done|performed|completed)(?: and)?)?`
 const IS = '(?: today)?[ :=?(–—-]{1,4}(?:(?:result|score|answer):? )?(?:(?:was|is|were|of) )?'
-const NO = `(?:${WHO}denie[sd]|negative|neg|no concerns|none reported|(?<=(?:[:=?–—-]|${SCREEN}) ?)(?:none|never|no))`
+const NO = `(?:${WHO}(?:and )?denie[sd](?: it)?|negative|neg|(?<=(?:${SCREEN}|violence).{1,40})no concerns|none reported|(?<=(?:[:=?–—-]|${SCREEN}) ?)(?:none|never|no))`
 const HEADING = `(?:(?:psych|psychiatric|mental health|${SUBJECT}(?<=${SCREEN}|\\)| use)): )?`
 const DENIAL = `(?:denie[sd]|(?:${ROUTINE}${SCREEN} (?:was )?)?negative (?:${SCREEN} )?for|does not use)`
 /** The scores that their questionnaires call negative or minimal. */
@@ -43,13 +44,23 @@ const STATEMENT = [
   `${WHO}feels safe`,
 ].join('|')
 const NEGATIVE = new RegExp(
-  `${HEADING}(?:${STATEMENT})${WHEN}(?: \\((?:${TOOL}|${LOW_SCORE})\\))?(?:$|,? and |, )`,
+  `${HEADING}(?:${STATEMENT})${WHEN}(?: \\((?:${TOOL}|${LOW_SCORE}|${WHO}feels safe${WHEN})\\))?(?:$|,? and |, | with a )`,
   'iy',
 )
-const DOUBT =
-  /\b(?:but|however|(?:al)?though|despite|except|suspect|suspicio|bruis|fearful|unreliable|inconsistent|declined|relapse|sober)/i
+/** In the statement or the next. */
+const DOUBT = new RegExp(
+  `\\b${anyOf(`but\\b, however, (?:al)?though, despite, except, suspect, suspicio, bruis, inconsistent, declined,
+  positive(?! for), endors, admits, last (?:use|drink), quit\\b(?! smoking| tobacco),
+  (?:wife|husband|partner|mother|father|family) (?:reports|says|states)`)}`,
+  'i',
+)
+/** Within two statements on either side. */
+const ALARM =
+  /\b(?:bruise|fearful|unreliable|relapse|sober|unsafe|not (?:feel )?safe|safe at home\W+no\b(?! \w))/i
+/** A form's other box, or a table's next column. */
+const SECOND_ANSWER = /^\W*(?:x\W+)?(?:yes\b|false\b|\d\d?(?:\/\d\d)?(?:\s*$| (?:in|on|today)\b))/i
 /** A line goes on if the next begins in lower case, or holds only the answer, as a table's cell does. */
-const WRAP = /\n(?=[a-z]|(?:No|None|Never|Negative|NEGATIVE|Denie[sd]|\d)\.?(?:\n|$))/g
+const WRAP = /\n(?=[a-z]|(?:(?:No|None|Never|Negative|NEGATIVE|Denie[sd])\.?|\d)(?:\n|$))/g
 const SENTENCE_CHARS_MAX = 300
 
 function isNegativeFrom(sentence: string, start: number): boolean {
@@ -68,8 +79,13 @@ export function withoutNegativeScreening(text: string): string {
       // What comes before it, such as "Social history:", stays, and is judged like any other text.
       const starts = [0, ...[...sentence.matchAll(/[:,] /g)].map(({ index }) => index + 2)]
       const start = starts.find((each) => isNegativeFrom(sentence, each))
-      const isClear = start !== undefined && !DOUBT.test(`${sentence} ${sentences[at + 1] ?? ''}`)
-      return isClear ? `${sentence.slice(0, start)}\n` : written
+      if (start === undefined) return written
+      const next = sentences[at + 1] ?? ''
+      const isUnclear =
+        DOUBT.test(`${sentence} ${next}`) ||
+        SECOND_ANSWER.test(next) ||
+        ALARM.test(sentences.slice(Math.max(0, at - 2), at + 3).join(''))
+      return isUnclear ? written : `${sentence.slice(0, start)}\n`
     })
     .join('')
 }

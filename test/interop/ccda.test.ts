@@ -208,6 +208,15 @@ t.test('a denial, a plan or a relative never reads as a fact about the patient',
   ])
 })
 
+t.test('a sensitive narrative closes the original, and no entry beside it', async (t) => {
+  const withText = (text) =>
+    levels(ccda(section('11450-4', [problem(ASTHMA)], `<text>${text}</text>`)))
+  const row = (...cells) => `<table><tr><td>${cells.join('</td><td>')}</td></tr></table>`
+  for (const text of ['Treated for bulimia.', row('Depression screen', 'Negative', 'Positive')])
+    t.same(await withText(text), ['PatientN', 'ConditionN', 'DocumentReferenceR'])
+  t.equal((await withText(row('Depression screen', 'Negative'))).at(-1), 'DocumentReferenceN')
+})
+
 t.test('confidentiality codes close their part and the original', async (t) => {
   const closed = section('10190-7', [], `<confidentialityCode code="V"/>${problems(problem('1'))}`)
   t.same(await levels(ccda(problems(problem(ASTHMA)) + closed)), [
