@@ -34,7 +34,7 @@ export function choiceSentences(choices: SharingChoices, name: string): string[]
     types === undefined ? text.canReadAll(who) : text.canRead(who, joinWords(kindWords(types))),
     topics.length === 0 ? text.noTopics : isAll ? text.allTopics : someTopics,
     ...(withUnsorted ? [text.unsorted] : []),
-    ...(choices.included?.length ? [text.included(choices.included.length)] : []),
+    ...(choices.included?.length ? [text.included(choices.included.length), text.renewals] : []),
     text.whyAndWhen(text.purposes[purpose], consentDay(until)),
   ]
 }

@@ -103,6 +103,8 @@ export const text = {
     n === 1
       ? 'As an exception, they can read 1 record that you chose.'
       : `As an exception, they can read ${n} records that you chose.`,
+  renewals:
+    'A renewed prescription is a new record, and is not part of that exception. After each renewal, change this sharing to include it.',
   whyAndWhen: (purpose: string, day: string): string => `It is for ${purpose}, until ${day}.`,
 
   rule: {

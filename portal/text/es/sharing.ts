@@ -95,6 +95,8 @@ export const text: typeof en.text = {
   someTopics: (topics) => `Incluye ${topics}. Los demás temas delicados siguen cerrados.`,
   unsorted: 'Incluye archivos privados sin tema, como documentos escaneados.',
   included: (n) => `Como excepción, puede leer ${counted(n, 'registro')} que usted eligió.`,
+  renewals:
+    'Una receta renovada es un registro nuevo y no entra en esa excepción. Después de cada renovación, cambie lo que comparte para incluirla.',
   whyAndWhen: (purpose, day) => `Es para ${purpose}, hasta el ${day}.`,
 
   rule: {

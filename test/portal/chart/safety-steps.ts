@@ -98,6 +98,7 @@ export async function safetySteps(t, net, openDevice) {
 
   await goTo(page, '/sharing')
   await see(/they can read \d records that you chose/)
+  await see(/A renewed prescription is a new record/)
   await page.getByRole('link', { name: 'Change what Dr Rao can see' }).click()
   await toReview()
   await page.getByLabel('Nevirapine').uncheck()
