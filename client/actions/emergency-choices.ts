@@ -1,5 +1,6 @@
 /** A patient's choices for break-glass. Each is a directive that stands beside all other consents. */
 import { equalBytes } from '../../primitives/bytes.ts'
+import { hasWithdrawnRestricted } from '../../primitives/calls/allergy-mark.ts'
 import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
 import { directiveTerms } from '../../primitives/calls/directives.ts'
 import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
@@ -46,10 +47,16 @@ const choiceOf = ({ terms }: ListedDirective): Choice | undefined =>
     equalBytes(encode(directiveTerms, terms), encode(directiveTerms, termsOf(choice))),
   )
 
-async function inForce(client: Client, options: Options): Promise<ListedDirective[]> {
+async function readChoices(client: Client, options: Options) {
   const listed = await listDirectives(client, { ...options, consistency: 'linearizable' })
   const nowMs = BigInt(client.nowMs())
-  return listed.filter(({ status, terms }) => status === 'active' && isInForce(terms, nowMs))
+  const revoked = listed.filter(({ status }) => status === 'revoked').map(({ terms }) => terms)
+  return {
+    directives: listed.filter(
+      ({ status, terms }) => status === 'active' && isInForce(terms, nowMs),
+    ),
+    isWithdrawn: hasWithdrawnRestricted(revoked),
+  }
 }
 
 /** The choices at one account. Throws `UPGRADE_VOTE_MISSING`. */
@@ -57,7 +64,7 @@ export async function getEmergencyChoices(
   client: Client,
   options: Options = {},
 ): Promise<ShownEmergencyChoices> {
-  const directives = await inForce(client, options)
+  const { directives, isWithdrawn } = await readChoices(client, options)
   const anyone = { account: new Uint8Array(32), member: 0, role: undefined, specialty: undefined }
   // An imported Consent can be an opt-out too, so this asks the rules that the ledger applies.
   const { overall } = directiveMatcher(
@@ -78,10 +85,12 @@ export async function getEmergencyChoices(
       made[i] === undefined &&
       terms.rules.some(({ purposes }) => purposes.some((each) => purposeCovers('ETREAT', each))),
   )
+  const level = made.includes('V') ? 'V' : made.includes('R') ? 'R' : 'N'
+  const isRefused = made.includes('noAllergies') || (level === 'N' && isWithdrawn)
   return {
     optedOut: overall.some(({ effect }) => effect === 'deny'),
-    level: made.includes('V') ? 'V' : made.includes('R') ? 'R' : 'N',
-    ...(made.includes('noAllergies') && { allergiesRefused: true }),
+    level,
+    ...(isRefused && { allergiesRefused: true }),
     others: others.map(({ id }) => id),
   }
 }
@@ -102,7 +111,7 @@ export async function setEmergencyChoices(
     throw invalid('level', 'must be N, R or V')
   if (allergiesRefused && level !== 'N')
     throw invalid('level', 'must be N if allergies are refused')
-  const directives = await inForce(client, options)
+  const { directives } = await readChoices(client, options)
   const signer = client.signer(options.account).id
   const ensure = async (choice: Choice, isWanted: boolean): Promise<void> => {
     const found = directives.filter((each) => choiceOf(each) === choice)
@@ -119,7 +128,14 @@ export async function setEmergencyChoices(
     for (const other of ['V', 'R'] as const) if (other !== level) await ensure(other, false)
     if (level !== 'N') await ensure(level, true)
   }
-  if (allergiesRefused === false) await ensure('noAllergies', false)
+  if (allergiesRefused === false) {
+    await ensure('noAllergies', false)
+    // A withdrawn permit closes allergies, until a later refusal of them is lifted.
+    if ((await getEmergencyChoices(client, options)).allergiesRefused) {
+      const { consent } = await setDirective(client, termsOf('noAllergies'), options)
+      await revokeConsent(client, consent, options)
+    }
+  }
   if (optedOut === false) await ensure('optOut', false)
   return getEmergencyChoices(client, options)
 }

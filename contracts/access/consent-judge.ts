@@ -1,6 +1,10 @@
 /** What a patient's grants and directives say about one use, with the implicit policy behind them. */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { isAllergyRefusal, isRestrictedAllergy } from '../../primitives/calls/allergy-mark.ts'
+import {
+  hasWithdrawnRestricted,
+  isAllergyRefusal,
+  isRestrictedAllergy,
+} from '../../primitives/calls/allergy-mark.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
 import type { Labelled, RuleUse, Ruling } from '../../primitives/calls/directive-matcher.ts'
@@ -15,7 +19,7 @@ import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { liveConsents } from '../consent/basis.ts'
 import type { Basis } from '../consent/basis.ts'
 import { coversUse } from '../consent/coverage.ts'
-import { directives as directiveRows, liveDirectives } from '../consent/directives.ts'
+import { directives as directiveRows, liveDirectives, revokedTerms } from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
 import {
   inheritedRefusals,
@@ -28,7 +32,7 @@ import { consents } from '../consent/tables.ts'
 import { namesPerson } from '../guardians/oversight.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'
-import { storedMergeRow } from '../identity/merges/tables.ts'
+import { bindersIn, storedMergeRow } from '../identity/merges/tables.ts'
 import { lendersIn, personRowOf } from '../identity/persons.ts'
 import { authorLimit, isAuthorInDoubt } from './authors.ts'
 import { byPreference, entryMatcher } from './entry-matcher.ts'
@@ -257,9 +261,15 @@ function allergyJudge(
     own.filter(isStanding).map(({ terms }) => terms),
     asked,
   )
+  const isWithdrawn = memoize((subject: Uint8Array): boolean =>
+    [subject, ...bindersIn(storedMergeRow(sources, subject)?.group ?? [], subject)].some((each) =>
+      hasWithdrawnRestricted(revokedTerms(sources.reader, each)),
+    ),
+  )
   const opens = (item: Labelled): boolean =>
     isNormal(item) ||
     (isRestrictedAllergy(item) &&
+      !isWithdrawn(use.subject) &&
       [...elsewhere, ...rulingsOn(item)].every(({ effect }) => effect !== 'deny'))
   const opened: Verdict = { cause: 'implicit', ground: { id: IMPLICIT_BASIS, until: undefined } }
   return { overall: NO_CONSENT, on: (items) => (items.every(opens) ? opened : NO_CONSENT) }

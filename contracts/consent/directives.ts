@@ -1,6 +1,7 @@
 /** The tables of directives, and how a decision reads them. */
+import { equalBytes } from '../../primitives/bytes.ts'
 import { DIRECTIVE_LIMITS, directiveRow } from '../../primitives/calls/directives.ts'
-import type { Directive } from '../../primitives/calls/directives.ts'
+import type { Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
 import type { RuleUse } from '../../primitives/calls/directive-matcher.ts'
 import { array, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'
@@ -79,6 +80,15 @@ export function listDirectives(
     const id = reader.get(directiveLists, patient, from + i)!
     return { ...reader.get(directives, id)!, id }
   })
+}
+
+/** Newest first, each read only when it is asked for. */
+export function* revokedTerms(reader: Reader, patient: Uint8Array): Generator<DirectiveTerms> {
+  const live = reader.get(liveLists, patient) ?? []
+  for (let at = (reader.get(directiveCounts, patient) ?? 0) - 1; at >= 0; at--) {
+    const id = reader.get(directiveLists, patient, at)!
+    if (!live.some((each) => equalBytes(each.id, id))) yield reader.get(directives, id)!.terms
+  }
 }
 
 /** What rules can ask about an account. Only its own institution's word counts. */

@@ -12,6 +12,7 @@ const MERGE_READS = {
 const CONSENT_READS = {
   ...MERGE_READS,
   ...POLICY_READS, 'identity.groups': 'read', 'consent.consents': 'read', 'consent.pairs': 'read', 'consent.directives': 'read', 'consent.liveDirectives': 'read',
+  'consent.directiveCounts': 'read', 'consent.directiveLists': 'read',
 } as const
 
 /** What a contract needs to move coins through `contracts/coin/ledger.ts`. */

@@ -1,7 +1,8 @@
 /** How the ledger knows a restricted allergy, and a patient's refusal to open it in an emergency. */
 import { equalBytes, utf8Bytes } from '../bytes.ts'
+import { encode } from '../codec.ts'
 import type { Labelled } from './directive-matcher.ts'
-import type { DirectiveTerms } from './directives.ts'
+import { directiveTerms, type DirectiveTerms } from './directives.ts'
 import { decodeFlags } from './pack-labels.ts'
 
 /** The one tag that is the same in every chart. Importers give it only to allergies at level R. */
@@ -20,4 +21,23 @@ export function isAllergyRefusal({ rules }: DirectiveTerms): boolean {
     labels === null &&
     filters.every(({ levels, tags }) => String(levels) === 'R' && tags.length === 0)
   )
+}
+
+/** Bounds the cost of a decision. Part of consensus. */
+const HISTORY = { bytesMax: 64 * 1024, bytesMinEach: 512 }
+
+/**
+ * Whether she took back her permit for restricted data in emergencies, and lifted no refusal of
+ * allergies since. `revoked` runs from the newest directive. A history too long to read counts as yes.
+ */
+export function hasWithdrawnRestricted(revoked: Iterable<DirectiveTerms>): boolean {
+  let bytes = 0
+  for (const terms of revoked) {
+    if (isAllergyRefusal(terms)) return false
+    const { effect, purposes, actors } = terms.rules[0]!
+    if (`${effect} ${purposes}` === 'permit BTG' && actors.length === 0) return true
+    bytes += Math.max(HISTORY.bytesMinEach, encode(directiveTerms, terms).length)
+    if (bytes > HISTORY.bytesMax) return true
+  }
+  return false
 }

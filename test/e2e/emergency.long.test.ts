@@ -4,6 +4,9 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { revokeConsent } from '../../client/actions/consent.ts'
+import { listDirectives } from '../../client/actions/directives.ts'
+import { getEmergencyChoices, setEmergencyChoices } from '../../client/actions/emergency-choices.ts'
 import { EMERGENCY_CAUTION, SUMMARY_CAUTION } from '../../client/emergency/caution.ts'
 import { appointRepresentative } from '../../client/family/index.ts'
 import { createClient, fetchChain, http } from '../../client/index.ts'
@@ -40,6 +43,18 @@ const step = (name, patient, as = 'rao') => [
   'a fall',
 ]
 const ben = people.find(({ name }) => name === 'ben').accounts[0].account
+
+async function bensClient(t) {
+  const { wallet, passphraseFile } = people.find(({ name }) => name === 'ben')
+  const own = await openWallet(wallet, readFileSync(passphraseFile, 'utf8').trim())
+  const transport = http(nodes[0].rpc)
+  t.teardown(() => transport.close())
+  return createClient({
+    transport,
+    chain: await fetchChain(transport),
+    account: own.account(0),
+  })
+}
 
 const bensBundle = JSON.parse(readFileSync(join(folder, 'data/people/ben/city-hospital.fhir.json')))
 const allergy = (id, security) => ({
@@ -130,6 +145,29 @@ t.test('older records need the second step, and allergies can be refused', SLOW,
   t.same(await opened('extend'), ['latex'])
   await stele('emergency', 'allow-restricted-allergies', '--as', 'ben')
   t.same(await opened('extend'), ['latex', 'iodine'])
+
+  // Release 0.2.0 recorded `deny-restricted` only as this revocation.
+  const client = await bensClient(t)
+  await setEmergencyChoices(client, { level: 'R' })
+  await revokeConsent(client, (await listDirectives(client))[0].id)
+  t.match(await getEmergencyChoices(client), { level: 'N', allergiesRefused: true })
+  t.same(await opened('extend'), ['latex'])
+  t.notOk((await setEmergencyChoices(client, { allergiesRefused: false })).allergiesRefused)
+  t.same(await opened('extend'), ['latex', 'iodine'])
+})
+
+t.test('a consent counts closed allergies, and relabelling marks them', SLOW, async (t) => {
+  const grant = ['consent', 'grant', '--as', 'ben', '--account', 'rao', '--purpose', 'TREAT']
+  t.match(await cli.run(...grant, '--days', '1'), {
+    code: 0,
+    stderr: /this leaves out 1 allergy record\b/,
+  })
+  writeFileSync(join(folder, 'allergy.txt'), 'A rash')
+  const labels = ['--type', 'AllergyIntolerance', '--class', 'clinical', '--confidentiality', 'R']
+  await stele('record', 'put', '--file', 'allergy.txt', '--subject', 'ben', ...labels)
+  const relabel = () => cli.run('record', 'relabel', '--all', '--yes')
+  t.match(await relabel(), { code: 0, stdout: /R, new tags/, stderr: /^Relabelled 1 record\./m })
+  t.match(await relabel(), { code: 0, stderr: /Nothing to relabel/ })
 })
 
 t.test('an opt-out closes an open emergency until the patient opts in', SLOW, async (t) => {
@@ -144,15 +182,7 @@ t.test(
   "a representative chooses for the patient, but cannot undo the patient's opt-out",
   SLOW,
   async (t) => {
-    const { wallet, passphraseFile } = people.find(({ name }) => name === 'ben')
-    const own = await openWallet(wallet, readFileSync(passphraseFile, 'utf8').trim())
-    const transport = http(nodes[0].rpc)
-    t.teardown(() => transport.close())
-    const client = createClient({
-      transport,
-      chain: await fetchChain(transport),
-      account: own.account(0),
-    })
+    const client = await bensClient(t)
     await appointRepresentative(client, { representative: fromHex(people[0].accounts[0].account) })
     const forBen = ['--as', 'ana', '--for', 'ben']
     t.match(await json('emergency', 'card', ...forBen), { accounts: { length: 1, 0: ben } })

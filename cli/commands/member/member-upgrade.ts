@@ -24,6 +24,9 @@ interface Options extends ConfirmOptions {
   readonly wait?: boolean
 }
 
+const ALLERGIES = `Protocol 3 also lets break-glass open restricted allergies (level R), unless the patient has refused.
+To decline that, pass a policy first: docs/operators/upgrading.md#allergies-and-labels.`
+
 const HELP = `
 Examples:
   stele member upgrade --config city-hospital/custodian.yaml --governance governance.json
@@ -36,7 +39,9 @@ the run that casts the deciding vote returns when the network has switched. It i
 From protocol 3 on, an account reads the institution's charts without consent only if the governance
 key approved it. The command lists those accounts, and asks about each. Those that you do not confirm
 stop at the switch. Without a terminal and without a --confirm option, all of them keep reading until
-you run the command again after the switch.`
+you run the command again after the switch.
+
+${ALLERGIES}`
 
 const UNDECIDED =
   'note: your read-back accounts are not confirmed, so all of them keep reading. After the switch, run this again on a terminal or with --confirm.'
@@ -67,6 +72,7 @@ export function registerUpgrade(
     .option(...GATEWAY_OPTION)
     .addHelpText('after', HELP)
     .action(async (options: Options) => {
+      say(`note: ${ALLERGIES}`)
       const institution = await openDesk(options)
       try {
         const { client, member } = institution

@@ -7,6 +7,7 @@ import { DEFAULT_PARAMETERS } from '../../../primitives/genesis.ts'
 import { levels, ruleOf, tagged } from '../../helpers/consent-world.ts'
 import { tagOf } from '../../helpers/contract-world.ts'
 import { mergeScene } from '../../helpers/merge-scene.ts'
+import { enactIn } from '../../helpers/policy.ts'
 
 const GLASS = { purpose: 'BTG', capacity: 'emergency' }
 const REFUSAL = ruleOf('deny', {
@@ -79,4 +80,31 @@ t.test('refusals close the allergy and nothing else, also across a merge', async
   }
   direct(own, [ruleOf('permit', { actors: [{ kind: 'member', value: 2 }] }), topic])
   t.same([glass(), glass(other)], [OPEN, OPEN], 'the limits of a sharing are no refusal')
+})
+
+t.test('a withdrawn permit for restricted data keeps allergies closed', async (t) => {
+  const { own, other, glass, direct, revoke, merge } = scene()
+  const withdraw = (rule) => revoke(own, direct(own, [rule]))
+  const sharing = ruleOf('permit', { actors: [{ kind: 'member', value: 2 }] })
+  merge(other, own)
+  withdraw(sharing)
+  withdraw(ruleOf('deny', { purposes: ['BTG'] }))
+  t.equal(glass(), OPEN, 'other revocations say nothing')
+  withdraw(ruleOf('permit', { purposes: ['BTG'], filters: [levels('R')] }))
+  withdraw(sharing)
+  t.same([glass(), glass(other)], [CLOSED, CLOSED])
+  withdraw(REFUSAL)
+  t.same([glass(), glass(other)], [OPEN, OPEN], 'until she lifts a later refusal')
+  for (let count = 0; count <= 128; count++) withdraw(sharing)
+  t.equal(glass(), CLOSED, 'a history that is too long to read')
+})
+
+t.test('the members can decline by policy', async (t) => {
+  const { world, glass } = scene()
+  enactIn(
+    world,
+    `permit (principal, action, resource);
+    forbid (principal, action, resource) when { context.emergency && resource.level == Level::"R" };`,
+  )
+  t.equal(glass(), CLOSED)
 })
