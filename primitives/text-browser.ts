@@ -7,11 +7,13 @@ export function toHex(bytes: Uint8Array): string {
   return out
 }
 
+const digitOf = (code: number): number => (code & 15) + 9 * (code >> 6)
+
 /** Strict lower-case hex; returns undefined for anything else. */
 export function maybeFromHex(hex: string): Uint8Array | undefined {
   if (hex.length % 2 !== 0 || !/^[0-9a-f]*$/.test(hex)) return undefined
   const out = new Uint8Array(hex.length / 2)
-  for (let i = 0; i < out.length; i++) out[i] = Number.parseInt(hex.slice(2 * i, 2 * i + 2), 16)
+  for (let i = 0; i < out.length; i++) out[i] = (digitOf(hex.charCodeAt(2 * i)) << 4) | digitOf(hex.charCodeAt(2 * i + 1))
   return out
 }
 

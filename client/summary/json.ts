@@ -10,10 +10,15 @@ export const textOf = (value: unknown): string => (typeof value === 'string' ? v
 export const listOf = (value: unknown): unknown[] =>
   Array.isArray(value) ? value : value === undefined || value === null ? [] : [value]
 
+/** Paths come from the code, never from a record. */
+const KEYS = new Map<string, readonly string[]>()
+
 /** The values at a path such as `code.coding.code`, through any lists. */
 export function valuesAt(value: unknown, path: string): unknown[] {
+  const keys = KEYS.get(path) ?? KEYS.set(path, path.split('.')).get(path)!
+  if (isObject(value) && value[keys[0]!] === undefined) return []
   let found = listOf(value)
-  for (const key of path.split('.')) {
+  for (const key of keys) {
     const next: unknown[] = []
     for (const each of found) for (const inner of listOf(objectOf(each)[key])) next.push(inner)
     if ((found = next).length === 0) break
@@ -55,8 +60,8 @@ export function utf8Of(bytes: Uint8Array): string | undefined {
 
 /** Undefined unless the bytes are a FHIR resource in JSON. */
 export function resourceOf(bytes: Uint8Array | undefined): Json | undefined {
-  if (bytes === undefined || !/^\s*\{/.test(LENIENT.decode(bytes.subarray(0, 256))))
-    return undefined
+  if (bytes === undefined) return undefined
+  if (bytes[0] !== 0x7b && !/^\s*\{/.test(LENIENT.decode(bytes.subarray(0, 256)))) return undefined
   try {
     const json: unknown = JSON.parse(utf8Of(bytes) ?? '')
     return isObject(json) && textOf(json['resourceType']) !== '' ? json : undefined
