@@ -27,6 +27,8 @@ export interface Reading extends Entry {
   readonly ms: number
   /** Its code, or that of its Medication. */
   readonly concept: unknown
+  /** What its Medication holds, if the name gives no strength. */
+  readonly strength?: string
   readonly flags: readonly Flag[]
 }
 
@@ -171,7 +173,9 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const flags = flagsOf(own, isResult && links.isWithdrawn(entry), options)
   if (isResult) flags.push(...focusFlags(entry, links))
   const [kind, value, ms] = [kindOf(name, json), valueOf(own), instantOf(date)]
-  return { kind, type, title, value, date, ms, concept, flags, ...entry }
+  const lacksStrength = valuesAt(drug, 'ingredient.strength').length > 0 && !/\b\d/.test(title)
+  const strength = lacksStrength ? ingredientWords(drug) : ''
+  return { kind, type, title, value, date, ms, concept, strength, flags, ...entry }
 }
 
 export const hasFlag = ({ flags }: Reading, ...codes: readonly string[]): boolean =>

@@ -10,9 +10,10 @@ import { text } from './words.ts'
 
 /** Their codes name one thing each. A code of ICD or ATC, or a hospital's own, may cover many. */
 const EXACT = /^http:\/\/(?:loinc\.org|snomed\.info|www\.nlm\.nih\.gov)/
-/** "Unknown", "other", "allergy to drug", a class of ATC and the like. */
+/** "Unknown", "other", "allergy to drug", "transfer-degraded entry", a class of ATC and the like. */
 const VAGUE_CODES = `unk oth other misc 0 261665006 74964007 416098002 419199007 414285001 419511003
-  64572001 410942007 105590001`.replaceAll(/\s+/g, '|')
+  64572001 410942007 105590001 418038007 420134006 609328004 59037007 62014003
+  196411000000103 196421000000109 196461000000101 196471000000108`.replaceAll(/\s+/g, '|')
 const VAGUE = new RegExp(String.raw`NullFlavor|data-absent|atc\|.{0,6}$|\|(?:${VAGUE_CODES})$`, 'i')
 
 const codingsOf = ({ concept }: Reading): Fact['codes'] =>

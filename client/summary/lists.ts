@@ -114,7 +114,13 @@ function medicineOf(thing: Thing, summary: Summary): Medicine {
   const differ = distinct(doses.map(placeOf)).length > 1
   if (differ) summary.conflicts.push(conflictOf('dosage', doses[0]!, doses.slice(1)))
   const last = lastDayOf(lead.json!)
+  const strengths = firstOfEach([lead, ...current], ({ strength = '' }) => strength).map((each) =>
+    each === lead
+      ? each.strength
+      : each.strength && words.also(`${each.strength} ${placeOf(each)}`),
+  )
   const fact = lineOf(thing, lead.value || text.dosage.none, [
+    ...strengths.map((each) => each ?? ''),
     lead.date && words.dated(dateWords(lead.date)),
     last && text.upTo(dateWords(last)),
     ...doses.filter((each) => each !== lead).map((each) => words.also(recordWords(each))),

@@ -15,6 +15,10 @@ const WRITTEN_RANGE = new RegExp(
   String.raw`^(?:${NUMBER} ?(?:-|–|to) ?${NUMBER}|[>≥]=? ?${NUMBER}|[<≤]=? ?${NUMBER}) ?([^\d\s.,]\S*)?$`,
 )
 
+/** "3,5" is a decimal, but "150,000" may not be. */
+const withPoints = (written: unknown): string =>
+  textOf(written).replaceAll(/(?<=\d),(?=\d\d?(?!\d))/g, '.')
+
 /** The UCUM code of a unit, in whichever way a laboratory spelled it. */
 export function unitKey(quantity: unknown): string {
   const written = textAt(quantity, 'code', 'unit').replaceAll(' ', '')
@@ -43,7 +47,7 @@ export function numberAs(quantity: unknown, unit: string, convert: Convert | und
 
 /** A result as a Quantity, also if it came as an integer or as a text such as "<20". */
 export function quantityOf({ valueQuantity, valueInteger, valueString }: Json): Json {
-  const [, comparator, value = valueInteger] = WRITTEN_VALUE.exec(textOf(valueString)) ?? []
+  const [, comparator, value = valueInteger] = WRITTEN_VALUE.exec(withPoints(valueString)) ?? []
   return objectOf(valueQuantity ?? { value, comparator })
 }
 
@@ -56,7 +60,7 @@ export function usualRanges(part: Json): Json[] {
   return (normal.length > 0 ? normal : ofType(/^(?:therap|treatment|recommend)/i)).map((range) => {
     if (range['low'] || range['high']) return range
     const [, from, to, low = from, high = to, unit] =
-      WRITTEN_RANGE.exec(textOf(range['text'])) ?? []
+      WRITTEN_RANGE.exec(withPoints(range['text'])) ?? []
     const end = (value?: string): unknown => value && { value: Number(value), unit }
     return { ...range, low: end(low), high: end(high) }
   })

@@ -13,8 +13,13 @@ const words = text.summary
 const EARLIER_MAX = 3
 
 const VOID = ['entered-in-error', 'cancelled', 'withdrawn']
+/** What laboratories write in the place of a value. */
+const NO_VALUE = /^(?:cancell?ed|pending|tnp|qns|(?:test )?not (?:done|performed))\.?$/i
 export const holds = (each: Reading): boolean =>
-  each.value !== '' && !each.value.startsWith(text.noResult('')) && !hasFlag(each, ...VOID)
+  each.value !== '' &&
+  !NO_VALUE.test(each.value) &&
+  !each.value.startsWith(text.noResult('')) &&
+  !hasFlag(each, ...VOID)
 const focusOf = ({ flags }: Reading): string =>
   flagWords(flags.filter(({ code }) => code === 'other-subject'))
 const rankOf = (each: Reading): number =>

@@ -14,10 +14,12 @@ const DENIALS = Object.entries({
   latex: /^(?:1003774007|716184000|no (?:known )?latex allergy)$/,
   any: new RegExp(
     '^(?:716186003|160244002|160245001|787481004|nka|n(?:one|il)(?: known)?|' +
+      'keine (?:bekannten )?allergien(?: bekannt)?|(?:sin|no) alergias(?: conocidas)?|' +
+      '(?:pas d|aucune )allergies?(?: connues?)?|geen (?:bekende )?allergieen(?: bekend)?|' +
       '(?:no|denies) (?:known |current |active )*' +
       '(?:allerg(?:y|ies)|medications?|problems(?: or disability)?)(?: known)?)$',
   ),
-  nothing: /^no (?:\w+ info|information(?: about .*)?)$/,
+  nothing: /^(?:no (?:\w+ info|information(?: about .*)?)|not on file|1631000175102)$/,
 })
 
 /** What a statement such as "no known drug allergy" denies. Undefined for any other record. */

@@ -394,3 +394,45 @@ t.test('no malformed resource throws, or prints as anything but words', async (t
   }
   t.doesNotThrow(() => fc.assert(fc.property(object, object, reads), { seed: 41, numRuns: 200 }))
 })
+
+t.test('placeholders of other systems are not read as facts', async (t) => {
+  const degraded = (text) => drug({ ...coded('196421000000109'), text })
+  t.equal(of(degraded('Warfarin'), degraded('Digoxin')).medicines.length, 2)
+  for (const words of [
+    'Keine Allergien bekannt',
+    'Sin alergias conocidas',
+    "Pas d'allergie connue",
+    'Not on File',
+  ])
+    t.equal(of(allergy(words)).allergies[0].risk, 'denial', words)
+  t.same(kinds(of(allergy('Not on File'), allergy('Latex'))), [])
+  const written = (when, valueString, text) => ({
+    valueString,
+    ...result(when),
+    referenceRange: [{ text }],
+  })
+  t.match(
+    of(written('2025-01-01', '6,8', '3,5 - 5,1'), written('2025-01-02', 'CANCELED', '')).results,
+    [{ value: '6,8', isAbnormal: true, text: /CANCELED/ }],
+  )
+  t.notOk(of(written('2025-01-01', '8,000', '4000-11000')).results[0].isAbnormal)
+})
+
+t.test('a strength that only the ingredients give is shown', async (t) => {
+  const tablets = (mg, more?) => {
+    const strength = { numerator: amount(mg, 'mg'), denominator: amount(1, 'tablet') }
+    const code = named('Bisoprolol')
+    const contained = [
+      {
+        resourceType: 'Medication',
+        id: 'm',
+        code,
+        ingredient: [{ itemCodeableConcept: code, strength }],
+      },
+    ]
+    return drug(undefined, { medicationReference: { reference: '#m' }, contained, ...more })
+  }
+  t.match(texts(of(tablets(5), tablets(10, south)).medicines), [
+    /5 mg per 1 tablet; also Bisoprolol 10 mg per 1 tablet \(South/,
+  ])
+})
