@@ -5,21 +5,27 @@ import { remoteState } from '../../datasets/remote-state.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import type { PortalApi } from './api.ts'
 import type { GatewayContext } from './context.ts'
-import { requireRole, type Signer } from './signatures.ts'
+import { hasRole, requireRole, type Signer } from './signatures.ts'
 
 export const RECORDS_OFFICE: readonly Role[] = ['administrator', 'clerk']
 
 /** A privacy officer has the certified role, or an auditor's account whose role has not ended. */
-export async function requireSteward(
+export async function isPrivacyOfficer(
   { institution: { client }, signal }: GatewayContext,
   signer: Signer,
-): Promise<void> {
-  const isAuditor =
+): Promise<boolean> {
+  if (hasRole(signer, ['privacy-officer'])) return true
+  return (
     signer.isOwn &&
-    (await remoteState(client, 'final', { signal }).read((reader) =>
+    remoteState(client, 'final', { signal }).read((reader) =>
       actsAsAuditor(reader, signer.account, signer, BigInt(client.nowMs())),
-    ))
-  if (!isAuditor) requireRole(signer, ['privacy-officer', 'administrator'])
+    )
+  )
+}
+
+export async function requireSteward(context: GatewayContext, signer: Signer): Promise<void> {
+  if (!(await isPrivacyOfficer(context, signer)))
+    requireRole(signer, ['privacy-officer', 'administrator'])
 }
 
 type Define = <S extends TSchema>(

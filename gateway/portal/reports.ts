@@ -13,8 +13,8 @@ import type { PortalApi } from '../core/api.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { forbidden, notFound } from '../core/refusal.ts'
 import { CLOSED, hex32, nothing } from '../core/schemas.ts'
-import { hasRole, requireRole, type Signer } from '../core/signatures.ts'
-import { RECORDS_OFFICE } from '../core/staff-methods.ts'
+import { requireRole, type Signer } from '../core/signatures.ts'
+import { isPrivacyOfficer, RECORDS_OFFICE } from '../core/staff-methods.ts'
 import { ReportStore, type RecordState } from './reports-store.ts'
 
 const SWEEP_PAUSE_MS = 3_600_000
@@ -67,9 +67,8 @@ function patientOf({ kind, isOwn, account }: Signer): string {
 }
 
 /** Throws for a signer who may see no report at all. */
-function seesPrivate(signer: Signer): boolean {
-  if ((signer.isOwn && signer.kind === 'auditor') || hasRole(signer, ['privacy-officer']))
-    return true
+async function seesPrivate(context: GatewayContext, signer: Signer): Promise<boolean> {
+  if (await isPrivacyOfficer(context, signer)) return true
   requireRole(signer, RECORDS_OFFICE)
   return false
 }
@@ -100,14 +99,14 @@ export function serveReports(api: PortalApi, context: GatewayContext): void {
     items: await reports.own(patientOf(signer)),
   }))
   api.signed('report_list', nothing, async (_params, signer) => {
-    const { items, hasMore } = await reports.received(seesPrivate(signer))
+    const { items, hasMore } = await reports.received(await seesPrivate(context, signer))
     const withNames = []
     for (const each of items)
       withNames.push({ ...each, patient: await named(context, each.patient) })
     return { items: withNames, hasMore }
   })
   api.signed('report_answer', answerParams, async (answer, signer) => {
-    const isOfficer = seesPrivate(signer)
+    const isOfficer = await seesPrivate(context, signer)
     const { nameOf } = await import('./document-chart.ts')
     await reports.answer({ ...answer, by: await nameOf(context, signer) }, isOfficer)
     return {}
