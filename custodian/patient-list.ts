@@ -50,17 +50,19 @@ export class PatientList {
     this.noteChange(account)
   }
 
-  /** The first patients with this identifier value, name or account id prefix. */
+  /** The first patients with this identifier value, name or account id prefix, or `NAME born DATE`. */
   async search(wanted: string): Promise<Match[]> {
     const rows = await this.#lock.run('rows', () => this.#currentRows())
     const lower = wanted.toLowerCase()
+    const [, words = wanted, born] = /^(.+) born (\d{4}-\d\d-\d\d)$/.exec(wanted) ?? []
     const matches: Match[] = []
     let seen = 0
     for (const [id, { names, numbers, birthDate }] of rows) {
+      const fitsDate = born === undefined || (birthDate !== '' && born.startsWith(birthDate))
       const isMatch =
         (lower.length >= 4 && id.startsWith(lower)) ||
         numbers.includes(lower) ||
-        names.some((name) => hasName(name, wanted))
+        (fitsDate && names.some((name) => hasName(name, words)))
       if (isMatch) matches.push({ account: fromHex(id), name: names[0] ?? '', birthDate })
       if (matches.length === HOLDERS_MAX) break
       if (++seen % ROWS_PER_PAUSE === 0) await pause()

@@ -28,3 +28,22 @@ t.test('searches share one reading of the files, and see later changes', async (
   await store.erase([account(2)], (error) => t.error(error))
   t.same(await found('Lund'), [])
 })
+
+t.test('a birth date finds one among more namesakes than a search gives', async (t) => {
+  const store = new PatientStore({ directory: testDirectory(t) }, account(99))
+  await store.start()
+  const all = [1, 2, 3, 4, 5, 6, 7, 8, 9]
+  for (const n of all)
+    await store.claim(
+      account(n),
+      { ...person('Ida Reyes', `A-${n}`), birthDates: [`198${n}-03-04`] },
+      'add',
+    )
+  t.ok((await store.search('Reyes')).length < all.length)
+  for (const n of all)
+    t.same(
+      (await store.search(`Reyes born 198${n}-03-04`)).map((each) => each.account[0]),
+      [n],
+    )
+  t.same(await store.search('Lund born 1981-03-04'), [])
+})
