@@ -12,6 +12,7 @@ import { IMPORTER } from '../../institution/record-lookup.ts'
 import { instanceOf } from '../../institution/resource-entry.ts'
 import { NO_PACKS, readStoredChart } from '../../institution/stored-chart.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { judgeInThread } from '../../interop/labels/document-thread.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
 import type { WithdrawalReason } from '../../primitives/calls/charts.ts'
@@ -19,6 +20,7 @@ import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { createTagDictionary, type TagMeaning } from '../../privacy/tags.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { labellerOf } from '../core/labeller.ts'
 import { chartLock } from '../core/locks.ts'
 import { forbidden, Refusal } from '../core/refusal.ts'
 import type { Signer } from '../core/signatures.ts'
@@ -64,16 +66,22 @@ export async function nameOf(
   return directory?.staff[0]?.name ?? `Staff (${role ?? kind})`
 }
 
-function plan(context: GatewayContext, resource: object): Promise<PlannedResource> {
+/** A slow file of a patient must not hold up the gateway, or pause its reading of PDFs. */
+export async function planDocument(
+  context: GatewayContext,
+  resource: object,
+  isPatients = false,
+): Promise<PlannedResource> {
+  const labeller = isPatients ? await judgeInThread(labellerOf(context), resource) : undefined
   const file = { name: 'document.json', bytes: Buffer.from(JSON.stringify(resource)) }
-  return withUploadPlan(context, file, async (planned) => planned.allResources()[0]!)
+  return withUploadPlan(context, file, async (planned) => planned.allResources()[0]!, labeller)
 }
 
 /** Whether the labeller would close a note with these words. */
 export async function isSensitiveText(context: GatewayContext, text: string): Promise<boolean> {
   const note = { id: 'note', patient: 'patient', kind: 'note', title: 'Note', text } as const
   const resource = documentReference(note, { writer: 'Writer', writerAccount: '0' }, 0)
-  return !isWithinConfidentiality((await plan(context, resource)).confidentiality, 'N')
+  return !isWithinConfidentiality((await planDocument(context, resource)).confidentiality, 'N')
 }
 
 async function findStored(
@@ -108,7 +116,8 @@ export async function storeDocument(
   // What a patient adds stays hers if a merge is undone.
   const patient = document.kind === 'own' ? document.patient : home
   const by = { writer: await nameOf(context, signer), writerAccount: toHex(signer.account) }
-  const planned = await plan(context, documentReference({ ...document, patient }, by, Date.now()))
+  const json = documentReference({ ...document, patient }, by, Date.now())
+  const planned = await planDocument(context, json, document.kind === 'own')
   // The stored level may be higher, but would tell the writer about the rest of the chart.
   const isSensitive = !isWithinConfidentiality(planned.confidentiality, 'N')
   return context.locks.run(chartLock(patient), async () => {

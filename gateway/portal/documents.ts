@@ -86,7 +86,9 @@ async function add(
     const id = mac.update(signer.account).update(sha256).digest('hex').slice(0, 32)
     const { storeDocument } = await import('./document-chart.ts')
     // The importer holds several copies of a resource, so large ones take turns.
-    const turn = size > SMALL_BYTES ? 'large document' : `document ${id}`
+    // So do patients' documents, each of which needs a thread.
+    const turn =
+      kind === 'own' ? 'own document' : size > SMALL_BYTES ? 'large document' : `document ${id}`
     const store = () =>
       context.locks.run(turn, () => storeDocument(context, signer, { ...document, id }))
     return kind === 'own' ? limits.counted(patient, id, size, store) : store()
@@ -102,7 +104,11 @@ async function findPatients(
   const { door: custodian } = context.institution
   const wanted = text.trim().toWellFormed()
   const found: NamedPatient[] = []
-  for (const { account, ...person } of await custodian.searchPatients(wanted)) {
+  // A search gives only its first few matches, so a common name needs the date with it.
+  const byName =
+    isOffice && birthDate ? await custodian.searchPatients(`${wanted} born ${birthDate}`) : []
+  const matches = byName.length > 0 ? byName : await custodian.searchPatients(wanted)
+  for (const { account, ...person } of matches) {
     // The chart may know only the year, or nothing.
     if (person.birthDate ? !birthDate.startsWith(person.birthDate) : birthDate !== '') continue
     const numbers = (await custodian.identity(account)).identifiers

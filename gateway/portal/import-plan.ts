@@ -32,6 +32,7 @@ export async function withUploadPlan<T>(
   context: GatewayContext,
   { name, bytes }: Upload,
   use: (plan: ImportPlan) => Promise<T>,
+  labeller = labellerOf(context),
 ): Promise<T> {
   async function* open(): AsyncGenerator<Uint8Array> {
     for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
@@ -44,7 +45,7 @@ export async function withUploadPlan<T>(
   try {
     const { senders } = context.institution
     const options = {
-      labeller: labellerOf(context),
+      labeller,
       validator: await loadValidator(),
       spool,
       senders,

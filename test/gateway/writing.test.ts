@@ -3,6 +3,7 @@ import t from 'tap'
 import { DOCUMENT_LIMITS, REPORT_LIMITS } from '../../client/portal/writing-terms.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { forbidden } from '../../gateway/core/refusal.ts'
+import { planDocument } from '../../gateway/portal/document-chart.ts'
 import {
   contentTypeOf,
   documentReference,
@@ -11,7 +12,10 @@ import {
 import { DocumentLimits } from '../../gateway/portal/document-limits.ts'
 import { withUploadPlan } from '../../gateway/portal/import-plan.ts'
 import { ReportStore } from '../../gateway/portal/reports-store.ts'
+import { judgeInThread } from '../../interop/labels/document-thread.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
 import { DAY_MS } from '../../primitives/time.ts'
+import { lines, pdfOf } from '../helpers/pdf.ts'
 
 // Each change syncs the disk, which is slow on a busy machine.
 t.setTimeout(0)
@@ -152,4 +156,23 @@ t.test('a report follows its record, and has one answer', SLOW, async (t) => {
   for (let count = 2; count < REPORT_LIMITS.openMax; count++) await send(`${count}`)
   await t.rejects(send('more'), { code: 'REPORT_LIMIT_REACHED' })
   await t.resolves(send('b'))
+})
+
+t.test("the gateway does not wait while a patient's files are read", SLOW, async (t) => {
+  const context = setUp(t).start()
+  const by = { writer: 'The patient', writerAccount: SCAN.patient }
+  const own = (words, title = 'Letter') =>
+    documentReference({ ...SCAN, kind: 'own', title, files: [pdfOf([lines(words)])] }, by, NOW_MS)
+  const waits = t.capture(Atomics, 'wait', Atomics.wait)
+  t.match(await planDocument(context, own('The knee has healed.'), true), { confidentiality: 'N' })
+  t.match(await planDocument(context, own('She is HIV positive.'), true), {
+    confidentiality: 'V',
+    sensitivities: ['HIV'],
+  })
+  for (const [title, confidentiality] of Object.entries({ Letter: 'R', 'HIV clinic': 'V' })) {
+    const late = own('The knee has healed.', title)
+    const labeller = await judgeInThread(createLabeller(), late, 0)
+    t.match(labeller.judge('DocumentReference', late), { confidentiality }, 'out of time')
+  }
+  t.equal(waits().length, 0)
 })

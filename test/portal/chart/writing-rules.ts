@@ -67,6 +67,10 @@ export async function writingRules(t, network) {
     [await find('MRN-1001', '1984-02-06'), await find('Silva'), await find(toHex(ana.id))],
     [[], [], []],
   )
+  for (const text of ['Silva', 'MRN-1001'])
+    t.match(await api.findDocumentPatients(adler.client, at, { text, birthDate: '1984-06-02' }), [
+      { account: toHex(ana.id) },
+    ])
 
   const [first, again] = await Promise.all([add(nurse), add(nurse)])
   t.same(again, first, 'a retry is the same record')
@@ -120,6 +124,13 @@ export async function writingRules(t, network) {
   await report('chosen', first, { isPrivate: true })
   t.same(await seenBy(adler), ['plain'])
   t.same(await seenBy(weber), ['chosen', 'closed', 'plain', 'words'])
+  const auditor = await enrol('auditor')
+  const role = { account: auditor.id, attribute: 'role', untilMs: Date.now() + 86_400_000 }
+  t.equal((await seenBy(auditor)).length, 4)
+  await stele.certifyAttribute(hospital, { ...role, value: 'clerk' })
+  t.same(await seenBy(auditor), ['plain'], 'an officer who has become a clerk')
+  await stele.decertifyAttribute(hospital, role)
+  await t.rejects(seenBy(auditor), FORBIDDEN)
 
   const withdraw = ({ client }, address) =>
     api.withdrawDocument(client, at, address, 'entered-in-error')
