@@ -2,6 +2,7 @@
 export { summarize, summarizeChart } from './summarize.ts'
 export { loadUnits } from './units.ts'
 export { bundleEntries, ipsOf, ipsOfChart, type IpsOptions } from './ips.ts'
+export { partOfChart } from './part.ts'
 export type { Entry } from './links.ts'
 export type { Convert } from './quantities.ts'
 export type { Allergy, Conflict, Fact, Line, Medicine, Result, Source, Summary } from './types.ts'

@@ -1,6 +1,6 @@
 /** The patient's summary with and without her sensitive records. */
 import { ordinaryResources } from 'stele/portal'
-import { ipsOfChart, loadUnits, summarizeChart } from 'stele/summary'
+import { ipsOfChart, loadUnits, partOfChart, summarizeChart } from 'stele/summary'
 import type { IpsOptions, Json, Summary } from 'stele/summary'
 import type { Network } from '../app/network.ts'
 import type { Session } from '../app/session.ts'
@@ -30,17 +30,15 @@ const linesOf = ({
 export async function loadContent(network: Network, session: Session): Promise<Content> {
   const [chart, convert] = await Promise.all([ownChart(network, session), loadUnits()])
   const all = withPlaceNames(network, chart.resources)
-  const open = new Set(
-    await ordinaryResources(
-      session.patientAccounts.map(({ client }) => client),
-      all,
-    ),
+  const clients = session.patientAccounts.map(({ client }) => client)
+  const ordinary = partOfChart(all, await ordinaryResources(clients, all))
+  // A session lacks the accounts that nodes refuse, such as a suspended one.
+  const refused = session.wallet.relations.filter(
+    ({ index, account, recovered }) =>
+      account && recovered && !session.patientAccounts.some(({ relation }) => relation === index),
   )
-  // Of a Patient, only the heading is passed on, and a summary is useless without it.
-  const ordinary = all.filter(
-    (each) => open.has(each) || each.descriptor.resourceType === 'Patient',
-  )
-  const cautions = chart.missing.length + chart.failed.length > 0 ? [text.incomplete] : []
+  const cautions =
+    chart.missing.length + chart.failed.length + refused.length > 0 ? [text.incomplete] : []
   const options = { nowMs: Date.now(), convert, cautions }
   const kept = new Set(linesOf(summarizeChart(ordinary, options)))
   return {

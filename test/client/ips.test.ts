@@ -3,7 +3,13 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { bundleEntries, ipsOf, summarize } from '../../client/summary/index.ts'
+import {
+  bundleEntries,
+  ipsOf,
+  ipsOfChart,
+  partOfChart,
+  summarize,
+} from '../../client/summary/index.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { CHART } from './ips-chart.ts'
 
@@ -44,6 +50,26 @@ t.test('an empty section says that nothing is available, and denies nothing', as
   const [, ...sections] = ipsOf([], options).entry[0].resource.section
   const reasons = sections.map(({ emptyReason }) => emptyReason.coding[0].code)
   t.strictSame(reasons, Array(3).fill('unavailable'))
+})
+
+t.test('a part of a chart', async (t) => {
+  const all = CHART.map(({ json, source }, at) => ({
+    bytes: new TextEncoder().encode(JSON.stringify(json)),
+    source: { name: source },
+    subject: Uint8Array.of(source.length),
+    record: Uint8Array.of(at),
+    descriptor: json,
+  }))
+  const given = (isChosen) =>
+    JSON.stringify(ipsOfChart(partOfChart(all, all.filter(isChosen)), options))
+  const withoutReport = given(({ descriptor }) => descriptor.status !== 'entered-in-error')
+  t.match(withoutReport, /Pulse/)
+  t.notMatch(withoutReport, /SECRET/, 'a result stays withdrawn without its report')
+  const ofOne = given(({ descriptor }) => descriptor.resourceType === 'AllergyIntolerance')
+  t.match(ofOne, /A-1/)
+  t.notMatch(ofOne, /B-2|South/, 'nothing tells of a hospital that is left out')
+  const empty = given(() => false)
+  t.match(empty, /Eva Lind/)
 })
 
 t.test('any chart keeps its current lists', async (t) => {
