@@ -5,7 +5,7 @@ import { ownAccounts } from '../charts/own-accounts.ts'
 import type { Client } from '../create-client.ts'
 import { isCurrent, storedConsents } from '../directives/stored.ts'
 import { granteeOf } from '../directives/targets.ts'
-import { clientError } from '../errors.ts'
+import { clientError, isRetryable } from '../errors.ts'
 import { exportWallet, importWallet } from '../wallet-file.ts'
 import type { Wallet } from '../wallet.ts'
 import { checkAccount } from './check-account.ts'
@@ -56,7 +56,10 @@ export async function resendPatientNotes(
   wallet: Wallet,
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<number> {
-  const own = (await ownAccounts(client, wallet, options)).filter(({ error }) => !error)
+  const all = await ownAccounts(client, wallet, options)
+  const unreached = all.find(({ error }) => isRetryable(error))
+  if (unreached !== undefined) throw unreached.error
+  const own = all.filter(({ error }) => !error)
   const grants = []
   for (const { relation, member, account } of own) {
     const at = { patient: account.id, member, account, tags: undefined }
@@ -77,8 +80,9 @@ export async function resendPatientNotes(
       errors.push(error),
     )
   }
-  // A suspended account must not hold up the others, and an erased one needs no note.
-  const failure = errors.find((error) => errorCode(error) !== 'NOTE_REFUSED')
+  // An erased account needs no note, and a suspended one may not look up its grantee.
+  const expected = ['NOTE_REFUSED', 'RPC_NOT_FOUND']
+  const failure = errors.find((error) => !expected.includes(errorCode(error) ?? ''))
   if (failure !== undefined) throw failure
   return due.length - errors.length
 }

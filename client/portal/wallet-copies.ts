@@ -22,7 +22,7 @@ export interface WalletCopy {
   readonly devices?: readonly SignedInDevice[]
   /** The `seed` of each relation that may still have old keys → how many `laterSeeds` are in force. */
   readonly rotating?: Readonly<Record<string, number>>
-  /** Grantees lack the notes that ended with the old keys. */
+  /** The notes to grantees and the restated refusals have ended with the old keys. */
   readonly owesNotes?: boolean
 }
 

@@ -1,6 +1,7 @@
 /** The steps of shutting out all other devices. Each stores its progress, so any unlock goes on. */
 import { importWallet, type WalletFile } from 'stele'
-import { addNewestKey, removeOtherKeys, startRotation } from 'stele/portal'
+import { resendPatientNotes } from 'stele/family'
+import { addNewestKey, removeOtherKeys, restateOwnRefusals, startRotation } from 'stele/portal'
 import type { Network } from '../app/network.ts'
 import { removals } from './storage.ts'
 import type { Keyring, Vault } from './vault.ts'
@@ -48,4 +49,18 @@ export async function removeKeys(
     if (isOutdated(keyring, relation)) return {}
     return { rotating, ...(relation.recovered && { owesNotes: true }) }
   })
+}
+
+/** Signs again what has ended with the old keys of `rotated`. It needs their tag keys. */
+export async function renewSharing(
+  { client }: Network,
+  vault: Vault,
+  rotated: readonly Relation[],
+): Promise<void> {
+  const [{ wallet }, relations] = [vault.openWallet(), rotated.map(({ index }) => index)]
+  const outcomes = await restateOwnRefusals({ client, wallet, relations })
+  await resendPatientNotes(client, wallet)
+  for (const { error } of outcomes) if (error !== undefined) throw error
+  if (relations.every((index) => wallet.relations[index]!.tagKey))
+    await vault.change(() => ({ owesNotes: false }))
 }

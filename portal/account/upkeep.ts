@@ -1,9 +1,9 @@
 /** Brings the wallet and its recovery copies up to date. A hospital that is down stops no other. */
 import { createClient, fromHex, listErasures } from 'stele'
 import type { Client } from 'stele'
-import { fetchTagKey, learnTagMeanings, resendPatientNotes } from 'stele/family'
+import { fetchTagKey, learnTagMeanings } from 'stele/family'
 import { errorCode, mergeWallets, ownWalletCopy, putWalletCopy } from 'stele/portal'
-import { describeBrowser, mergeSignedIn, provenStanding } from 'stele/portal'
+import { describeBrowser, getAccountRow, mergeSignedIn } from 'stele/portal'
 import type { CopyOwner, WalletCopy } from 'stele/portal'
 import type { Network } from '../app/network.ts'
 import { finishJoining } from './redeem.ts'
@@ -13,6 +13,7 @@ import {
   isRotating,
   newestSeed,
   removeKeys,
+  renewSharing,
   type Relation,
 } from './rotation.ts'
 import type { Keyring, Vault } from './vault.ts'
@@ -81,19 +82,21 @@ export async function upkeep(network: Network, vault: Vault): Promise<Hospital[]
   // The old keys go only once the recovery code can bring the new ones back.
   if (copied.size > 0 || erased.size === enrolled().length)
     await each(added, (relation) => removeKeys(network, vault, relation))
-  if (vault.keyring.owesNotes) {
-    // One call serves all accounts, and the first shows its failure.
-    await each(enrolled().slice(0, 1), async () => {
-      await resendPatientNotes(network.client, vault.openWallet().wallet)
-      await vault.change(() => ({ owesNotes: false }))
-    })
-  }
-  if (before !== summaryOf(vault.keyring)) await syncCopies()
   // Only a patient's account comes from a claim, and only it has a tag key at its hospital.
   const patients = enrolled().filter(({ recovered }) => recovered)
   await each(patients, (relation) =>
     syncTagKey(network, vault, relation, erased.has(relation.seed)),
   )
+  if (vault.keyring.owesNotes) {
+    const done = patients.filter((one) => !erased.has(one.seed) && !isRotating(vault.keyring, one))
+    // One call serves all accounts, and the first shows its failure.
+    await each(patients.slice(0, 1), () => renewSharing(network, vault, done))
+  }
+  if (before !== summaryOf(vault.keyring)) {
+    const earlier = [...errors].filter(([seed]) => copied.has(seed))
+    await syncCopies()
+    for (const [seed, error] of earlier) errors.set(seed, error)
+  }
   // Nodes also refuse a suspended member of staff, which the gateway tells apart.
   const failed = enrolled().filter(
     ({ seed }) => errors.has(seed) && errorCode(errors.get(seed)) !== 'GATEWAY_FORBIDDEN',
@@ -149,8 +152,9 @@ export async function announceRemoval(network: Network, vault: Vault): Promise<v
   )
 }
 
+/** Even a suspended patient may prove her own account. */
 const isRefused = (client: Client): Promise<boolean> =>
-  provenStanding(client, client.signer().id).then(
+  getAccountRow(client).then(
     () => false,
     (error: unknown) => errorCode(error) === 'RPC_UNAUTHENTICATED',
   )

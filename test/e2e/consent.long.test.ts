@@ -2,12 +2,15 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { removeAccountKey } from '../../client/actions/key-review.ts'
 import * as family from '../../client/family/index.ts'
 import * as stele from '../../client/index.ts'
+import { restateOwnRefusals } from '../../client/portal/index.ts'
 import { directives } from '../../contracts/consent/directives.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { openWallet, saveWallet } from '../../keystore/wallet-store.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { ed25519KeyId } from '../../primitives/signature.ts'
 import { DETAILS } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
@@ -446,6 +449,29 @@ t.test('merged accounts: agreement, collection, signing again, and both trails',
   t.same(await opened(), ['psy', 'twice'], 'HIV data was not stored, and results are refused')
   await mia.consent('deny', '--type', 'Condition')
   t.same(await opened(), ['twice'], 'a new refusal is signed for both at once')
+
+  const account = mia.wallet.account(0)
+  const key = { kind: 'sign', value: ed25519KeyId(reader.client.signer().signer.publicKey) }
+  const { seq } = await mia.client.callSigned('consent_list', { patient: toHex(from) }, { account })
+  const add = { contract: 'identity', call: 'addKey', args: { seq: BigInt(seq) + 1n, key } }
+  await stele.sendAndWait(mia.client, add, { account })
+  await removeAccountKey(mia.client, key, { account })
+  const inherited = async () => {
+    const signed = { account: mia.wallet.account(1), consistency: 'linearizable' }
+    return (await stele.getMergeStatus(mia.client, into, signed)).inherited
+  }
+  t.ok(await inherited(), 'the loss of a key closes the other account again')
+  const wallet = await openWallet(mia.file, 'secret')
+  await restateOwnRefusals({ client: mia.client, wallet, relations: [0, 1] })
+  t.equal(await inherited(), 0)
+  const down = { code: 'CLIENT_UNREACHABLE', message: 'offline', retryable: true }
+  const request = () => Promise.reject(new stele.SteleError(down))
+  const offline = { name: 'offline', request, nodes: () => [offline] }
+  await t.rejects(
+    family.resendPatientNotes(stele.createClient({ chain, transport: offline }), wallet),
+    { code: down.code },
+    'notes that could not be sent do not count as sent',
+  )
 
   const stranger = await person('patient')
   await stele.mergeAccounts(hospital.client, { from: fromHex(stranger.id), into })

@@ -70,6 +70,12 @@ export async function applyToMerged(sharer: Sharer, saving: Saving): Promise<Hos
     const relations = [...sources, ...targets].map(({ at }) => at.relation)
     outcomes.push(...(await extendSharing({ ...sharer, relations }, terms, saving)))
   }
-  const held = merges.map(({ at }) => at)
-  return [...outcomes, ...(await atEach(held, 3, (at) => restateRefusals(client, at, held)))]
+  const relations = merges.map(({ at }) => at.relation)
+  return [...outcomes, ...(await restateOwnRefusals({ ...sharer, relations }))]
+}
+
+/** After a change of keys, each refusal closes all of a merged account until this has run. */
+export function restateOwnRefusals(sharer: Sharer): Promise<HospitalOutcome[]> {
+  const held = accountsOf(sharer)
+  return atEach(held, 3, (at) => restateRefusals(sharer.client, at, held))
 }
