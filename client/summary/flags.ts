@@ -1,7 +1,7 @@
 /** What a reader must see beside a record's name: its status, and anything that negates it. */
 import { text } from './words.ts'
 import { endOf, expiryOf, startOf, statusOf } from './course.ts'
-import { joined, listOf, lookUp, objectOf, textsAt, type Json } from './json.ts'
+import { joined, listOf, lookUp, objectOf, textAt, textsAt, valuesAt, type Json } from './json.ts'
 import { positionOf, type Convert } from './quantities.ts'
 import { codesOf, conceptOrCode, conceptWords, dateWords, hasPassed } from './values.ts'
 import { humanize, instantOf, resultWords } from './values.ts'
@@ -64,6 +64,11 @@ function resultFlags(part: Json, name: string, convert: Convert | undefined): Fl
     }))
 }
 
+/** German diagnoses carry their certainty in an extension of the code, where A means excluded. */
+const isExcluded = (extension: unknown): boolean =>
+  textAt(extension, 'url').endsWith('diagnosesicherheit') &&
+  textAt(extension, 'valueCoding.code') === 'A'
+
 export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: ReadOptions): Flag[] {
   // That a prescription or plan is completed means that it is over.
   const type = json['resourceType'] as string
@@ -78,6 +83,8 @@ export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: Re
   // Earlier versions of FHIR negate with these.
   if (['notGiven', 'wasNotGiven', 'notDone'].some((key) => json[key] === true))
     negate('not-done', text.statuses['not-done'])
+  if (type === 'Condition' && valuesAt(json, 'code.coding.extension').some(isExcluded))
+    negate('refuted', statusWords('refuted'))
   if (json['taken'] === 'n') negate('not-taken', text.statuses['not-taken'])
   for (const each of listOf(json['modifierExtension']))
     negate('modified', joined([text.modified, resultWords(objectOf(each))], ': '))

@@ -13,11 +13,12 @@ const SHOWN = `resourceType modifierExtension extension (?:clinical|verification
   type category code criticality severity bodySite reaction (?:onset|abatement|effective|value)[A-Z].*
   recordedDate authoredOn dateAsserted issued whenHandedOver doNotPerform medicationCodeableConcept
   dosage dosageInstruction dispenseRequest dataAbsentReason interpretation referenceRange component
-  conclusion conclusionCode form ingredient taken notGiven wasNotGiven notDone`
+  conclusion conclusionCode specimen statusReason form ingredient taken notGiven wasNotGiven notDone`
 const KEPT = new RegExp(`^(?:${SHOWN.split(/\s+/).join('|')})$`)
 const DROPPED = /^(?:_.*|id|reference|identifier|assigner|performer|note)$/
 /** Those that the summary reads. */
-const EXTENSIONS = /(?:effectiveDosePeriod|PeriodOfUse|TimeInterval\.Period|data-absent-reason)$/i
+const EXTENSIONS =
+  /(?:effectiveDosePeriod|PeriodOfUse|TimeInterval\.Period|data-absent-reason|diagnosesicherheit)$/i
 const DEPTH_MAX = 16
 const UNKNOWN = {
   extension: [
@@ -110,8 +111,8 @@ export function ipsResource(reading: Reading, target: Target): Json {
     tag: tags,
   })
   const code = shown['code'] ?? cleaned(concept) ?? { text: title }
+  const note = cleaned(listOf(json['note']).map((each) => ({ text: textAt(each, 'text') })))
   if (kind === 'allergies') {
-    const note = cleaned(listOf(json['note']).map((each) => ({ text: textAt(each, 'text') })))
     const active = { coding: [{ system: ALLERGY_STATUS, code: 'active' }] }
     const { status, clinicalStatus = status ? undefined : active } = shown
     return { ...shown, meta, clinicalStatus, code, note, patient: target.patient }
@@ -125,7 +126,7 @@ export function ipsResource(reading: Reading, target: Target): Json {
     ...common,
     status: shown['status'] ?? 'unknown',
     ...(!isDated && { _effectiveDateTime: UNKNOWN }),
-    ...(kind === 'medicines' ? medicineParts(reading, shown, target) : { code }),
+    ...(kind === 'medicines' ? medicineParts(reading, shown, target) : { code, note }),
     ...(hasFlag(reading, 'other-subject') && { focus: focusOf(reading, target.links) }),
   }
 }

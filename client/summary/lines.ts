@@ -29,11 +29,23 @@ export function codeKeys(reading: Reading): string[] {
   return [...bySystem].map(([system, all]) => `${system}|${distinct(textsAt(all, 'code')).sort()}`)
 }
 
-/** With the side of the body, or the substances that only an allergy's reactions name. */
-export function nameOf({ title, type, json, kind }: Reading): string {
+/** A specimen's name may hold its number too, so only these words tell two tests apart. */
+const FLUID = /\b(?:csf|cerebrospinal|urine|pleural|peritoneal|ascitic|synovial|stool)\b/i
+
+/** A LOINC code has its specimen in it. */
+function fluidOf({ json, concept }: Reading): string[] {
+  const fluid = FLUID.exec(textAt(json, 'specimen.display'))?.[0]
+  return fluid && !textsAt(concept, 'coding.system').includes('http://loinc.org') ? [fluid] : []
+}
+
+/** With the side of the body, the fluid tested, or the substances that only an allergy's reactions name. */
+export function nameOf(reading: Reading): string {
+  const { title, type, json, kind } = reading
   if (title === type) return text.unnamed(type)
   const more = valuesAt(json, kind === 'allergies' ? 'reaction.substance' : 'bodySite')
-  const parts = more.map(conceptOrCode).filter((each) => !folded(title).includes(folded(each)))
+  const parts = [...more.map(conceptOrCode), ...fluidOf(reading)].filter(
+    (each) => !folded(title).includes(folded(each)),
+  )
   return parts.length > 0 && kind !== 'vitals' ? `${title} (${distinct(parts).join(', ')})` : title
 }
 
@@ -89,7 +101,8 @@ export function recordWords(reading: Reading): string {
   const name = joined([flagWords(flags.filter(({ negates }) => negates)), nameOf(reading)], ': ')
   const event = /Dispense|Administration/.test(textAt(json, 'resourceType')) ? type : ''
   const rest = flagWords(flags.filter(({ negates }) => !negates))
-  return `${joined([name, event, rest, value], ', ')} ${placeOf(reading)}`
+  const why = valuesAt(json, 'statusReason').map(conceptOrCode)
+  return `${joined([name, event, rest, ...why, value], ', ')} ${placeOf(reading)}`
 }
 
 export function factOf(lead: Reading, all: readonly Reading[], line = recordWords(lead)): Fact {

@@ -1,7 +1,7 @@
 /** The latest result of each test, with its range and trend. */
 import { groupBy } from '../../primitives/group-by.ts'
 import { hasFlag, type Reading } from './items.ts'
-import { compare, distinct, joined, textAt } from './json.ts'
+import { compare, distinct, joined, textAt, textsAt } from './json.ts'
 import { conflictOf, factOf, firstOfEach, flagWords, nameOf, placeOf } from './lines.ts'
 import { sameThings, sourceOf, whenOf } from './lines.ts'
 import { numberAs, quantityOf, unitKey, usualRanges, type Convert } from './quantities.ts'
@@ -11,6 +11,7 @@ import { text } from './words.ts'
 
 const words = text.summary
 const EARLIER_MAX = 3
+const COMMENT_MAX = 120
 
 const VOID = ['entered-in-error', 'cancelled', 'withdrawn']
 /** What laboratories write in the place of a value. */
@@ -44,6 +45,12 @@ function trendOf(now: Measure | null, before: Measure | null = null): Result['tr
   return a === '>' || b === '<' ? null : 'falling'
 }
 
+/** The start of the laboratory's comment, such as "haemolysed". */
+function commentOf({ json }: Reading): string {
+  const whole = textsAt(json, 'note.text').join(' ').replaceAll(/\s+/g, ' ')
+  return whole && `“${whole.slice(0, COMMENT_MAX)}${whole.length > COMMENT_MAX ? '…' : ''}”`
+}
+
 function resultOf(all: readonly Reading[], summary: Summary, convert?: Convert): Result[] {
   const valid = all.filter(holds).sort((a, b) => compare(b.ms, a.ms) || rankOf(b) - rankOf(a))
   const [lead, top] = [valid[0], all[0]!]
@@ -73,6 +80,7 @@ function resultOf(all: readonly Reading[], summary: Summary, convert?: Convert):
   const range = distinct(ranges).join(', ')
   const why = flagWords(top.flags.filter(({ negates }) => negates)) || top.value || words.noValue
   const remarks = distinct([
+    commentOf(lead),
     ...others.map((each) => words.also(`${sourceOf(each).text} ${placeOf(each)}`)),
     isTopLost ? words.newer(whenOf(top), why) : '',
   ])

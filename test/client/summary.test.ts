@@ -436,3 +436,29 @@ t.test('a strength that only the ingredients give is shown', async (t) => {
     /5 mg per 1 tablet; also Bisoprolol 10 mg per 1 tablet \(South/,
   ])
 })
+
+t.test('what qualifies a record is shown with it', async (t) => {
+  const note = [{ text: 'Sample haemolysed' }]
+  t.match(texts(of(result('2025-01-01', amount(6.9, 'mmol/L'), { note })).results), [/haemolysed/])
+  const stopped = drug('Aspirin', { status: 'stopped', statusReason: named('Bleeding') })
+  t.match(texts(of(stopped).past), [/Bleeding/])
+
+  const protein = (when, display) =>
+    result(when, amount(1, 'g/L'), { code: named('Protein'), specimen: { display } })
+  const tests = [protein('2025-01-01', 'Serum 1'), protein('2025-01-02', 'Serum 2')]
+  const { results } = of(...tests, protein('2025-01-03', 'CSF tube 3'))
+  t.same(
+    results.map(({ name }) => name),
+    ['Protein (CSF)', 'Protein'],
+  )
+
+  const url = 'http://fhir.de/StructureDefinition/icd-10-gm-diagnosesicherheit'
+  const certain = (code) =>
+    problem({
+      coding: [{ system: ICD, code: 'I26.9', extension: [{ url, valueCoding: { code } }] }],
+    })
+  t.same(
+    ['A', 'G'].map((code) => of(certain(code)).problems.length),
+    [0, 1],
+  )
+})
