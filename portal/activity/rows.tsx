@@ -94,7 +94,8 @@ export function FeedState(props: {
   const error = failed.some((each) => isFailedProof(each.error))
     ? new UserError(text.proofFailed)
     : failed[0]?.error
-  if (!isReady) return <Loading />
+  const isEmpty = entries.length === 0 && failed.length === 0
+  if (!isReady || (isEmpty && trails.some(({ isCurrent }) => !isCurrent))) return <Loading />
   return (
     <>
       {(failed.length === trails.length || error instanceof UserError) && (
@@ -113,7 +114,7 @@ export function FeedState(props: {
       )}
       <Announcer newest={entries[0]} />
       {entries.length > 0 && props.children}
-      {entries.length === 0 && failed.length === 0 && !paging.isPending && (
+      {isEmpty && !paging.isPending && (
         <Empty icon="eye" title={hasOlder ? text.nothingLately : text.nothing}>
           <p class="muted">{text.nothingHint}</p>
         </Empty>

@@ -29,6 +29,8 @@ export class Trail {
   /** Older entries go on at this height. Undefined if there are none. */
   next: number | undefined
   isLoaded = false
+  /** False once no screen follows it, until it is read again. */
+  isCurrent = false
   isLive = true
   error: unknown
   readonly #client: Client
@@ -78,6 +80,7 @@ export class Trail {
     }
     addEventListener('online', poke, { signal })
     signal.addEventListener('abort', poke)
+    signal.addEventListener('abort', () => (this.isCurrent = false))
     while (!signal.aborted) {
       // Made first, so that an event during the reading starts another.
       const woken = new Promise<void>((resolve) => (wake = resolve))
@@ -130,6 +133,7 @@ export class Trail {
     this.#newestWarnings = warnings
     if (!this.isLoaded) this.next = newest.next
     this.isLoaded = true
+    if (!signal.aborted) this.isCurrent = true
   }
 
   /** `listAudit` checks each proof, and compares the lists of all nodes. */
