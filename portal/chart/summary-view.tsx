@@ -50,7 +50,7 @@ export function SummaryView(props: Props): JSX.Element {
         </button>
       ) : (
         <div class="line">
-          {content} <small>{[...new Set(line.records.map((one) => one.source))].join(', ')}</small>
+          {content} <small>{sourcesOf(line)}</small>
         </div>
       )}
     </li>
@@ -132,6 +132,11 @@ export function SummaryView(props: Props): JSX.Element {
       )}
     </div>
   )
+}
+
+function sourcesOf({ records }: Line): string {
+  const names = joined([...new Set(records.map(({ source }) => source))], ', ')
+  return names && `(${names})`
 }
 
 const historyOf = ({ kind, records }: Fact): string =>

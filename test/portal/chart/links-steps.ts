@@ -35,6 +35,7 @@ export async function linkSteps(t, net, openDevice) {
   await phone.emulateMedia({ media: 'print' })
   const paper = await phone.locator('body').innerText()
   await phone.emulateMedia({ media: 'screen' })
+  t.notMatch(paper, /^Back$/m, 'the paper has no controls')
   for (const copy of [paper, await savedBy(phone)]) {
     t.match(copy, /Ana Silva[^]*penicillin/)
     t.notMatch(copy, /Clozapine|sensitive/i, 'nothing tells of what is left out')
