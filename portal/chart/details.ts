@@ -1,4 +1,5 @@
 /** Puts every element of a resource into labelled words, whatever its type. */
+import { toHex } from 'stele'
 import { chartWords, codesOf, conceptOrCode, humanize } from 'stele/summary'
 import { interpretationWords, isObject, joined, listOf, lookUp } from 'stele/summary'
 import { objectOf, referenceWords, resultWords, statusWords, textOf } from 'stele/summary'
@@ -90,6 +91,9 @@ class Reader {
     if (isReference(value)) {
       const target = this.#item.resolve(value)
       const words = target?.title ?? referenceWords(this.#item, value)
+      // A document added in the portal names its patient by the account, whom the heading shows.
+      const isOwner = value['reference'] === `Patient/${toHex(this.#item.resource.subject)}`
+      if (!words && key === 'subject' && isOwner) return []
       return [{ label, words: words || text.notLoaded, target }]
     }
     for (const coding of listOf(value['coding'])) {

@@ -2,13 +2,14 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { identityConflictOf } from 'stele/portal'
-import { differsFrom, keyOf, patientKey, peopleIn, type Person } from 'stele/summary'
+import { keyOf, patientKey, peopleIn, type Person } from 'stele/summary'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { ChartViewer } from '../chart/viewer.tsx'
 import { text } from '../text/clinician.ts'
 import { Choice } from '../ui/form.tsx'
 import { Note } from '../ui/page.tsx'
 import { AddNote, WithdrawOwn } from '../writing/chart-actions.tsx'
+import { contradictsNote } from './note-check.ts'
 import { personWords, placesOf, type Target } from './target.ts'
 
 export function PatientChart(props: {
@@ -51,7 +52,7 @@ export function PatientChart(props: {
     <>
       {isApart && <Note tone="danger">{text.conflict}</Note>}
       {replaced.length > 0 && <Note>{text.merged(replaced.join('; '))}</Note>}
-      {note && people.some((each) => !each.isReplaced && differsFrom(each, note)) && (
+      {note && contradictsNote(people, note, { isApart }) && (
         <Note tone="danger">{text.noteDiffers(personWords(note))}</Note>
       )}
       {!hits && !chart.isLoading && unnamed.length > 0 && (

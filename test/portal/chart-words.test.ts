@@ -9,12 +9,16 @@ import { peopleIn, trendsOf, valueWords } from '../../client/summary/index.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 
 // The portal imports the SDK by its name, which would otherwise lead to the last build.
-const source = new URL('../../client/summary/index.ts', import.meta.url).href
+const sources = {
+  stele: import.meta.resolve('../../primitives/bytes.ts'),
+  'stele/summary': import.meta.resolve('../../client/summary/index.ts'),
+}
 const hooks = registerHooks({
-  resolve: (name, context, next) => next(name === 'stele/summary' ? source : name, context),
+  resolve: (name, context, next) => next(sources[name] ?? name, context),
 })
 const { detailsOf } = await import('../../portal/chart/details.ts')
 const { applyFilter, NO_FILTER } = await import('../../portal/chart/filter.ts')
+const { contradictsNote } = await import('../../portal/clinician/note-check.ts')
 hooks.deregister()
 
 const utf8 = (text) => new TextEncoder().encode(text)
@@ -191,6 +195,31 @@ t.test('a note is compared with the chart', async (t) => {
   t.notOk(differsFrom(person, { name: 'Ana Sa', birthDate: '1984-06-02' }))
   t.ok(differsFrom(person, { name: 'Eva Silva', birthDate: '1984-06-02' }))
   t.ok(differsFrom(person, { name: 'Ana Silva', birthDate: '1984-02-06' }))
+})
+
+t.test('a middle name that one hospital lacks does not contradict the note', async (t) => {
+  const note = { name: 'Ida Maj Berg', birthDate: '1961-03-09' }
+  const patient = (given, birthDate = note.birthDate) => ({
+    resourceType: 'Patient',
+    name: [{ given, family: 'Berg' }],
+    birthDate,
+  })
+  const warns = (patients, isApart = false) =>
+    contradictsNote(peopleIn(patients.map((json, member) => stored(json, { member }))), note, {
+      isApart,
+    })
+  const full = patient(['Ida', 'Maj'])
+  t.notOk(warns([full, patient(['Ida'])]))
+  t.ok(warns([full, patient(['Ida'], '1961-09-03')]))
+  t.ok(warns([patient(['Eva']), patient(['Eva', 'Maj'])]))
+  t.ok(warns([full, patient(['Eva'])], true))
+})
+
+t.test('a note that names its own account is not about someone unknown', async (t) => {
+  const about = (reference) =>
+    lines(detailsOf(itemOf({ resourceType: 'DocumentReference', subject: { reference } })).facts)
+  t.strictSame(about('Patient/01'), [])
+  t.strictSame(about('Patient/02'), ['About: Not among these records'])
 })
 
 t.test('no malformed resource throws, or gives anything but text', async (t) => {
