@@ -137,6 +137,14 @@ function problemOf(thing: Thing): Fact {
   return { ...fact, remarks: distinct([severity, ...fact.remarks]) }
 }
 
+const SOCIAL =
+  /\b(?:(?:un)?employ(?:ed|ment)|labou?r force|educat(?:ed|ion)|criminal record|military service|armed forces)\b/i
+
+/** Work, schooling and the like, which ICD-10 has from Z55 to Z65. */
+const isSocial = ({ name, codes }: Fact): boolean =>
+  SOCIAL.test(name) ||
+  codes.some(({ system, code }) => /icd-10/i.test(system) && /^Z(?:5[5-9]|6[0-5])/.test(code))
+
 export function addLists(readings: readonly Reading[], nowMs: number, summary: Summary): void {
   const byKind = groupBy(readings, ({ kind }) => kind)
   const thingsOf = (kind: Kind): Thing[] => reconcile(byKind.get(kind) ?? [], nowMs, summary)
@@ -151,4 +159,5 @@ export function addLists(readings: readonly Reading[], nowMs: number, summary: S
   for (const each of medicines) summary.medicines.push(medicineOf(each, summary))
   summary.medicines.sort((a, b) => compare(a.name.toLowerCase(), b.name.toLowerCase()))
   for (const each of thingsOf('conditions')) summary.problems.push(problemOf(each))
+  summary.problems.sort((a, b) => Number(isSocial(a)) - Number(isSocial(b)))
 }

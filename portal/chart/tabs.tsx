@@ -135,7 +135,7 @@ function AllRecords(props: Props): JSX.Element {
         onChange={(next) => onView({ ...view, filter: next })}
       />
       {search.notice && <Note>{search.notice}</Note>}
-      {matching.length === 0 && nothing(chartText.noMatch)}
+      {matching.length === 0 && !search.isReading && nothing(chartText.noMatch)}
       {KINDS.filter((kind) => byKind.has(kind)).map((kind) => (
         <KindCard
           key={kind}

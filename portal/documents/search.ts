@@ -28,9 +28,14 @@ async function textsOf(file: AttachedFile, reader: PdfReader): Promise<(string |
   return [...texts, undefined]
 }
 
+interface Progress {
+  readonly notice: string
+  readonly isReading?: true
+}
+
 /** The result is a new object whenever more has been read. */
-export function useNoteSearch(items: readonly Item[], isWanted: boolean): { notice: string } {
-  const [state, setState] = useState({ notice: '' })
+export function useNoteSearch(items: readonly Item[], isWanted: boolean): Progress {
+  const [state, setState] = useState<Progress>({ notice: '' })
   useEffect(() => {
     if (!isWanted) return setState({ notice: '' })
     const reader = new PdfReader()
@@ -38,7 +43,7 @@ export function useNoteSearch(items: readonly Item[], isWanted: boolean): { noti
     async function readAll(): Promise<void> {
       for (const item of items.filter((each) => !known.has(each))) {
         if (performance.now() - pausedMs > PAUSE_EVERY_MS) {
-          setState({ notice: text.searching })
+          setState({ notice: text.searching, isReading: true })
           await new Promise((resolve) => setTimeout(resolve))
           pausedMs = performance.now()
         }

@@ -462,3 +462,12 @@ t.test('what qualifies a record is shown with it', async (t) => {
     [0, 1],
   )
 })
+
+t.test('illnesses come before social circumstances', async (t) => {
+  const { problems } = of(
+    problem('Part-time employment', { onsetDateTime: '2024' }),
+    problem(coded('Z60.2', 'Alleinlebend', ICD), { onsetDateTime: '2023' }),
+    problem('Epilepsy', { onsetDateTime: '2001' }),
+  )
+  t.equal(problems[0].name, 'Epilepsy')
+})
