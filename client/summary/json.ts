@@ -31,8 +31,12 @@ export const textsAt = (value: unknown, path: string): string[] =>
 
 /** The first text at any of the paths, or ''. */
 export function textAt(value: unknown, ...paths: readonly string[]): string {
-  for (const path of paths)
+  const object = objectOf(value)
+  for (const path of paths) {
+    const direct = path.includes('.') ? '' : textOf(object[path])
+    if (direct) return direct
     for (const each of valuesAt(value, path)) if (textOf(each)) return textOf(each)
+  }
   return ''
 }
 

@@ -19,9 +19,18 @@ const WRITTEN_RANGE = new RegExp(
 const withPoints = (written: unknown): string =>
   textOf(written).replaceAll(/(?<=\d),(?=\d\d?(?!\d))/g, '.')
 
+/** A result, its range and the results before it mostly share one unit. */
+let lastUnit = { written: '', code: '' }
+
 /** The UCUM code of a unit, in whichever way a laboratory spelled it. */
 export function unitKey(quantity: unknown): string {
-  const written = textAt(quantity, 'code', 'unit').replaceAll(' ', '')
+  const written = textAt(quantity, 'code', 'unit')
+  if (written !== lastUnit.written)
+    lastUnit = { written, code: ucumOf(written.replaceAll(' ', '')) }
+  return lastUnit.code
+}
+
+function ucumOf(written: string): string {
   return (
     lookUp(SPELLINGS, written.toLowerCase()) ??
     written
