@@ -32,9 +32,9 @@ t.test('the client bundles for browsers with no Node built-in and with the porta
   t.notOk(inputs.some((path) => path.endsWith('-native.ts') || path.includes('sodium-native')))
   t.same(inputs.filter((path) => /^(rpc|node|state|p2p|vault|consensus|contracts|interop)\//.test(path)), [], 'only client, primitives and privacy')
   const bytes = await bytesAtStart()
-  t.ok(bytes < 400_000, `${bytes} bytes minified`)
+  t.ok(bytes < 375_500, `${bytes} bytes minified`)
   const onSearch = result.outputFiles[0]!.contents.length - bytes
-  t.ok(onSearch < 600_000, `${onSearch} bytes more for a search`)
+  t.ok(onSearch < 624_500, `${onSearch} bytes more for a search and for HPKE`)
 
   // The browser's globals and nothing else: a reference to Buffer or process would fail here.
   const page = createContext({ TextEncoder, TextDecoder, crypto, URL, AbortSignal, AbortController, fetch, setTimeout, clearTimeout, WebSocket, Uint8Array })
