@@ -11,7 +11,7 @@ export const CUSTODIAN_ERRORS = {
   CUSTODIAN_HEADS_INVALID: 'The node reports that the permit is still valid, but the signed chain heads it sent do not prove that. Do not trust that node.',
   CUSTODIAN_PROOF_STALE: 'The node proved an older state than the other members have reported, so no key was released. The custodian retries. If this persists while the node is up to date, do not trust that node.',
   CUSTODIAN_CURSOR_DAMAGED: 'The file that records the last processed permit is damaged. Delete it; the custodian then processes all unexpired permits again.',
-  CUSTODIAN_CATCHING_UP: 'The custodian gives out nothing until it has applied the ledger\'s erasures, which needs its node and a quorum. Start the node, and try again.',
+  CUSTODIAN_CATCHING_UP: 'The custodian needs its node and a quorum, to apply the ledger\'s erasures or to read a record. Start the node, and try again.',
   CUSTODIAN_ERASURE_UNPROVEN: 'The node reports an erasure that its own state proofs do not show. Nothing was destroyed. Do not trust that node.',
   CUSTODIAN_BACKUP_PENDING: 'The custodian could not yet store its backup of the tag key and patient file; the details give the cause. It keeps trying. Repeat the command; nothing is stored twice.',
   CUSTODIAN_INDEX_FULL: 'The search index has its 64 segments, and none can be merged, so new records are stored but cannot be searched. `stele search index --rebuild` frees the room of corrected and withdrawn records.',

@@ -1,6 +1,7 @@
 import { chmod, rm } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import { BaseError } from '../client/errors.ts'
 import { invariant } from '../primitives/assert.ts'
 import { toHex } from '../primitives/bytes.ts'
 import { array, boolean, bytes, decode, encode, fixedBytes, optional, struct, text, u32, u64, variant } from '../primitives/codec.ts'
@@ -170,6 +171,8 @@ export class CustodianDoor {
   async respond(request: Uint8Array | Promise<Uint8Array>): Promise<Uint8Array> {
     const answer = await this.#answer(request).catch((error: unknown): DoorAnswer => {
       this.#logger.warn({ error }, 'a request at the door was refused')
+      // The node is down or behind. Clients of every release repeat a request after this code.
+      if (error instanceof BaseError && error.retryable) return { kind: 'refused', value: { code: 'CUSTODIAN_CATCHING_UP', message: `the custodian is waiting for the network (${error.code})` } }
       // The text of foreign errors may hold paths; the code says enough to the caller.
       return { kind: 'refused', value: { code: errorCode(error) ?? 'INTERNAL', message: error instanceof SteleError ? error.message : 'the log of the custodian says more' } }
     })

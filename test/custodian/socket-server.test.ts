@@ -181,3 +181,13 @@ t.test('a configuration names its fault: key, line and rule', async (t) => {
   t.throws(() => parseCustodianConfig(`${good}\nwaitMS: 5`, '/x/c.yaml'), { code: 'CONFIG_INVALID', details: { key: 'waitMS', line: 7, rule: 'unknown key', didYouMean: 'waitMs' } })
   t.throws(() => parseCustodianConfig(good.replace('http:', 'ftp:'), '/x/c.yaml'), { code: 'CONFIG_INVALID', details: { key: 'rpc', line: 4 } })
 })
+
+t.test('a request that fails because the node is down may be repeated', async (t) => {
+  let retryable = true
+  const readHeld = () => Promise.reject(new BaseError({ code: 'CLIENT_UNREACHABLE', message: 'down', retryable }))
+  const { client } = await openDoor(t, undefined, { readHeld })
+  const read = () => client.readHeld({ records: [seed(3)], isContent: true })
+  await t.rejects(read(), { code: 'CUSTODIAN_UNREACHABLE', message: /CLIENT_UNREACHABLE/, retryable: true })
+  retryable = false
+  await t.rejects(read(), { code: 'CUSTODIAN_REFUSED', retryable: false })
+})

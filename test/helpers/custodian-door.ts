@@ -16,10 +16,10 @@ export function shortFolder(t: Test): string {
 }
 
 /** A custodian's keys behind its door, and a client of it; closed after the test. The socket is `s`, the keys are `data` of the folder. */
-export async function openDoor(t: Test, folder = shortFolder(t)): Promise<{ readonly folder: string; readonly keys: CustodianKeys; readonly door: CustodianDoor; readonly client: CustodianDoorClient }> {
+export async function openDoor(t: Test, folder = shortFolder(t), parts = {}): Promise<{ readonly folder: string; readonly keys: CustodianKeys; readonly door: CustodianDoor; readonly client: CustodianDoorClient }> {
   const keys = new CustodianKeys({ directory: join(folder, 'data') }, seed(1))
   await keys.start()
-  const door = new CustodianDoor({ socket: join(folder, 's') }, { keys, isRegistered: () => Promise.resolve(false), logger: silentLogger })
+  const door = new CustodianDoor({ socket: join(folder, 's') }, { keys, isRegistered: () => Promise.resolve(false), logger: silentLogger, ...parts })
   await door.start()
   const client = new CustodianDoorClient({ socket: join(folder, 's') })
   t.teardown(async () => {
