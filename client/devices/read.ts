@@ -196,6 +196,9 @@ export class DeviceAlerts {
       failure = { error }
       wake()
     }
+    // The permit ended after its decision. A new decision says whether the consent did.
+    const readAgain = (error: unknown): Promise<DeviceAlert[]> =>
+      errorCode(error) === 'RELEASE_REFUSED' ? this.read({ signal }) : Promise.reject(error)
     signal.addEventListener('abort', () => wake(), { once: true })
     const watch = await watchChart(this.#client, this.#input, { onEvent, onError })
     try {
@@ -203,7 +206,7 @@ export class DeviceAlerts {
         if (failure !== undefined) throw failure.error
         if (hasChanged) {
           hasChanged = false
-          onAlerts(await this.read({ signal }))
+          onAlerts(await this.read({ signal }).catch(readAgain))
         } else await new Promise<void>((resolve) => (wake = resolve))
       }
     } catch (error) {

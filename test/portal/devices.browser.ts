@@ -223,9 +223,21 @@ t.test(
     const [{ points, suspect }] = await seriesOf(patient, rao)
     t.strictSame([points.map(([, , value]) => value), suspect], [[70, 71], 4])
 
-    await sdk.revokeConsent(client, consent)
-    t.equal(await ended, 'CHART_NOT_PERMITTED')
-    t.notOk(await isWatching(rao))
+    let revoked
+    const callSigned = async (method, ...rest) => {
+      if (method === 'chart_shares') await (revoked ??= sdk.revokeConsent(client, consent))
+      return watcher.callSigned(method, ...rest)
+    }
+    await t.rejects(
+      new api.DeviceAlerts({ ...watcher, callSigned }, about(patient)).follow(
+        () => t.fail('no alert is given'),
+        AbortSignal.timeout(60_000),
+      ),
+      { code: 'CHART_NOT_PERMITTED' },
+      'the consent ends between a decision and its keys',
+    )
+    t.equal(await ended, 'CHART_NOT_PERMITTED', 'the earlier watch ends too')
+    t.notOk(await isWatching(rao), 'the carer watches her no more')
   },
 )
 
