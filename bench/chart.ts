@@ -25,7 +25,7 @@ interface Run {
 }
 
 export async function measureChart(
-  { runs: wanted, chartPatients }: Sizes,
+  { runs: wanted, chartPatients, chartVisits }: Sizes,
   cleanup: Cleanup,
   say: (text: string) => void,
 ): Promise<Row[]> {
@@ -33,6 +33,7 @@ export async function measureChart(
   const network = await BenchNetwork.start(cleanup, NODES)
   const hospital = await ChartHospital.open(network, cleanup)
   const ledger = join(network.nodes[0]!.process.data, 'ledger')
+  const admit = (count: number): Promise<Patient[]> => hospital.admit(count, chartVisits)
   const importAll = (patients: readonly Patient[], format: 1 | 2): Promise<void> =>
     forEachBounded(patients, PATIENTS_AT_ONCE, (patient) => hospital.import(patient, format))
 
@@ -55,13 +56,12 @@ export async function measureChart(
   /** The measured runs are the last patients. Those before them also warm the code up. */
   async function growTo(patients: number): Promise<Run[]> {
     say(`packs, up to ${patients} patients`)
-    const before = await hospital.admit(Math.max(1, patients - stored - runs * PATIENTS_AT_ONCE))
+    const before = await admit(Math.max(1, patients - stored - runs * PATIENTS_AT_ONCE))
     await importAll(before, 2)
     for (let i = 0; i < patients && i < 50; i++)
       await hospital.readChart(before[i % before.length]!)
     const measured: Run[] = []
-    for (let i = 0; i < runs; i++)
-      measured.push(await run(await hospital.admit(PATIENTS_AT_ONCE), 2))
+    for (let i = 0; i < runs; i++) measured.push(await run(await admit(PATIENTS_AT_ONCE), 2))
     stored = patients
     return measured
   }
@@ -70,7 +70,7 @@ export async function measureChart(
   await run(await hospital.admit(1, 3), 1)
   const baseline: Run[] = []
   for (let i = 0; i < Math.min(runs, FORMAT_1_RUNS_MAX); i++) {
-    baseline.push(await run(await hospital.admit(1), 1))
+    baseline.push(await run(await admit(1), 1))
   }
   const small = await growTo(chartPatients)
   const large = await growTo(10 * chartPatients)

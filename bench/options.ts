@@ -29,6 +29,8 @@ export interface Sizes {
   readonly growth: number
   /** Patients at the first measurement of `chart`. The second has ten times as many. */
   readonly chartPatients: number
+  /** Visits in each of their charts, if fewer than usual. */
+  readonly chartVisits?: number
   /** The same for `search`. Each of the first patients has ten hits. */
   readonly searchPatients: number
   /** The same for `capacity`. */
@@ -38,7 +40,7 @@ export interface Sizes {
 }
 
 const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, capacityPatients: 1000, chartPatients: 20, searchPatients: 20, fhir: { patients: 19, requests: 50, longChart: 1400, largeChart: 20_000 } }
-const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacityPatients: 4, chartPatients: 2, searchPatients: 2, fhir: { patients: 2, requests: 4, longChart: 12, largeChart: 300 } }
+const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacityPatients: 4, chartPatients: 2, chartVisits: 4, searchPatients: 2, fhir: { patients: 2, requests: 4, longChart: 12, largeChart: 300 } }
 
 export interface Options { readonly figures: readonly FigureName[]; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes; readonly fhir: { readonly groups: readonly FhirGroup[]; readonly peer: Endpoint | undefined } }
 

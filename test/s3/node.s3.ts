@@ -1,5 +1,5 @@
 // One node moves its vault to SeaweedFS, stores charts and a large file there, and reads them
-// after the server was killed. STELE_TEST_S3_MIB sets a smaller file for a quick try.
+// after the server was killed.
 import { createHash, randomBytes } from 'node:crypto'
 import { createReadStream, createWriteStream, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,14 +15,15 @@ import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
+import { bySize } from '../helpers/size.ts'
 import { spawnStele } from '../helpers/stele.ts'
 import { startSeaweed } from '../outside/seaweed.ts'
 import { filesBelow } from '../vault/fixtures.ts'
 import { objectsIn } from '../vault/object-files.ts'
 
 const MIB = 1024 * 1024
-const FILE_MIB = Number(process.env['STELE_TEST_S3_MIB'] ?? 1024)
-/** Half of the file, so no process can have held it. */
+const FILE_MIB = bySize({ usual: 512, full: 1024 })
+/** No more than the file, so no process can have held it. */
 const PEAK_MIB_MAX = 512
 const RESOURCES = 29
 
