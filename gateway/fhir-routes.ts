@@ -2,6 +2,7 @@
 import type { FastifyInstance } from 'fastify'
 import { serveSmart } from './auth/smart.ts'
 import { Tokens } from './auth/tokens.ts'
+import { serveCors } from './clients/cors.ts'
 import { serveBeacon } from './genomics/routes.ts'
 import type { GatewayContext } from './core/context.ts'
 import { notFound, refusalOf } from './core/refusal.ts'
@@ -30,6 +31,7 @@ const PARTS: readonly Part[] = [
 
 export async function serveFhir(app: FastifyInstance, context: GatewayContext): Promise<void> {
   context.service(Tokens)
+  await serveCors(app, context)
   // Bodies stay bytes, because `JSON.parse` would turn 1.50 into 1.5.
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))

@@ -9,6 +9,7 @@ import { takeLock } from '../host/lock.ts'
 import { openInstitution } from '../institution/institution.ts'
 import type { KdfParameters } from '../keystore/format.ts'
 import { noMetrics, type Logger, type MetricsRegister } from '../primitives/ports.ts'
+import { Clients } from './clients/clients.ts'
 import type { GatewayConfig } from './config/config.ts'
 import { GatewayContext } from './core/context.ts'
 import { watchFeed } from './feed/statistics.ts'
@@ -62,6 +63,7 @@ export async function startGateway(
     const parts = { institution, rpc: custodian.rpc, masterKey, logger }
     const context = new GatewayContext(config, parts)
     undo.push(() => context.stop())
+    await context.service(Clients).load()
     // A broken list must stop the start. Without lists, the labeller loads on first use.
     if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)
 

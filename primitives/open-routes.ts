@@ -25,6 +25,7 @@ export const OPEN_ROUTES = {
     'OPTIONS /api/*',
   ],
   fhir: [
+    'OPTIONS *',
     'GET /fhir/metadata',
     'GET /fhir/.well-known/smart-configuration',
     'GET /beacon',

@@ -171,6 +171,7 @@ const GATEWAY_ROWS = [
   ['feed'],
   ['portal', 'fhir'],
   ['auth'],
+  ['clients'],
   ['core'],
   ['config'],
 ]

@@ -7,8 +7,9 @@ import type { Client } from '../../client/create-client.ts'
 import { provenPeople, withLinked } from '../../client/staff/people.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
+import { Clients } from '../clients/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { barred } from '../core/refusal.ts'
+import { barred, forbidden, unauthenticated } from '../core/refusal.ts'
 import { planCertifications, wantedFor, type Held, type Plan } from './certifications.ts'
 import { callerKeys, callersOf, entryOf, findOrEnrol, historyOf } from './enrolled.ts'
 import type { Enrolled, Profile } from './enrolled.ts'
@@ -27,6 +28,9 @@ export interface Admitted {
 
 /** An administrator's change of a person's name reaches her requests after at most this long. */
 const NAME_AGE_MS_MAX = 60_000
+
+const UNSIGNED_READ_BACK =
+  "this client's account has read-back, but its registration has not; the operator must run `stele client change --read-back` or `stele identity read-back withdraw`"
 
 interface Known {
   /** When the name was last compared with the staff directory. */
@@ -56,7 +60,14 @@ export class CallerAccounts {
    * time. Throws `GATEWAY_FORBIDDEN` if an administrator has suspended the account, or has ended its
    * role or licence.
    */
-  async admit(stated: Profile): Promise<Admitted> {
+  async admit(asked: Profile): Promise<Admitted> {
+    const clients = this.#context.service(Clients)
+    if (clients.wasRemoved(asked)) throw unauthenticated('the client is no longer registered')
+    // Work that began before a client was changed must not certify its former role again.
+    const system = clients.ofProfile(asked)
+    const stated = system?.isRegistered
+      ? { ...asked, name: system.name, role: system.role, readBack: system.readBack }
+      : asked
     const known = this.#known.get(stated.id) ?? (await this.#open(stated))
     if ((stated.issuedAtS ?? Infinity) >= (known.newest.issuedAtS ?? 0)) known.newest = stated
     const checked = await this.#check(known)
@@ -68,6 +79,9 @@ export class CallerAccounts {
     const held = isCurrent(known, checked.plan) ? checked.held : await this.#certify(known)
     if (stated.kind === 'clinician') await this.#followName(known)
     const nowMs = Date.now()
+    // An administrator alone can replace this client's keys, so its account must not read back.
+    if (system?.isRegistered && !system.readBack && nowMs < (held.readBack?.untilMs ?? 0))
+      throw forbidden(UNSIGNED_READ_BACK)
     const roleValue = held.role && nowMs < held.role.untilMs ? held.role.value : undefined
     const profile = {
       ...stated,

@@ -1,6 +1,7 @@
 /** A JWK Set at a URL, cached for no longer than its response allows. */
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose'
 import { errorCode } from '../../primitives/error.ts'
+import { NOT_PUBLIC, type fetchPublic } from '../clients/public-fetch.ts'
 import { Refusal } from '../core/refusal.ts'
 
 const CACHED_MS_MAX = 600_000
@@ -17,11 +18,15 @@ interface Fetched {
 }
 
 /** `onFailure` gets the cause of each failed fetch. The caller gets it as `GATEWAY_KEYS_UNAVAILABLE`. */
-export function remoteKeySet(url: URL, onFailure: (cause: string) => void): JWTVerifyGetKey {
+export function remoteKeySet(
+  url: URL,
+  onFailure: (cause: string) => void,
+  get: typeof fetchPublic = (at, init) => fetch(at, { ...init, redirect: 'manual' }),
+): JWTVerifyGetKey {
   let cached: Fetched | undefined
   let fetching: Promise<Fetched> | undefined
   const refetch = (): Promise<Fetched> =>
-    (fetching ??= fetchKeySet(url)
+    (fetching ??= fetchKeySet(url, get)
       .then((fetched) => (cached = fetched))
       .catch((error: unknown) => {
         const cause = causeOf(error)
@@ -61,10 +66,9 @@ export function lifetimeMsOf(headers: Headers): number {
 
 class BadAnswer extends Error {}
 
-async function fetchKeySet(url: URL): Promise<Fetched> {
+async function fetchKeySet(url: URL, get: typeof fetchPublic): Promise<Fetched> {
   const askedMs = performance.now()
-  const { status, headers, body } = await fetch(url, {
-    redirect: 'manual',
+  const { status, headers, body } = await get(url, {
     headers: { accept: 'application/json, application/jwk-set+json' },
     signal: AbortSignal.timeout(FETCH_MS_MAX),
   })
@@ -92,6 +96,7 @@ function causeOf(error: unknown): string {
   const { name, cause } = error as Error
   if (name === 'TimeoutError') return `the server did not answer in ${FETCH_MS_MAX / 1000} seconds`
   const code = errorCode(cause) ?? name
+  if (code === NOT_PUBLIC) return 'its address is not public; register the JWK Set itself'
   if (UNTRUSTED.test(code))
     return `its TLS certificate is not trusted (${code}); start the gateway with NODE_EXTRA_CA_CERTS set to the certificate of its authority`
   if (code.includes('CERT')) return `its TLS certificate is not valid (${code})`

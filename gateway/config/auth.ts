@@ -13,6 +13,26 @@ const keys = (whose: string) =>
     description: `The public keys of ${whose}: a JWK Set file, or the https URL of one.`,
   })
 
+const ADDRESS = { minLength: 1, maxLength: 1000 }
+const addresses = (description: string) =>
+  Type.Optional(Type.Array(Type.String(ADDRESS), { maxItems: 32, description }))
+
+export const applicationFields = {
+  secretDigest: Type.Optional(
+    Type.String({
+      pattern: '^[0-9a-f]{64}$',
+      description: "Instead of `keys`: the SHA-256 of an application's random secret, in hex.",
+    }),
+  ),
+  redirectUris: addresses(
+    'Where a browser may return to an application: https, loopback, or its own scheme.',
+  ),
+  launchUrl: Type.Optional(
+    Type.String({ ...ADDRESS, description: "The page that launches it from the portal's chart." }),
+  ),
+  origins: addresses('The origins of its pages, which may then call the FHIR API (CORS).'),
+}
+
 export const clientsSchema = Type.Array(
   Type.Object(
     {
@@ -23,6 +43,7 @@ export const clientsSchema = Type.Array(
         description: 'What patients see in their audit trail.',
       }),
       keys: Type.Optional(keys('the system')),
+      ...applicationFields,
       scopes: Type.String({
         description: 'The most that it can be granted, such as `system/Observation.crs`.',
       }),

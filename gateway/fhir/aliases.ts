@@ -8,6 +8,7 @@ import { fromHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
 import { callersOf } from '../auth/enrolled.ts'
+import { clientIdOf, Clients, privateSpaceOf } from '../clients/clients.ts'
 import { CachedStore } from '../core/cached-store.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { Store } from '../core/store.ts'
@@ -39,7 +40,10 @@ export class Aliases {
   }
 
   spaceOf({ grant: { profile } }: Asker): string {
-    const client = this.#context.config.clients.find(({ id }) => `client ${id}` === profile.id)
+    const clients = this.#context.service(Clients)
+    // Its last request may still be running.
+    if (clients.wasRemoved(profile)) return privateSpaceOf(clientIdOf(profile)!)
+    const client = clients.ofProfile(profile)
     return client === undefined ? STAFF_SPACE : (client.idSpace ?? client.id)
   }
 
@@ -94,7 +98,7 @@ export class Aliases {
 
   /**
    * `Type/id` → the aliases by which `writer` may have cited it. Those of all spaces count unless
-   * the writer is a configured client. Both are accounts in hex.
+   * the writer is a present client. Both are accounts in hex.
    */
   async ofChart(account: string, writer?: string): Promise<ReadonlyMap<string, readonly string[]>> {
     const all = (await this.#lists.read(prefixOf('Patient', account))).all()
@@ -146,7 +150,7 @@ export class Aliases {
   async #spaceOfClient(account: string | undefined): Promise<string | undefined> {
     if (account === undefined) return undefined
     const callers = await callersOf(this.#context)
-    for (const { id, idSpace } of this.#context.config.clients) {
+    for (const { id, idSpace } of this.#context.service(Clients).all()) {
       const own = this.#accounts.get(id) ?? (await callers.get(`client ${id}`))?.account
       if (own) this.#accounts.set(id, own)
       if (own === account) return idSpace ?? id

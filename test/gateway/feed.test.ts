@@ -181,7 +181,8 @@ t.test('scopes to write are not enough to merge patients', async (t) => {
     { application: 'ADT', registration: true },
     { client: 'lab' },
   ]
-  const context = { config: { clients, mllp: { client: 'engine' } }, institution: { senders } }
+  const config = { clients, mllp: { client: 'engine' } }
+  const context = new GatewayContext(config, { institution: { senders } })
   const profiles = [...clients.map(profileOf), { ...profileOf(clients[0]), kind: 'clinician' }]
   const verdicts = (scope) =>
     profiles.map((profile) => mayMerge(context, { grant: { profile }, scopes: new Scopes(scope) }))

@@ -2,7 +2,7 @@
 import { asObject } from '../../../interop/fhir/json.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { requireScope, type Caller, type Grant } from '../../auth/caller.ts'
-import { profileOf } from '../../auth/tokens.ts'
+import { Clients } from '../../clients/clients.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden } from '../../core/refusal.ts'
 import { parseCriteria } from '../search/criteria.ts'
@@ -83,11 +83,12 @@ export interface Authorized {
 
 /** Checks terms against the scopes and the configuration. It looks at no patient. */
 export async function authorize(
-  { config }: GatewayContext,
+  context: GatewayContext,
   caller: Caller,
   { criteria, endpoint }: Terms,
 ): Promise<Authorized> {
-  const client = config.clients.find((each) => profileOf(each).id === caller.grant.profile.id)
+  const { config } = context
+  const client = context.service(Clients).ofProfile(caller.grant.profile)
   if (client === undefined) throw forbidden('only a registered system may subscribe')
   const query = await parseCriteria('criteria', criteria)
   if (DIRECTORY_TYPES.includes(query.type))

@@ -1,6 +1,7 @@
 /** The subscriptions of this gateway: their owners, their storage, and one delivery for each. */
 import { randomUUID } from 'node:crypto'
 import type { Caller } from '../../auth/caller.ts'
+import { clientIdOf, Clients } from '../../clients/clients.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { notFound, Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
@@ -22,13 +23,23 @@ export class Subscriptions {
 
   async load(): Promise<void> {
     for await (const [id, each] of (await this.#store()).entries()) this.#all.set(id, each)
+    const clients = this.#context.service(Clients)
+    clients.onChange(async (client) => {
+      for (const { id, grant } of this.#all.values()) {
+        if (clientIdOf(grant.profile) !== client) continue
+        // The sweep starts a stopped delivery again, under the client's new scopes and endpoints.
+        const isRemoved = clients.wasRemoved(grant.profile)
+        await this.#exclusive(grant, () => (isRemoved ? this.#remove(id) : this.#stop(id)))
+      }
+    })
     this.#context.every('tending subscriptions', SWEEP_MS, async () => {
       for (const { id, grant } of this.#all.values()) {
         await this.#exclusive(grant, async () => {
           const subscription = this.#all.get(id)
           if (subscription === undefined) return
           // This also starts a delivery again that a failing disk has ended.
-          if (subscription.endMs > Date.now()) this.#start(subscription)
+          if (subscription.endMs > Date.now() && !clients.wasRemoved(grant.profile))
+            this.#start(subscription)
           else await this.#remove(id)
         })
       }

@@ -1,0 +1,106 @@
+/**
+ * The clients of the FHIR API: those of the configuration file, and those registered while the
+ * gateway runs. An id names one client for ever, because its account and its consents follow from it.
+ */
+import type { FhirClient, FhirClientSettings } from '../../client/portal/clients.ts'
+import { invalidConfig, type GatewayConfig } from '../config/config.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { Store } from '../core/store.ts'
+import { settingsFault } from './addresses.ts'
+
+/** It is a public client if it has neither `keys` nor `secretDigest`. */
+export type ClientConfig = FhirClientSettings &
+  Omit<GatewayConfig['clients'][number], keyof FhirClientSettings> & {
+    readonly readBack: boolean
+    readonly endpoints: readonly string[]
+    /** It is not from the configuration file. */
+    readonly isRegistered?: true
+  }
+
+const PROFILE_PREFIX = 'client '
+const ENTRY_BYTES_MAX = 256 * 1024
+
+export const profileIdOf = (id: string): string => PROFILE_PREFIX + id
+
+/** Undefined if the profile is not a client's. */
+export const clientIdOf = ({ id }: { readonly id: string }): string | undefined =>
+  id.startsWith(PROFILE_PREFIX) ? id.slice(PROFILE_PREFIX.length) : undefined
+
+/** No `idSpace` of the configuration can be spelled like this. */
+export const privateSpaceOf = (id: string): string => `@${id}`
+
+export class Clients {
+  readonly #context: GatewayContext
+  readonly #active: Map<string, ClientConfig>
+  readonly #registrations = new Map<string, FhirClient>()
+  readonly #listeners: ((id: string) => Promise<unknown>)[] = []
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+    this.#active = new Map(context.config.clients.map((client) => [client.id, client]))
+  }
+
+  /** Until then only the configured clients are known. Throws `CONFIG_INVALID`. */
+  async load(): Promise<void> {
+    const store = await this.#store()
+    for await (const [, entry] of store.entries()) if (entry !== 'configured') this.#apply(entry)
+    for (const [at, client] of this.#context.config.clients.entries()) {
+      const fault = settingsFault(client)
+      if (fault) throw invalidConfig(`clients.${at}.${fault.field}`, fault.rule)
+      if (this.#registrations.has(client.id))
+        throw invalidConfig(`clients.${at}.id`, "is or was a registered client's; choose another")
+      if (!(await this.wasConfigured(client.id))) await store.put(client.id, 'configured')
+    }
+  }
+
+  /** Returns the same object until the client changes. */
+  get(id: string): ClientConfig | undefined {
+    return this.#active.get(id)
+  }
+
+  all(): ClientConfig[] {
+    return [...this.#active.values()]
+  }
+
+  ofProfile(profile: { readonly id: string }): ClientConfig | undefined {
+    return this.get(clientIdOf(profile) ?? '')
+  }
+
+  /** By id, with the removed ones. */
+  get registrations(): ReadonlyMap<string, FhirClient> {
+    return this.#registrations
+  }
+
+  wasRemoved(profile: { readonly id: string }): boolean {
+    return this.#registrations.get(clientIdOf(profile) ?? '')?.state === 'removed'
+  }
+
+  async wasConfigured(id: string): Promise<boolean> {
+    return (await (await this.#store()).get(id)) === 'configured'
+  }
+
+  /** A change or removal is in force before `listener` runs, and is answered after it. */
+  onChange(listener: (id: string) => Promise<unknown>): void {
+    this.#listeners.push(listener)
+  }
+
+  /** On disk and in force when this returns. */
+  async put(entry: FhirClient): Promise<void> {
+    const { id } = entry.settings
+    await (await this.#store()).put(id, entry)
+    this.#apply(entry)
+    await Promise.all(this.#listeners.map((listener) => listener(id)))
+  }
+
+  #apply(entry: FhirClient): void {
+    const { id, readBack = false, endpoints = [] } = entry.settings
+    const client = { ...entry.settings, readBack, endpoints, idSpace: privateSpaceOf(id) }
+    this.#registrations.set(id, entry)
+    if (entry.state === 'removed') this.#active.delete(id)
+    else this.#active.set(id, { ...client, isRegistered: true })
+  }
+
+  #store(): Promise<Store<FhirClient | 'configured'>> {
+    return this.#context.store('clients', ENTRY_BYTES_MAX)
+  }
+}

@@ -1,0 +1,73 @@
+/** Fetches an address that somebody typed, without letting it reach the institution's own network. */
+import { lookup } from 'node:dns'
+import { get } from 'node:https'
+import { BlockList, isIP, type LookupFunction } from 'node:net'
+import { Readable } from 'node:stream'
+
+export const NOT_PUBLIC = 'NOT_PUBLIC'
+
+function subnets(family: 'ipv4' | 'ipv6', text: string): BlockList {
+  const list = new BlockList()
+  for (const [address, bits] of text.split(/\s+/).map((each) => each.split('/')))
+    list.addSubnet(address!, Number(bits), family)
+  return list
+}
+
+/** The special-purpose ranges, multicast, and the address of Azure's host services. */
+const SPECIAL_V4 = subnets(
+  'ipv4',
+  `0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 169.254.0.0/16 172.16.0.0/12
+   192.0.0.0/24 192.0.2.0/24 192.88.99.0/24 192.168.0.0/16 198.18.0.0/15 198.51.100.0/24
+   203.0.113.0/24 224.0.0.0/3`,
+)
+/** All but global unicast, and the parts of it that are reserved or embed an IPv4 address. */
+const SPECIAL_V6 = subnets(
+  'ipv6',
+  '::/3 4000::/2 8000::/1 2001::/23 2001:db8::/32 2002::/16 3fff::/20',
+)
+
+export const isPublicAddress = (address: string): boolean =>
+  isIP(address) === 4
+    ? !SPECIAL_V4.check(address, 'ipv4')
+    : isIP(address) === 6 && !address.includes('%') && !SPECIAL_V6.check(address, 'ipv6')
+
+/** What can be told without resolving a name. */
+export function mayBePublic({ protocol, hostname }: URL): boolean {
+  const host = hostname.replace(/^\[|\]$/g, '')
+  return protocol === 'https:' && (isIP(host) === 0 || isPublicAddress(host))
+}
+
+const notPublic = (): Error =>
+  Object.assign(new Error('the address is not public'), { code: NOT_PUBLIC })
+
+/** The socket connects to the addresses that were checked, so a second DNS answer changes nothing. */
+const publicLookup: LookupFunction = (host, options, done) =>
+  lookup(host, { ...options, all: true }, (error, found) => {
+    if (error || !found.every(({ address }) => isPublicAddress(address)))
+      done(error ?? notPublic(), [])
+    else if (options.all === true) done(null, found)
+    else done(null, found[0]!.address, found[0]!.family)
+  })
+
+/** A GET that follows no redirect, and fails as `fetch` does. */
+export function fetchPublic(
+  url: URL,
+  { headers, signal }: { headers: Record<string, string>; signal: AbortSignal },
+): Promise<Pick<Response, 'status' | 'headers' | 'body'>> {
+  return new Promise((resolve, reject) => {
+    const fail = (cause: Error): void =>
+      reject(signal.aborted ? signal.reason : new TypeError('fetch failed', { cause }))
+    if (!mayBePublic(url)) return fail(notPublic())
+    const options = { headers: { ...headers, 'user-agent': 'stele' }, signal, agent: false }
+    get(url, { ...options, lookup: publicLookup }, (response) =>
+      resolve({
+        status: response.statusCode!,
+        headers: new Headers(response.headers as Record<string, string>),
+        body: Readable.toWeb(response) as Response['body'],
+      }),
+    )
+      .on('error', fail)
+      // An answer that switches protocols gives neither a response nor an error.
+      .on('close', () => fail(new Error('the connection closed')))
+  })
+}
