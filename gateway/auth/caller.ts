@@ -4,13 +4,25 @@ import { isPurpose, type Purpose } from '../../primitives/calls/purposes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import { CallerAccounts, type Profile } from './accounts.ts'
-import { Scopes, type Permission } from './scopes.ts'
+import { resourceScopes, Scopes, type Permission } from './scopes.ts'
+
+/** One account of a patient, and who signs the requests for it. */
+export interface ApprovedChart {
+  readonly subject: Uint8Array
+  readonly client: Client
+}
 
 /** What a valid token says. Background work stores it, and calls `Tokens.renewGrant` before each use. */
 export interface Grant {
   readonly profile: Profile
   readonly scope: string
   readonly purpose?: Purpose | undefined
+  /** The approval behind an application's token. Such a grant lasts one request, and is never stored. */
+  readonly connection?: string | undefined
+  /** The application's name, for the audit trail. */
+  readonly application?: string | undefined
+  /** The connection's patient. The first account gives the Patient its id. */
+  readonly charts?: readonly ApprovedChart[] | undefined
 }
 
 export interface Caller {
@@ -20,10 +32,21 @@ export interface Caller {
   readonly recheck: () => Promise<void>
   /** Signs as the caller's own account. Every read must use it, never the institution's. */
   readonly client: Client
-  readonly scopes: Scopes
+  /** For an application they allow nothing, except in the caller of `Reading.open`. */
+  readonly scopes: Pick<Scopes, 'allows'>
+  /** If set, the caller sees only these charts, as one Patient, and their institutions' directories. */
+  readonly charts?: readonly ApprovedChart[] | undefined
   readonly purpose: Purpose
   /** What the patient reads about the request, apart from the reason. */
   readonly details: { readonly who: string; readonly device: string }
+}
+
+/** A patient's approval always confines. A clinician's does if it has a patient and a patient scope. */
+function confinementOf({ connection, profile, scope, charts = [] }: Grant): Caller['charts'] {
+  if (connection === undefined) return undefined
+  if (profile.kind !== 'clinician') return charts
+  const hasPatientScope = resourceScopes(scope).some(({ level }) => level === 'patient')
+  return hasPatientScope && charts.length > 0 ? charts : undefined
 }
 
 /** `stated` is the header `X-Purpose-Of-Use`. Without it or the token's, the purpose is TREAT. */
@@ -42,9 +65,10 @@ export async function callerOf(
     grant: { ...grant, profile, purpose },
     client,
     recheck: async () => void (await callerOf(context, grant, purpose)),
-    scopes: new Scopes(grant.scope),
+    scopes: new Scopes(grant.connection === undefined ? grant.scope : ''),
+    charts: confinementOf(grant),
     purpose,
-    details: { who: profile.name, device: 'FHIR gateway' },
+    details: { who: profile.name, device: grant.application ?? 'FHIR gateway' },
   }
 }
 

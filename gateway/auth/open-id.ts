@@ -74,13 +74,13 @@ function scopeOf(claims: JWTPayload, { scopes, smartScopes }: OpenIdConfig): str
   const scope = new Scopes(scopes).narrow(stated.map(inSmartSpelling).join(' '))
   if (scope !== '') return scope
   throw forbidden(
-    `no scope of the token is within ${scopes}; patient scopes and scopes with a query grant nothing`,
+    `no scope of the token is within ${scopes}; patient scopes and unsupported queries grant nothing`,
   )
 }
 
 /** Entra ID allows no `/` or `*` in a scope, so `user/*.read` is `user.all.read` there. */
 const inSmartSpelling = (scope: string): string =>
-  scope.replace(/^(\w+)\./, '$1/').replaceAll(/(?<=[/.])all(?=\.|$)/g, '*')
+  scope.replace(/^(\w+)\./, '$1/').replaceAll(/(?<=^[^?]*[/.])all(?=\.|$)/g, '*')
 
 function nameOf({ name }: JWTPayload): string {
   const line = typeof name === 'string' ? printable(name) : ''

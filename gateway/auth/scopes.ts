@@ -1,40 +1,144 @@
-/** SMART scopes, such as `system/Observation.rs`. Version 1's `.read` and `.write` work too. */
+/**
+ * SMART scopes, such as `system/Observation.rs` and `patient/Observation.rs?category=laboratory`.
+ * Version 1's `.read` and `.write` work too.
+ */
 
 /** Create, read, update, delete, search. */
 export type Permission = 'c' | 'r' | 'u' | 'd' | 's'
 
-const SCOPE = /^(?:system|user)\/(\*|[A-Z][A-Za-z]+)\.(\*|read|write|c?r?u?d?s?)$/
+/** They ask for context or for other tokens, and open no record. */
+export const CONTEXT_SCOPES: readonly string[] =
+  'openid fhirUser profile launch launch/patient offline_access online_access'.split(' ')
+
+/** The search parameters that a granular scope may have, without modifiers. All are tokens. */
+export const SCOPE_PARAMETERS: readonly string[] =
+  'category code type status clinical-status _security _tag'.split(' ')
+
+/** A search parameter, and values of which one must match. */
+export type Condition = readonly [name: string, values: readonly string[]]
+
+export interface ResourceScope {
+  readonly level: 'patient' | 'user' | 'system'
+  /** A resource type, or `*`. */
+  readonly type: string
+  readonly permissions: readonly Permission[]
+  /** As written, with its `?`. Empty unless the scope is granular. */
+  readonly query: string
+  /** All must hold. */
+  readonly conditions: readonly Condition[]
+}
+
+const SCOPE = /^(patient|user|system)\/(\*|[A-Z][A-Za-z]+)\.(\*|read|write|c?r?u?d?s?)(\?[^&].*)?$/
 const VERSION_1: Readonly<Record<string, string>> = { '*': 'cruds', read: 'rs', write: 'cud' }
+const TOKEN = /^(?!\|?$)[^|\\]*(?:\|[^|\\]*)?$/
+
+/** Undefined for a context scope, and for one that is not understood. */
+export function parseScope(text: string): ResourceScope | undefined {
+  const [, level, type, letters = '', query = ''] = SCOPE.exec(text) ?? []
+  const conditions = [...new URLSearchParams(query)].map(
+    ([name, values]): Condition => [name, values.split(',')],
+  )
+  const isUnderstood = ([name, values]: Condition): boolean =>
+    SCOPE_PARAMETERS.includes(name) && values.every((value) => TOKEN.test(value))
+  if (type === undefined || letters === '' || !conditions.every(isUnderstood)) return undefined
+  const permissions = [...(VERSION_1[letters] ?? letters)] as Permission[]
+  return { level: level as ResourceScope['level'], type, permissions, query, conditions }
+}
+
+export const resourceScopes = (text: string): ResourceScope[] =>
+  text.split(/\s+/).flatMap((word) => parseScope(word) ?? [])
+
+const isReading = (permission: Permission): boolean => permission === 'r' || permission === 's'
+const isPlain = ({ level, query }: ResourceScope): boolean => level !== 'patient' && query === ''
+
+/** Patient scopes and granular scopes only read. */
+const grants = (scope: ResourceScope, type: string, permission: Permission): boolean =>
+  [type, '*'].includes(scope.type) &&
+  scope.permissions.includes(permission) &&
+  (isPlain(scope) || isReading(permission))
+
+/** Whether all that meets the conditions of `narrow` meets those of `wide`. */
+const implies = (narrow: ResourceScope, wide: ResourceScope): boolean =>
+  wide.conditions.every(([name, values]) =>
+    narrow.conditions.some(([own, some]) => own === name && some.every((v) => values.includes(v))),
+  )
 
 export class Scopes {
-  /** Resource type, or `*` → permissions. */
-  readonly #granted = new Map<string, string>()
+  readonly #words: readonly string[]
+  readonly #scopes: readonly ResourceScope[]
 
-  /** A scope that it does not understand, such as one with a query, grants nothing. */
+  /** A scope that it does not understand grants nothing. */
   constructor(text: string) {
-    for (const scope of text.split(/\s+/)) {
-      const [, type, letters = ''] = SCOPE.exec(scope) ?? []
-      if (type === undefined) continue
-      this.#granted.set(type, (this.#granted.get(type) ?? '') + (VERSION_1[letters] ?? letters))
-    }
+    this.#words = text.split(/\s+/)
+    this.#scopes = resourceScopes(text)
   }
 
+  /** For every resource of the type, so patient scopes and granular scopes do not count. */
   allows(type: string, permission: Permission): boolean {
-    return [type, '*'].some((each) => this.#granted.get(each)?.includes(permission) === true)
+    return this.#scopes.some((each) => isPlain(each) && grants(each, type, permission))
   }
 
-  /** What both allow, as version 2 scopes. A scope that is granted whole keeps its spelling. */
+  /**
+   * What both allow, as version 2 scopes. A scope that is granted whole keeps its spelling. Only a
+   * patient scope grants a patient scope, and it grants no other.
+   */
   narrow(requested: string): string {
-    const granted = requested.split(/\s+/).flatMap((scope) => {
-      const [, asked, letters = ''] = SCOPE.exec(scope) ?? []
+    const granted = requested.split(/\s+/).flatMap((word) => {
+      if (CONTEXT_SCOPES.includes(word)) return this.#words.includes(word) ? [word] : []
+      const asked = parseScope(word)
       if (asked === undefined) return []
-      const wanted = [...(VERSION_1[letters] ?? letters)] as Permission[]
-      if (wanted.length > 0 && wanted.every((each) => this.allows(asked, each))) return [scope]
-      return (asked === '*' ? [...this.#granted.keys()] : [asked]).flatMap((type) => {
-        const allowed = wanted.filter((each) => this.allows(type, each)).join('')
-        return allowed === '' ? [] : [`${scope.split('/', 1)[0]}/${type}.${allowed}`]
+      const own = this.#scopes.filter(
+        ({ level }) => (level === 'patient') === (asked.level === 'patient'),
+      )
+      const allowedOf = (part: ResourceScope): Permission[] =>
+        asked.permissions.filter(
+          (permission) =>
+            grants(part, part.type, permission) &&
+            own.some((each) => grants(each, part.type, permission) && implies(part, each)),
+        )
+      if (allowedOf(asked).length === asked.permissions.length) return [word]
+      return own.flatMap((each) => {
+        const type = asked.type === '*' ? each.type : asked.type
+        if (![type, '*'].includes(each.type)) return []
+        const { query, conditions } = implies(each, asked) ? each : asked
+        const allowed = allowedOf({ ...asked, type, query, conditions }).join('')
+        return allowed === '' ? [] : [`${asked.level}/${type}.${allowed}${query}`]
       })
     })
     return [...new Set(granted)].join(' ')
+  }
+}
+
+/** The most that an application which a person has approved can use: it only reads. */
+export const APPLICATION_SCOPES = new Scopes(`patient/*.rs user/*.rs ${CONTEXT_SCOPES.join(' ')}`)
+
+/** Patient scopes and granular scopes count here. Only code that enforces their limits may use it. */
+export class ReadScopes {
+  readonly #scopes: readonly ResourceScope[]
+
+  /** A patient scope grants nothing unless the caller is confined to a patient. */
+  constructor(text: string, isConfined: boolean) {
+    this.#scopes = resourceScopes(text).filter(({ level }) => isConfined || level !== 'patient')
+  }
+
+  get isGranular(): boolean {
+    return this.#scopes.some(({ query }) => query !== '')
+  }
+
+  /** For at least some resources of the type. */
+  allows(type: string, permission: Permission): boolean {
+    return isReading(permission) && this.#scopes.some((each) => grants(each, type, permission))
+  }
+
+  /**
+   * Lists of conditions, of which a resource must meet one. Undefined if the type is allowed whole,
+   * or not at all. Where the type has only the other permission, as for an include, that one counts.
+   */
+  limitsOn(type: string, permission: 'r' | 's'): (readonly Condition[])[] | undefined {
+    const held = [permission, 'r', 's'] as const
+    const used = held.find((each) => this.allows(type, each))
+    if (used === undefined) return undefined
+    const own = this.#scopes.filter((each) => grants(each, type, used))
+    return own.some(({ query }) => query === '') ? undefined : own.map((each) => each.conditions)
   }
 }

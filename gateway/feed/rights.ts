@@ -3,7 +3,7 @@ import type { PatientIdentity } from '../../custodian/patient-identity.ts'
 import { hasSameName, isUnnamed } from '../../custodian/patient-matching.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { callerOf, type Grant } from '../auth/caller.ts'
+import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
 import { Scopes } from '../auth/scopes.ts'
 import { readStanding } from '../auth/standing.ts'
 import { Tokens } from '../auth/tokens.ts'
@@ -12,7 +12,7 @@ import { forbidden } from '../core/refusal.ts'
 
 type Bundle = { readonly entry?: readonly { readonly resource: { resourceType: string } }[] }
 
-export function requireScopes(scopes: Scopes, parts: readonly Conversion[]): void {
+export function requireScopes(scopes: Caller['scopes'], parts: readonly Conversion[]): void {
   if (scopes.allows('*', 'c')) return
   for (const { bundle } of parts) {
     const { entry = [] } = JSON.parse(new TextDecoder().decode(bundle)) as Bundle
@@ -26,7 +26,7 @@ export async function remainingScopes(
   context: GatewayContext,
   grant: Grant,
   account: string,
-): Promise<Scopes> {
+): Promise<Caller['scopes']> {
   if (grant.profile.kind === 'service') {
     const renewed = context.service(Tokens).renewGrant(grant)
     if (renewed === undefined) throw forbidden('its sender is no longer in `clients`')

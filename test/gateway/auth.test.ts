@@ -282,7 +282,8 @@ t.test('a token without an understood scope gives no access', async (t) => {
     const scopeOf = async (scp) => (await verify(await staffToken({ scp }))).scope
     t.equal(await scopeOf('user.Observation.read'), 'user/Observation.read')
     t.equal(await scopeOf(['openid', 'user.all.all']), 'user/*.rs')
-    for (const scp of ['patient.all.read', 'user/Observation.rs?code=1', 'user/Patient.c'])
+    t.equal(await scopeOf('user/Observation.crs?code=1'), 'user/Observation.rs?code=1')
+    for (const scp of ['patient.all.read', 'user/Observation.rs?date=1', 'user/Patient.c'])
       await t.rejects(scopeOf(scp), { status: 403, message: /no scope of the token/ }, scp)
   }
 })
