@@ -5,6 +5,7 @@
  */
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
+import { SHARED_TYPES } from '../labels/elements.ts'
 import type { Labeller } from '../labels/labeller.ts'
 import { describeResources, MentionList, type Described } from './describe.ts'
 import { Citers } from './citers.ts'
@@ -50,14 +51,6 @@ export const OWNER = {
   /** Holds data of several patients. */
   several: -3,
 } as const
-
-/** Types that patients share. In the bundle of one patient they stay with that patient. */
-export const SHARED_TYPES: ReadonlySet<string> = new Set(
-  `ActivityDefinition CodeSystem ConceptMap DeviceDefinition Endpoint HealthcareService
-  InsurancePlan Library Measure Medication MedicationKnowledge ObservationDefinition
-  OrganizationAffiliation PlanDefinition Questionnaire ResearchStudy Schedule Slot
-  SpecimenDefinition StructureDefinition Substance ValueSet`.split(/\s+/),
-)
 
 /** In the column of mentions, for a resource that names no patient. */
 const NO_MENTION = { directory: -1, shared: -2, clinical: -3 } as const

@@ -9,6 +9,14 @@ export const DIRECTORY_TYPES: ReadonlySet<string> = new Set([
   'Location',
 ])
 
+/** Types that patients share. In the bundle of one patient they stay with that patient. */
+export const SHARED_TYPES: ReadonlySet<string> = new Set(
+  `ActivityDefinition CodeSystem ConceptMap DeviceDefinition Endpoint HealthcareService
+  InsurancePlan Library Measure Medication MedicationKnowledge ObservationDefinition
+  OrganizationAffiliation PlanDefinition Questionnaire ResearchStudy Schedule Slot
+  SpecimenDefinition StructureDefinition Substance ValueSet`.split(/\s+/),
+)
+
 export const PERSON_TYPES: ReadonlySet<string> = new Set(['Patient', 'RelatedPerson', 'Person'])
 
 /** Strings that identify something, and say nothing in words. */

@@ -11,6 +11,7 @@ import { allowOnly, parseCount } from '../search/query.ts'
 import { consentsNamed } from '../read/consents.ts'
 import type { Reading } from '../read/reading.ts'
 import { lastUpdatedOf, updatedMs, type Served } from '../read/served.ts'
+import { provenancesNamed } from '../us-core/provenance.ts'
 
 /** Each version costs a decision. */
 export const HISTORY_COUNT = { default: 20, max: 100 } as const
@@ -31,6 +32,9 @@ async function unlinked(
 ): Promise<Served | undefined> {
   const [consent] = type === 'Consent' ? await consentsNamed(reading, [name]) : []
   if (consent !== undefined) return consent
+  const [derived] =
+    type === 'Provenance' && version <= 1 ? await provenancesNamed(reading, [name]) : []
+  if (derived !== undefined) return derived
   const { id, subject } = await locate(reading, type, name)
   if (type === 'Patient') {
     const newest = await reading.patient(subject)

@@ -13,6 +13,14 @@ import { updatedMs } from '../read/served.ts'
 
 const ALIAS_SWEEP_MS = 3_600_000
 
+/** A Reference, Coding or Identifier as a query would have it. */
+function plainValue(given: unknown): unknown {
+  const { reference, system, value, code = value } = asObject(given) ?? {}
+  if (typeof code !== 'string') return reference ?? given
+  const parts = typeof system === 'string' ? [system, code] : [code]
+  return parts.map((each) => each.replace(/[\\|,$]/g, '\\$&')).join('|')
+}
+
 function postedBy(
   request: FastifyRequest,
   kind: Interaction['post'],
@@ -31,7 +39,7 @@ function postedBy(
     (each) => asObject(each) ?? {},
   )) {
     if (name === 'resource' && resource !== undefined) continue
-    const [, value] = Object.entries(rest).find(([key]) => key.startsWith('value')) ?? []
+    const value = plainValue(Object.entries(rest).find(([key]) => key.startsWith('value'))?.[1])
     if (asText(name) === undefined || !['string', 'number', 'boolean'].includes(typeof value))
       throw badRequest('each parameter needs a name and a primitive value')
     params.append(name as string, String(value))
@@ -50,8 +58,9 @@ export function serveReads(app: FastifyInstance, context: GatewayContext): void 
       handler: async (request, reply) => {
         const caller = await authenticate(context, request)
         const posted = request.method === 'POST' ? postedBy(request, post) : undefined
+        const prefer = request.headers['prefer']?.toString()
         const url = request.url.replace(/^.*?\/fhir\//, '')
-        const { resource, served } = await answer(context, caller, url, posted)
+        const { resource, served } = await answer(context, caller, url, posted, prefer)
         if (served !== undefined) {
           const timeMs = updatedMs(served)
           reply.header('etag', etagOf(served))

@@ -1,0 +1,149 @@
+/**
+ * The resources that are in no chart: the catalogue of medicines, questionnaires and the like, and
+ * uploads that nothing cites yet. They stay off the ledger (ADR 0076).
+ */
+import { linksOf } from '../../interop/fhir/links.ts'
+import { SHARED_TYPES } from '../../interop/labels/elements.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import type { Caller } from '../auth/caller.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
+import type { Store } from '../core/store.ts'
+import { Aliases } from './aliases.ts'
+import { parseFhirJson, type FhirJson } from './json.ts'
+import type { Served } from './read/served.ts'
+
+export const CATALOGUE_TYPES: ReadonlySet<string> = new Set([
+  ...SHARED_TYPES,
+  'NamingSystem',
+  'OperationDefinition',
+  'SearchParameter',
+])
+/** The weight of the catalogue, and of one caller's uploads. */
+export const UNFILED_LIMITS = { weight: 128 * 2 ** 20, uploadMs: 24 * 3_600_000 } as const
+const ENTRY_WEIGHT = 4096
+
+export interface UnfiledEntry {
+  readonly type: string
+  readonly id: string
+  /** The id that its creator chose. */
+  readonly alias?: string | undefined
+  /** The id space of its last writer, and what each of its references is in any other. */
+  readonly space: string
+  readonly references: Readonly<Record<string, string>>
+  /** Of an upload: the only caller who finds it. */
+  readonly owner?: string | undefined
+  readonly version: number
+  readonly timeMs: number
+  readonly size: number
+  /** Undefined once it is deleted. An upload's is only on disk. */
+  readonly text?: string | undefined
+}
+
+const keyOf = ({ type, id }: Pick<UnfiledEntry, 'type' | 'id'>): string => `${type}/${id}`
+const inMemory = (entry: UnfiledEntry): UnfiledEntry =>
+  entry.owner === undefined ? entry : { ...entry, text: '' }
+
+/** An application of one patient gets the medicines of that chart, and none that others take. */
+const isListedFor = ({ charts }: Caller, type: string): boolean =>
+  CATALOGUE_TYPES.has(type) && (charts === undefined || !/^(?:Medication|Substance)$/.test(type))
+
+export class Unfiled {
+  readonly #context: GatewayContext
+  #loaded: Promise<Map<string, UnfiledEntry>> | undefined
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** The id of what a caller has named, as a UUID. It differs for each id space and uploader. */
+  idFor(caller: Caller, type: string, name: string): string {
+    const space = type === 'Binary' ? caller.grant.profile.id : this.#spaceOf(caller)
+    const hex = toHex(this.#context.secret(`unfiled ${JSON.stringify([space, type, name])}`))
+    return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5')
+  }
+
+  shownId(caller: Caller, { type, id, alias }: UnfiledEntry): string {
+    return alias !== undefined && this.idFor(caller, type, alias) === id ? alias : id
+  }
+
+  /** It also finds what was deleted from the catalogue. */
+  async find(caller: Caller, type: string, name: string): Promise<UnfiledEntry | undefined> {
+    if (type !== 'Binary' && !isListedFor(caller, type)) return undefined
+    const all = await this.#all()
+    const entry = all.get(`${type}/${this.idFor(caller, type, name)}`) ?? all.get(`${type}/${name}`)
+    return [undefined, caller.grant.profile.id].includes(entry?.owner) ? entry : undefined
+  }
+
+  /** Undefined for a type that is not in the caller's catalogue. */
+  async list(caller: Caller, type: string): Promise<Served[] | undefined> {
+    if (!isListedFor(caller, type)) return undefined
+    const entries = [...(await this.#all()).values()].filter((each) => each.type === type)
+    const served = await Promise.all(entries.map((each) => this.serve(caller, each)))
+    return served.filter((each) => each !== undefined)
+  }
+
+  async serve(caller: Caller, entry: UnfiledEntry): Promise<Served | undefined> {
+    const { type, version, owner } = entry
+    const { text } = (owner ? await (await this.#store()).get(keyOf(entry)) : entry) ?? {}
+    if (text === undefined) return undefined
+    const id = this.shownId(caller, entry)
+    const json: FhirJson = { ...parseFhirJson(Buffer.from(text)), id }
+    for (const { target } of entry.space === this.#spaceOf(caller) ? [] : linksOf(json)) {
+      const reference = entry.references[String(target['reference'])]
+      if (typeof reference === 'string') Object.assign(target, { reference })
+    }
+    const [subject, record] = [this.#context.institution.client.signer().id, Buffer.from(entry.id)]
+    return { type, id, subject, record, version, json, target: { type, id }, date: undefined }
+  }
+
+  async requireRoom(added: readonly UnfiledEntry[]): Promise<void> {
+    const replaced = new Set(added.map(keyOf))
+    const kept = [...(await this.#all()).values()].filter((each) => !replaced.has(keyOf(each)))
+    for (const owner of new Set(added.map((each) => each.owner))) {
+      const own = [...kept, ...added].filter((each) => each.owner === owner)
+      const weight = own.reduce((sum, { size }) => sum + size + ENTRY_WEIGHT, 0)
+      const message = owner ? 'too many uploads wait for a document' : 'the catalogue is full'
+      if (weight > UNFILED_LIMITS.weight) throw new Refusal(413, 'GATEWAY_TOO_LARGE', message)
+    }
+  }
+
+  async put(entry: UnfiledEntry): Promise<void> {
+    const all = await this.#all()
+    await (await this.#store()).put(keyOf(entry), entry)
+    all.set(keyOf(entry), inMemory(entry))
+  }
+
+  async delete(entry: UnfiledEntry): Promise<void> {
+    if (entry.owner === undefined) return this.put({ ...entry, text: undefined, size: 0 })
+    const all = await this.#all()
+    await (await this.#store()).delete(keyOf(entry))
+    all.delete(keyOf(entry))
+  }
+
+  async dropOldUploads(nowMs = Date.now()): Promise<void> {
+    for (const each of (await this.#all()).values())
+      if (each.owner && each.timeMs + UNFILED_LIMITS.uploadMs < nowMs) await this.delete(each)
+  }
+
+  #spaceOf(caller: Caller): string {
+    return this.#context.service(Aliases).spaceOf(caller)
+  }
+
+  #store(): Promise<Store<UnfiledEntry>> {
+    return this.#context.store('unfiled', 2 * UNFILED_LIMITS.weight)
+  }
+
+  #all(): Promise<Map<string, UnfiledEntry>> {
+    const load = async (): Promise<Map<string, UnfiledEntry>> => {
+      const all = new Map<string, UnfiledEntry>()
+      for await (const [key, entry] of (await this.#store()).entries())
+        all.set(key, inMemory(entry))
+      return all
+    }
+    return (this.#loaded ??= load().catch((error: unknown) => {
+      this.#loaded = undefined
+      throw error
+    }))
+  }
+}
