@@ -16,6 +16,7 @@ import { serveStudies } from './studies/routes.ts'
 import { serveTrials } from './trials/routes.ts'
 import { serveAccessRequests } from './portal/access-requests.ts'
 import { PortalApi } from './core/api.ts'
+import { serveClients } from './portal/clients.ts'
 import { serveClusterStatus } from './portal/cluster-status.ts'
 import { serveInvitations } from './portal/invitations.ts'
 import { serveImports } from './portal/imports.ts'
@@ -57,6 +58,7 @@ const PARTS: readonly Part[] = [
   serveCredentials,
   serveStaff,
   serveStaffPeople,
+  serveClients,
   serveVotes,
   serveClusterStatus,
 ]

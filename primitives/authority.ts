@@ -343,6 +343,12 @@ const portal: Rows = {
   unlinkStaff: ADMINISTRATORS,
   markOnlyStaffAccount: ADMINISTRATORS,
   recordStaffDeparture: ADMINISTRATORS,
+  client_list: ADMINISTRATORS,
+  client_save: [
+    ...ADMINISTRATORS,
+    '(read-back needs a signature of the governance key, and a new endpoint the operator key)',
+  ],
+  client_remove: ADMINISTRATORS,
   clusterStatus: ADMINISTRATORS,
   castBallot: [...ADMINISTRATORS, '(with a signature of the governance key)'],
   findOwnPatients: OFFICE,

@@ -1,6 +1,7 @@
 /** Registers the systems and applications that may call an institution's FHIR API. */
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
+import { SteleError } from '../../primitives/error.ts'
 import { domainBytes, sha256 } from '../../primitives/hash.ts'
 import { canonicalJson } from '../../primitives/request.ts'
 import type { Signer } from '../../primitives/signature.ts'
@@ -54,6 +55,27 @@ export function fhirClientApproval(chain: Uint8Array, member: number, save: Save
   return domainBytes('read-back-approval', chain, sha256(utf8Bytes(content)))
 }
 
+export const isPrivateJwk = (key: object): boolean =>
+  ['d', 'p', 'q', 'dp', 'dq', 'qi', 'oth', 'k', 'priv'].some((member) => member in key)
+
+/** Reads a URL, a JWK Set or one JWK. It refuses a private key, which is thus never sent. */
+export function parseClientKeys(text: string): NonNullable<FhirClientSettings['keys']> {
+  const refuse = (message: string): Error => new SteleError({ code: 'GATEWAY_BAD_REQUEST', message })
+  const malformed = refuse('keys must be a JWK Set in JSON, or its https URL')
+  if (/^https?:\/\/\S+$/i.test(text.trim())) return text.trim()
+  let json: { keys?: unknown } | null
+  try {
+    json = JSON.parse(text.trim()) as typeof json
+  } catch {
+    // The parser's error would quote the text.
+    throw malformed
+  }
+  const keys = [json?.keys ?? json].flat() as { kty?: unknown }[]
+  if (!keys.every((key) => typeof key?.kty === 'string')) throw malformed
+  if (keys.some(isPrivateJwk)) throw refuse('keys must not hold a private key')
+  return { keys }
+}
+
 /** Only the digest goes to the gateway. */
 export function newClientSecret(): { readonly secret: string; readonly secretDigest: string } {
   const secret = toHex(crypto.getRandomValues(new Uint8Array(32)))
@@ -65,7 +87,7 @@ export async function listFhirClients(client: Client, at: PortalAddress): Promis
 }
 
 /**
- * Adds a client, or replaces all of its settings. It is safe to repeat. A client that has or gets
+ * Adds a client, or replaces all of its settings. It is safe to repeat. A client that has
  * `readBack` needs `governanceKey`. Throws `GATEWAY_BAD_REQUEST` or `GATEWAY_CLIENT_CONFLICT`.
  */
 export function saveFhirClient(

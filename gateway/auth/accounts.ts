@@ -30,7 +30,7 @@ export interface Admitted {
 const NAME_AGE_MS_MAX = 60_000
 
 const UNSIGNED_READ_BACK =
-  "this client's account has read-back, but its registration has not; the operator must run `stele client change --read-back` or `stele identity read-back withdraw`"
+  "this client's account is in the read-back group, but the client was added without read-back; the operator must run `stele identity group remove urn:stele:read-back`"
 
 interface Known {
   /** When the name was last compared with the staff directory. */

@@ -20,6 +20,8 @@ export const GATEWAY_ERRORS = {
     'A message must be held, but the review queue has no room. Decide on held messages in the portal, or upgrade from protocol 2, and send it again.',
   GATEWAY_KEYS_UNAVAILABLE:
     'The gateway could not fetch the public keys of a client or of the identity provider. The message and the log name the cause, such as a certificate that is not trusted.',
+  GATEWAY_CLIENT_CONFLICT:
+    'The client cannot be saved, because its id or name is taken, it has changed meanwhile, or there are too many. Look at `stele client list`.',
   GATEWAY_STORE_TOO_NEW:
     "A newer release wrote a value in the gateway's `dataDir`. This release does not read, overwrite or delete it, even for an erasure. Run the newer release again.",
   GATEWAY_INTERNAL: "The gateway failed. Its log has the cause under the response's trace id.",

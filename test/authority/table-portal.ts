@@ -92,6 +92,11 @@ async function* office(scene) {
     attribute: 'specialty',
     certified,
   })
+  const redirectUris = ['https://diary.example/back']
+  const settings = { id: random(8), name: 'Diary', scopes: 'user/*.rs', redirectUris }
+  yield call('client_save', { settings, revision: 0 })
+  yield call('client_list')
+  yield call('client_remove', { id: settings.id })
   yield call('clusterStatus')
   const source = example('policy/psychiatry.cedar').toString()
   const { id: proposal } = await stele.proposePolicy(scene.office(2), { source, untilMs })
