@@ -487,6 +487,8 @@ const fhir: Rows = {
   'POST /fhir/Patient/:id/:type/_search': READ,
   'GET /fhir/Patient/:id/$everything': READ,
   'POST /fhir/Patient/:id/$everything': READ,
+  'GET /fhir/Patient/$summary': READ,
+  'POST /fhir/Patient/$summary': READ,
   'GET /fhir/Patient/:id/$summary': READ,
   'POST /fhir/Patient/:id/$summary': READ,
   'GET /fhir/Patient/:id/$conflicts': READ,

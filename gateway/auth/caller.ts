@@ -32,7 +32,7 @@ export interface Caller {
   readonly recheck: () => Promise<void>
   /** Signs as the caller's own account. Every read must use it, never the institution's. */
   readonly client: Client
-  /** For an application they allow nothing, except in the caller of `Reading.open`. */
+  /** For an application they allow nothing, except in the caller of `openReading`. */
   readonly scopes: Pick<Scopes, 'allows'>
   /** If set, the caller sees only these charts, as one Patient, and their institutions' directories. */
   readonly charts?: readonly ApprovedChart[] | undefined

@@ -125,6 +125,11 @@ export class ReadScopes {
     return this.#scopes.some(({ query }) => query !== '')
   }
 
+  /** Equal names mean equal limits, so they may share a cache. */
+  nameOfLimits(permission: 'r' | 's'): string {
+    return JSON.stringify(this.#scopes.map(({ type }) => [type, this.limitsOn(type, permission)]))
+  }
+
   /** For at least some resources of the type. */
   allows(type: string, permission: Permission): boolean {
     return isReading(permission) && this.#scopes.some((each) => grants(each, type, permission))

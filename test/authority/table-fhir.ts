@@ -189,6 +189,9 @@ async function* records(scene) {
     )
   for (const method of ['GET', 'POST'])
     yield route(`${method} /fhir/Patient/:id/$summary`, `/fhir/Patient/${id}/$summary`, named)
+  const identified = '/fhir/Patient/$summary?identifier=urn:example:mrn|MRN-1001'
+  for (const method of ['GET', 'POST'])
+    yield route(`${method} /fhir/Patient/$summary`, identified, named)
   yield route('GET /fhir/Patient/:id/$conflicts', `/fhir/Patient/${id}/$conflicts`, {
     secret: ['resourceType', 'grantee'],
   })

@@ -17,8 +17,11 @@ import { withMergeLinks } from '../read/merged.ts'
 import { collect } from '../read/permits.ts'
 import { DIRECTORY_TYPES, type Reading } from '../read/reading.ts'
 import { updatedMs, type Served } from '../read/served.ts'
+import { joinHospitals } from './hospitals.ts'
 
 export const EVERYTHING_COUNT_MAX = 50_000
+/** They ask for the patient's charts at other hospitals too. */
+export const JOIN_PARAMETERS = ['hospitals', 'patient']
 /** Sorts after every type. What a chart cites is known only once all of it was read. */
 const CITED = '~'
 
@@ -194,7 +197,7 @@ export async function everything(
   requireScope(reading.caller, 'Patient', 'r')
   const request = new PageRequest(reading, `Patient/${id}/$everything`, params)
   const asked = request.params
-  allowOnly(asked, ['_type', '_since', '_count'])
+  allowOnly(asked, ['_type', '_since', '_count', ...JOIN_PARAMETERS])
   const count = parseCount(asked.get('_count') ?? `${EVERYTHING_COUNT_MAX}`, EVERYTHING_COUNT_MAX)
   const listed = asked.getAll('_type').flatMap((list) => list.split(',').map((each) => each.trim()))
   if (!listed.every((type) => SERVED_TYPES.includes(type)))
@@ -203,11 +206,16 @@ export async function everything(
 
   const { subject } = await locate(reading, 'Patient', id)
   const { after } = request
+  if (JOIN_PARAMETERS.some((name) => asked.has(name)))
+    await joinHospitals(reading, subject, asked, !after)
   const options = { types, since: asked.get('_since') ?? undefined }
   const selection = reading.isDirectory(subject)
     ? undefined
     : await selectMerged(reading, subject, options, { count, isFirstPage: after === undefined })
-  if (selection === undefined) throw notFound()
+  if (selection === undefined) {
+reading.requireComplete()
+throw notFound()
+}
   const hits = inPageOrder(selection.hits, after)
   const own = await openPage(hits, [], count, after)
   let [page, next] = [await selection.finish(own.page), own.next]

@@ -12,6 +12,7 @@ import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from '../search/parameters.t
 import { allowOnly, parseQuery } from '../search/query.ts'
 import { searchset } from '../search/searchset.ts'
 import { everything, everythingOf, type EverythingOptions } from './everything.ts'
+import { openReading } from './open-reading.ts'
 import { summary } from './summary.ts'
 import { history, readVersion } from './instance.ts'
 import { Reading } from '../read/reading.ts'
@@ -131,6 +132,11 @@ export const INTERACTIONS: readonly Interaction[] = [
       resource: await matchPatient(reading, params, body),
     }),
   },
+  {
+    path: 'Patient/$summary',
+    post: 'parameters',
+    answer: async ({ reading, params }) => ({ resource: await summary(reading, undefined, params) }),
+  },
   { code: 'read', path: ':type/:id', except: ['AuditEvent'], answer: (asked) => read(asked) },
   { code: 'vread', path: ':type/:id/_history/:last', except: LEDGER_TYPES, answer: vread },
   {
@@ -192,7 +198,8 @@ export async function answer(
   if (!found || !isAllowed || !SERVED_TYPES.includes(type) || found.except?.includes(type))
     throw noInteraction()
   const last = parts[found.path.split('/').indexOf(':last')] ?? ''
-  const reading = new Reading(context, caller, VISIT)
+  const isRead = /:id|\$summary/.test(found.path) && found.answer !== searchCompartment
+  const reading = await openReading(context, caller, isRead ? 'r' : 's')
   return found.answer({ reading, type, id, last, params, body: posted?.body })
 }
 

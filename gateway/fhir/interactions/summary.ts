@@ -1,37 +1,55 @@
-/** `Patient/ID/$summary`: the SDK's summary of a chart, as an International Patient Summary. */
+/** `$summary`: the SDK's summary of a chart, as an International Patient Summary. */
 import { ipsOf, loadUnits, type Entry, type Json } from '../../../client/summary/index.ts'
 import { isSummarized } from '../../../client/summary/summarize.ts'
 import { requireScope } from '../../auth/caller.ts'
-import { badRequest, notFound } from '../../core/refusal.ts'
+import { badRequest, forbidden, notFound } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
 import { locate } from '../locate.ts'
 import type { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { allowOnly } from '../search/query.ts'
-import { selectMerged } from './everything.ts'
+import { JOIN_PARAMETERS, selectMerged } from './everything.ts'
+import { joinHospitals, joinIdentified } from './hospitals.ts'
 
 const TYPES = `Patient AllergyIntolerance Condition Medication MedicationRequest MedicationStatement
   MedicationDispense MedicationAdministration Observation DiagnosticReport`.split(/\s+/)
 /** They are all in memory at once. Device readings do not count. */
 const RECORDS_MAX = 250_000
 
+const PROFILE = /^http:\/\/hl7\.org\/fhir\/uv\/ips\/StructureDefinition\/(?:Composition|Bundle)-uv-ips(?:\||$)/
+
+async function subjectOf(reading: Reading, id: string | undefined, params: URLSearchParams): Promise<Uint8Array> {
+  allowOnly(params, ['profile', ...(id === undefined ? ['identifier'] : JOIN_PARAMETERS)])
+  if (!params.getAll('profile').every((each) => PROFILE.test(each)))
+    throw badRequest('profile must be that of the International Patient Summary')
+  if (id === undefined) return joinIdentified(reading, params.getAll('identifier'))
+  const { subject } = await locate(reading, 'Patient', id)
+  if (reading.isDirectory(subject)) throw notFound()
+  if (JOIN_PARAMETERS.some((name) => params.has(name))) await joinHospitals(reading, subject, params)
+  return subject
+}
+
+/** Without an id, the parameter `identifier` names the patient. */
 export async function summary(
   reading: Reading,
-  id: string,
+  id: string | undefined,
   params: URLSearchParams,
 ): Promise<FhirJson> {
   // Without one of these, a stopped medicine or a withdrawn result could look current.
   for (const type of TYPES) requireScope(reading.caller, type, 'r')
-  allowOnly(params, [])
-  const { subject } = await locate(reading, 'Patient', id)
-  if (reading.isDirectory(subject)) throw notFound()
+  const limited = TYPES.find((type) => reading.filter?.limits(type))
+  if (limited !== undefined) throw forbidden(`a summary needs the scope ${limited}.r without a query`)
+  const subject = await subjectOf(reading, id, params)
   const selection = await selectMerged(reading, subject, { types: TYPES })
-  if (selection === undefined) throw notFound()
+  if (selection === undefined) {
+reading.requireComplete()
+throw notFound()
+}
 
-  const source = 'This chart'
   const entries: Entry[] = []
   function keep(batch: readonly Served[]): void {
-    for (const { json, id: record } of batch) {
+    for (const { json, id: record, subject: account } of batch) {
+ const source = reading.hospitalOf(reading.chart(account)) ?? 'This chart'
       // Turns the decimals that were kept as text into numbers.
       const entry = { json: JSON.parse(JSON.stringify(json)) as Json, source, record }
       if (isSummarized(entry)) entries.push(entry)
@@ -44,6 +62,7 @@ export async function summary(
   for (const hits of parts.values())
     for await (const batch of hits[0]!.chart.open(hits.map(({ row }) => row)))
       keep(await selection.finish(batch))
-  reading.requireComplete()
-  return ipsOf(entries, { nowMs: Date.now(), convert: await loadUnits() })
+  reading.requireRead()
+  const cautions = reading.issues.map(({ diagnostics }) => `May be incomplete: ${diagnostics}.`)
+  return ipsOf(entries, { nowMs: Date.now(), convert: await loadUnits(), cautions })
 }

@@ -4,13 +4,12 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/chart-requests.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
 import type { RpcVisitState } from '../../../primitives/rpc-types.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OwnNode } from '../../core/own-node.ts'
 import { readableAccountsOf } from '../readable.ts'
-import { Listing, type Row } from './listing.ts'
+import { decisionsFor, inPackOrder, Listing, type Row, type Wanted } from './listing.ts'
 import { collect, DECISIONS_AT_ONCE, Permits, type Opened, type Permitted } from './permits.ts'
 import { Names, type Target } from './references.ts'
 import { servedOf, withOnePatient, type Served } from './served.ts'
@@ -21,8 +20,22 @@ const HELD_BYTES_MAX = 128 * 1024 * 1024
 const BATCH_BYTES = 16 * 1024 * 1024
 const IDENTIFIERS_WEIGHT = 1000
 
-/** A record to open. Without a listing, its format and pack are unknown. */
-type Wanted = Pick<Row, 'id' | 'record'> & Partial<Pick<Row, 'format' | 'pack'>>
+/** What a token's granular scopes leave of a chart. The rest is treated as withheld. */
+export interface ScopeFilter {
+  readonly name: string
+  limits(type: string): boolean
+  admits(served: Pick<Served, 'type' | 'json'>): Promise<boolean>
+}
+
+interface ChartOptions {
+  readonly isVisit: boolean
+  /** It is empty, and the ledger is not asked. */
+  readonly isClosed: boolean
+  readonly filter: ScopeFilter | undefined
+  readonly mark: (served: Served) => Promise<void>
+  /** Throws, unless the answer will state the gap. */
+  readonly onFailure: (error: unknown) => undefined
+}
 
 /** Which of a visit's two listings. */
 type Extent = 'listed' | 'summary'
@@ -44,25 +57,29 @@ export class Chart {
   readonly unnamed = new Map<string, Target>()
   readonly #context: GatewayContext
   readonly #caller: Caller
-  readonly #permits: Permits
+  readonly #options: ChartOptions
+  readonly #permits: Permits | undefined
   readonly #visits: Visits | undefined
   readonly #name: string
   readonly #held = new LRUCache<string, Opened>({
     maxSize: HELD_BYTES_MAX,
     sizeCalculation: ({ row, size }) => row.weight + size,
   })
+  readonly #outOfScope = new Set<string>()
+  #hasFailed = false
   #checked: Promise<Checked> | undefined
   #checkedWithOlder: Promise<Checked> | undefined
   #listing: Promise<Listing> | undefined
 
-  constructor(context: GatewayContext, caller: Caller, subject: Uint8Array, isVisit: boolean) {
+  constructor(context: GatewayContext, caller: Caller, subject: Uint8Array, options: ChartOptions) {
     this.subject = subject
     this.hex = toHex(subject)
     this.#context = context
     this.#caller = caller
-    this.#permits = new Permits(context, caller, subject)
-    this.#visits = isVisit ? context.service(Visits) : undefined
-    this.#name = visitName(caller, this.hex)
+    this.#options = options
+    this.#permits = options.isClosed ? undefined : new Permits(context, caller, subject)
+    this.#visits = options.isVisit ? context.service(Visits) : undefined
+    this.#name = visitName(caller, this.hex) + (options.filter?.name ?? '')
   }
 
   get isListed(): boolean {
@@ -80,7 +97,7 @@ export class Chart {
    * records are opened whole by the same decisions.
    */
   listing(bodies = 0): Promise<Listing> {
-    return (this.#listing ??= this.#list('listed', bodies))
+    return (this.#listing ??= this.#list('listed', bodies).then((all) => this.#inScope(all)))
   }
 
   /** The rows of the permitted ones among these records. */
@@ -116,7 +133,7 @@ export class Chart {
       ? (await this.ofTypes([type])).map(({ target }) => target)
       : listing.rows.map((row) => this.targetOf(row))
     const names = new Names(targets)
-    if (listing.names.has(type) || (type && this.missing.size > 0)) return names
+    if (listing.names.has(type) || (type && (this.missing.size > 0 || this.#hasFailed))) return names
     listing.names.set(type, names)
     if (type) listing.weight += IDENTIFIERS_WEIGHT * targets.length
     this.#weigh(await this.#visit())
@@ -145,16 +162,17 @@ export class Chart {
     const known = this.#known(visit, toHex(record))
     if (known && [0, known.row.version].includes(version)) return this.#serve(known)
     const asOf = visit?.seen ?? 0
-    const found = await this.#permits.single(visit?.id, record, version)
+    const found = await this.#permits?.single(visit?.id, record, version)
     if (found && version === 0) this.#keep(visit, asOf, [found])
     return found && this.#serve(found.items[0]!)
   }
 
   /** The newest versions of the permitted ones, in batches of bounded size and in no order. */
   async *open(wanted: readonly Wanted[]): AsyncGenerator<Served[]> {
-    const byPack = [...groupBy(wanted, ({ pack }) => pack).values()].flat()
+    const byPack = inPackOrder(wanted)
     for (let at = 0; at < byPack.length; at += PAGE_LIMITS.entriesMax) {
-      const items = await this.#bodies(byPack.slice(at, at + PAGE_LIMITS.entriesMax))
+      const part = byPack.slice(at, at + PAGE_LIMITS.entriesMax)
+      const items = (await this.#unlessDown(this.#bodies(part))) ?? []
       while (items.length > 0) {
         const batch: Served[] = []
         for (let bytes = 0; bytes < BATCH_BYTES && items.length > 0;) {
@@ -169,7 +187,27 @@ export class Chart {
     }
   }
 
+  /** Gets these bodies with as few decisions as possible, for `open` to serve later. */
+  async preload(wanted: readonly Wanted[]): Promise<void> {
+    await this.#unlessDown(this.#bodies(inPackOrder(wanted.filter(({ format }) => format !== 1))))
+  }
+
+  /** Only bodies show what a granular scope asks about. A visit remembers the verdicts. */
+  async #inScope(all: Listing): Promise<Listing> {
+    const { filter } = this.#options
+    const limited = new Set(filter && all.ofTypes(all.types.filter((type) => filter.limits(type))))
+    if (limited.size === 0) return all
+    const verdicts = await this.memo<boolean>('scopes')
+    const due = [...limited].filter((row) => !verdicts.has(row))
+    for await (const batch of this.open(due))
+      for (const { record } of batch) verdicts.set(all.byId.get(toHex(record))!, true)
+    for (const row of due) if (this.#outOfScope.has(`${row.id}/${row.version}`)) verdicts.set(row, false)
+    return new Listing(all.rows.filter((row) => !limited.has(row) || verdicts.get(row)))
+  }
+
   async #check(older: boolean): Promise<Checked> {
+    if (this.#options.isClosed)
+      return { visit: undefined, isDivided: false, older: [], accounts: [this.hex] }
     const { client, purpose } = this.#caller
     const asked = { reader: toHex(client.signer().id), subject: this.hex, purpose, older }
     const params = { ...asked, ...this.#visits?.position(this.#name) }
@@ -205,15 +243,15 @@ export class Chart {
   async #list(extent: Extent, bodies: number): Promise<Listing> {
     const { visit, older: told } = await this.#checkToList()
     const list = () => this.#listPacked(visit, extent, bodies)
-    const packed = await (visit ? visit.lock.run(extent, list) : list())
+    const packed = await this.#unlessDown(visit ? visit.lock.run(extent, list) : list())
     if (packed === undefined) return new Listing([])
     const { listing, permit } = packed
     const older = (
       told?.map((each) => ({ ...each, record: fromHex(each.record) })) ??
-      (await this.#permits.listOlder(permit!))
+      (await this.#permits!.listOlder(permit!))
     ).filter(({ record }) => !listing.byId.has(toHex(record)))
     if (older.length === 0) return listing
-    const items = await this.#permits.older(older, bodies > 0 ? 'body' : 'descriptor', this.missing)
+    const items = await this.#permits!.older(older, bodies > 0 ? 'body' : 'descriptor', this.missing)
     for (const item of items) if (item.content) this.#held.set(item.row.id, item)
     return new Listing([...listing.rows, ...items.map(({ row }) => row)])
   }
@@ -232,7 +270,7 @@ export class Chart {
     const wanted = changed && [...changed].map((id) => ({ id, record: fromHex(id) }))
     const pages = await (wanted
       ? this.#named(visit, wanted, partAfter(0, 0))
-      : this.#permits.packed(
+      : this.#permits?.packed(
           visit?.id,
           partAfter,
           extent === 'summary' ? { classes: [extent] } : {},
@@ -255,12 +293,13 @@ export class Chart {
   ): Promise<Permitted[] | undefined> {
     const pages: (Permitted[] | undefined)[] = []
     await forEachBounded(decisionsFor(wanted), DECISIONS_AT_ONCE, async (records) => {
-      pages.push(await this.#permits.packed(visit?.id, () => part, { records }))
+      pages.push(await this.#permits?.packed(visit?.id, () => part, { records }))
     })
     return pages.every((each) => each !== undefined) ? pages.flat() : undefined
   }
 
   async #bodies(wanted: readonly Wanted[]): Promise<Opened[]> {
+    if (this.#options.isClosed) return []
     const visit = await this.#visit()
     const asOf = visit?.seen ?? 0
     const found = new Map(wanted.map(({ id }) => [id, this.#known(visit, id)]))
@@ -273,7 +312,7 @@ export class Chart {
     if (packed.length > 0) take((await this.#named(visit, packed, 'body')) ?? [])
     const older = wanted.filter(({ id }) => !found.get(id) && this.#mayBeOlder(id))
     await forEachBounded(older, DECISIONS_AT_ONCE, async ({ id, record, format }) => {
-      const read = this.#permits.single(visit?.id, record, 0)
+      const read = this.#permits!.single(visit?.id, record, 0)
       // Only a listed record is known to be permitted, and may be reported as missing.
       const page = await (format === undefined ? read : this.#unlessFailed(id, read))
       if (page !== undefined) take([page])
@@ -308,12 +347,22 @@ export class Chart {
     if (visit !== undefined) this.#visits!.weigh(this.#name, visit)
   }
 
-  async #serve({ row, content }: Opened): Promise<Served> {
+  async #serve({ row, content }: Opened): Promise<Served | undefined> {
     const { id, record, version, descriptor, timeMs } = row
     const bytes = typeof content === 'function' ? await content() : content!
     const served = servedOf({ subject: this.subject, record, version, descriptor, bytes }, timeMs)
+    const { mark, filter } = this.#options
+    await mark(served)
+    if (filter && !(await filter.admits(served))) return void this.#outOfScope.add(`${id}/${version}`)
     if (served.target.sourceId !== descriptor.id) this.unnamed.set(id, served.target)
     return served
+  }
+
+  #unlessDown<T>(read: Promise<T>): Promise<T | undefined> {
+    return read.catch((error: unknown) => {
+      this.#hasFailed = true
+      return this.#options.onFailure(error)
+    })
   }
 
   #unlessFailed<T>(id: string, read: Promise<T>): Promise<T | undefined> {
@@ -325,17 +374,3 @@ export class Chart {
   }
 }
 
-/** Cuts records, which are grouped by pack, into lists that one decision each can open. */
-function decisionsFor(wanted: readonly Wanted[]): Uint8Array[][] {
-  const lists: Uint8Array[][] = []
-  let packs = new Set<string | undefined>()
-  for (const { record, pack } of wanted) {
-    const isFull = (lists.at(-1)?.length ?? Infinity) >= PAGE_LIMITS.entriesMax
-    if (isFull || packs.add(pack).size > PAGE_LIMITS.packsMax) {
-      lists.push([])
-      packs = new Set([pack])
-    }
-    lists.at(-1)!.push(record)
-  }
-  return lists
-}

@@ -1,5 +1,6 @@
 /** The descriptors of a chart's permitted records. A listing never changes, so requests share it. */
 import type { Descriptor } from '../../../client/packs/descriptor.ts'
+import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import type { Names } from './references.ts'
 
@@ -41,6 +42,12 @@ export class Listing {
     this.#byType = groupBy(this.rows, certainTypeOf)
   }
 
+  /** Every type that `ofTypes` may have rows for. */
+  get types(): string[] {
+    const stated = this.rows.flatMap(({ descriptor }) => descriptor.resourceType ?? [])
+    return [...new Set(stated).add('DocumentReference')]
+  }
+
   /** The rows that may be of these types. A file is served as a DocumentReference. */
   ofTypes(types: readonly string[]): Row[] {
     const uncertain = (this.#byType.get(undefined) ?? []).filter(
@@ -49,4 +56,25 @@ export class Listing {
     )
     return uncertain.concat(...types.map((type) => this.#byType.get(type) ?? []))
   }
+}
+
+/** A record to open. Without a listing, its format and pack are unknown. */
+export type Wanted = Pick<Row, 'id' | 'record'> & Partial<Pick<Row, 'format' | 'pack'>>
+
+export const inPackOrder = (wanted: readonly Wanted[]): Wanted[] =>
+  [...groupBy(wanted, ({ pack }) => pack).values()].flat()
+
+/** Cuts records, which are grouped by pack, into lists that one decision each can open. */
+export function decisionsFor(wanted: readonly Wanted[]): Uint8Array[][] {
+  const lists: Uint8Array[][] = []
+  let packs = new Set<string | undefined>()
+  for (const { record, pack } of wanted) {
+    const isFull = (lists.at(-1)?.length ?? Infinity) >= PAGE_LIMITS.entriesMax
+    if (isFull || packs.add(pack).size > PAGE_LIMITS.packsMax) {
+      lists.push([])
+      packs = new Set([pack])
+    }
+    lists.at(-1)!.push(record)
+  }
+  return lists
 }

@@ -51,10 +51,15 @@ export async function patientAt(
   chart: Chart,
   charts: readonly Chart[],
 ): Promise<Served | undefined> {
-  const sources = chart === charts[0] ? charts : [chart]
+  const patient = await onePatient(chart, chart === charts[0] ? charts : [chart])
+  return patient && withMergeLinks(patient, charts)
+}
+
+/** The first permitted Patient of `sources`, with the others' identifiers and the id of `chart`. */
+export async function onePatient(chart: Chart, sources: readonly Chart[]): Promise<Served | undefined> {
   const found = await Promise.all(sources.map((each) => each.ofTypes(['Patient'])))
   const [first, ...others] = found.flat()
-  if (first === undefined || charts.length === 1) return first
+  if (first === undefined || sources.length === 1) return first
   const identifier = [...asList(first.json['identifier'])]
   const names = new Set(identifier.map(identifierName))
   for (const each of others.flatMap(({ json }) => asList(json['identifier']).map(asObject))) {
@@ -67,7 +72,7 @@ export async function patientAt(
     ...joinedDeath(first.json, others),
     ...(identifier.length > 0 && { identifier }),
   }
-  return withMergeLinks({ ...first, id: chart.hex, json }, charts)
+  return { ...first, id: chart.hex, json }
 }
 
 /** Takes out of a Patient, in place, what serving has added. */

@@ -13,11 +13,16 @@ const NO_RECORD = new Uint8Array(32)
 
 /** Whether the caller may read them for its purpose. The patient sees the request either way. */
 export async function mayOversee(
-  { caller, context }: Reading,
+  reading: Reading,
   subject: Uint8Array,
   type: keyof typeof REASONS,
 ): Promise<boolean> {
+  const { caller, context, filter } = reading
   const { client, purpose, details, grant } = caller
+  if (grant.connection !== undefined || filter?.limits(type)) {
+    reading.warn('suppressed', `applications and granular scopes get no ${type} of the ledger`)
+    return false
+  }
   const isAudit = type === 'AuditEvent' && grant.profile.role === 'privacy-officer'
   const asked = { subject, purpose, part: 'descriptor', records: [NO_RECORD] } as const
   const { decision } = await requestChart(

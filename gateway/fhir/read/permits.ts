@@ -16,7 +16,7 @@ import type { AuditDetails } from '../../../privacy/audit-details.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OwnNode } from '../../core/own-node.ts'
-import { Refusal } from '../../core/refusal.ts'
+import { forbidden, Refusal } from '../../core/refusal.ts'
 import { versionTimes, type VersionTimes } from '../ledger.ts'
 import { versionKey } from '../readable.ts'
 import type { Row } from './listing.ts'
@@ -59,11 +59,11 @@ export const tooCostly = (diagnostics: string): Refusal =>
     issues: [{ severity: 'error', code: 'too-costly', diagnostics }],
   })
 
-/** A FHIR request states a purpose, but no reason in words. */
-export const askerOf = (caller: Caller): Caller & { readonly details: AuditDetails } => ({
-  ...caller,
-  details: { reason: '', ...caller.details },
-})
+/** A FHIR request states a purpose, but no reason in words. A confined caller asks only through its charts. */
+export function askerOf(caller: Caller): Caller & { readonly details: AuditDetails } {
+  if (caller.charts !== undefined) throw forbidden('the token is for one patient')
+  return { ...caller, details: { reason: '', ...caller.details } }
+}
 
 /** Undefined for a denial. */
 async function unlessDenied<T>(read: () => Promise<T>, mayRepeat = true): Promise<T | undefined> {

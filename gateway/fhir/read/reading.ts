@@ -1,24 +1,28 @@
 /** The reads of one request. */
 import { directoryOf } from '../../../client/packs/directory-record.ts'
+import { localName } from '../../../interop/fhir/references.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { firstHalf } from '../../../primitives/calls/pack-labels.ts'
+import { SteleError } from '../../../primitives/error.ts'
 import { genesisAccountId } from '../../../primitives/genesis.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { memoize } from '../../../primitives/memoize.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { forbidden } from '../../core/refusal.ts'
 import type { OutcomeIssue } from '../http.ts'
 import { Aliases } from '../aliases.ts'
 import { isLedgerId, prefixOf } from '../ids.ts'
 import { enrollerOf } from '../ledger.ts'
 import { locate } from '../locate.ts'
-import { Chart } from './chart.ts'
-import { patientAt } from './merged.ts'
+import { Chart, type ScopeFilter } from './chart.ts'
+import { onePatient, patientAt } from './merged.ts'
 import { unavailable } from './permits.ts'
 import { referencesIn, subjectIn, typeOfReference, type Reference } from './references.ts'
 import { Resolver, type Open } from './resolve.ts'
 import type { Served } from './served.ts'
+import { markSource, sourceOf } from './sources.ts'
 
 export const DIRECTORY_TYPES = ['Location', 'Organization', 'Practitioner', 'PractitionerRole']
 export const CHARTS_AT_ONCE = 16
@@ -27,9 +31,16 @@ export const CHARTS_AT_ONCE = 16
 const ABOUT_ONE_ACCOUNT = ['Patient', 'Consent']
 const LEDGER_REFERENCE = /^([A-Z][A-Za-z]+)\/([0-9a-f]{64})(\/_history\/\d+)?$/
 
+interface ReadingOptions {
+  /** Shares permits with the caller's other requests. Background work does not. */
+  readonly isVisit?: boolean
+  readonly filter?: ScopeFilter | undefined
+}
+
 export class Reading {
   readonly context: GatewayContext
   readonly caller: Caller
+  readonly filter: ScopeFilter | undefined
   readonly #charts = new Map<string, Chart>()
   readonly #issues: OutcomeIssue[] = []
   /** The references of each linked resource, as `Type/id` on the ledger. */
@@ -41,36 +52,97 @@ export class Reading {
   readonly #directoryOf = memoize((prefix: string) =>
     directoryOf(this.caller.client.chain, fromHex(prefix.padStart(64, '0'))),
   )
-  readonly #mergedWith = memoize(async (chart: Chart) =>
-    this.isDirectory(chart.subject)
-      ? [chart]
-      : (await chart.accounts()).map((account) => this.chart(fromHex(account))),
-  )
+  readonly #mergedWith = memoize(async (chart: Chart) => {
+    const accounts = this.isDirectory(chart.subject) ? [] : await chart.accounts()
+    const open = accounts.map(fromHex)
+ .filter((account) => !this.#isClosed(account))
+    return open.length === 0 ? [chart] : open.map((account) => this.chart(account))
+  })
   readonly #isVisit: boolean
+  /** For a confined caller: who signs for each account that it may open. */
+  readonly #signers = new Map<string, Caller['client']>()
+  /** The charts that are served as one Patient, with the names of their hospitals. */
+  readonly #joined = new Map<Chart, string>()
+  /** The error code of each chart that failed. Undefined if a failure ends the request. */
+  #outages: Map<Chart, string> | undefined
 
-  /** With `isVisit`, it shares permits with the caller's other requests. Background work does not. */
-  constructor(context: GatewayContext, caller: Caller, { isVisit = false } = {}) {
+  constructor(context: GatewayContext, caller: Caller, { isVisit = false, filter }: ReadingOptions = {}) {
+    this.filter = filter
     this.#isVisit = isVisit
     this.context = context
     this.caller = caller
-    this.#aliasOf = context.service(Aliases).reader(caller)
+    // An application's token names the patient by her id on the ledger.
+    const hasAliases = caller.grant.connection === undefined
+    this.#aliasOf = hasAliases ? context.service(Aliases).reader(caller) : async () => undefined
+  }
+
+  /** Until this has run, a confined caller sees no patient's chart. */
+  async admitApproved(): Promise<void> {
+    const { charts, grant } = this.caller
+    if (charts === undefined) return
+    if (charts.length === 0) throw forbidden('the token is for no patient')
+    for (const { subject, client } of charts) {
+      const directory = genesisAccountId(client.chain.id, await enrollerOf(this.context, subject))
+      this.#signers.set(toHex(subject), client).set(toHex(directory), client)
+      // A clinician approves a patient. A patient approves each of her accounts.
+      if (grant.profile.kind === 'clinician')
+        for (const hex of await this.chart(subject).accounts()) this.#signers.set(hex, client)
+    }
+    if (charts.length > 1) this.reportOutages()
+    await this.join(charts.map(({ subject }) => subject))
+  }
+
+  /** Serves these accounts, and those merged with them, as one Patient with the id of the first. */
+  async join(subjects: readonly Uint8Array[]): Promise<void> {
+    const charts = subjects.map((subject) => this.chart(subject))
+    const merged = await Promise.all(charts.map((chart) => this.#mergedWith(chart)))
+    for (const chart of [charts[0]!, ...merged.flat()])
+      this.#joined.set(chart, (await sourceOf(this.context, chart.subject)).name)
+  }
+
+  /** From now on, a chart that is unavailable is a gap in `issues`, and the others are served. */
+  reportOutages(): void {
+    this.#outages ??= new Map()
+  }
+
+  /** The charts of a caller that is confined to one patient. The first has her id. */
+  get confined(): readonly Chart[] | undefined {
+    return this.caller.charts && [...this.#joined.keys()]
+  }
+
+  /** This institution's, and those of a confined caller's other hospitals. */
+  get directories(): Chart[] {
+    const own = toHex(this.context.institution.client.signer().id)
+    const accounts = [...new Set([own, ...this.#signers.keys()])].map(fromHex)
+    return accounts.filter((each) => this.isDirectory(each)).map((each) => this.chart(each))
+  }
+
+  /** Undefined unless the chart is joined. */
+  hospitalOf(chart: Chart): string | undefined {
+    return this.#joined.get(chart)
   }
 
   chart(subject: Uint8Array): Chart {
     const hex = toHex(subject)
     if (!this.#charts.has(hex))
-      this.#charts.set(hex, new Chart(this.context, this.caller, subject, this.#isVisit))
+      this.#charts.set(hex, this.#newChart(subject))
     return this.#charts.get(hex)!
   }
 
   /** The charts of the account's patient, the survivor first. Each has its own permits. */
-  chartsOf(subject: Uint8Array): Promise<readonly Chart[]> {
-    return this.#mergedWith(this.chart(subject))
+  async chartsOf(subject: Uint8Array): Promise<readonly Chart[]> {
+    const chart = this.chart(subject)
+    const merged = await this.#mergedWith(chart)
+    return this.#joined.has(merged[0]!) ? [...this.#joined.keys()] : merged
   }
 
   /** Not linked yet. */
   async patient(subject: Uint8Array): Promise<Served | undefined> {
-    return patientAt(this.chart(subject), await this.chartsOf(subject))
+    const [chart, charts] = [this.chart(subject), await this.chartsOf(subject)]
+    if (!this.#joined.has(chart)) return patientAt(chart, charts)
+    if (chart !== charts[0]) return undefined
+    // The id stays through a merge, but the survivor has the right details.
+    return onePatient(chart, [...new Set([...(await this.#mergedWith(chart)), ...charts])])
   }
 
   /** Whether the account is an institution's own. */
@@ -85,17 +157,32 @@ export class Reading {
 
   /** What the response lacks although the caller may see it. */
   get issues(): OutcomeIssue[] {
-    const causes = [...this.#charts.values()].flatMap(({ missing }) => [...missing.values()])
-    const unread = [...groupBy(causes, (cause) => cause)].map(([cause, { length }]) => {
-      const diagnostics = `${length} permitted records could not be read (${cause})`
-      return { severity: 'warning', code: 'incomplete', diagnostics } as const
-    })
-    return [...this.#issues, ...unread]
+    return [...this.#issues, ...this.#unread]
+  }
+
+  get #unread(): OutcomeIssue[] {
+    const gapIn = (chart: Chart, cause: string): string => {
+      const from = this.#joined.has(chart) ? ` from ${this.#joined.get(chart)}` : ''
+      return `records${from} could not be read (${cause})`
+    }
+    const gaps = [...this.#charts.values()].flatMap((chart) =>
+      [...chart.missing.values()].map((cause) => gapIn(chart, cause)),
+    )
+    return [
+      ...[...groupBy(gaps, (gap) => gap)].map(([gap, { length }]) => `${length} permitted ${gap}`),
+      ...new Set([...(this.#outages ?? [])].map(([chart, cause]) => gapIn(chart, cause))),
+    ].map((diagnostics) => ({ severity: 'warning', code: 'incomplete', diagnostics }) as const)
   }
 
   /** For callers that would take a gap for an absence. */
   requireComplete(): void {
     const gap = this.issues.find(({ code }) => code === 'incomplete')
+    if (gap !== undefined) throw unavailable(gap.diagnostics)
+  }
+
+  /** As `requireComplete`, but a hospital that could not be searched passes. */
+  requireRead(): void {
+    const [gap] = this.#unread
     if (gap !== undefined) throw unavailable(gap.diagnostics)
   }
 
@@ -163,13 +250,38 @@ export class Reading {
     return cited.flat()
   }
 
+  #isClosed(subject: Uint8Array): boolean {
+    if (this.caller.charts === undefined || this.#signers.has(toHex(subject))) return false
+    return !this.isDirectory(subject)
+  }
+
+  #newChart(subject: Uint8Array): Chart {
+    const { context, caller, filter } = this
+    const client = this.#signers.get(toHex(subject)) ?? caller.client
+    const chart: Chart = new Chart(context, { ...caller, client, charts: undefined }, subject, {
+      isVisit: this.#isVisit,
+      isClosed: this.#isClosed(subject),
+      filter,
+      mark: async ({ json }) => {
+        if (this.#joined.size > 0) markSource(json, await sourceOf(context, subject))
+      },
+      onFailure: (error) => {
+        const isOutage = error instanceof SteleError && error.retryable && !context.signal.aborted
+        if (!isOutage || this.#outages === undefined) throw error
+        this.#outages.set(chart, error.code)
+      },
+    })
+    return chart
+  }
+
   async #linkChart(list: readonly Served[]): Promise<void> {
     const chart = this.chart(list[0]!.subject)
     const { chain } = this.caller.client
     const isDirectory = this.isDirectory(chart.subject)
     const patient = `Patient/${chart.hex}`
     const charts = await this.chartsOf(chart.subject)
-    const own = [...new Set([chart, ...charts])]
+    // Two hospitals can each have an `Encounter/1`, so a source's name holds only at its own.
+    const own = [...new Set([chart, ...(await this.#mergedWith(chart))])]
     const isOnLedger = (reference: string): boolean => {
       const [, type, id] = LEDGER_REFERENCE.exec(reference) ?? []
       if (id === undefined) return false
@@ -209,7 +321,11 @@ export class Reading {
       const links = new Map<Reference, string>()
       served.json['id'] = (await this.#aliasOf(served.type, served.id)) ?? served.id
       for (const holder of holders[at]!) {
-        if (replaced.has(holder.reference) && !ABOUT_ONE_ACCOUNT.includes(served.type))
+        const isJoined = this.#joined.has(chart) && served.type !== 'Patient'
+        const isReplaced = isJoined
+          ? replaced.has(localName(holder.reference))
+          : replaced.has(holder.reference) && !ABOUT_ONE_ACCOUNT.includes(served.type)
+        if (isReplaced)
           holder.reference = `Patient/${charts[0]!.hex}`
         const [, type, id, version = ''] = LEDGER_REFERENCE.exec(holder.reference) ?? []
         if (id === undefined) continue

@@ -19,6 +19,8 @@ export interface Served {
   readonly target: Target
   /** The clinical date, as its descriptor has it. */
   readonly date: string | undefined
+  /** The block time of this version. Unknown in format 1. */
+  readonly timeMs?: number | undefined
   /** Of its stored content, in bytes. */
   readonly size?: number
   readonly writer?: string | undefined
@@ -59,8 +61,8 @@ export function servedOf(stored: Stored, timeMs: number | undefined): Served {
   }
   const { fullUrl, date, writer, writerAccount } = descriptor
   const target = { type, id, sourceId: asText(sourceId), fullUrl, identifier: rest['identifier'] }
-  const size = bytes.length
-  return { type, id, subject, record, version, json, target, date, size, writer, writerAccount }
+  const written = { size: bytes.length, timeMs, writer, writerAccount }
+  return { type, id, subject, record, version, json, target, date, ...written }
 }
 
 export const lastUpdatedOf = ({ json }: Pick<Served, 'json'>): string | undefined =>

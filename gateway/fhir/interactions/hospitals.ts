@@ -1,0 +1,145 @@
+/** Finds a patient's charts at other hospitals, for one `$everything` or `$summary`. */
+import { DIFFERS } from '../../../client/summary/patient.ts'
+import { NO_IDENTITY } from '../../../custodian/patient-identity.ts'
+import { isUnnamed } from '../../../custodian/patient-matching.ts'
+import { isPlaceholder, isSsn } from '../../../interop/fhir/patient-numbers.ts'
+import { identifierKey, personOf, type Person } from '../../../interop/fhir/person.ts'
+import type { Identifier } from '../../../interop/fhir/search.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
+import { purposeCovers } from '../../../primitives/calls/purposes.ts'
+import { requireScope } from '../../auth/caller.ts'
+import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
+import { isFhirId } from '../ids.ts'
+import type { FhirJson } from '../json.ts'
+import { locate } from '../locate.ts'
+import type { Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { patientsWith } from '../search/indexes.ts'
+import { parseToken, type Token } from '../search/matching.ts'
+
+/** Each costs one of the caller's daily lookups. */
+const IDENTIFIERS_MAX = 8
+const NAMED_MAX = 16
+
+const isDescribed = ({ names, birthDates }: Person): boolean =>
+  birthDates.length > 0 &&
+  !isUnnamed({ ...NO_IDENTITY, names: names.map(({ text }) => text), birthDates: [...birthDates] })
+
+/** An identifier may be shared or mistyped, so both must state a real name and a birth date that agree. */
+export function areOnePerson(a: FhirJson, b: FhirJson): boolean {
+  const people = [personOf(a), personOf(b)]
+  const differs = (name: string): boolean =>
+    [a, b].every((each) => (each[name] ?? 'unknown') !== 'unknown') && JSON.stringify(a[name]) !== JSON.stringify(b[name])
+  const [ours = [], theirs = []] = people.map(({ identifiers }) =>
+    identifiers
+      .filter((each) => isSsn(each) && !isPlaceholder(each))
+      .map(({ value }) => value.replaceAll(/\D/g, '')),
+  )
+  return (
+    people.every(isDescribed) &&
+    !DIFFERS.name(a, b) &&
+    !DIFFERS.birthDate(a, b) &&
+    !['gender', 'multipleBirthInteger'].some(differs) &&
+    (ours.length * theirs.length === 0 || ours.some((each) => theirs.includes(each)))
+  )
+}
+
+/** The numbers that identify her, national ones first. */
+function numbersOf(patient: FhirJson): Identifier[] {
+  const { identifiers, roles: { shared = [], secondary = [] } = {} } = personOf(patient)
+  const all = new Map([...secondary, ...identifiers].map((each) => [identifierKey(each), each]))
+  for (const each of shared) all.delete(identifierKey(each))
+  return [...all.values()].filter((each) => each.system !== '' && !isPlaceholder(each))
+}
+
+/** A hospital without a consent for the caller leaves no trace in the result or the warnings. */
+async function lookUp(reading: Reading, { json }: Served, done?: Token): Promise<Served[]> {
+  const tokens = numbersOf(json).map(({ system, value }) => ({ system, code: value }))
+  if (!purposeCovers('TREAT', reading.caller.purpose))
+    reading.warn('suppressed', 'other hospitals are searched only for a treatment purpose')
+  else if (tokens.length === 0)
+    reading.warn('suppressed', 'the Patient has no identifier by which to search other hospitals')
+  else if (tokens.length > IDENTIFIERS_MAX)
+    reading.warn('too-costly', `other hospitals were searched by only ${IDENTIFIERS_MAX} identifiers`)
+  const due = tokens
+    .slice(0, IDENTIFIERS_MAX)
+    .filter(({ system, code }) => system !== done?.system || code !== done.code)
+  return patientsWith(reading, due, false)
+}
+
+/** Returns the ids of those that it has joined to the first. */
+async function joinAgreeing(
+  reading: Reading,
+  first: Served,
+  candidates: readonly Served[],
+): Promise<string[]> {
+  const joined = [first]
+  for (const each of candidates) {
+    if (joined.some(({ id }) => id === each.id)) continue
+    if (joined.every(({ json }) => areOnePerson(json, each.json))) joined.push(each)
+    else
+      reading.warn(
+        'conflict',
+        `the records of Patient/${each.id} are left out: its details differ or are too few, so it may be another person`,
+      )
+  }
+  await reading.join(joined.map(({ id }) => fromHex(id)))
+  return joined.slice(1).map(({ id }) => id)
+}
+
+/**
+ * Joins the charts that `hospitals=all` finds and that `patient` names. It adds those found to
+ * `params`, so that later pages have the same charts without another lookup.
+ */
+export async function joinHospitals(
+  reading: Reading,
+  subject: Uint8Array,
+  params: URLSearchParams,
+  isFirstPage = true,
+): Promise<void> {
+  const named = params.getAll('patient').flatMap((list) => list.split(','))
+  const ids = named.map((each) => each.replace(/^Patient\//, ''))
+  if (params.getAll('hospitals').some((each) => each !== 'all'))
+    throw badRequest('hospitals must be all')
+  if (!ids.every(isFhirId) || (isFirstPage && ids.length > NAMED_MAX))
+    throw badRequest(`patient must be ID or Patient/ID, at most ${NAMED_MAX} times`)
+  if (reading.confined) return
+  if (params.has('hospitals')) requireScope(reading.caller, 'Patient', 's')
+
+  reading.reportOutages()
+  const survivorOf = async (account: Uint8Array): Promise<Served | undefined> =>
+    reading.patient((await reading.chartsOf(account))[0]!.subject)
+  const first = await survivorOf(subject)
+  if (first === undefined)
+    return reading.warn('suppressed', 'no other chart was joined, because that needs the Patient')
+  const candidates = isFirstPage && params.has('hospitals') ? await lookUp(reading, first) : []
+  for (const id of ids) {
+    const patient = await survivorOf((await locate(reading, 'Patient', id)).subject)
+    if (patient !== undefined) candidates.push(patient)
+    else reading.warn('not-found', `Patient/${id} could not be read, so its records are left out`)
+  }
+  for (const id of await joinAgreeing(reading, first, candidates))
+    if (!ids.includes(id)) params.append('patient', id)
+}
+
+/** Joins the charts of the one person who has the identifier, and returns her first account. */
+export async function joinIdentified(reading: Reading, texts: string[]): Promise<Uint8Array> {
+  requireScope(reading.caller, 'Patient', 's')
+  const token = texts.length === 1 ? parseToken(texts[0]!) : undefined
+  if (token?.code === undefined) throw badRequest('give one identifier, as system|value')
+  reading.reportOutages()
+  const found = await patientsWith(reading, [token], false)
+  const [first] = found
+  if (first === undefined) {
+    reading.requireComplete()
+    throw notFound()
+  }
+  if (found.some((a) => found.some((b) => a !== b && !areOnePerson(a.json, b.json)))) {
+    const diagnostics = 'patients who may be different people have this identifier; ask by id'
+    const issues = [{ severity: 'error', code: 'multiple-matches', diagnostics }]
+    throw new Refusal(412, 'GATEWAY_BAD_REQUEST', diagnostics, { issues })
+  }
+  if (!reading.confined)
+    await joinAgreeing(reading, first, [...found, ...(await lookUp(reading, first, token))])
+  return fromHex(first.id)
+}

@@ -1,0 +1,43 @@
+/** The one way by which applications, patient scopes and granular scopes reach records. */
+import { memoize } from '../../../primitives/memoize.ts'
+import type { Caller } from '../../auth/caller.ts'
+import { ReadScopes, type Condition } from '../../auth/scopes.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import type { ScopeFilter } from '../read/chart.ts'
+import { Reading } from '../read/reading.ts'
+import { matchesToken, parseToken } from '../search/matching.ts'
+import { parametersOf } from '../search/parameters.ts'
+
+/** A parameter that a type lacks matches none of its resources. */
+export function filterOf(scopes: ReadScopes, permission: 'r' | 's'): ScopeFilter {
+  const limitsOn = memoize((type: string) => scopes.limitsOn(type, permission))
+  const parameters = memoize(parametersOf)
+  return {
+    name: scopes.nameOfLimits(permission),
+    limits: (type) => limitsOn(type) !== undefined,
+    async admits({ type, json }) {
+      const choices = limitsOn(type)
+      if (choices === undefined) return true
+      const { filters, valuesOf } = await parameters(type)
+      const holds = ([name, wanted]: Condition): boolean => {
+        const parameter = filters.get(name)
+        const values = parameter?.type === 'token' ? valuesOf(parameter, json) : []
+        return values.some((own) => wanted.some((each) => matchesToken(parseToken(each)!, own)))
+      }
+      return choices.some((conditions) => conditions.every(holds))
+    },
+  }
+}
+
+/** `reading.caller` has those scopes, and the reading's charts withhold what lies outside them. */
+export async function openReading(
+  context: GatewayContext,
+  caller: Caller,
+  permission: 'r' | 's',
+): Promise<Reading> {
+  const scopes = new ReadScopes(caller.grant.scope, caller.charts !== undefined)
+  const filter = scopes.isGranular ? filterOf(scopes, permission) : undefined
+  const reading = new Reading(context, { ...caller, scopes }, { isVisit: true, filter })
+  await reading.admitApproved()
+  return reading
+}
