@@ -1,35 +1,62 @@
-/** The search parameters of FHIR R4, as paths into a resource's JSON. */
+/** The search parameters of FHIR R4 and US Core, as paths into a resource's JSON. */
 import { readJson } from '@medplum/definitions'
 import type { SearchParameter as Definition } from '@medplum/fhirtypes'
-import { asList, asObject } from './json.ts'
+import { asList, asObject, asText, type JsonObject } from './json.ts'
+import { localName } from './references.ts'
+
+/** An element's name, or a function that selects from a value. */
+type Step = string | ((value: JsonObject) => unknown)
 
 export interface SearchParameter {
   readonly name: string
-  readonly type: 'token' | 'date' | 'reference'
+  readonly type: 'token' | 'date' | 'reference' | 'string' | 'quantity' | 'number' | 'uri'
   readonly definition: string
-  readonly paths: readonly (readonly string[])[]
+  readonly paths: readonly (readonly Step[])[]
   /** The types that a reference may have. */
   readonly targets: readonly string[]
 }
 
-/** The types of a choice element, such as `effective[x]`, that a search can compare. */
-const CHOICES = ['DateTime', 'Period', 'Instant', 'Timing', 'Date', 'CodeableConcept', 'Reference']
-const PATH = /^\(?(\w+)((?:\.\w+)+?)(?:\.ofType\((\w+)\)|\.where\(resolve\(\) is \w+\))?\)?$/
+/** The types of a choice element, such as `effective[x]`, that each kind of search can compare. */
+const CHOICES: Readonly<Record<SearchParameter['type'], readonly string[]>> = {
+  token: ['CodeableConcept', 'Coding', 'Uri'],
+  date: ['DateTime', 'Period', 'Instant', 'Timing', 'Date'],
+  reference: ['Reference', 'Canonical', 'Uri'],
+  string: ['String'],
+  quantity: ['Quantity'],
+  number: ['Decimal', 'Range'],
+  uri: ['Uri'],
+}
+const STEP =
+  /\.(?:where\((\w+) ?= ?'([^']+)'\)|where\(resolve\(\) is (\w+)\)|(\w+)(?:\.ofType\((\w+)\))?)\)?/g
+const DECEASED = '.deceased.exists() and Patient.deceased != false'
 
-/** By resource type, then by name. A parameter that needs more of FHIRPath than a path is left out. */
+const MHD = 'https://profiles.ihe.net/ITI/MHD'
+const extension = (url: string): string => `extension.where(url='${url}').value`
+
+/** What IHE's MHD and PDQm add, and the package lacks. */
+const IHE: readonly Pick<Definition, 'code' | 'type' | 'url' | 'base' | 'expression' | 'target'>[] = [
+  { base: ['DocumentReference'], code: 'creation', type: 'date', url: `${MHD}/SearchParameter/DocumentReference-Creation`, expression: 'content.attachment.creation' },
+  { base: ['List'], code: 'sourceId', type: 'token', url: `${MHD}/SearchParameter/List-SourceId`, expression: `${extension(`${MHD}/StructureDefinition/ihe-sourceId`)}.ofType(Identifier)` },
+  { base: ['List'], code: 'designationType', type: 'token', url: `${MHD}/SearchParameter/List-DesignationType`, expression: extension(`${MHD}/StructureDefinition/ihe-designationType`) },
+  { base: ['Patient'], code: 'mothersMaidenName', type: 'string', url: 'http://hl7.org/fhir/SearchParameter/patient-extensions-Patient-mothersMaidenName', expression: extension('http://hl7.org/fhir/StructureDefinition/patient-mothersMaidenName') },
+]
+
+/** By resource type, then by name. A parameter that needs more of FHIRPath is left out. */
 export function readSearchParameters(): Map<string, Map<string, SearchParameter>> {
-  const { entry } = readJson('fhir/r4/search-parameters.json') as {
-    entry: { resource: Definition }[]
-  }
+  const entries = ['search-parameters', 'search-parameters-uscore'].flatMap(
+    (file) => (readJson(`fhir/r4/${file}.json`) as { entry: { resource: Definition }[] }).entry,
+  )
   const byType = new Map<string, Map<string, SearchParameter>>()
-  for (const { resource } of entry) {
+  for (const resource of [...entries.map((each) => each.resource), ...IHE]) {
     const { code: name, type, url: definition, base, expression = '', target = [] } = resource
-    if (type !== 'token' && type !== 'date' && type !== 'reference') continue
-    const parts = expression.split('|').map((part) => part.trim())
+    if (type === 'composite' || type === 'special' || name === 'phonetic') continue
+    const parts = expression.split('|').map((part) => part.trim().replace(/^\(/, ''))
     for (const owner of base) {
-      const own = parts.filter((part) => part.replace(/^\(/, '').startsWith(`${owner}.`))
-      const paths = own.map(pathOf).filter((path) => path !== undefined)
-      if (paths.length === 0 || paths.length < own.length) continue
+      const own = parts
+        .map((part) => (/^[a-z]/.test(part) ? `${owner}.${part}` : part))
+        .filter((part) => part.startsWith(`${owner}.`))
+      const paths = own.map((part) => pathOf(part.slice(owner.length)))
+      if (paths.length === 0 || !paths.every((path) => path !== undefined)) continue
       const targets = name === 'patient' ? ['Patient'] : target
       if (!byType.has(owner)) byType.set(owner, new Map())
       byType.get(owner)!.set(name, { name, type, definition, paths, targets })
@@ -38,19 +65,31 @@ export function readSearchParameters(): Map<string, Map<string, SearchParameter>
   return byType
 }
 
-function pathOf(expression: string): string[] | undefined {
-  const [, , steps, choice = ''] = PATH.exec(expression) ?? []
-  if (steps === undefined) return undefined
-  return `${steps}${choice.charAt(0).toUpperCase()}${choice.slice(1)}`.slice(1).split('.')
+function pathOf(expression: string): Step[] | undefined {
+  if (expression === DECEASED)
+    return [({ deceasedBoolean, deceasedDateTime }) => Boolean(deceasedBoolean ?? deceasedDateTime)]
+  // US Core's paths end at the bare code, which has neither a system nor a display.
+  const steps = expression.replace(/\.value(?:\.coding)?\.code$/, '.value')
+  if (steps.replaceAll(STEP, '') !== '') return undefined
+  return [...steps.matchAll(STEP)].map(([, key, wanted, target, name, choice = '']): Step => {
+    if (key) return (value) => (value[key] === wanted ? value : undefined)
+    if (target) return (value) => ((statedType(value) ?? target) === target ? value : undefined)
+    return `${name}${choice.charAt(0).toUpperCase()}${choice.slice(1)}`
+  })
 }
 
+const statedType = ({ reference, type }: JsonObject): unknown =>
+  /^([A-Z][A-Za-z]+)[/?]/.exec(localName(asText(reference) ?? ''))?.[1] ?? type
+
 /** The values that a parameter covers in a resource. */
-export function valuesOf({ paths }: Pick<SearchParameter, 'paths'>, resource: unknown): unknown[] {
-  const step = (value: unknown, name: string): readonly unknown[] => {
-    const object = asObject(value) ?? {}
-    return asList(object[name] ?? CHOICES.map((type) => object[name + type]).find(Boolean))
+export function valuesOf({ paths, type }: SearchParameter, resource: unknown): unknown[] {
+  const take = (value: unknown, step: Step): readonly unknown[] => {
+    const object = asObject(value)
+    if (object === undefined) return []
+    if (typeof step !== 'string') return asList(step(object))
+    return asList(object[step] ?? CHOICES[type].flatMap((choice) => object[step + choice] ?? []))
   }
   return paths.flatMap((path) =>
-    path.reduce((values, name) => values.flatMap((value) => step(value, name)), [resource]),
+    path.reduce<unknown[]>((values, step) => values.flatMap((each) => take(each, step)), [resource]),
   )
 }

@@ -5,12 +5,12 @@ import { badRequest, notFound, refusalOf, type Refusal } from '../../core/refusa
 import { outcomeOfRefusal } from '../http.ts'
 import { isFhirId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
-import { subsetOf } from '../search/bundle.ts'
 import { findMatches, type FindOptions } from '../search/find.ts'
 import { matchPatient } from '../search/match.ts'
 import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from '../search/parameters.ts'
 import { allowOnly, parseQuery } from '../search/query.ts'
 import { searchset } from '../search/searchset.ts'
+import { subsetter } from '../search/subset.ts'
 import { everything, everythingOf, type EverythingOptions } from './everything.ts'
 import { openReading } from './open-reading.ts'
 import { summary } from './summary.ts'
@@ -79,6 +79,7 @@ interface Asked {
   readonly last: string
   readonly params: URLSearchParams
   readonly body: FhirJson | undefined
+  readonly isLenient: boolean
 }
 
 export interface Interaction {
@@ -94,11 +95,11 @@ export interface Interaction {
 
 async function read({ reading, type, id, params }: Asked, version = 0): Promise<Answer> {
   requireScope(reading.caller, type, 'r')
-  allowOnly(params, ['_elements'])
+  allowOnly(params, ['_elements', '_summary'])
+  const subsetOf = await subsetter(params.get('_summary') ?? undefined, params.get('_elements')?.split(','))
   const served = await readVersion(reading, type, id, version)
   if (served === undefined) throw notFound()
-  const elements = params.get('_elements')?.split(',')
-  return { resource: elements ? subsetOf(served.json, elements) : served.json, served }
+  return { resource: subsetOf(served.json), served }
 }
 
 async function vread(asked: Asked): Promise<Answer> {
@@ -106,8 +107,8 @@ async function vread(asked: Asked): Promise<Answer> {
   return read(asked, Number(asked.last))
 }
 
-async function search({ reading, type, params }: Asked): Promise<Answer> {
-  return { resource: await searchset(reading, type, params) }
+async function search({ reading, type, params, isLenient }: Asked): Promise<Answer> {
+  return { resource: await searchset(reading, type, params, isLenient) }
 }
 
 function searchCompartment(asked: Asked): Promise<Answer> {
@@ -180,6 +181,7 @@ export async function answer(
   caller: Caller,
   url: string,
   posted?: { readonly params: URLSearchParams; readonly body?: FhirJson },
+  prefer = '',
 ): Promise<Answer> {
   const [path = '', ...query] = url.split('?')
   const parts = partsOf(path)
@@ -200,7 +202,8 @@ export async function answer(
   const last = parts[found.path.split('/').indexOf(':last')] ?? ''
   const isRead = /:id|\$summary/.test(found.path) && found.answer !== searchCompartment
   const reading = await openReading(context, caller, isRead ? 'r' : 's')
-  return found.answer({ reading, type, id, last, params, body: posted?.body })
+  const isLenient = /\bhandling\s*=\s*"?lenient\b/i.test(prefer)
+  return found.answer({ reading, type, id, last, params, body: posted?.body, isLenient })
 }
 
 /** For a GET entry of a batch. It never throws: a failure is an OperationOutcome. */

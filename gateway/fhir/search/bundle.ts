@@ -1,6 +1,5 @@
 /** Builds the Bundles of searches, with their links and what they lack. */
 import { createHash } from 'node:crypto'
-import { asList, asObject } from '../../../interop/fhir/json.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { baseUrlOf, outcomeOf } from '../http.ts'
 import type { FhirJson } from '../json.ts'
@@ -9,26 +8,21 @@ import type { Served } from '../read/served.ts'
 import { openCursor, sealCursor, type SortKey } from './paging.ts'
 import { allowOnly } from './query.ts'
 
-const SUBSETTED = {
-  system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationValue',
-  code: 'SUBSETTED',
-}
-
-/** One page of a request to `path`. A link to the next page carries only a cursor. */
+/** One page of a request to `path`. A link to the next page carries a cursor and the page size. */
 export class PageRequest {
   /** The parameters of the first request. */
   readonly params: URLSearchParams
   readonly after: SortKey | undefined
   readonly #reading: Reading
   readonly #url: string
-  readonly #self: string
+  readonly #self: URLSearchParams
   readonly #audience: string
 
   constructor(reading: Reading, path: string, params: URLSearchParams) {
     const { context, caller } = reading
     this.#reading = reading
     this.#url = `${baseUrlOf(context)}/${path}`
-    this.#self = params.size === 0 ? this.#url : `${this.#url}?${params.toString()}`
+    this.#self = new URLSearchParams(params)
     this.#audience = JSON.stringify([caller.grant.profile.id, path])
     const [cursor, ...more] = params.getAll('_cursor')
     if (more.length > 0) throw badRequest('_cursor must appear once')
@@ -37,11 +31,16 @@ export class PageRequest {
     this.params = position === undefined ? params : new URLSearchParams(position.query)
     this.after = position?.after
     if (position === undefined) return
-    // Clients add a page size to the link, or repeat their first parameters.
+    // Clients add a page size to the link, or repeat their first parameters. The cursor replaces an offset.
     const added = [...params].filter(([name, value]) => !this.params.has(name, value))
-    allowOnly(new URLSearchParams(added), ['_cursor', '_count'])
+    allowOnly(new URLSearchParams(added), ['_cursor', '_count', '_offset', '_total'])
     const count = params.getAll('_count').at(-1)
     if (count !== undefined) this.params.set('_count', count)
+  }
+
+  /** The links then show that the parameter was not applied. */
+  ignore(name: string, value: string): void {
+    for (const params of [this.params, this.#self]) params.delete(name, value)
   }
 
   get #key(): Uint8Array {
@@ -50,11 +49,15 @@ export class PageRequest {
 
   /** `entries` come from `entryOf`. */
   bundle(type: string, entries: readonly object[], total?: number, next?: SortKey): FhirJson {
-    const link = [{ relation: 'self', url: this.#self }]
+    const url = this.#self.size === 0 ? this.#url : `${this.#url}?${this.#self.toString()}`
+    const link = [{ relation: 'self', url }]
     if (next !== undefined) {
       const position = { query: this.params.toString(), after: next }
       const cursor = sealCursor(this.#key, this.#audience, position)
-      link.push({ relation: 'next', url: `${this.#url}?_cursor=${cursor}` })
+      // Medplum's client asks for 1,000 unless the link has a size.
+      const count = this.params.getAll('_count').at(-1)
+      const query = new URLSearchParams({ ...(count && { _count: count }), _cursor: cursor })
+      link.push({ relation: 'next', url: `${this.#url}?${query.toString()}` })
     }
     const { issues } = this.#reading
     const entry = issues.length === 0 ? entries : [...entries, outcomeEntry(outcomeOf(issues))]
@@ -81,15 +84,3 @@ export const entryOf = (
 
 export const MATCH = { mode: 'match' }
 export const INCLUDE = { mode: 'include' }
-
-/** For `_elements`. A name also selects its choices: `value` keeps `valueQuantity`. */
-export function subsetOf(json: FhirJson, elements: readonly string[]): FhirJson {
-  const isKept = (key: string): boolean =>
-    ['resourceType', 'id', 'modifierExtension', 'implicitRules'].includes(key) ||
-    elements.some((name) => key.startsWith(name) && !/^[a-z]/.test(key.slice(name.length)))
-  const meta = asObject(json['meta'])
-  return {
-    ...Object.fromEntries(Object.entries(json).filter(([key]) => isKept(key))),
-    meta: { ...meta, tag: [...asList(meta?.['tag']), SUBSETTED] },
-  }
-}

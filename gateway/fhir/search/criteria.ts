@@ -2,7 +2,7 @@
 import { badRequest } from '../../core/refusal.ts'
 import type { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { keepMatches } from './find.ts'
+import { keepMatches } from './filter.ts'
 import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from './parameters.ts'
 import { parseQuery, RESULT_PARAMETERS, type Query } from './query.ts'
 
@@ -17,9 +17,11 @@ export async function parseCriteria(name: string, text: string): Promise<Query> 
       `${name} must start with a type that charts hold, as in Observation?status=final`,
     )
   const params = new URLSearchParams(query.join('?'))
-  const shaping = RESULT_PARAMETERS.find((each) => params.has(each))
+  const shaping = [...params.keys()].find((each) => RESULT_PARAMETERS.includes(each.replace(/:iterate$/, '')))
   if (shaping !== undefined) throw badRequest(`${name} may not have ${shaping}`)
-  return parseQuery(type, params, await parametersOf(type))
+  const parsed = parseQuery(type, params, await parametersOf(type))
+  if (parsed.joins.length > 0) throw badRequest(`${name} may not have a chain or _has`)
+  return parsed
 }
 
 /** It does not look at the parameters that name the patient. */

@@ -84,8 +84,9 @@ export async function patientsWith(
 ): Promise<Served[]> {
   if (identifiers.some(({ code }) => code === undefined))
     throw badRequest("a patient's identifier needs a value")
-  const names: string[] = []
-  await forEachBounded(identifiers, 4, async (token) => {
+  const { confined } = reading
+  const names = confined?.slice(0, 1).map(({ hex }) => `Patient/${hex}`) ?? []
+  await forEachBounded(confined ? [] : identifiers, 4, async (token) => {
     const found = await Promise.all([
       ownAccounts(reading, token),
       isLocal ? [] : otherAccounts(reading, token),

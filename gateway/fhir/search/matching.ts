@@ -34,7 +34,7 @@ export function parseToken(text: string): Token | undefined {
 
 /** Of a code, Coding, CodeableConcept or Identifier. A bare code has no system of its own. */
 export function tokensOf(value: unknown): Token[] {
-  if (typeof value === 'string') return [{ system: undefined, code: value }]
+  if (typeof value === 'string' || typeof value === 'boolean') return [{ system: undefined, code: String(value) }]
   const { coding, system, code, value: identifier } = asObject(value) ?? {}
   if (coding !== undefined) return asList(coding).flatMap(tokensOf)
   const text = asText(code) ?? asText(identifier)
@@ -99,6 +99,10 @@ export const DATE_PREFIXES: Readonly<Record<string, Comparison>> = {
   le: (value, wanted) => value.start < wanted.start || within(value, wanted),
   sa: (value, wanted) => value.start >= wanted.end,
   eb: (value, wanted) => value.end <= wanted.start,
+  ap(value, wanted) {
+    const margin = Math.abs(Date.now() - wanted.start) / 10
+    return value.start < wanted.end + margin && value.end > wanted.start - margin
+  },
 }
 
 /** A client that does not escape the `+` of a time zone sends a space. */

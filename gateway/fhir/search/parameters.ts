@@ -1,22 +1,9 @@
 /** The resource types and search parameters that the gateway supports. `metadata` lists these. */
 import type { SearchParameter } from '../../../interop/fhir/search-parameters.ts'
+import { memoize } from '../../../primitives/memoize.ts'
 import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
 
 export type { SearchParameter }
-
-/** Each applies to the types for which R4 defines it. */
-const FILTERS = [
-  'identifier',
-  'code',
-  'category',
-  'type',
-  'date',
-  'onset-date',
-  'authoredon',
-  'status',
-  'clinical-status',
-  'encounter',
-]
 
 /** They say in which chart to search. Every type but Patient has them. */
 export const PATIENT_PARAMETERS = ['patient', 'subject']
@@ -29,9 +16,15 @@ export const SERVED_TYPES: readonly string[] = RESOURCE_TYPES.filter(
 )
 
 export interface TypeParameters {
+  readonly type: string
+  /** All but `PATIENT_PARAMETERS`. */
   readonly filters: ReadonlyMap<string, SearchParameter>
-  /** For `_include`. */
+  /** For `_include` and chains. */
   readonly references: ReadonlyMap<string, SearchParameter>
+  /** The references of other types that may lead to this one, as `Type:parameter`. */
+  readonly referrers: readonly string[]
+  /** Those of another type. An unknown type has only the parameters that all share. */
+  readonly of: (type: string) => TypeParameters
   /** The values that a parameter covers in a resource. */
   readonly valuesOf: (parameter: SearchParameter, resource: unknown) => unknown[]
 }
@@ -42,18 +35,24 @@ async function load(): Promise<(type: string) => TypeParameters> {
   const { readSearchParameters, valuesOf } =
     await import('../../../interop/fhir/search-parameters.ts')
   const all = readSearchParameters()
-  const common = ['_id', '_lastUpdated'].map((name) => all.get('Resource')!.get(name)!)
-  return (type) => {
-    const own = [...(all.get(type)?.values() ?? [])]
-    const filters = own.filter(({ name }) => FILTERS.includes(name))
-    const references = own.filter(
-      (each) =>
-        each.type === 'reference' && each.targets.length > 0 && !LEDGER_TYPES.includes(type),
+  const ownOf = (type: string): SearchParameter[] => [...(all.get(type)?.values() ?? [])]
+  const referencesOf = memoize((type: string) =>
+    ownOf(type).filter(({ targets }) => targets.length > 0 && !LEDGER_TYPES.includes(type)),
+  )
+  const byName = (list: SearchParameter[]): Map<string, SearchParameter> =>
+    new Map(list.map((each) => [each.name, each]))
+  const build = memoize((type: string): TypeParameters => {
+    const own = ownOf(type).filter(({ name }) => !PATIENT_PARAMETERS.includes(name))
+    const filters = byName([...ownOf('Resource'), ...own])
+    const referrers = SERVED_TYPES.flatMap((source) =>
+      referencesOf(source)
+        .filter(({ targets }) => targets.includes(type))
+        .map(({ name }) => `${source}:${name}`),
     )
-    const byName = (list: SearchParameter[]): Map<string, SearchParameter> =>
-      new Map(list.map((each) => [each.name, each]))
-    return { filters: byName([...common, ...filters]), references: byName(references), valuesOf }
-  }
+    return { type, filters, references: byName(referencesOf(type)), referrers, of, valuesOf }
+  })
+  const of = (type: string): TypeParameters => build(SERVED_TYPES.includes(type) ? type : '')
+  return of
 }
 
 export const parametersOf = async (type: string): Promise<TypeParameters> =>

@@ -1,7 +1,12 @@
 /** Checks the parameters of a search before anything is read. */
 import { badRequest, Refusal } from '../../core/refusal.ts'
-import { DATE_PREFIXES, dateTest, parseToken, splitAt, unescaped, type Token } from './matching.ts'
+import { notSupported, parseCondition, parseInclude } from './conditions.ts'
+import type { Conditions, Filter, Include } from './conditions.ts'
+import { splitAt, unescaped, type Token } from './matching.ts'
 import { PATIENT_PARAMETERS, type SearchParameter, type TypeParameters } from './parameters.ts'
+import { tokensIn } from './values.ts'
+
+export type { Filter }
 
 export const SEARCH_LIMITS = {
   countDefault: 100,
@@ -14,31 +19,26 @@ export const SEARCH_LIMITS = {
   hitsMax: 5000,
 } as const
 
-export const RESULT_PARAMETERS = ['_count', '_sort', '_include', '_total', '_summary', '_elements']
+export const RESULT_PARAMETERS = ['_count', '_offset', '_sort', '_include', '_revinclude', '_total', '_summary', '_elements']
 /** `_totalMethod` is what fhirpy sends with `_count=0`. */
 const IGNORED = ['_format', '_pretty', '_totalMethod']
-
-/** One occurrence of a parameter. Any of its values may match. */
-export interface Filter {
-  readonly parameter: SearchParameter
-  /** With their escapes. */
-  readonly values: readonly string[]
-}
 
 export interface SortRule {
   readonly parameter: SearchParameter
   readonly isDescending: boolean
 }
 
-export interface Query {
-  readonly type: string
+export interface Query extends Conditions {
   /** Every list must name the patient. */
   readonly patients: (readonly string[])[]
   readonly patientIdentifiers: (readonly Token[])[]
-  readonly filters: Filter[]
   readonly sort: SortRule[]
-  readonly includes: { readonly parameter: SearchParameter; readonly target?: string | undefined }[]
+  readonly includes: Include[]
+  /** The names and values that lenient handling left out. */
+  readonly ignored: [string, string][]
   count: number
+  offset: number
+  summary?: string
   hasTotal: boolean
   elements?: readonly string[]
 }
@@ -56,93 +56,84 @@ export function allowOnly(params: URLSearchParams, names: readonly string[]): vo
 }
 
 const unsupported = (name: string, names: readonly string[]): Refusal =>
-  badRequest(
+  notSupported(
     `the parameter ${JSON.stringify(name.slice(0, 80))} is not supported here. ` +
-      `Supported, without modifiers: ${[...names, '_format'].join(', ')}`,
+      `Supported: ${[...names, '_format'].join(', ')}`,
   )
 
-export function parseCount(text: string, max: number): number {
-  if (!/^\d{1,9}$/.test(text)) throw badRequest('_count must be a whole number')
+export function parseCount(text: string, max: number, name = '_count'): number {
+  if (!/^\d{1,9}$/.test(text)) throw badRequest(`${name} must be a whole number`)
   return Math.min(Number(text), max)
 }
 
-export function tokensIn(name: string, values: readonly string[]): Token[] {
-  return values.map((value) => {
-    const token = parseToken(value)
-    if (token === undefined) throw badRequest(`${name} must be code, system|code, |code or system|`)
-    return token
-  })
+export function oneOf<T extends string>(name: string, value: string, allowed: readonly T[]): T {
+  const found = allowed.find((each) => each === value)
+  if (found === undefined) throw notSupported(`${name} must be one of: ${allowed.join(', ')}`)
+  return found
 }
 
-function oneOf(name: string, value: string, allowed: readonly string[]): string {
-  if (!allowed.includes(value)) throw badRequest(`${name} must be one of: ${allowed.join(', ')}`)
-  return value
+/** The values of a parameter's first occurrence without a modifier. Every match has one of them. */
+export const plainValues = ({ filters }: Conditions, name: string): readonly string[] | undefined =>
+  filters.find(({ parameter, modifier }) => parameter.name === name && !modifier)?.values
+
+function sortRuleOf(value: string, { filters }: TypeParameters): SortRule {
+  const sortable = [...filters.keys()].filter((name) => filters.get(name)!.type !== 'reference')
+  const parameter = filters.get(oneOf('_sort', value.replace(/^-/, ''), sortable))!
+  return { parameter, isDescending: value.startsWith('-') }
 }
 
-function checkedFilter(parameter: SearchParameter, values: readonly string[]): Filter {
-  const { name, type } = parameter
-  if (type === 'token') tokensIn(name, values)
-  if (type === 'date' && !values.every(dateTest)) {
-    const prefixes = Object.keys(DATE_PREFIXES).join(', ')
-    throw badRequest(`${name} must be a date such as ge2024-03-09. The prefixes are ${prefixes}`)
-  }
-  return { parameter, values }
-}
+const BY_PATIENT = /^(?:patient|subject)(?::Patient)?(?:\._id|([.:]identifier))?$/
+const INCLUDES_MAX = 1000
 
-export function parseQuery(type: string, params: URLSearchParams, known: TypeParameters): Query {
+/** `isLenient` is for `Prefer: handling=lenient`. A condition of a write is never lenient. */
+export function parseQuery(type: string, params: URLSearchParams, known: TypeParameters, isLenient = false): Query {
   if (params.toString().length > SEARCH_LIMITS.charactersMax)
     throw badRequest(`a search has at most ${SEARCH_LIMITS.charactersMax} characters`)
   checkFormat(params)
-  const { filters, references } = known
-  const byPatient = type === 'Patient' ? [] : PATIENT_PARAMETERS
-  const lists = { patients: [], patientIdentifiers: [], filters: [], sort: [], includes: [] }
-  const query: Query = { type, ...lists, count: SEARCH_LIMITS.countDefault, hasTotal: true }
+  const conditions = { type, patients: [], patientIdentifiers: [], filters: [], joins: [] }
+  const paging = { count: SEARCH_LIMITS.countDefault, offset: 0, hasTotal: true }
+  const query: Query = { ...conditions, ...paging, sort: [], includes: [], ignored: [] }
+  const spent = { branches: 0 }
 
-  for (const [written, text] of params) {
-    const name = written.replace(/^(patient|subject):Patient/, '$1')
+  function add(name: string, text: string): void {
     const values = splitAt(text, ',')
-    const filter = filters.get(name)
-    if (IGNORED.includes(name)) continue
-    if (byPatient.includes(name)) query.patients.push(values.map(unescaped))
-    else if (byPatient.some((each) => name === `${each}.identifier`))
-      query.patientIdentifiers.push(tokensIn(name, values))
-    else if (filter !== undefined) query.filters.push(checkedFilter(filter, values))
+    const byPatient = type === 'Patient' ? null : BY_PATIENT.exec(name)
+    if (byPatient?.[1]) query.patientIdentifiers.push(tokensIn(name, values))
+    else if (byPatient) query.patients.push(values.map(unescaped))
     else if (name === '_count') query.count = parseCount(text, SEARCH_LIMITS.countMax)
-    else if (name === '_summary') oneOf(name, text, ['count', 'false'])
+    else if (name === '_offset') query.offset = parseCount(text, Infinity, name)
     else if (name === '_elements') query.elements = values.map((each) => each.trim())
+    else if (name === '_summary') query.summary = oneOf(name, text, ['true', 'text', 'data', 'count', 'false'])
     else if (name === '_total')
       query.hasTotal = oneOf(name, text, ['accurate', 'estimate', 'none']) !== 'none'
-    else if (name === '_sort') {
-      const sortable = [...filters.values()].filter((each) => each.type !== 'reference')
-      for (const value of values) {
-        const key = oneOf(
-          name,
-          value.replace(/^-/, ''),
-          sortable.map((each) => each.name),
-        )
-        query.sort.push({ parameter: filters.get(key)!, isDescending: value.startsWith('-') })
-      }
-    } else if (name === '_include') {
-      const allowed = [...references.keys()].map((each) => `${type}:${each}`)
-      for (const value of values) {
-        const [source, key, ...rest] = value.split(':')
-        oneOf(name, `${source}:${key}`, allowed)
-        const parameter = references.get(key!)!
-        const target = rest[0] && oneOf('the target of _include', rest.join(':'), parameter.targets)
-        query.includes.push({ parameter, target })
-      }
+    else if (name === '_sort') query.sort.push(...values.map((value) => sortRuleOf(value, known)))
+    else if (/^_(?:rev)?include(?::iterate)?$/.test(name)) {
+      const added = [...new Set(values)].flatMap((value) => parseInclude(known, name, value))
+      if (query.includes.push(...added) > INCLUDES_MAX)
+        throw badRequest(`a search includes by at most ${INCLUDES_MAX} parameters`)
     } else {
-      const chained = byPatient.map((each) => `${each}.identifier`)
-      throw unsupported(written, [
-        ...byPatient,
-        ...chained,
-        ...filters.keys(),
-        ...RESULT_PARAMETERS,
-      ])
+      const found = parseCondition(known, name, values, spent)
+      const first = type === 'Patient' ? [] : PATIENT_PARAMETERS
+      if (found === undefined)
+        throw unsupported(name, [...first, ...known.filters.keys(), ...RESULT_PARAMETERS])
+      query.filters.push(...found.filters)
+      query.joins.push(...found.joins)
     }
     // An ignored condition would widen the search, and a conditional update could hit another record.
     if (values.includes('')) throw badRequest(`${name} has an empty value`)
   }
-  if (params.get('_summary') === 'count') query.count = 0
-  return query
+
+  for (const [name, text] of params) {
+    try {
+      // Without its patient, a search by code would reach every chart.
+      if (isLenient && text === '' && !BY_PATIENT.test(name)) query.ignored.push([name, text])
+      else if (!IGNORED.includes(name)) add(name, text)
+    } catch (error) {
+      if (!(isLenient && error instanceof Refusal && error.details['isIgnorable'])) throw error
+      query.ignored.push([name, text])
+    }
+  }
+  if (query.summary === 'text' && query.includes.length > 0)
+    throw badRequest('_summary=text cannot be combined with _include or _revinclude')
+  return params.has('_summary', 'count') ? { ...query, count: 0, summary: 'false' } : query
 }

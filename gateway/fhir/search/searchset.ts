@@ -1,20 +1,27 @@
 /** Answers a search with one page of its matches, and what they include. */
+import { hash } from 'node:crypto'
 import { forEachBounded } from '../../../primitives/bounded.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
 import { requireScope } from '../../auth/caller.ts'
 import type { FhirJson } from '../json.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { entryOf, INCLUDE, MATCH, PageRequest, subsetOf } from './bundle.ts'
+import { entryOf, INCLUDE, MATCH, PageRequest } from './bundle.ts'
 import { decides, outlineOf, type Comparable } from './described.ts'
-import { keepMatches, placesOf, rowTest, type Places } from './find.ts'
+import { keepMatches, rowTest } from './filter.ts'
 import { judgeBodies, openPage, type Hit, type Page } from './hits.ts'
+import { includedBy } from './includes.ts'
 import { hitPages, openHits, recordsWith } from './indexes.ts'
 import { rangeOf, tokensOf, type Token } from './matching.ts'
 import { pageOf, type Order, type SortKey } from './paging.ts'
 import { parametersOf, type TypeParameters } from './parameters.ts'
+import { placesOf, type Places } from './places.ts'
+import { preload } from './preload.ts'
 import { parseQuery, type Query, type SortRule } from './query.ts'
+import { subsetter } from './subset.ts'
+import { boundsOf, folded, stringsOf } from './values.ts'
 
 /** Keeps a cursor short. */
 const KEY_CHARACTERS_MAX = 200
@@ -39,14 +46,17 @@ export function orderOf(
     { json }: Comparable,
     { parameter, isDescending }: SortRule,
   ): string | number | null => {
-    const values = valuesOf(parameter, json)
-    const keys: (string | number)[] =
-      parameter.type === 'date'
-        ? values.flatMap(timesOf).sort((a, b) => a - b)
-        : values
-            .flatMap(tokensOf)
-            .map(({ code }) => code!.slice(0, KEY_CHARACTERS_MAX))
-            .sort()
+    const keysIn = (value: unknown): (string | number)[] => {
+      if (parameter.type === 'date') return timesOf(value)
+      if (parameter.type === 'string') return [folded(stringsOf(value).join(' '))].filter(Boolean)
+      if (parameter.type === 'quantity' || parameter.type === 'number')
+        return boundsOf(value)?.filter(Number.isFinite) ?? []
+      return tokensOf(value).map(({ code }) => code!)
+    }
+    const keys = valuesOf(parameter, json)
+      .flatMap(keysIn)
+      .map((key) => (typeof key === 'string' ? key.slice(0, KEY_CHARACTERS_MAX) : key))
+      .sort((a, b) => Number(a > b) - Number(a < b))
     return keys.at(isDescending ? -1 : 0) ?? null
   }
   return {
@@ -55,38 +65,13 @@ export function orderOf(
   }
 }
 
-async function includedBy(
-  reading: Reading,
-  page: readonly Served[],
-  { includes }: Query,
-  { valuesOf }: TypeParameters,
-): Promise<Served[]> {
-  const names = new Set<string>()
-  for (const served of page) {
-    for (const { parameter, target } of includes) {
-      for (const value of valuesOf(parameter, served.json)) {
-        const name = reading.linksOf(served).get(value as object)
-        const type = name?.split('/')[0] ?? ''
-        const isWanted = target
-          ? type === target
-          : parameter.name !== 'patient' || type === 'Patient'
-        if (name !== undefined && isWanted && reading.caller.scopes.allows(type, 'r'))
-          names.add(name)
-      }
-    }
-  }
-  for (const { type, id } of page) names.delete(`${type}/${id}`)
-  const included = await reading.named(names)
-  await reading.link(included)
-  return included
-}
-
 interface Search {
   readonly reading: Reading
   readonly query: Query
   readonly known: TypeParameters
   readonly order: Order<Comparable>
   readonly after: SortKey | undefined
+  readonly offset: number
   readonly needsTotal: boolean
 }
 
@@ -111,15 +96,13 @@ async function hitsIn(search: Search, chart: Chart): Promise<{ hits: Hit[]; all:
   const { reading, query, known, order, after } = search
   const rows = (await chart.listing()).ofTypes([query.type])
   const rules = [...query.filters, ...query.sort]
-  const name = JSON.stringify([
-    query.type,
-    rules.map((each) => ({ ...each, parameter: each.parameter.name })),
-  ])
+  const name = hash('sha256', JSON.stringify([query.type, rules]))
   // These depend on aliases and on other records, so their verdicts last for one search only.
   const isVolatile = rules.some(
     ({ parameter }) => parameter.name === '_id' || parameter.type === 'reference',
   )
-  const keys = await chart.memo<SortKey | null>(name, isVolatile && after === undefined)
+  // The other end of a join may close between two pages, and must then leave the total.
+  const keys = query.joins.length > 0 ? new WeakMap<Row, SortKey | null>() : await chart.memo<SortKey | null>(name, isVolatile && after === undefined)
   const test = await rowTest(reading, query, known)
   const isOrdered = (outline: Comparable): boolean =>
     query.sort.every(({ parameter }) => decides(outline, parameter, known))
@@ -133,7 +116,14 @@ async function hitsIn(search: Search, chart: Chart): Promise<{ hits: Hit[]; all:
       const found = await keysOf(search, batch)
       return (served) => found.get(served) ?? null
     })
-  const all = search.needsTotal || rows.filter((row) => !keys.has(row)).length <= JUDGED_MAX
+  const undecided = rows.filter((row) => !keys.has(row))
+  if (undecided.length > 0) {
+    const decided = rows.filter((row) => keys.get(row))
+    const byKey = { ...order, keyOf: (row: Row) => keys.get(row)! }
+    const { page } = pageOf(decided, byKey, search.offset + query.count, after)
+    await preload(reading, chart, undecided.concat(page), query, known)
+  }
+  const all = search.needsTotal || undecided.length <= JUDGED_MAX
   if (all) await judge(rows)
   else {
     const placeOf = (row: Row): SortKey | undefined => {
@@ -169,7 +159,15 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
     hits = found.hits.concat(hits)
     isCounted &&= found.all
   })
-  const { page, next } = await openPage(hits, order.descending, query.count, after)
+  const byKey = { ...order, keyOf: ({ key }: Hit) => key }
+  const start = search.offset > 0 ? pageOf(hits, byKey, search.offset).page.at(-1)?.key : after
+  if (query.includes.length > 0) {
+    const due = pageOf(hits, byKey, query.count, start).page.filter((hit) => 'row' in hit)
+    await forEachBounded([...groupBy(due, ({ chart }) => chart)], CHARTS_AT_ONCE, ([chart, own]) =>
+      preload(reading, chart, own.map(({ row }) => row), query, known),
+    )
+  }
+  const { page, next } = await openPage(hits, order.descending, query.count, start)
   const total = isCounted ? hits.length : undefined
   // A record may have been corrected since its descriptor was read.
   return { page: await keepMatches(reading, page, query, known), next, total }
@@ -196,14 +194,17 @@ export async function searchset(
   reading: Reading,
   type: string,
   params: URLSearchParams,
+  isLenient = false,
 ): Promise<FhirJson> {
   requireScope(reading.caller, type, 's')
   const request = new PageRequest(reading, type, params)
   const known = await parametersOf(type)
-  const query = parseQuery(type, request.params, known)
+  const query = parseQuery(type, request.params, known, isLenient)
+  for (const [name, value] of query.ignored) request.ignore(name, value)
   const order = orderOf(query.sort, known.valuesOf)
-  const needsTotal = query.count === 0 || request.params.get('_total') === 'accurate'
-  const search = { reading, query, known, order, after: request.after, needsTotal }
+  const offset = request.after ? 0 : query.offset
+  const needsTotal = query.count === 0 || query.offset > 0 || request.params.get('_total') === 'accurate'
+  const search = { reading, query, known, order, after: request.after, offset, needsTotal }
   const places = await placesOf(reading, query, known, false)
   const needsEveryHit = query.sort.length > 0 || needsTotal
   // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
@@ -212,11 +213,12 @@ export async function searchset(
       ? await indexPage(search, places.codes)
       : await sortedPage(search, places)
   await reading.link(page)
-  const included = await includedBy(reading, page, query, known)
-  const { elements, hasTotal } = query
+  const included = await includedBy(reading, page, query.includes, known)
+  const { summary, elements, hasTotal } = query
+  const [ofMatch, ofIncluded] = [await subsetter(summary, elements), await subsetter(summary)]
   const entries = [
-    ...page.map((each) => entryOf(reading, each, MATCH, elements && subsetOf(each.json, elements))),
-    ...included.map((each) => entryOf(reading, each, INCLUDE)),
+    ...page.map((each) => entryOf(reading, each, MATCH, ofMatch(each.json))),
+    ...included.map((each) => entryOf(reading, each, INCLUDE, ofIncluded(each.json))),
   ]
   return request.bundle('searchset', entries, hasTotal ? total : undefined, next)
 }

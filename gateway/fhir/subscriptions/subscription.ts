@@ -96,7 +96,7 @@ export async function authorize(
   requireScope(caller, query.type, 'r')
   if (query.patientIdentifiers.length > 0) requireScope(caller, 'Patient', 's')
   const own = query.filters.filter(
-    ({ parameter }) => query.type === 'Patient' && parameter.name === '_id',
+    ({ parameter, modifier }) => query.type === 'Patient' && parameter.name === '_id' && !modifier,
   )
   const patients = [...query.patients, ...own.map(({ values }) => values)].map((values) =>
     values.map((each) => each.replace(`${config.fhir!.url}/fhir/`, '').replace(/^Patient\//, '')),

@@ -1,0 +1,140 @@
+/** Parses the conditions and includes of a search. No refusal here depends on any record. */
+import { badRequest, Refusal } from '../../core/refusal.ts'
+import { tooCostly } from '../read/permits.ts'
+import { DIRECTORY_TYPES } from '../read/reading.ts'
+import type { SearchParameter, TypeParameters } from './parameters.ts'
+import { valuesTest } from './values.ts'
+
+/** The references that one chain, `_has` or `:iterate` follows. */
+export const LINKS_MAX = 3
+/** A link without a type tries every type that it may lead to. */
+const BRANCHES_MAX = 1000
+
+/** Every type also has `missing`, and a reference has the types of its targets. */
+export const MODIFIERS: Readonly<Partial<Record<SearchParameter['type'], readonly string[]>>> = {
+  token: ['not', 'text'],
+  string: ['exact', 'contains'],
+  reference: ['identifier'],
+  uri: ['below'],
+}
+
+/** One occurrence of a parameter. Any of its values may match. */
+export interface Filter {
+  readonly parameter: SearchParameter
+  /** With one, the values do not say where the matches are. */
+  readonly modifier?: string | undefined
+  /** With their escapes. */
+  readonly values: readonly string[]
+}
+
+/** A chain, or with `isReverse` a `_has`. A resource at the other end must meet its type's branch. */
+export interface Join {
+  readonly parameter: SearchParameter
+  readonly isReverse: boolean
+  readonly branches: readonly Conditions[]
+}
+
+export interface Conditions {
+  readonly type: string
+  readonly filters: Filter[]
+  readonly joins: Join[]
+}
+
+export interface Include {
+  /** The type that holds the reference. */
+  readonly source: string
+  readonly parameter: SearchParameter
+  readonly target: string | undefined
+  readonly isReverse: boolean
+  readonly iterates: boolean
+}
+
+/** With `isIgnorable`, `Prefer: handling=lenient` drops the parameter instead. */
+export const notSupported = (diagnostics: string, isIgnorable = true): Refusal =>
+  new Refusal(400, 'GATEWAY_BAD_REQUEST', diagnostics, {
+    isIgnorable,
+    issues: [{ severity: 'error', code: 'not-supported', diagnostics }],
+  })
+
+export const comparesLinks = ({ parameter, modifier }: Filter): boolean =>
+  parameter.type === 'reference' && modifier === undefined
+
+/** Finding these would take a search of every chart. */
+const isAcrossCharts = (source: string, target: string): boolean =>
+  DIRECTORY_TYPES.includes(target) && ![...DIRECTORY_TYPES, 'Provenance'].includes(source)
+
+const acrossCharts = (source: string): Refusal =>
+  notSupported(`_has and _revinclude stay within one chart; search for ${source} by patient`, false)
+
+function filterOf(parameter: SearchParameter, modifier: string | undefined, values: readonly string[]): Filter {
+  if (modifier !== undefined && parameter.targets.includes(modifier))
+    return { parameter: { ...parameter, targets: [modifier] }, values }
+  const allowed = ['missing', ...(MODIFIERS[parameter.type] ?? [])]
+  if (modifier !== undefined && !allowed.includes(modifier))
+    throw notSupported(`the modifier of ${parameter.name} must be one of: ${allowed.join(', ')}`, false)
+  const filter = { parameter, modifier, values }
+  if (!comparesLinks(filter)) valuesTest(parameter, modifier, values)
+  return filter
+}
+
+/** Undefined if the type has no such parameter. One search shares `spent`. */
+export function parseCondition(
+  known: TypeParameters,
+  name: string,
+  values: readonly string[],
+  spent: { branches: number },
+): Conditions | undefined {
+  const { type } = known
+  if (name.split(/\.|_has:/).length - 1 > LINKS_MAX)
+    throw tooCostly(`the chain is too deep: a parameter follows at most ${LINKS_MAX} references`)
+  const join = (parameter: SearchParameter, types: readonly string[], rest: string, isReverse: boolean) => {
+    if ((spent.branches += types.length) > BRANCHES_MAX)
+      throw tooCostly('the chains lead to too many types; name them, as in subject:Patient.name')
+    const branches = types.flatMap((each) => parseCondition(known.of(each), rest, values, spent) ?? [])
+    return branches[0] && { type, filters: [], joins: [{ parameter, isReverse, branches }] }
+  }
+  const [, source, back, condition] = /^_has:(\w+):([\w-]+):(.+)$/.exec(name) ?? []
+  if (source !== undefined) {
+    const parameter = known.of(source).references.get(back!)
+    if (!parameter?.targets.includes(type)) return undefined
+    if (isAcrossCharts(source, type)) throw acrossCharts(source)
+    return join(parameter, [source], condition!, true)
+  }
+  const [, key = '', modifier, rest] = /^([\w-]+)(?::([^.]*))?(?:\.(.+))?$/.exec(name) ?? []
+  const reference = known.references.get(key)
+  if (rest !== undefined) {
+    const types = reference?.targets.filter((each) => each === (modifier ?? each))
+    return reference && join(reference, types!, rest, false)
+  }
+  const parameter = known.filters.get(key) ?? reference
+  return parameter && { type, filters: [filterOf(parameter, modifier, values)], joins: [] }
+}
+
+/** The values of `_revinclude` for a type. */
+export const reverseIncludesOf = ({ type, referrers }: TypeParameters): string[] =>
+  referrers.filter((each) => !isAcrossCharts(each.split(':', 1)[0]!, type))
+
+/** `name` is `_include` or `_revinclude`, with or without `:iterate`. */
+export function parseInclude(known: TypeParameters, name: string, value: string): Include[] {
+  const [isReverse, iterates] = [name.startsWith('_rev'), name.endsWith(':iterate')]
+  const [source = '', key, ...rest] = value.split(':')
+  const target = rest.join(':') || undefined
+  const owner = iterates && value !== '*' ? known.of(source) : known
+  const isBack = isReverse && (!iterates || value === '*')
+  const allowed = isBack
+    ? reverseIncludesOf(known)
+    : [...owner.references.keys()].map((each) => `${owner.type}:${each}`)
+  const named = allowed
+    .map((each) => each.split(':') as [string, string])
+    .filter(([type, own]) => value === '*' || (type === source && (key === own || key === '*')))
+  if (named.length === 0 && value !== '*') {
+    if (isBack && known.referrers.includes(`${source}:${key}`)) throw acrossCharts(source)
+    throw notSupported(`${name} must be one of: ${['*', ...allowed].join(', ')}`)
+  }
+  return named.map(([type, own]) => {
+    const parameter = known.of(type).references.get(own)!
+    if (target && key !== '*' && !parameter.targets.includes(target))
+      throw notSupported(`the target of ${name} must be one of: ${parameter.targets.join(', ')}`)
+    return { source: type, parameter, target, isReverse, iterates }
+  })
+}

@@ -1,0 +1,206 @@
+/**
+ * Keeps the resources that meet the conditions of a search. Chains and `_has` see the other end only
+ * through `Reading`, so a withheld record acts as one that does not exist.
+ */
+import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { requireScope, type Caller } from '../../auth/caller.ts'
+import { Aliases } from '../aliases.ts'
+import { baseUrlOf } from '../http.ts'
+import { isFhirId } from '../ids.ts'
+import type { Chart } from '../read/chart.ts'
+import type { Row } from '../read/listing.ts'
+import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { comparesLinks, type Conditions, type Filter, type Join } from './conditions.ts'
+import { decides, outlineOf, type Comparable } from './described.ts'
+import { unescaped } from './matching.ts'
+import type { SearchParameter, TypeParameters } from './parameters.ts'
+import { isCanonical, valuesTest } from './values.ts'
+
+export const nameOf = ({ type, id }: Served): string => `${type}/${id}`
+export const typeIn = (name: string): string => name.split('/', 1)[0]!
+
+/** `Type/id`, or a bare id, of a value that may be a URL of this server. */
+export function relative({ context }: Reading, value: string): string {
+  const base = `${baseUrlOf(context)}/`
+  return value.startsWith(base) ? value.slice(base.length) : value
+}
+
+/** The references that a filter asks for. A bare id stands for each type of target. */
+export const wantedBy = (reading: Reading, { parameter, values }: Filter): string[] =>
+  values.flatMap((value) => {
+    const name = relative(reading, unescaped(value))
+    return isFhirId(name) ? parameter.targets.map((target) => `${target}/${name}`) : name
+  })
+
+/** Where a parameter leads from a linked resource, as `Type/id` on the ledger. */
+export const targetsOf = (
+  reading: Reading,
+  served: Served,
+  parameter: SearchParameter,
+  { valuesOf }: TypeParameters,
+): string[] =>
+  valuesOf(parameter, served.json).flatMap((value) => reading.linksOf(served).get(value as object) ?? [])
+
+/** The branches that the token may search. Throws if there is none. */
+function branchesOf(caller: Caller, { branches }: Join): Conditions[] {
+  const allowed = branches.filter(({ type }) => caller.scopes.allows(type, 's'))
+  if (allowed.length === 0) requireScope(caller, branches[0]!.type, 's')
+  return allowed
+}
+
+/** At every depth. Call it before reading, so that a refusal does not depend on the records. */
+export const joinedBy = (caller: Caller, { joins }: Conditions): { branch: Conditions; isReverse: boolean }[] =>
+  joins.flatMap((join) => branchesOf(caller, join).flatMap((branch) => [{ branch, isReverse: join.isReverse }, ...joinedBy(caller, branch)]))
+
+/** The charts in which references to these resources are looked for. */
+export async function chartsAround(reading: Reading, list: readonly Served[]): Promise<Set<Chart>> {
+  const own = [...new Set(list.map(({ subject }) => reading.chart(subject)))]
+  return new Set((await Promise.all(own.map(({ subject }) => reading.chartsOf(subject)))).flat())
+}
+
+/** In batches, and not linked. A Patient comes as it is served, not as each of its records. */
+export async function* resourcesIn(
+  reading: Reading,
+  chart: Chart,
+  types: readonly string[],
+  mayMatch: (row: Row) => boolean = () => true,
+): AsyncGenerator<Served[]> {
+  const others = types.filter((type) => type !== 'Patient')
+  for await (const batch of chart.open((await chart.listing()).ofTypes(others).filter(mayMatch)))
+    yield batch.filter(({ type }) => others.includes(type))
+  if (types.includes('Patient')) yield reading.named([`Patient/${chart.hex}`])
+}
+
+const comparesIds = ({ parameter, modifier = 'not' }: Filter): boolean =>
+  parameter.name === '_id' && modifier === 'not'
+
+async function testOf(
+  reading: Reading,
+  type: string,
+  filter: Filter,
+  { valuesOf }: TypeParameters,
+): Promise<(served: Comparable) => boolean> {
+  const { parameter, modifier, values } = filter
+  if (comparesIds(filter)) {
+    const aliases = reading.context.service(Aliases)
+    const ids = new Set(await Promise.all(values.map(async (id) => (await aliases.resolve(reading.caller, type, id)) ?? id)))
+    return ({ id }) => ids.has(id) !== (modifier === 'not')
+  }
+  const test = valuesTest(parameter, modifier, values)
+  return ({ json }) => test(valuesOf(parameter, json))
+}
+
+async function keepReferring(reading: Reading, list: readonly Served[], filter: Filter, known: TypeParameters): Promise<Served[]> {
+  const { parameter, values } = filter
+  const aliases = reading.context.service(Aliases)
+  const links = list.map((served) => targetsOf(reading, served, parameter, known))
+  const types = new Set(links.flat().map(typeIn))
+  const written = wantedBy(reading, filter)
+  const names = new Set<unknown>(written)
+  for (const name of written.filter((each) => types.has(typeIn(each)))) {
+    const [type, id = ''] = name.split('/')
+    const resolved = await aliases.resolve(reading.caller, type!, id)
+    if (resolved !== undefined) names.add(`${type}/${resolved}`)
+  }
+  const urls = values.map(unescaped)
+  const isWritten = (value: unknown): boolean =>
+    names.has(asObject(value)?.['reference'] ?? value) || urls.some((url) => isCanonical(url, value))
+  return list.filter(
+    ({ json }, at) => links[at]!.some((name) => names.has(name)) || known.valuesOf(parameter, json).some(isWritten),
+  )
+}
+
+async function keepChained(reading: Reading, list: readonly Served[], join: Join, known: TypeParameters): Promise<Served[]> {
+  const branches = branchesOf(reading.caller, join)
+  const types = new Set(branches.map(({ type }) => type))
+  const links = list.map((served) => targetsOf(reading, served, join.parameter, known))
+  const ends = await reading.named(links.flat().filter((name) => types.has(typeIn(name))))
+  const names = new Set<string>()
+  for (const branch of branches)
+    for (const each of await keepMatches(reading, ends, branch, known)) names.add(nameOf(each))
+
+  // A chain may end in a contained resource, such as the Medication of a request.
+  const isMet = (inner: unknown): boolean => {
+    const filter = branches.find(({ type }) => type === asObject(inner)?.['resourceType'])?.filters[0]
+    if (filter === undefined || comparesLinks(filter)) return false
+    const { parameter, modifier, values } = filter
+    return valuesTest(parameter, modifier, values)(known.valuesOf(parameter, inner))
+  }
+  const containsMatch = ({ json }: Served): boolean => {
+    const cited = new Set(known.valuesOf(join.parameter, json).map((each) => asObject(each)?.['reference']))
+    return asList(json['contained']).some((inner) => cited.has(`#${asText(asObject(inner)?.['id'])}`) && isMet(inner))
+  }
+  return list.filter((served, at) => links[at]!.some((name) => names.has(name)) || containsMatch(served))
+}
+
+/** A `Chart` lasts for one request, whose batches of candidates share these answers. */
+const citedIn = new WeakMap<Chart, Map<Join, Set<string>>>()
+
+async function keepCited(reading: Reading, list: readonly Served[], join: Join, known: TypeParameters): Promise<Served[]> {
+  const branch = branchesOf(reading.caller, join)[0]!
+  const test = await rowTest(reading, branch, known)
+  const scan = async (chart: Chart): Promise<Set<string>> => {
+    const names = new Set<string>()
+    for await (const batch of resourcesIn(reading, chart, [branch.type], (row) => test(row) !== null)) {
+      const matches = await keepMatches(reading, batch, branch, known)
+      await reading.link(matches)
+      for (const served of matches)
+        for (const name of targetsOf(reading, served, join.parameter, known)) names.add(name)
+    }
+    return names
+  }
+  const cited: Set<string>[] = []
+  await forEachBounded([...(await chartsAround(reading, list))], CHARTS_AT_ONCE, async (chart) => {
+    const names = citedIn.get(chart)?.get(join) ?? (await scan(chart))
+    citedIn.set(chart, new Map(citedIn.get(chart)).set(join, names))
+    cited.push(names)
+  })
+  return list.filter((served) => cited.some((names) => names.has(nameOf(served))))
+}
+
+/** Gives the outline of a row that matches, null if it does not, and undefined if only its body tells. */
+export async function rowTest(
+  reading: Reading,
+  { type, filters, joins }: Conditions,
+  known: TypeParameters,
+): Promise<(row: Row) => Comparable | null | undefined> {
+  // A descriptor has the codes, but not their texts.
+  const usable = filters.filter((each) => !comparesLinks(each) && each.modifier !== 'text')
+  const isWhole = usable.length === filters.length && joins.length === 0
+  const tests = await Promise.all(usable.map((each) => testOf(reading, type, each, known)))
+  return (row) => {
+    const outline = outlineOf(row)
+    if (outline === undefined) return undefined
+    const verdicts = usable.map((filter, at) =>
+      comparesIds(filter) || decides(outline, filter.parameter, known) ? tests[at]!(outline) : undefined,
+    )
+    if (verdicts.includes(false)) return null
+    return isWhole && !verdicts.includes(undefined) ? outline : undefined
+  }
+}
+
+/** Applies every parameter but those that name the patient. */
+export async function keepMatches(
+  reading: Reading,
+  candidates: readonly Served[],
+  { type, filters, joins }: Conditions,
+  known: TypeParameters,
+): Promise<readonly Served[]> {
+  let found = candidates.filter((each) => each.type === type)
+  const needsLinks = ({ parameter }: Filter): number => Number(parameter.type === 'reference')
+  for (const filter of filters.toSorted((a, b) => needsLinks(a) - needsLinks(b))) {
+    if (found.length === 0) break
+    if (needsLinks(filter)) await reading.link(found)
+    found = comparesLinks(filter)
+      ? await keepReferring(reading, found, filter, known)
+      : found.filter(await testOf(reading, type, filter, known))
+  }
+  for (const join of joins) {
+    if (found.length === 0) break
+    if (!join.isReverse) await reading.link(found)
+    found = await (join.isReverse ? keepCited : keepChained)(reading, found, join, known)
+  }
+  return found
+}

@@ -1,0 +1,69 @@
+/** Adds to a page the permitted resources that it cites, and those that cite it. */
+import type { Caller } from '../../auth/caller.ts'
+import { collect } from '../read/permits.ts'
+import type { Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { provenancesOf } from '../us-core/provenance.ts'
+import { LINKS_MAX, type Include } from './conditions.ts'
+import { chartsAround, nameOf, resourcesIn, targetsOf, typeIn } from './filter.ts'
+import type { TypeParameters } from './parameters.ts'
+
+/** The types that includes may add under the token. Finding what cites a resource is a search. */
+export function includedTypes({ scopes }: Caller, includes: readonly Include[]): string[] {
+  const types = includes.flatMap(({ source, parameter, target, isReverse }) =>
+    isReverse
+      ? [source].filter((type) => scopes.allows(type, 's'))
+      : (target ?? parameter.targets),
+  )
+  return [...new Set(types)].filter((type) => scopes.allows(type, 'r'))
+}
+
+/** Linked, and in an order that does not depend on how they are stored. */
+export async function includedBy(
+  reading: Reading,
+  page: readonly Served[],
+  includes: readonly Include[],
+  known: TypeParameters,
+): Promise<Served[]> {
+  const { caller } = reading
+  const seen = new Set(page.map(nameOf))
+  const endsOf = (served: Served, rules: readonly Include[]): string[] =>
+    rules
+      .filter(({ source }) => source === served.type)
+      .flatMap(({ parameter, target = parameter.name === 'patient' ? 'Patient' : undefined }) =>
+        targetsOf(reading, served, parameter, known).filter((name) => !target || typeIn(name) === target),
+      )
+
+  async function* neighbours(list: readonly Served[], rules: readonly Include[]): AsyncGenerator<Served[]> {
+    const forward = rules.filter(({ isReverse }) => !isReverse)
+    const cited = list.flatMap((served) => endsOf(served, forward))
+    yield reading.named(cited.filter((name) => !seen.has(name) && caller.scopes.allows(typeIn(name), 'r')))
+    const reverse = rules.filter(({ isReverse }) => isReverse)
+    const names = new Set(list.map(nameOf))
+    const cites = (served: Served): boolean => endsOf(served, reverse).some((name) => names.has(name))
+    if (reverse.some(({ source }) => source === 'Provenance'))
+      yield (await provenancesOf(reading, list)).filter(cites)
+    const types = includedTypes(caller, reverse)
+    for (const chart of types.length > 0 ? await chartsAround(reading, list) : []) {
+      for await (const batch of resourcesIn(reading, chart, types)) {
+        await reading.link(batch)
+        yield batch.filter(cites)
+      }
+    }
+  }
+
+  let included: Served[] = []
+  let [last, rules] = [page, includes]
+  for (let round = 0; last.length > 0 && rules.length > 0; round++) {
+    const found = await collect(neighbours(last, rules))
+    last = found.filter((each) => !seen.has(nameOf(each)) && seen.add(nameOf(each)))
+    if (round === LINKS_MAX && last.length > 0) {
+      reading.warn('too-costly', `:iterate stopped after ${LINKS_MAX} references`)
+      break
+    }
+    await reading.link(last)
+    included = included.concat(last)
+    rules = rules.filter(({ iterates }) => iterates)
+  }
+  return included.sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
+}

@@ -1,0 +1,161 @@
+/** Decides where a search must look. */
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { requireScope } from '../../auth/caller.ts'
+import { badRequest } from '../../core/refusal.ts'
+import { isFhirId } from '../ids.ts'
+import { locate } from '../locate.ts'
+import { AUDIT_ROLE, auditEventsOf } from '../read/audit-events.ts'
+import type { Chart } from '../read/chart.ts'
+import { consentsNamed, consentsOf } from '../read/consents.ts'
+import { CHARTS_AT_ONCE, DIRECTORY_TYPES, type Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { allAccountsOf } from '../readable.ts'
+import { Unfiled } from '../unfiled.ts'
+import { provenancesNamed, provenancesOf } from '../us-core/provenance.ts'
+import { comparesLinks } from './conditions.ts'
+import { chartsAround, joinedBy, relative, typeIn, wantedBy } from './filter.ts'
+import { patientsWith } from './indexes.ts'
+import type { Token } from './matching.ts'
+import type { TypeParameters } from './parameters.ts'
+import { preload } from './preload.ts'
+import { plainValues, SEARCH_LIMITS, type Query } from './query.ts'
+import { tokensIn } from './values.ts'
+
+function limited<T>(places: readonly T[]): readonly T[] {
+  if (places.length > SEARCH_LIMITS.placesMax)
+    throw badRequest(`a search names at most ${SEARCH_LIMITS.placesMax} patients or ids`)
+  return places
+}
+
+/** The accounts in hex, merged ones included. Undefined if the search names no patient. */
+async function accountsOf(
+  reading: Reading,
+  { type, patients, patientIdentifiers }: Query,
+  isLocal: boolean,
+): Promise<string[] | undefined> {
+  limited([...patients, ...patientIdentifiers].flat())
+  if (patientIdentifiers.length > 0) requireScope(reading.caller, 'Patient', 's')
+  const accountOf = async (value: string): Promise<string> => {
+    const id = relative(reading, value).replace(/^Patient\//, '')
+    if (!isFhirId(id)) throw badRequest('patient and subject must be ID or Patient/ID')
+    return (await locate(reading, 'Patient', id)).id
+  }
+  const named = await Promise.all([
+    ...patients.map((values) => Promise.all(values.map(accountOf))),
+    ...patientIdentifiers.map(async (tokens) =>
+      (await patientsWith(reading, tokens, isLocal)).map(({ id }) => id),
+    ),
+  ])
+  // A privacy officer may open no chart, and each trail gets a decision of its own.
+  const isAudit = type === 'AuditEvent' && reading.caller.grant.profile.role === AUDIT_ROLE
+  const withMerged = async (account: string): Promise<string[]> =>
+    isAudit
+      ? allAccountsOf(reading.context, account)
+      : (await reading.chartsOf(fromHex(account))).map(({ hex }) => hex)
+  const lists = await Promise.all(
+    named.map(async (list) => (await Promise.all(list.map(withMerged))).flat()),
+  )
+  return lists[0] && [...new Set(lists[0])].filter((id) => lists.every((list) => list.includes(id)))
+}
+
+/** Where the matches of a search are. */
+export interface Places {
+  readonly charts?: readonly Chart[]
+  /** Candidates that are open already. */
+  readonly served?: readonly Served[]
+  /** For the encrypted index. */
+  readonly codes?: readonly Token[]
+}
+
+async function ofAccounts(reading: Reading, type: string, accounts: string[]): Promise<Places> {
+  const subjects = accounts.map(fromHex)
+  const lists: Served[][] = []
+  await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
+    if (type === 'AuditEvent') lists.push(await auditEventsOf(reading, subject))
+    if (type === 'Consent') lists.push(await consentsOf(reading, subject))
+  })
+  // An imported Consent is a record like any other, and decides nothing.
+  const charts = type === 'AuditEvent' ? [] : subjects.map((subject) => reading.chart(subject))
+  return { charts, served: lists.flat() }
+}
+
+async function ofIds(reading: Reading, query: Query, known: TypeParameters, ids: readonly string[]): Promise<Served[]> {
+  const { type, joins, includes } = query
+  if (joins.length + includes.length > 0) {
+    const places = await Promise.all(ids.map((id) => locate(reading, type, id)))
+    // Only an id that shows its chart may lead to a listing before its record is known to be permitted.
+    const shown = places.filter(({ id, subject }) => id.includes(toHex(subject).slice(0, 32)))
+    const isListed = type === 'Patient' || joins.length > 0 || includes.some((each) => each.isReverse || each.iterates || each.parameter.targets.includes('Patient'))
+    const byChart = groupBy(isListed ? shown : [], ({ subject }) => reading.chart(subject))
+    await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, own]) => {
+      const listing = await chart.listing()
+      const rows = type === 'Patient' ? listing.ofTypes([type]) : own.flatMap(({ id }) => listing.byId.get(id) ?? [])
+      await preload(reading, chart, rows, query, known)
+    })
+  }
+  return [
+    ...(type === 'Consent' ? await consentsNamed(reading, ids) : []),
+    ...(type === 'Provenance' ? await provenancesNamed(reading, ids) : []),
+    ...(await reading.named(ids.map((id) => `${type}/${id}`))),
+  ]
+}
+
+/** The references that lead into one chart, whichever patient's it is. */
+const INTO_A_CHART = ['encounter', 'target', 'beneficiary']
+
+/** The permitted resources that the search's matches must cite. Undefined if it names none. */
+async function citedBy(reading: Reading, { filters }: Query, names: readonly string[]): Promise<Served[] | undefined> {
+  const filter = filters.find((each) => comparesLinks(each) && names.includes(each.parameter.name))
+  if (filter === undefined) return undefined
+  const wanted = wantedBy(reading, filter).filter((name) => /^[A-Z]\w+\/[^/]/.test(name))
+  if (wanted.length > SEARCH_LIMITS.placesMax)
+    throw badRequest(`${filter.parameter.name} must be Type/ID, at most ${SEARCH_LIMITS.placesMax} times`)
+  const { scopes } = reading.caller
+  const allowed = wanted.filter((name) => scopes.allows(typeIn(name), 'r'))
+  if (wanted[0] && !allowed[0]) requireScope(reading.caller, typeIn(wanted[0]), 'r')
+  return reading.named(allowed)
+}
+
+export async function placesOf(
+  reading: Reading,
+  query: Query,
+  known: TypeParameters,
+  isLocal: boolean,
+): Promise<Places> {
+  const { type, filters } = query
+  const { context, caller, confined } = reading
+  joinedBy(caller, query)
+  const [ids, codes] = ['_id', 'code'].map((name) => plainValues(query, name))
+  const accounts = await accountsOf(reading, query, isLocal)
+  const targets = type === 'Provenance' ? await citedBy(reading, query, ['target']) : undefined
+  if (targets !== undefined) {
+    const own = targets.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
+    return { charts: [...(await chartsAround(reading, own))], served: await provenancesOf(reading, own) }
+  }
+  if (accounts !== undefined) return ofAccounts(reading, type, accounts)
+  if (type === 'AuditEvent') throw badRequest('a search for AuditEvent must name the patient')
+  const listed = await context.service(Unfiled).list(caller, type)
+  const served = listed ?? []
+  if (ids !== undefined)
+    return { served: served.concat(await ofIds(reading, query, known, limited(ids).filter(isFhirId))) }
+  if (type === 'Patient') {
+    if (confined) return { served: await ofIds(reading, query, known, confined.slice(0, 1).map(({ hex }) => hex)) }
+    const tokens = filters
+      .filter(({ parameter, modifier }) => parameter.name === 'identifier' && !modifier)
+      .map(({ values }) => tokensIn('identifier', values))
+      .find((list) => list.every(({ code }) => code !== undefined))
+    if (tokens === undefined) throw badRequest('a search for Patient needs _id or identifier')
+    return { served: await patientsWith(reading, limited(tokens), isLocal) }
+  }
+  if (DIRECTORY_TYPES.includes(type)) return { charts: reading.directories }
+  if (confined) return { charts: confined, served }
+  if (listed && (listed.length > 0 || codes === undefined)) return { served }
+  if (codes !== undefined) return { codes: tokensIn('code', codes) }
+  const cited = await citedBy(reading, query, INTO_A_CHART)
+  if (cited !== undefined) return { charts: [...(await chartsAround(reading, cited))] }
+  const others = ['code', ...INTO_A_CHART].filter((name) => known.filters.has(name))
+  const ways = ['patient', 'subject', 'patient.identifier', ...others, '_id']
+  throw badRequest(`a search for ${type} must name one of: ${ways.join(', ')}`)
+}

@@ -1,0 +1,34 @@
+/** Lets the candidates of a search share one decision with what it may join or include (ADR 0073). */
+import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
+import type { Chart } from '../read/chart.ts'
+import type { Row } from '../read/listing.ts'
+import type { Reading } from '../read/reading.ts'
+import { joinedBy, rowTest } from './filter.ts'
+import { includedTypes } from './includes.ts'
+import type { TypeParameters } from './parameters.ts'
+import type { Query } from './query.ts'
+
+/** A type with more records than still fit is left out, and opened as far as it is needed. */
+export async function preload(
+  reading: Reading,
+  chart: Chart,
+  candidates: readonly Row[],
+  query: Query,
+  known: TypeParameters,
+): Promise<void> {
+  const wanted = new Set(candidates)
+  if (wanted.size === 0 || wanted.size > PAGE_LIMITS.entriesMax) return
+  const listing = await chart.listing()
+  const included = query.count === 0 ? [] : includedTypes(reading.caller, query.includes)
+  const lists = included.map((type) => listing.ofTypes([type]))
+  for (const { branch, isReverse } of joinedBy(reading.caller, query)) {
+    const rows = listing.ofTypes([branch.type])
+    const test = isReverse ? await rowTest(reading, branch, known) : undefined
+    lists.push(rows.filter((row) => test?.(row) !== null))
+  }
+  for (const rows of lists.sort((a, b) => a.length - b.length)) {
+    const added = rows.filter((row) => !wanted.has(row))
+    if (wanted.size + added.length <= PAGE_LIMITS.entriesMax) for (const row of added) wanted.add(row)
+  }
+  await chart.preload([...wanted])
+}

@@ -1,0 +1,39 @@
+/** Leaves out of a resource what `_summary` and `_elements` do not ask for. */
+import { asList, asObject } from '../../../interop/fhir/json.ts'
+import type { Summarizer } from '../../../interop/validation/summary-elements.ts'
+import type { FhirJson } from '../json.ts'
+import { oneOf } from './query.ts'
+
+const SUBSETTED = {
+  system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationValue',
+  code: 'SUBSETTED',
+}
+
+let summarizer: Promise<Summarizer> | undefined
+
+/** A name in `elements` also selects its choices: `value` keeps `valueQuantity`. */
+export async function subsetter(
+  summary = 'false',
+  elements?: readonly string[],
+): Promise<(json: FhirJson) => FhirJson> {
+  const mode = oneOf('_summary', summary, ['true', 'text', 'data', 'false'])
+  if (mode === 'false' && elements === undefined) return (json) => json
+  let cut = (json: FhirJson): FhirJson => json
+  if (mode === 'data') cut = ({ text: _text, ...rest }) => rest
+  else if (mode !== 'false') {
+    const { loadSummarizer } = await import('../../../interop/validation/summary-elements.ts')
+    const summarize = await (summarizer ??= loadSummarizer())
+    cut = (json) => summarize(json, mode)
+  }
+  const isKept = (key: string): boolean =>
+    elements === undefined ||
+    ['resourceType', 'id', 'modifierExtension', 'implicitRules'].includes(key) ||
+    elements.some((name) => key.startsWith(name) && !/^[a-z]/.test(key.slice(name.length)))
+  return (json) => {
+    const meta = asObject(json['meta'])
+    return {
+      ...Object.fromEntries(Object.entries(cut(json)).filter(([key]) => isKept(key))),
+      meta: { ...meta, tag: [...asList(meta?.['tag']), SUBSETTED] },
+    }
+  }
+}

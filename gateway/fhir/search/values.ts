@@ -1,0 +1,167 @@
+/** Compares the values of a resource with one value of a search, by the parameter's type. */
+import { asObject, asText, valuesAt } from '../../../interop/fhir/json.ts'
+import { badRequest } from '../../core/refusal.ts'
+import { DATE_PREFIXES, dateTest, matchesToken, parseToken } from './matching.ts'
+import { splitAt, unescaped, type Token } from './matching.ts'
+import type { SearchParameter } from './parameters.ts'
+
+type Test = (value: unknown) => boolean
+
+export function tokensIn(name: string, values: readonly string[]): Token[] {
+  return values.map((value) => {
+    const token = parseToken(value)
+    if (token === undefined) throw badRequest(`${name} must be code, system|code, |code or system|`)
+    return token
+  })
+}
+
+/** Letters that Unicode does not decompose. */
+const PLAIN: Readonly<Record<string, string>> = { Ø: 'O', Ł: 'L', Đ: 'D', Æ: 'AE', Œ: 'OE', '’': "'" }
+
+/** Without case, accents and repeated spaces. */
+export const folded = (text: string): string =>
+  text
+    .normalize('NFKD')
+    .toUpperCase()
+    .replaceAll(/[\u0300-\u036f]|[ØŁĐÆŒ’]/g, (letter) => PLAIN[letter] ?? '')
+    .replaceAll(/\s+/g, ' ')
+    .trim()
+
+const NAME_PARTS = ['family', 'given', 'prefix', 'suffix']
+const ADDRESS_PARTS = ['line', 'city', 'district', 'state', 'postalCode', 'country']
+
+const textsAt = (value: unknown, paths: readonly string[]): string[] =>
+  paths.flatMap((path) => valuesAt(value, path)).flatMap((each) => asText(each) ?? [])
+
+/** Of a string, a HumanName or an Address. */
+export const stringsOf = (value: unknown): string[] =>
+  typeof value === 'string' ? [value] : textsAt(value, [...NAME_PARTS, ...ADDRESS_PARTS, 'text'])
+
+const asWords = (text: string): string => ` ${folded(text.replaceAll(/[-/,()[\]]/g, ' '))}`
+
+function stringTest(name: string, modifier: string | undefined, text: string): Test {
+  if (modifier === 'exact')
+    return (value) => stringsOf(value).some((each) => each.normalize() === text.normalize())
+  const [wanted, words] = [folded(text), asWords(text)]
+  if (wanted === '') throw badRequest(`${name} has an empty value`)
+  if (modifier === 'contains')
+    return (value) => stringsOf(value).some((each) => folded(each).includes(wanted))
+  const startsWord = (each: string): boolean => words !== ' ' && asWords(each).includes(words)
+  if (modifier === 'text')
+    return (value) =>
+      textsAt(value, ['text', 'display', 'coding.display', 'type.text']).some(startsWord)
+  const fullNamesOf = (value: unknown): string[] => {
+    const [given, family] = [textsAt(value, ['given']), textsAt(value, ['family'])]
+    const orders = [given.concat(family), given.slice(0, 1).concat(family), family.concat(given)]
+    return orders.map((parts) => parts.join(' '))
+  }
+  return (value) => [...stringsOf(value), ...fullNamesOf(value)].some((each) => folded(each).startsWith(wanted))
+}
+
+function numberOf(value: unknown): number | undefined {
+  const number = typeof value === 'number' ? value : Number(asText(asObject(value)?.['rawJSON']))
+  return Number.isFinite(number) ? number : undefined
+}
+
+/** The least and the greatest value of a number, a Quantity or a Range. */
+export function boundsOf(element: unknown): readonly [number, number] | undefined {
+  const { value = element, comparator, low, high } = asObject(element) ?? {}
+  const number = numberOf(value)
+  if (number === undefined) {
+    const [least, most] = [low, high].map((each) => numberOf(asObject(each)?.['value']))
+    return (least ?? most) === undefined ? undefined : [least ?? -Infinity, most ?? Infinity]
+  }
+  const [side, orEqual] = asText(comparator) ?? ''
+  const gap = orEqual ? 0 : Math.abs(number) * Number.EPSILON || Number.MIN_VALUE
+  if (side === '<') return [-Infinity, number - gap]
+  return side === '>' ? [number + gap, Infinity] : [number, number]
+}
+
+const NUMBER = /^([a-z]{2})?(-?\d{1,40})(?:\.(\d{1,40}))?(?:[eE]([ +-]?\d{1,2}))?$/
+
+/** Equality is at the precision of the search: `5.4` is from 5.35 up to 5.45. */
+function numberTest(text: string): Test | undefined {
+  const [, prefix = 'eq', whole, fraction = '', power = '0'] = NUMBER.exec(text) ?? []
+  if (whole === undefined) return undefined
+  const shifted = (by: bigint): number =>
+    Number(`${BigInt(whole + fraction) * 10n + by}e${Number(power) - fraction.length - 1}`)
+  const [from, wanted, to] = [shifted(-5n), shifted(0n), shifted(5n)]
+  const margin = Math.max(Math.abs(wanted) / 10, to - wanted)
+  const comparisons: Record<string, (low: number, high: number) => boolean> = {
+    eq: (low, high) => low >= from && high < to,
+    ne: (low, high) => low < from || high >= to,
+    gt: (_, high) => high > wanted,
+    ge: (_, high) => high >= wanted,
+    lt: (low) => low < wanted,
+    le: (low) => low <= wanted,
+    sa: (low) => low > wanted,
+    eb: (_, high) => high < wanted,
+    ap: (low, high) => low <= wanted + margin && high >= wanted - margin,
+  }
+  const compare = comparisons[prefix]
+  if (compare === undefined) return undefined
+  return (value) => {
+    const bounds = boundsOf(value)
+    return bounds !== undefined && compare(...bounds)
+  }
+}
+
+function quantityTest(text: string): Test | undefined {
+  const [number, ...unit] = splitAt(text, '|').map(unescaped)
+  const [test, [system, code]] = [numberTest(number!), unit]
+  if (test === undefined || ![0, 2].includes(unit.length)) return undefined
+  return (value) => {
+    const { low, high, currency } = asObject(value) ?? {}
+    const own = currency ? { system: 'urn:iso:std:iso:4217', code: currency } : (low ?? high ?? value)
+    if (system && asObject(own)?.['system'] !== system) return false
+    return test(value) && (!code || textsAt(own, system ? ['code'] : ['code', 'unit']).includes(code))
+  }
+}
+
+const ORDERED = {
+  date: { parse: dateTest, example: 'ge2024-03-09' },
+  number: { parse: numberTest, example: 'gt0.8' },
+  quantity: { parse: quantityTest, example: 'gt5.4, 5.4||mg or 5.4|system|mg' },
+}
+
+/** Throws a `Refusal` for a malformed value. Of a reference, it compares the identifier. */
+function valueTest({ name, type }: SearchParameter, modifier: string | undefined, text: string): Test {
+  const plain = unescaped(text)
+  if (type === 'string' || modifier === 'text') return stringTest(name, modifier, plain)
+  if (type === 'uri')
+    return (value) =>
+      modifier === 'below' ? asText(value)?.startsWith(plain) === true : isCanonical(plain, value)
+  if (type === 'token' || type === 'reference') {
+    const [token] = tokensIn(name, [text])
+    return (value) => matchesToken(token!, type === 'token' ? value : asObject(value)?.['identifier'])
+  }
+  const { parse, example } = ORDERED[type]
+  const test = parse(text)
+  if (test !== undefined) return test
+  const prefixes = Object.keys(DATE_PREFIXES).join(', ')
+  throw badRequest(`${name} must be a ${type} such as ${example}. The prefixes are ${prefixes}`)
+}
+
+/** A URL without a version finds every version. */
+export const isCanonical = (wanted: string, value: unknown): boolean =>
+  value === wanted || asText(value)?.split('|', 1)[0] === wanted
+
+/** An element with only an extension, such as the reason for its absence, has no value. */
+const isPresent = (value: unknown): boolean =>
+  typeof value !== 'object' ||
+  Object.keys(value ?? {}).some((key) => !/^(?:id$|extension$|_)/.test(key))
+
+/** Judges all values that a resource has for the parameter. Any of `texts` may match. */
+export function valuesTest(
+  parameter: SearchParameter,
+  modifier: string | undefined,
+  texts: readonly string[],
+): (values: readonly unknown[]) => boolean {
+  if (modifier === 'missing') {
+    if (!texts.every((text) => text === 'true' || text === 'false'))
+      throw badRequest(`${parameter.name}:missing must be true or false`)
+    return (values) => texts.includes(String(!values.some(isPresent)))
+  }
+  const tests = texts.map((text) => valueTest(parameter, modifier, text))
+  return (values) => values.some((value) => tests.some((test) => test(value))) !== (modifier === 'not')
+}
