@@ -3,18 +3,11 @@ import { setImmediate as pause } from 'node:timers/promises'
 import { fromHex, toHex } from '../primitives/bytes.ts'
 import type { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
+import { NameIndex, ROWS_PER_PAUSE } from './names/name-index.ts'
+import type { NameQuery } from './names/query.ts'
 import { decodePatientFile } from './patient-file.ts'
 import { hasName } from './patient-identity.ts'
 import { HOLDERS_MAX } from './patient-keys.ts'
-
-const ROWS_PER_PAUSE = 4096
-
-interface Row {
-  readonly names: readonly string[]
-  /** In lower case. */
-  readonly numbers: readonly string[]
-  readonly birthDate: string
-}
 
 interface Match {
   readonly account: Uint8Array
@@ -22,16 +15,10 @@ interface Match {
   readonly birthDate: string
 }
 
-function rowOf(file: Uint8Array): Row {
-  const { names, identifiers, birthDates } = decodePatientFile(file).identity
-  const numbers = identifiers.map(({ value }) => value.toLowerCase())
-  return { names, numbers, birthDate: birthDates[0] ?? '' }
-}
-
 export class PatientList {
   readonly #files: EncryptedFiles
   readonly #lock = new KeyedLock()
-  #rows: Map<string, Row> | undefined
+  #index: NameIndex | undefined
   /** The accounts whose files changed after the last search began. */
   #changed: Set<string> | undefined
 
@@ -46,18 +33,19 @@ export class PatientList {
 
   /** Call it after a patient's file was deleted. */
   forget(account: Uint8Array): void {
-    this.#rows?.delete(toHex(account))
+    this.#index?.delete(toHex(account))
     this.noteChange(account)
   }
 
   /** The first patients with this identifier value, name or account id prefix, or `NAME born DATE`. */
   async search(wanted: string): Promise<Match[]> {
-    const rows = await this.#lock.run('rows', () => this.#currentRows())
+    const { rows } = await this.#current()
     const lower = wanted.toLowerCase()
     const [, words = wanted, born] = /^(.+) born (\d{4}-\d\d-\d\d)$/.exec(wanted) ?? []
     const matches: Match[] = []
     let seen = 0
-    for (const [id, { names, numbers, birthDate }] of rows) {
+    for (const [id, { names, numbers, birthDates }] of rows) {
+      const [birthDate = ''] = birthDates
       const fitsDate = born === undefined || (birthDate !== '' && born.startsWith(birthDate))
       const isMatch =
         (lower.length >= 4 && id.startsWith(lower)) ||
@@ -70,19 +58,33 @@ export class PatientList {
     return matches
   }
 
-  async #currentRows(): Promise<Map<string, Row>> {
-    const changed = (this.#changed ??= new Set())
-    const rows = this.#rows ?? new Map<string, Row>()
-    if (this.#rows === undefined)
-      for await (const { id, value } of this.#files.entries()) rows.set(toHex(id), rowOf(value))
-    // If a read fails, the next search starts again.
-    this.#rows = undefined
-    for (const id of changed) {
-      changed.delete(id)
-      const file = await this.#files.get(fromHex(id))
-      if (file === undefined) rows.delete(id)
-      else rows.set(id, rowOf(file))
-    }
-    return (this.#rows = rows)
+  /** Every account that fits under a present or former name, in ascending order. */
+  async findByName(query: NameQuery): Promise<Uint8Array[]> {
+    const index = await this.#current()
+    return [...(await index.find(query))].sort().map(fromHex)
+  }
+
+  /** The first accounts with an identifier of this system. */
+  async findInSystem(system: string): Promise<Uint8Array[]> {
+    return (await this.#current()).inSystem(system, HOLDERS_MAX).map(fromHex)
+  }
+
+  #current(): Promise<NameIndex> {
+    return this.#lock.run('index', async () => {
+      const changed = (this.#changed ??= new Set())
+      const index = this.#index ?? new NameIndex()
+      if (this.#index === undefined)
+        for await (const { id, value } of this.#files.entries())
+          index.set(toHex(id), decodePatientFile(value).identity)
+      // If a read fails, the next search starts again.
+      this.#index = undefined
+      for (const id of changed) {
+        changed.delete(id)
+        const file = await this.#files.get(fromHex(id))
+        if (file === undefined) index.delete(id)
+        else index.set(id, decodePatientFile(file).identity)
+      }
+      return (this.#index = index)
+    })
   }
 }

@@ -107,10 +107,10 @@ export function isContradiction({ differing, owners }: ClaimResult): boolean {
 export class PatientStore {
   /** It takes an account's lock here, so never call it while holding one. */
   readonly labels: LabelStore
+  readonly everyone: PatientList
   readonly #files: EncryptedFiles
   readonly #index: EncryptedFiles
   readonly #joined: ReturnType<typeof joinedNumberLookup>
-  readonly #everyone: PatientList
   readonly #locks = new KeyedLock()
 
   constructor({ directory }: { readonly directory: string }, masterKey: Uint8Array) {
@@ -119,7 +119,7 @@ export class PatientStore {
       masterKey,
     )
     this.#joined = joinedNumberLookup(this.#files)
-    this.#everyone = new PatientList(this.#files)
+    this.everyone = new PatientList(this.#files)
     this.#index = new EncryptedFiles(
       { directory: join(directory, 'patient-index'), appended: true },
       masterKey,
@@ -204,7 +204,7 @@ export class PatientStore {
   /** By identifier value, name or account id prefix, or in the index by `system|value`. */
   async search(wanted: string): Promise<PatientMatches> {
     const [, system, value] = /^([^|]+)\|(.+)$/.exec(wanted) ?? []
-    if (system === undefined || value === undefined) return this.#everyone.search(wanted)
+    if (system === undefined || value === undefined) return this.everyone.search(wanted)
     const accounts = await this.find({ ...NO_IDENTITY, identifiers: [{ system, value }] })
     return Promise.all(
       accounts.map(async (account) => {
@@ -285,7 +285,7 @@ export class PatientStore {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       wasDamaged = true
       await store.delete(account)
-      this.#everyone.forget(account)
+      this.everyone.forget(account)
     }
     await this.#file(account).catch(destroyIn(this.#files))
     await this.labels.read(account, () => undefined).catch(destroyIn(this.labels))
@@ -298,7 +298,7 @@ export class PatientStore {
     const stays = (holder: Uint8Array): boolean => !accounts.some((one) => equalBytes(one, holder))
     for (const account of accounts) {
       await this.#locks.run(toHex(account), () => this.#files.delete(account))
-      this.#everyone.forget(account)
+      this.everyone.forget(account)
       await this.labels.delete(account)
     }
     for await (const { id, value } of this.#index.entries(onDamaged)) {
@@ -364,7 +364,7 @@ export class PatientStore {
     const bytes = encodeIdentityFile(after.identity)
     if (equalBytes(bytes, encodeIdentityFile(before.identity))) return
     await this.#files.put(account, hasLabels(after) ? encodePatientFile(after) : bytes)
-    this.#everyone.noteChange(account)
+    this.everyone.noteChange(account)
   }
 
   /** For each key, the accounts whose files really have it. */

@@ -8,6 +8,7 @@ import type { PackKeys } from '../client/packs/deal-keys.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
 import type { HeldAnswer, HeldRequest } from './held-messages.ts'
+import type { NameQuery } from './names/query.ts'
 import type { PackNotes } from './pack-key-store.ts'
 import type { SectionKeyStore } from '../client/actions/register-record.ts'
 import { LabelGraph } from './labels/graph.ts'
@@ -136,6 +137,18 @@ export class CustodianDoorClient implements SectionKeyStore {
     const answer = await this.#ask({ kind: 'searchPatients', value: { text } }, SEARCH_TIMEOUT_MS)
     invariant(answer.kind === 'patients', 'the response fits the request')
     return answer.value
+  }
+
+  /** Every account that fits, in ascending order. Undefined from a custodian of an earlier release. */
+  async findByName(value: NameQuery): Promise<Uint8Array[] | undefined> {
+    const answer = await this.#askIfKnown({ kind: 'findByName', value }, SEARCH_TIMEOUT_MS)
+    return answer?.kind === 'foundAccounts' ? answer.value : undefined
+  }
+
+  /** The first accounts with an identifier of this system. Undefined as for `findByName`. */
+  async findInSystem(system: string): Promise<Uint8Array[] | undefined> {
+    const answer = await this.#askIfKnown({ kind: 'findInSystem', value: { system } }, SEARCH_TIMEOUT_MS)
+    return answer?.kind === 'foundAccounts' ? answer.value : undefined
   }
 
   /** Exact counts over the patients whose limits allow the use. The caller must add the noise. */

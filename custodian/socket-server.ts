@@ -18,6 +18,7 @@ import { countRequest, genomeCount, genomeStatus } from './genomics/requests.ts'
 import { heldAnswer, heldRequest, type HeldAnswer, type HeldRequest } from './held-messages.ts'
 import { addLabels, finishLabels, labelsAdded, labelsFinished, settleLabels, shareLabels } from './labels/messages.ts'
 import type { CustodianKeys } from './master-key.ts'
+import { foundAccounts, nameQuery } from './names/query.ts'
 import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
 import { labelsSchema } from './patient-file.ts'
 import { identitySchema, notesSchema, splitNotes } from './patient-identity.ts'
@@ -65,6 +66,8 @@ export const doorRequest = variant({
   index: struct({ command: indexCommand }),
   countGenomes: countRequest,
   genomeStatus: struct({ subject: fixedBytes(32) }),
+  findByName: nameQuery,
+  findInSystem: struct({ system: searchText }),
 })
 export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
@@ -80,6 +83,7 @@ export const doorAnswer = variant({
   updated: bytes({ max: BODY_BYTES_MAX }),
   index: indexStatus,
   genomeCount, genomeStatus,
+  foundAccounts,
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
 
@@ -260,6 +264,10 @@ export class CustodianDoor {
       }
       case 'findAccounts':
         return { kind: 'accounts', value: await this.#keys.patients.find(asked.value.identity) }
+      case 'findByName':
+        return { kind: 'foundAccounts', value: await this.#keys.patients.everyone.findByName(asked.value) }
+      case 'findInSystem':
+        return { kind: 'foundAccounts', value: await this.#keys.patients.everyone.findInSystem(asked.value.system) }
       case 'searchPatients':
         return { kind: 'patients', value: await this.#keys.patients.search(asked.value.text) }
       case 'identity':

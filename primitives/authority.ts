@@ -493,6 +493,8 @@ const fhir: Rows = {
   'POST /fhir/Patient/:id/$summary': READ,
   'GET /fhir/Patient/:id/$conflicts': READ,
   'POST /fhir/Patient/$match': READ,
+  'GET /fhir/Patient/$ihe-pix': READ,
+  'POST /fhir/Patient/$ihe-pix': READ,
 
   'POST /fhir': ['client'],
   'POST /fhir/:type': ['client'],

@@ -10,6 +10,7 @@ export type ReadableChart = RpcReadableCharts['items'][number]
 interface Selection {
   /** An account id in hex. Default: every patient of the network. */
   readonly subject?: string
+  readonly subjects?: string[]
   /** Lists each chart's permitted records that changed above this height; 0 lists all. */
   readonly changedAfter?: number
 }

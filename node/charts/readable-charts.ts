@@ -36,6 +36,15 @@ export async function readableCharts(
     return { items: item === undefined ? [] : [item], next: null }
   }
   const items: Item[] = []
+  if (query.subjects !== undefined) {
+    const { reader, purpose } = query
+    for (const each of query.subjects) {
+      await pause()
+      const item = await readable(sources, { reader, purpose }, fromHex(each), pause)
+      if (item !== undefined) items.push(item)
+    }
+    return { items, next: null }
+  }
   let [charts, records] = [0, 0]
   for (const member of allMembers(sources().reader).filter((each) => each >= from.member)) {
     const count = sources().reader.get(subjectCounts, member) ?? 0

@@ -29,6 +29,7 @@ export interface ReadableQuery {
   readonly reader: string
   readonly purpose: Purpose
   readonly subject?: string
+  readonly subjects?: readonly string[]
   readonly from?: SubjectPlace
   readonly changedAfter?: number
   readonly records?: readonly string[]
@@ -162,6 +163,9 @@ const readable = defineMethod({
     consistency,
     records: Type.Optional(
       Type.Array(hash('record id'), { maxItems: 512, description: 'list only these records' }),
+    ),
+    subjects: Type.Optional(
+      Type.Array(accountId, { maxItems: 512, description: 'only these patients, without records' }),
     ),
   },
   result: readableCharts,

@@ -201,6 +201,13 @@ async function* records(scene) {
   }
   const body = { resourceType: 'Parameters', parameter: [{ name: 'resource', resource: wanted }] }
   yield route('POST /fhir/Patient/$match', undefined, { ...named, body })
+  const pix = '/fhir/Patient/$ihe-pix'
+  for (const method of ['GET', 'POST'])
+    yield route(`${method} ${pix}`, `${pix}?sourceIdentifier=urn:example:mrn%7CMRN-1001`, {
+      secret: ['targetId', 'grantee'],
+      // PIXm's answer to a caller who sees no identifier of the system.
+      orElse: [400],
+    })
 }
 
 async function* jobs(scene) {

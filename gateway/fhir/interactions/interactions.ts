@@ -5,6 +5,7 @@ import { badRequest, notFound, refusalOf, type Refusal } from '../../core/refusa
 import { outcomeOfRefusal } from '../http.ts'
 import { isFhirId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
+import { crossReference } from '../search/cross-reference.ts'
 import { findMatches, type FindOptions } from '../search/find.ts'
 import { matchPatient } from '../search/match.ts'
 import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from '../search/parameters.ts'
@@ -125,6 +126,11 @@ function searchCompartment(asked: Asked): Promise<Answer> {
 export const INTERACTIONS: readonly Interaction[] = [
   { code: 'search-type', path: ':type', answer: search },
   { path: ':type/_search', post: 'form', answer: search },
+  {
+    path: 'Patient/$ihe-pix',
+    post: 'parameters',
+    answer: async ({ reading, params }) => ({ resource: await crossReference(reading, params) }),
+  },
   {
     path: 'Patient/$match',
     post: 'parameters',

@@ -1,17 +1,51 @@
-/** `Patient/$match`: finds the Patients that share an identifier with a given one, and grades them. */
+/** `Patient/$match` (IHE ITI-119): finds Patients by identifier, name and birth date, and grades them. */
+import { wordsOf, type NameQuery } from '../../../custodian/names/query.ts'
 import { asList, asObject } from '../../../interop/fhir/json.ts'
-import { comparePersons, contradictions, personOf } from '../../../interop/fhir/person.ts'
+import { personOf, type Person } from '../../../interop/fhir/person.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
+import { gradeOf, scoreOf, SCORES } from '../patients/grade.ts'
+import { namesakes, OPENED } from '../patients/namesakes.ts'
+import { spanOf, termOf } from '../patients/search.ts'
 import type { Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
 import { entryOf, PageRequest } from './bundle.ts'
 import { patientsWith } from './indexes.ts'
 import { allowOnly, parseCount, SEARCH_LIMITS } from './query.ts'
 
 const GRADE = 'http://hl7.org/fhir/StructureDefinition/match-grade'
 const IDENTIFIERS_MAX = 16
+const NAMES_MAX = 4
 
+/** The birth date with either name, since one may be misspelled or new; and then the name alone. */
+function queriesFor({ names, birthDates }: Person): NameQuery[] {
+  const born = birthDates.flatMap((date) => spanOf(date) ?? [])
+  const full = names
+    .map(({ text, given, family }) => termOf(family ? `${wordsOf(given)[0] ?? ''} ${family}` : text))
+    .filter(({ words }) => words.length > 0)
+    .slice(0, NAMES_MAX)
+  if (full.length === 0) return born.map((span) => ({ names: [], born: [[span]] }))
+  const parts = full.flatMap(({ words }) => words.map((word) => termOf(word)))
+  return [
+    ...born.map((span) => ({ names: [span.from === span.to ? parts : full], born: [[span]] })),
+    { names: [full], born: [] },
+  ]
+}
+
+/** The matches of the first query that has any. */
+async function alike(reading: Reading, queries: NameQuery[], limit: number): Promise<Served[]> {
+  for (const query of queries) {
+    const open = await namesakes(reading, query)
+    const found = await open(limit)
+    if (found.length === limit)
+      reading.warn('too-costly', `only ${limit} patients were compared; give more details`)
+    if (found.length > 0) return found
+  }
+  return []
+}
+
+/** `body` is a Parameters, or the Patient itself. */
 export async function matchPatient(
   reading: Reading,
   params: URLSearchParams,
@@ -20,39 +54,37 @@ export async function matchPatient(
   requireScope(reading.caller, 'Patient', 's')
   allowOnly(params, ['onlyCertainMatches', 'count'])
   const parameters = asList(body?.['parameter']).map(asObject)
-  const patient = asObject(parameters.find((each) => each?.['name'] === 'resource')?.['resource'])
+  const patient =
+    asObject(parameters.find((each) => each?.['name'] === 'resource')?.['resource']) ?? body
   if (patient?.['resourceType'] !== 'Patient')
     throw badRequest('the parameter resource must be a Patient')
   const wanted = personOf(patient)
+  const queries = queriesFor(wanted)
   const tokens = wanted.identifiers.map(({ system, value }) => ({
     system: system || undefined,
     code: value,
   }))
-  if (tokens.length === 0 || tokens.length > IDENTIFIERS_MAX)
-    throw badRequest(
-      `the Patient needs 1 to ${IDENTIFIERS_MAX} identifiers; a name alone finds nobody`,
-    )
+  if (tokens.length + queries.length === 0 || tokens.length > IDENTIFIERS_MAX)
+    throw badRequest(`the Patient needs a name, a birth date, or 1 to ${IDENTIFIERS_MAX} identifiers`)
   const count = parseCount(params.get('count') ?? '100', SEARCH_LIMITS.countMax)
+  const limit = Math.min(Math.max(params.has('count') ? count : 0, OPENED.usual), OPENED.max)
 
-  const found = await patientsWith(reading, tokens, false)
-  const graded = found
-    .map((served) => {
-      const differences = contradictions(comparePersons(wanted, personOf(served.json))).length
-      // A value without a system may be another institution's number.
-      const isScoped = personOf(served.json).identifiers.some((own) =>
-        tokens.some(({ system, code }) => system === own.system && code === own.value),
-      )
-      const [grade, score] =
-        differences > 0 ? ['possible', 0.5] : isScoped ? ['certain', 1] : ['probable', 0.8]
-      return { served, grade, score }
-    })
-    .filter(({ grade }) => grade === 'certain' || params.get('onlyCertainMatches') !== 'true')
+  const numbered = await patientsWith(reading, tokens, false)
+  const found = numbered.length > 0 ? numbered : await alike(reading, queries, limit)
+  const scored = found.map((served) => ({ served, score: scoreOf(patient, served.json) }))
+  // Without an identifier, a match is certain only if it has no rival.
+  const close = scored.filter(({ score }) => score === SCORES.withContact)
+  if (close.length > 1 || found.length === limit)
+    for (const each of close) each.score = SCORES.nameAndBirthDate
+  const onlyCertain = params.get('onlyCertainMatches') === 'true'
+  const best = scored
+    .filter(({ score }) => !onlyCertain || gradeOf(score) === 'certain')
     .sort((a, b) => b.score - a.score)
     .slice(0, count)
-  await reading.link(graded.map(({ served }) => served))
-  const entries = graded.map(({ served, grade, score }) =>
+  await reading.link(best.map(({ served }) => served))
+  const entries = best.map(({ served, score }) =>
     entryOf(reading, served, {
-      extension: [{ url: GRADE, valueCode: grade }],
+      extension: [{ url: GRADE, valueCode: gradeOf(score) }],
       mode: 'match',
       score,
     }),

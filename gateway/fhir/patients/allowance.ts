@@ -1,0 +1,24 @@
+/** Limits each caller's searches by name, so that nobody pages through the register unnoticed. */
+import { LRUCache } from 'lru-cache'
+import { Refusal } from '../../core/refusal.ts'
+
+/** Each costs a time, and a caller may be a minute ahead: 300 searches at once, then 5 a second. */
+export const COST_MS = { search: 200, patient: 20 } as const
+const AHEAD_MS_MAX = 60_000
+
+export class SearchAllowance {
+  readonly #paidAtMs = new LRUCache<string, number>({ max: 100_000 })
+
+  admit(caller: string, nowMs = performance.now()): void {
+    const retryAfterMs = (this.#paidAtMs.get(caller) ?? 0) + COST_MS.search - nowMs - AHEAD_MS_MAX
+    if (retryAfterMs > 0) {
+      const message = 'too many searches for patients by name or birth date'
+      throw new Refusal(429, 'GATEWAY_RATE_LIMITED', message, { retryAfterMs })
+    }
+    this.charge(caller, COST_MS.search, nowMs)
+  }
+
+  charge(caller: string, costMs: number, nowMs = performance.now()): void {
+    this.#paidAtMs.set(caller, Math.max(this.#paidAtMs.get(caller) ?? 0, nowMs) + costMs)
+  }
+}

@@ -1,0 +1,63 @@
+/** How likely a stored Patient is the person whom a caller describes. */
+import { wordsOf } from '../../../custodian/names/query.ts'
+import { asList, asText, valuesAt } from '../../../interop/fhir/json.ts'
+import { comparePersons, contradictions, personOf } from '../../../interop/fhir/person.ts'
+import type { FhirJson } from '../json.ts'
+
+/** Ranks, not probabilities. */
+export const SCORES = {
+  identifier: 1,
+  withContact: 0.95,
+  nameAndBirthDate: 0.85,
+  bareIdentifier: 0.8,
+  partly: 0.6,
+  contradictedIdentifier: 0.5,
+  contradicted: 0.3,
+} as const
+
+export function gradeOf(score: number): 'certain' | 'probable' | 'possible' {
+  if (score >= SCORES.withContact) return 'certain'
+  return score >= SCORES.bareIdentifier ? 'probable' : 'possible'
+}
+
+const plain = (text: unknown): string => wordsOf(asText(text) ?? '').join('')
+
+/** Phone numbers, e-mail addresses and street lines. */
+const contactsOf = (patient: FhirJson): string[] =>
+  asList(patient['address'])
+    .map((address) => valuesAt(address, 'line').join(' '))
+    .concat(valuesAt(patient, 'telecom.value').map(String))
+    .map(plain)
+    .filter((each) => /[1-9]/.test(each) || each.length > 'unknown'.length)
+
+export function scoreOf(wanted: FhirJson, stored: FhirJson): number {
+  const [a, b] = [personOf(wanted), personOf(stored)]
+  const isContradicted = contradictions(comparePersons(a, b)).length > 0
+  const shared = a.identifiers.filter(({ system, value }) =>
+    b.identifiers.some((own) => own.value === value && ['', own.system].includes(system)),
+  )
+  if (shared.length > 0) {
+    if (isContradicted) return SCORES.contradictedIdentifier
+    // A value without a system may be another institution's number.
+    return shared.some(({ system }) => system) ? SCORES.identifier : SCORES.bareIdentifier
+  }
+  const differs = (name: string): boolean =>
+    new Set([wanted[name], stored[name]].filter((each) => each && each !== 'unknown')).size > 1
+  if (isContradicted || ['gender', 'multipleBirthInteger'].some(differs)) return SCORES.contradicted
+
+  const sharesName = (partOf: (given: string) => string | undefined): boolean =>
+    a.names.some(
+      ({ given, family }) =>
+        plain(given).length > 1 &&
+        plain(family) !== '' &&
+        b.names.some(
+          (own) => plain(own.family) === plain(family) && partOf(own.given) === partOf(given),
+        ),
+    )
+  const sharesDay = a.birthDates.some((date) => date.length === 10 && b.birthDates.includes(date))
+  if (!sharesDay || !sharesName((given) => wordsOf(given)[0])) return SCORES.partly
+  // Twins share an address, and may differ only in a middle name.
+  const contacts = new Set(contactsOf(stored))
+  const isCertain = sharesName(plain) && contactsOf(wanted).some((each) => contacts.has(each))
+  return isCertain ? SCORES.withContact : SCORES.nameAndBirthDate
+}

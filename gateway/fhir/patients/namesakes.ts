@@ -1,0 +1,93 @@
+/**
+ * Opens the Patients that the custodian's index proposes. The index knows withheld patients and former
+ * names, so nothing but a permitted Patient that itself fits the query may affect an answer.
+ */
+import { fitsQuery, searchable, type NameQuery } from '../../../custodian/names/query.ts'
+import { personOf } from '../../../interop/fhir/person.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { badRequest } from '../../core/refusal.ts'
+import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { readableCharts } from '../readable.ts'
+import { COST_MS, SearchAllowance } from './allowance.ts'
+
+/** Patients in one request. Each gets an entry in the audit trail. */
+export const OPENED = { usual: 20, max: 100 } as const
+const CHECKED_AT_ONCE = 512
+const TERMS_MAX = 32
+
+/** Those that the caller may read. Asking leaves no entry in anybody's trail. */
+export async function readableAmong(
+  { context, caller }: Reading,
+  accounts: readonly Uint8Array[],
+): Promise<Uint8Array[]> {
+  const subjects = accounts.map((each) => toHex(each))
+  const charts = await readableCharts(context, caller, { subjects }).catch(async (error) => {
+    // A node of release 0.2.0 takes one subject at a time.
+    if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
+    const found = []
+    for (const subject of subjects) found.push(await readableCharts(context, caller, { subject }))
+    return found.flat()
+  })
+  return charts.map(({ subject }) => fromHex(subject))
+}
+
+/** All that a caller who is confined to one patient can find. Undefined for any other caller. */
+export async function ownPatient(reading: Reading): Promise<Served[] | undefined> {
+  const names = reading.confined?.slice(0, 1).map(({ hex }) => `Patient/${hex}`)
+  return names && reading.named(names)
+}
+
+function fits({ json }: Served, query: NameQuery): boolean {
+  const { names, birthDates } = personOf(json)
+  const texts = names.map(({ text }) => text)
+  return fitsQuery(searchable(texts, birthDates), query)
+}
+
+/** The Patient that shows this account's record. A merged one gives way to a survivor that fits. */
+async function namesakeAt(
+  reading: Reading,
+  account: Uint8Array,
+  query: NameQuery,
+): Promise<Served[]> {
+  const [survivor] = await reading.chartsOf(account)
+  for (const id of new Set([survivor!.hex, toHex(account)])) {
+    const patient = await reading.patient(fromHex(id))
+    if (patient && fits(patient, query))
+      return toHex(patient.subject) === toHex(account) ? [patient] : []
+  }
+  return []
+}
+
+/** Returns a function that opens the next `count`, or the rest, in the order of their `subject`. */
+export async function namesakes(
+  reading: Reading,
+  query: NameQuery,
+  after = '',
+): Promise<(count: number) => Promise<Served[]>> {
+  const { context, caller } = reading
+  const own = (await ownPatient(reading))?.filter((patient) => fits(patient, query))
+  if (own !== undefined) return async (count) => own.splice(0, count)
+  const terms = [...query.names.flat().flatMap(({ words }) => words), ...query.born.flat()]
+  if (terms.length > TERMS_MAX)
+    throw badRequest(`a search for Patient takes at most ${TERMS_MAX} words and birth dates`)
+  const allowance = context.service(SearchAllowance)
+  allowance.admit(caller.grant.profile.id)
+  const all = await context.institution.door.findByName(query)
+  if (all === undefined) throw badRequest('a search by name needs a custodian of this release')
+  const unchecked = all.filter((account) => toHex(account) > after)
+  const readable: Uint8Array[] = []
+  return async (count) => {
+    const found: Served[] = []
+    while (found.length < count && unchecked.length + readable.length > 0) {
+      if (readable.length === 0)
+        readable.push(...(await readableAmong(reading, unchecked.splice(0, CHECKED_AT_ONCE))))
+      const some = readable.splice(0, Math.min(count - found.length, CHARTS_AT_ONCE))
+      const opened = await Promise.all(some.map((each) => namesakeAt(reading, each, query)))
+      found.push(...opened.flat())
+    }
+    allowance.charge(caller.grant.profile.id, found.length * COST_MS.patient)
+    return found
+  }
+}

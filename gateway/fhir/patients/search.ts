@@ -1,0 +1,82 @@
+/** A search for Patient by name and birth date, among the institution's own patients. */
+import { wordsOf } from '../../../custodian/names/query.ts'
+import type { DaySpan, NameQuery, NameTerm } from '../../../custodian/names/query.ts'
+import { isCommonWord } from '../../../custodian/patient-identity.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { badRequest } from '../../core/refusal.ts'
+import { tooCostly } from '../read/permits.ts'
+import type { Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { namesakes, OPENED } from './namesakes.ts'
+
+const NAME_PARAMETERS = ['name', 'family', 'given']
+
+interface Query {
+  readonly filters: readonly {
+    readonly parameter: { readonly name: string }
+    readonly modifier?: string | undefined
+    readonly values: readonly string[]
+  }[]
+}
+
+interface Found {
+  readonly page: Served[]
+  readonly next: [string] | undefined
+  readonly total: number | undefined
+}
+
+export function termOf(name: string, isInside = false): NameTerm {
+  const all = wordsOf(name)
+  // The index has no titles, and spells Mueller without its first e.
+  const words = all.every(isCommonWord) ? all : all.filter((word) => !isCommonWord(word))
+  return { words: isInside ? words.map((word) => word.replace(/^e+/, '')) : words, isInside }
+}
+
+/** The days that a date with its prefix can match. Undefined if it rules out too few. */
+export function spanOf(value: string): DaySpan | undefined {
+  const [, prefix = 'eq', date] = /^(eq|g[et]|l[et]|sa|eb)?(\d{4}(?:-\d\d){0,2})/.exec(value) ?? []
+  if (date === undefined) return undefined
+  return {
+    from: ['le', 'lt', 'eb'].includes(prefix) ? '0000-01-01' : `${date}-01-01`.slice(0, 10),
+    to: ['ge', 'gt', 'sa'].includes(prefix) ? '9999-12-31' : date + 'YYYY-12-31'.slice(date.length),
+  }
+}
+
+function nameQueryOf({ filters }: Query): NameQuery {
+  const query: NameQuery = { names: [], born: [] }
+  for (const { parameter, modifier, values } of filters) {
+    if (modifier && modifier !== 'exact' && modifier !== 'contains') continue
+    if (NAME_PARAMETERS.includes(parameter.name)) {
+      const terms = values.map((value) => termOf(value, modifier === 'contains'))
+      if (terms.every(({ words }) => words.length > 0)) query.names.push(terms)
+    } else if (parameter.name === 'birthdate') {
+      const spans = values.map(spanOf)
+      if (spans.every((span) => span !== undefined)) query.born.push(spans)
+    }
+  }
+  if (query.names.length + query.born.length > 0) return query
+  throw badRequest('a search for Patient needs _id, identifier, name, family, given or birthdate')
+}
+
+/** `keep` applies all parameters. Without `paging`, the page has every match. */
+export async function findPatients(
+  reading: Reading,
+  query: Query,
+  keep: (candidates: readonly Served[]) => Promise<readonly Served[]>,
+  paging?: { readonly count: number | undefined; readonly after: readonly unknown[] | undefined },
+): Promise<Found> {
+  const open = await namesakes(reading, nameQueryOf(query), paging?.after?.at(-1)?.toString())
+  const count = paging === undefined ? OPENED.max : (paging.count ?? OPENED.usual)
+  const [opened, matches]: [Served[], Served[]] = [[], []]
+  // One patient beyond either limit shows that there is a next page.
+  while (matches.length <= count && opened.length <= OPENED.max) {
+    const some = await open(1 + Math.min(count - matches.length, OPENED.max - opened.length))
+    if (some.length === 0) return { page: matches, next: undefined, total: paging?.after ? undefined : matches.length }
+    opened.push(...some)
+    matches.push(...(await keep(some)))
+  }
+  if (paging === undefined)
+    throw tooCostly(`more than ${OPENED.max} patients have this name or birth date; give both`)
+  const page = matches.filter((each) => each !== opened.at(-1))
+  return { page, next: [toHex(opened.at(-2)!.subject)], total: undefined }
+}

@@ -1,0 +1,80 @@
+/** PIXm's `Patient/$ihe-pix` (ITI-83): a patient's other identifiers and Patient resources. */
+import { IDENTITY_LIMITS } from '../../../custodian/patient-identity.ts'
+import { HOLDERS_MAX } from '../../../custodian/patient-keys.ts'
+import { identifiersOf } from '../../../interop/fhir/search.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { requireScope } from '../../auth/caller.ts'
+import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
+import { baseUrlOf } from '../http.ts'
+import { isFhirId } from '../ids.ts'
+import type { FhirJson } from '../json.ts'
+import { ownPatient, readableAmong } from '../patients/namesakes.ts'
+import type { Reading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+import { urlOf } from './bundle.ts'
+import { patientsWith } from './indexes.ts'
+import { parseToken } from './matching.ts'
+import { allowOnly } from './query.ts'
+
+const TARGETS_MAX = 32
+
+const unknownDomain = (status: number, diagnostics: string): Refusal =>
+  new Refusal(status, 'GATEWAY_BAD_REQUEST', diagnostics, {
+    issues: [{ severity: 'error', code: 'code-invalid', diagnostics }],
+  })
+
+const numbersOf = (patients: readonly Served[]) =>
+  patients.flatMap(({ json }) => identifiersOf(json['identifier']))
+
+/** A system that few patients have would give them away, so the caller must be able to see it. */
+async function isDomain(reading: Reading, system: string, found: Served[]): Promise<boolean> {
+  const shows = (patients: Served[]): boolean =>
+    numbersOf(patients).some((each) => each.system === system)
+  if (system === baseUrlOf(reading.context) || shows(found)) return true
+  const own = await ownPatient(reading)
+  if (own !== undefined) return shows(own)
+  if (system.length > IDENTITY_LIMITS.charactersMax) return false
+  const holders = await reading.context.institution.door.findInSystem(system)
+  if (holders === undefined || holders.length === HOLDERS_MAX) return true
+  for (const account of await readableAmong(reading, holders))
+    if (shows(await reading.named([`Patient/${toHex(account)}`]))) return true
+  return false
+}
+
+export async function crossReference(reading: Reading, params: URLSearchParams): Promise<FhirJson> {
+  requireScope(reading.caller, 'Patient', 's')
+  allowOnly(params, ['sourceIdentifier', 'targetSystem'])
+  const [source, ...more] = params.getAll('sourceIdentifier').map(parseToken)
+  const { system, code } = source ?? {}
+  if (!system || !code || more.length > 0)
+    throw badRequest('give one sourceIdentifier, as system|value')
+  const targets = params.getAll('targetSystem').flatMap((each) => each.split(','))
+  if (targets.length > TARGETS_MAX) throw badRequest(`give at most ${TARGETS_MAX} target systems`)
+
+  const base = baseUrlOf(reading.context)
+  const id = code.replace(/^Patient\//, '')
+  const found = await (system === base && isFhirId(id)
+    ? reading.named([`Patient/${id}`])
+    : patientsWith(reading, [{ system, code }], false))
+  reading.requireComplete()
+  if (!(await isDomain(reading, system, found)))
+    throw unknownDomain(400, 'sourceIdentifier Assigning Authority not found')
+  for (const target of targets)
+    if (!(await isDomain(reading, target, found))) throw unknownDomain(403, 'targetSystem not found')
+  if (found.length === 0) throw notFound('sourceIdentifier Patient Identifier not found')
+
+  await reading.link(found)
+  const isWanted = (domain: string): boolean => targets.length === 0 || targets.includes(domain)
+  const others = new Map(numbersOf(found).map((each) => [`${each.system}|${each.value}`, each]))
+  others.delete(`${system}|${code}`)
+  const parameter = [
+    ...[...others.values()]
+      .filter((each) => each.system !== '' && isWanted(each.system))
+      .map((valueIdentifier) => ({ name: 'targetIdentifier', valueIdentifier })),
+    ...found
+      .filter(() => system !== base)
+      .filter((each) => isWanted(base) || numbersOf([each]).some((own) => isWanted(own.system)))
+      .map((each) => ({ name: 'targetId', valueReference: { reference: urlOf(reading, each) } })),
+  ]
+  return { resourceType: 'Parameters', ...(parameter.length > 0 && { parameter }) }
+}

@@ -1,0 +1,40 @@
+/** What PDQm and MHD want of a resource in a search's result. */
+import { asList, asObject, asText, valuesAt } from '../../../interop/fhir/json.ts'
+import { baseUrlOf } from '../http.ts'
+import type { FhirJson } from '../json.ts'
+import type { Reading } from '../read/reading.ts'
+import { parseToken } from './matching.ts'
+import type { Query } from './query.ts'
+
+/** Marks the DocumentReferences of a submission. Other clients rely on relative URLs. */
+export const SUBMITTED = { system: 'urn:ihe:event-type-code', code: 'ITI-65' }
+
+export const isSubmitted = (document: FhirJson): boolean =>
+  valuesAt(document, 'meta.tag.code').includes(SUBMITTED.code)
+
+/** ITI-78: `identifier=system|` also chooses the identifiers that are returned. */
+function inDomains(patient: FhirJson, { filters }: Query): FhirJson {
+  // With `_id`, it is the plain filter that release 0.2.0 had.
+  if (filters.some(({ parameter }) => parameter.name === '_id')) return patient
+  const domains = filters
+    .filter(({ parameter, modifier }) => parameter.name === 'identifier' && !modifier)
+    .map(({ values }) => values.map(parseToken))
+    .filter((tokens) => tokens.every((token) => token?.code === undefined))
+    .flatMap((tokens) => tokens.map((token) => token?.system))
+  if (domains.length === 0) return patient
+  const isWanted = (each: unknown): boolean => domains.includes(asText(asObject(each)?.['system']))
+  return { ...patient, identifier: asList(patient['identifier']).filter(isWanted) }
+}
+
+export function asIheServes({ context }: Reading, query: Query, json: FhirJson): FhirJson {
+  if (query.type === 'Patient') return inDomains(json, query)
+  if (query.type !== 'DocumentReference' || !isSubmitted(json)) return json
+  // ITI-67: a consumer fetches the URL as it is.
+  const content = asList(json['content']).map((each) => {
+    const attachment = asObject(asObject(each)?.['attachment'])
+    const url = asText(attachment?.['url']) ?? ''
+    if (!/^(?:Binary|Bundle)\//.test(url)) return each
+    return { ...asObject(each), attachment: { ...attachment, url: `${baseUrlOf(context)}/${url}` } }
+  })
+  return { ...json, content }
+}

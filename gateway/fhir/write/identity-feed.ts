@@ -1,0 +1,82 @@
+/** PIXm's identity feed (ITI-104): registration revises and merges by `PUT Patient?identifier=`. */
+import { toIdentity } from '../../../custodian/patient-identity.ts'
+import { asList, asObject, valuesAt } from '../../../interop/fhir/json.ts'
+import { identifiersOf, parseSearch, type Identifier } from '../../../interop/fhir/search.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import type { Caller } from '../../auth/caller.ts'
+import { mayMerge } from '../../auth/may-merge.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { changeMerge } from '../../core/merges.ts'
+import { Refusal } from '../../core/refusal.ts'
+import { allAccountsOf } from '../readable.ts'
+import { Lookups } from './lookups.ts'
+import { identityOf } from './patients.ts'
+import type { Written } from './results.ts'
+import { isOwnIdentifier } from './siblings.ts'
+import { transact } from './transact.ts'
+import type { Write } from './write.ts'
+
+export const isIdentityFeed = (write: Write): boolean =>
+  write.type === 'Patient' && write.isUpdate && !write.refusal && isOwnIdentifier(write)
+
+async function accountWith(
+  { institution }: GatewayContext,
+  identifiers: readonly Identifier[],
+): Promise<string | undefined> {
+  const [account, other] = await institution.door.findAccounts(toIdentity({ identifiers }))
+  return account && !other ? toHex(account) : undefined
+}
+
+const accountOf = (context: GatewayContext, { condition }: Write): Promise<string | undefined> =>
+  accountWith(context, parseSearch(`Patient?${condition}`)!.identifiers)
+
+/** An update by id corrects. With another name and another birth date, the number is wrong instead. */
+async function asRevision(context: GatewayContext, caller: Caller, write: Write): Promise<Write> {
+  const id = mayMerge(context, caller) ? await accountOf(context, write) : undefined
+  if (id === undefined) return write
+  const claim = await identityOf(new Lookups(context, caller), write)
+  const compared = await context.institution.door.claimIdentity(fromHex(id), claim, 'check')
+  const other = compared.differing[0] === 'name' ? 'birthDate' : 'name'
+  const isRevised = compared.differing.length === 1 && compared.agreeing.includes(other)
+  return isRevised ? { ...write, id } : write
+}
+
+/** Merges an inactive Patient into the one that replaces it. Returns the reason if it could not. */
+async function resolveDuplicate(
+  context: GatewayContext,
+  caller: Caller,
+  write: Write,
+): Promise<string | undefined> {
+  const survivors = asList(write.resource['link'])
+    .filter((link) => asObject(link)?.['type'] === 'replaced-by')
+    .flatMap((link) => identifiersOf(valuesAt(link, 'other.identifier')))
+  if (survivors.length === 0 || write.resource['active'] === true) return undefined
+  if (!mayMerge(context, caller)) return 'this client may not merge'
+  const [from, into] = [await accountOf(context, write), await accountWith(context, survivors)]
+  if (!from || !into) return 'each identifier must name exactly one patient here'
+  const merged = await allAccountsOf(context, from)
+  if (merged.includes(into)) return undefined
+  if (merged[0] !== from) return 'this patient is merged in another way'
+  const by = { account: toHex(caller.client.signer().id), name: caller.details.who }
+  try {
+    const { state } = await changeMerge(context, { from, into, action: 'merge', by })
+    return state === 'merged' ? undefined : 'both accounts have a wallet, and both must agree'
+  } catch (error) {
+    if (error instanceof Refusal && !error.retryable) return error.message
+    throw error
+  }
+}
+
+/** As `transact`, for one write. */
+export async function feedIdentity(
+  context: GatewayContext,
+  caller: Caller,
+  write: Write,
+): Promise<ReadonlyMap<Write, Written>> {
+  const revision = await asRevision(context, caller, write)
+  const written = (await transact(context, caller, [revision], { isAtomic: true })).get(revision)
+  if (written === undefined) throw revision.refusal!
+  const obstacle = await resolveDuplicate(context, caller, write)
+  const warnings = written.warnings.concat(obstacle ? `nothing was merged: ${obstacle}` : [])
+  return new Map([[write, { ...written, warnings }]])
+}

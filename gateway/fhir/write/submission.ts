@@ -1,0 +1,134 @@
+/** Checks MHD's Provide Document Bundle (ITI-65), and turns it into an ordinary transaction. */
+import { createHash } from 'node:crypto'
+import { asObject, asText, valuesAt } from '../../../interop/fhir/json.ts'
+import { requireScope, type Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { Refusal, tooLarge } from '../../core/refusal.ts'
+import { baseUrlOf } from '../http.ts'
+import { findResources, readResource } from '../interactions/interactions.ts'
+import type { FhirJson } from '../json.ts'
+import { isSubmitted, SUBMITTED } from '../search/ihe-results.ts'
+
+/** Each costs access decisions. */
+const REPLACED_MAX = 100
+
+const textAt = (value: unknown, path: string): string => asText(valuesAt(value, path)[0]) ?? ''
+const objectsAt = (value: unknown, path: string): FhirJson[] =>
+  valuesAt(value, path).flatMap((each) => asObject(each) ?? [])
+
+/** `code` is one of IHE's for document sharing. */
+const refused = (code: string, message: string): Refusal =>
+  new Refusal(422, 'GATEWAY_INVALID_RESOURCE', `${code}: ${message}`)
+
+const isSubmissionSet = (resource: FhirJson): boolean =>
+  resource['resourceType'] === 'List' &&
+  valuesAt(resource, 'code.coding.code').includes('submissionset')
+
+function checkContent(documents: readonly FhirJson[], entries: readonly FhirJson[]): void {
+  const contents = new Map<string, { size: number; digest: Buffer } | null>()
+  const measure = (holder: unknown) => {
+    const bytes = Buffer.from(textAt(holder, 'data'), 'base64')
+    return { size: bytes.length, digest: createHash('sha1').update(bytes).digest() }
+  }
+  for (const entry of entries) {
+    const [url, id] = [textAt(entry, 'fullUrl'), textAt(entry, 'resource.id')]
+    if (textAt(entry, 'resource.resourceType') === 'Binary') {
+      const content = measure(entry['resource'])
+      for (const name of [url, url.replace(/^.*\/Binary/, 'Binary'), `Binary/${id}`, `urn:uuid:${id}`])
+        contents.set(name, content)
+    } else contents.set(url, null)
+  }
+  for (const attachment of documents.flatMap((each) => objectsAt(each, 'content.attachment'))) {
+    const [url, hash] = [textAt(attachment, 'url'), textAt(attachment, 'hash')]
+    const content = 'data' in attachment ? measure(attachment) : url && contents.get(url)
+    if (content === undefined && url.startsWith('urn:uuid:'))
+      throw refused('XDSMissingDocument', 'an attachment names a document that the bundle lacks')
+    if (!content) continue
+    if ((attachment['size'] ?? content.size) !== content.size)
+      throw refused('XDSRepositoryMetadataError', `attachment.size must be ${content.size}`)
+    // XDS writes the hash in hexadecimal, and some sources encode that text.
+    const stated = Buffer.from(hash, 'base64')
+    const spellings = [stated.toString('hex'), stated.toString().toLowerCase()]
+    if (hash !== '' && !spellings.includes(content.digest.toString('hex')))
+      throw refused('XDSRepositoryMetadataError', "attachment.hash is not the document's SHA-1")
+  }
+}
+
+/** The entry that supersedes the document `id`. A repeated submission finds it superseded already. */
+async function superseding(
+  context: GatewayContext,
+  caller: Caller,
+  id: string,
+  successor: FhirJson,
+): Promise<FhirJson> {
+  const type = 'DocumentReference'
+  requireScope(caller, type, 'r')
+  const old = await readResource(context, caller, type, id)
+  if (old === undefined)
+    throw refused('UnresolvedReferenceException', 'the document to replace was not found')
+  if (old.json['status'] !== 'current') {
+    const patient = textAt(old.json, 'subject.reference')
+    const query = new URLSearchParams({ patient, relatesto: `${type}/${id}`, relation: 'replaces' })
+    const uniqueIdOf = (each: FhirJson): string => textAt(each, 'masterIdentifier.value')
+    const earlier = await findResources(context, caller, type, query)
+    if (!earlier.some(({ json }) => uniqueIdOf(json) === uniqueIdOf(successor)))
+      throw refused('XDSRegistryDeprecatedDocumentError', 'the document to replace is not current')
+  }
+  // A record cannot move, so the new subject makes the write fail if it is another patient.
+  const subject = structuredClone(successor['subject'] ?? old.json['subject'])
+  return {
+    resource: { ...old.json, id, subject, status: 'superseded' },
+    request: { method: 'PUT', url: `${type}/${id}`, ifMatch: `W/"${old.version}"` },
+  }
+}
+
+/**
+ * Changes both forms of a transaction in place, if it creates a SubmissionSet. Returns how many entries
+ * it has added at the end, which the response must leave out.
+ */
+export async function prepareSubmission(
+  context: GatewayContext,
+  caller: Caller,
+  bundle: FhirJson,
+  plain: FhirJson,
+): Promise<number> {
+  const entries = objectsAt(bundle, 'entry')
+  const resources = objectsAt(bundle, 'entry.resource')
+  const sets = resources.filter(isSubmissionSet)
+  // The validator refuses a malformed list of entries.
+  if (sets.length !== 1 || !Array.isArray(bundle['entry'])) return 0
+  const relative = (url: string): string =>
+    url.replace(`${baseUrlOf(context)}/`, '').replace(/^\/|\/_history\/\d+$/g, '')
+  const documents = resources.filter(({ resourceType }) => resourceType === 'DocumentReference')
+  const current = documents.filter(({ status }) => status === 'current')
+  const patients = [...sets, ...current].map((each) => relative(textAt(each, 'subject.reference')))
+  if (new Set(patients.filter(Boolean)).size > 1)
+    throw refused('XDSPatientIdDoesNotMatch', 'the set and its documents must have one subject')
+  checkContent(documents, entries)
+  for (const each of documents.filter((document) => !isSubmitted(document)))
+    each['meta'] = { ...asObject(each['meta']), tag: [...valuesAt(each, 'meta.tag'), SUBMITTED] }
+
+  const replacements = current.flatMap((successor) =>
+    objectsAt(successor, 'relatesTo')
+      .filter(({ code }) => code === 'replaces')
+      .map((each) => ({ successor, name: relative(textAt(each, 'target.reference')) })),
+  )
+  if (replacements.length > REPLACED_MAX)
+    throw tooLarge(`a submission replaces at most ${REPLACED_MAX} documents`)
+  const [stored, checked] = [bundle['entry'] as unknown[], plain['entry'] as unknown[]]
+  const sent = stored.length
+  for (const { successor, name } of replacements) {
+    const id = /^DocumentReference\/([^/]+)$/.exec(name)?.[1]
+    const own = stored.find((each) => relative(textAt(each, 'request.url')) === name)
+    // The source may update the old document itself, or send MHD's FHIRPath Patch, or do neither.
+    const patch = ['valueString', 'valueCode'].flatMap((part) =>
+      valuesAt(own, `resource.parameter.part.${part}`),
+    )
+    const isPatch = patch.map(String).sort().join() === 'DocumentReference.status,replace,superseded'
+    if (id === undefined || (own !== undefined && !isPatch)) continue
+    const at = own === undefined ? stored.length : stored.indexOf(own)
+    stored[at] = await superseding(context, caller, id, successor)
+    checked[at] = JSON.parse(JSON.stringify(stored[at]))
+  }
+  return stored.length - sent
+}
