@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { SignJWT, type JWTVerifyGetKey } from 'jose'
 import { readText } from '../../host/yaml.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
+import { Clients, profileIdOf, type ClientConfig } from '../clients/clients.ts'
 import { invalidConfig, type GatewayConfig } from '../config/config.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { unauthenticated } from '../core/refusal.ts'
@@ -13,33 +14,52 @@ import { purposeOf, staffGrantOf } from './open-id.ts'
 import { Scopes } from './scopes.ts'
 import { StaffIds } from './staff-ids.ts'
 
-export type ClientConfig = GatewayConfig['clients'][number]
-
 export const TOKEN_LIFETIME_S = 300
 
 export const profileOf = ({ id, name, role, readBack }: ClientConfig): Profile => ({
-  id: `client ${id}`,
+  id: profileIdOf(id),
   kind: 'service',
   name,
   role,
   readBack,
 })
 
-const digestOf = (token: string): string => createHash('sha256').update(token).digest('hex')
+/**
+ * The part of `scope` that a client gets without a person. A system in the configuration file may
+ * spell its scopes with `user/`. For any other client, those need an approval.
+ */
+export function systemScope(client: ClientConfig, scope: string): string {
+  const isLenient = !client.isRegistered && client.redirectUris === undefined
+  const level = isLenient ? /(?<!\S)(?:system|user)\/\S+/g : /(?<!\S)system\/\S+/g
+  const usable = (text: string): string => text.match(level)?.join(' ') ?? ''
+  return new Scopes(usable(client.scopes)).narrow(usable(scope))
+}
+
+const systemGrant = (client: ClientConfig, scope: string): Grant => ({
+  profile: profileOf(client),
+  scope: systemScope(client, scope),
+})
+
+/** Secrets are compared by digest, so the time of a comparison tells nothing. */
+export const digestOf = (token: string): string => createHash('sha256').update(token).digest('hex')
 
 export class Tokens {
+  /** Set by the authorization server. It gives undefined for any token but a live one of its own. */
+  ofApplication: ((token: string) => Promise<Grant | undefined>) | undefined
+  readonly #clients: Clients
   readonly #config: GatewayConfig
   /** The issuer and audience of this gateway's own tokens. */
   readonly #self: string
   readonly #secret: Uint8Array
   readonly #staffKeys: JWTVerifyGetKey | undefined
   readonly #staffIds: StaffIds
-  /** By digest, so that the time of a lookup tells nothing about a token. */
+  /** By digest. */
   readonly #fixed = new Map<string, ClientConfig>()
 
   constructor(context: GatewayContext) {
     const { config, isDevelopment } = context
     this.#config = config
+    this.#clients = context.service(Clients)
     this.#self = `${config.fhir?.url}/fhir`
     this.#secret = context.secret('access tokens')
     this.#staffKeys = config.openId && keySetOf(context, 'openId.keys', config.openId.keys)
@@ -75,32 +95,37 @@ export class Tokens {
   async verify(header: string | undefined): Promise<Grant> {
     const token = /^Bearer +(\S+)$/i.exec(header ?? '')?.[1]
     if (token === undefined) throw unauthenticated('the request needs a bearer token')
-    const fixed = this.#fixed.get(digestOf(token))
-    if (fixed !== undefined) return { profile: profileOf(fixed), scope: fixed.scopes }
-    const { openId, clients } = this.#config
-    const issuer = issuerOf(token)
-    if (openId !== undefined && issuer === openId.issuer)
+    const approved = await this.ofApplication?.(token)
+    if (approved !== undefined) return approved
+    const { openId } = this.#config
+    if (openId && !this.#fixed.has(digestOf(token)) && issuerOf(token) === openId.issuer)
       return staffGrantOf(token, openId, { keys: this.#staffKeys!, ids: this.#staffIds })
-    if (issuer !== this.#self)
+    return (await this.ofSystem(token)).grant
+  }
+
+  /** Throws `GATEWAY_UNAUTHENTICATED` for any token but a system's. A fixed one has no `exp`. */
+  async ofSystem(token: string): Promise<{ client: ClientConfig; grant: Grant; exp?: number }> {
+    const fixed = this.#fixed.get(digestOf(token))
+    if (fixed !== undefined) return { client: fixed, grant: systemGrant(fixed, fixed.scopes) }
+    if (issuerOf(token) !== this.#self)
       throw unauthenticated(
         "the token's issuer is not trusted here; its iss must equal openId.issuer",
       )
     const options = { algorithms: ['HS256'], audience: this.#self, clockTolerance: 0 }
     const claims = await verifyJwt(token, () => this.#secret, options)
-    const client = clients.find(({ id }) => id === claims.sub)
+    const client = this.#clients.get(claims.sub!)
     if (client === undefined) throw unauthenticated("the token's client is no longer registered")
-    const scope = new Scopes(client.scopes).narrow(String(claims['scope']))
-    return { profile: profileOf(client), scope, purpose: purposeOf(claims) }
+    const grant = { ...systemGrant(client, String(claims['scope'])), purpose: purposeOf(claims) }
+    return { client, grant, exp: claims.exp! }
   }
 
   /**
-   * A stored grant under today's configuration. Undefined once its client has been removed, and for
-   * staff, whose standing only a fresh token can show.
+   * A stored grant under today's registration. Undefined once its client has been removed, and for
+   * staff and applications, whose standing only a fresh token can show.
    */
   renewGrant(grant: Grant): Grant | undefined {
-    const client = this.#config.clients.find((each) => profileOf(each).id === grant.profile.id)
-    if (client === undefined) return undefined
-    const scope = new Scopes(client.scopes).narrow(grant.scope)
-    return { ...grant, profile: profileOf(client), scope }
+    const client = this.#clients.ofProfile(grant.profile)
+    if (client === undefined || grant.connection !== undefined) return undefined
+    return { ...grant, ...systemGrant(client, grant.scope) }
   }
 }

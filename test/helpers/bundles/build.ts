@@ -12,6 +12,8 @@ const EXTERNAL = [
   'classic-level',
   'libsodium-wrappers-sumo',
   'msgpackr',
+  // It names its records after its classes, which a bundle renames.
+  'oidc-provider',
   'pino',
   'sodium-native',
 ]

@@ -1,0 +1,83 @@
+/** The authorization requests that wait for a person's answer in the portal. */
+import { randomBytes } from 'node:crypto'
+import { LRUCache } from 'lru-cache'
+import { APPLICATION_SCOPES, Scopes } from '../auth/scopes.ts'
+import { digestOf } from '../auth/tokens.ts'
+import { Clients, type ClientConfig } from '../clients/clients.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { notFound } from '../core/refusal.ts'
+import { APPROVAL_S, Grants, nowS, type Payload } from './grants.ts'
+
+export interface AuthorizationRequest {
+  readonly client: ClientConfig
+  /** The part of the request that the client's registration allows. */
+  readonly scope: string
+  readonly redirectUri: string
+  /** As the application sent it. The caller must check it. */
+  readonly launch?: string | undefined
+}
+
+export interface Approval {
+  readonly connection: string
+  readonly scope: string
+}
+
+interface Pending {
+  /** The provider's record of the request. */
+  readonly payload: Payload & { readonly params?: Record<string, unknown> | undefined }
+  proofDigest?: string
+  approved?: Approval & { readonly rowId: string }
+}
+
+const PENDING_BYTES_MAX = 64 * 1024 * 1024
+
+export const hasScope = (scope: string, name: string): boolean => scope.split(' ').includes(name)
+
+const withoutSystem = (scope: string): string => scope.replaceAll(/(?<!\S)system\/\S*/g, '')
+
+/** The part of `scope` that a person may give to this client. */
+export const personalScope = (client: ClientConfig, scope: string): string =>
+  new Scopes(withoutSystem(client.scopes)).narrow(APPLICATION_SCOPES.narrow(withoutSystem(scope)))
+
+export class Authorizations {
+  /** Anyone can make a request, so they never reach the disk. */
+  readonly pending = new LRUCache<string, Pending>({
+    max: 20_000,
+    ttl: APPROVAL_S * 1000,
+    maxSize: PENDING_BYTES_MAX,
+    sizeCalculation: ({ payload }) => JSON.stringify(payload).length,
+  })
+  readonly #context: GatewayContext
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Throws `GATEWAY_NOT_FOUND` unless the request still waits for its answer. */
+  describe(uid: string): AuthorizationRequest {
+    const { payload, proofDigest } = this.pending.get(uid) ?? {}
+    const params = (payload?.params ?? {}) as Record<string, string | undefined>
+    const client = this.#context.service(Clients).get(params['client_id'] ?? '')
+    if (client === undefined || proofDigest !== undefined || payload!.exp! <= nowS())
+      throw notFound('this request has ended; start again in the application')
+    const scope = personalScope(client, params['smart_scope']!)
+    return { client, scope, redirectUri: params['redirect_uri']!, launch: params['launch'] }
+  }
+
+  /**
+   * Records the answer, once, and returns where the browser goes next. Only the person who answered
+   * learns that address, and it works only with the cookie of the browser that made the request.
+   */
+  async finish(uid: string, approval: Approval | undefined): Promise<string> {
+    const { client, scope: asked } = this.describe(uid)
+    const pending = this.pending.get(uid)!
+    const proof = randomBytes(32).toString('base64url')
+    pending.proofDigest = digestOf(proof)
+    if (approval !== undefined) {
+      const scope = new Scopes(asked).narrow(withoutSystem(approval.scope))
+      const terms = { client: client.id, connection: approval.connection, scope }
+      pending.approved = { ...terms, rowId: await this.#context.service(Grants).create(terms) }
+    }
+    return `${this.#context.config.fhir!.url}/auth/authorize/${uid}?proof=${proof}`
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * What is stored of each approval: one row, with the digests of its code and its newest tokens.
+ * A token names its row and carries a MAC, so a replaced one is recognised without being kept.
+ */
+import { createHmac, randomBytes } from 'node:crypto'
+import type { Grant } from '../auth/caller.ts'
+import { digestOf } from '../auth/tokens.ts'
+import type { GatewayContext } from '../core/context.ts'
+import type { Store } from '../core/store.ts'
+
+export interface LaunchContext {
+  readonly sub: string
+  readonly patient?: string | undefined
+  /** A reference, such as `Patient/ID`. */
+  readonly fhirUser: string
+}
+
+/** The connections that people have approved. */
+export interface Approvals {
+  /** Undefined once the connection is stopped. Throws if the ledger cannot tell. */
+  grantOf(connection: string, scope: string): Promise<Grant | undefined>
+  contextOf(connection: string): Promise<LaunchContext | undefined>
+  end(connection: string): Promise<void>
+}
+
+/** The provider's record of a token, without the token. */
+export interface Payload {
+  readonly kind?: string | undefined
+  readonly iat?: number | undefined
+  readonly exp?: number | undefined
+  readonly consumed?: unknown
+  readonly extra?: Record<string, unknown> | undefined
+}
+
+export interface GrantRow {
+  readonly client: string
+  readonly connection: string
+  readonly scope: string
+  /** When its last token expires. */
+  readonly untilS: number
+  /** The newest is first. */
+  readonly tokens: readonly { readonly digest: string; readonly payload: Payload }[]
+}
+
+/** How long a person has for an approval, and her browser for the way back. */
+export const APPROVAL_S = 900
+const ACCESS_TOKENS_MAX = 8
+const ROW_BYTES_MAX = 1024 * 1024
+/** Of a row's id and of a MAC: 128 bits in base64url. */
+const PART_LENGTH = 22
+
+export const nowS = (): number => Math.floor(Date.now() / 1000)
+export const rowIdOf = (token: string): string => token.slice(0, PART_LENGTH)
+
+/** In its methods, `token` may also be the id of a row, unless a `kind` is given. */
+export class Grants {
+  readonly #store: () => Promise<Store<GrantRow>>
+  readonly #secret: Uint8Array
+
+  constructor(context: GatewayContext) {
+    this.#store = () => context.store('oauth-grants', ROW_BYTES_MAX)
+    this.#secret = context.secret('oauth tokens')
+  }
+
+  async create(terms: Omit<GrantRow, 'untilS' | 'tokens'>): Promise<string> {
+    const id = randomBytes(16).toString('base64url')
+    await (await this.#store()).put(id, { ...terms, untilS: nowS() + APPROVAL_S, tokens: [] })
+    return id
+  }
+
+  mint(kind: string, rowId: string): string {
+    return this.#sign(kind, rowId + randomBytes(32).toString('base64url'))
+  }
+
+  /** It may have expired. A refresh token that has been replaced comes as `consumed`. */
+  async find(kind: string, token: string): Promise<{ row: GrantRow; payload: Payload } | undefined> {
+    const digest = digestOf(token)
+    if (digestOf(this.#sign(kind, token.slice(0, -PART_LENGTH))) !== digest) return undefined
+    const row = await (await this.#store()).get(rowIdOf(token))
+    if (row === undefined || row.untilS <= nowS()) return undefined
+    const ofKind = row.tokens.filter(({ payload }) => payload.kind === kind)
+    let payload = ofKind.find((each) => each.digest === digest)?.payload
+    if (kind === 'RefreshToken' && ofKind[0]) payload ??= { ...ofKind[0].payload, consumed: true }
+    // The provider would refuse an expired code before it noticed the reuse.
+    if (payload?.consumed) payload = { ...payload, exp: row.untilS }
+    return payload && { row, payload }
+  }
+
+  /** Replaces the oldest token of its kind. */
+  put(token: string, payload: Payload): Promise<void> {
+    return this.#change(token, ({ tokens, untilS }) => {
+      let room = payload.kind === 'AccessToken' ? ACCESS_TOKENS_MAX - 1 : 0
+      const kept = tokens.filter((each) => each.payload.kind !== payload.kind || room-- > 0)
+      return {
+        tokens: [{ digest: digestOf(token), payload }, ...kept],
+        untilS: payload.kind === 'Grant' ? untilS : Math.max(untilS, payload.exp!),
+      }
+    })
+  }
+
+  remove(token: string): Promise<void> {
+    return this.#change(token, ({ tokens }) => ({
+      tokens: tokens.filter(({ digest }) => digest !== digestOf(token)),
+    }))
+  }
+
+  /** Ends all tokens of the row. The row stays until `close` has ended its connection. */
+  revoke(token: string): Promise<void> {
+    return this.#change(token, () => ({ tokens: [], untilS: 0 }))
+  }
+
+  /** If the row's tokens have all ended, ends its connection and deletes it. */
+  async close(token: string, approvals: Approvals): Promise<void> {
+    const [store, id] = [await this.#store(), rowIdOf(token)]
+    await store.exclusive(id, async () => {
+      const row = await store.get(id)
+      if (row === undefined || row.untilS > nowS()) return
+      await approvals.end(row.connection)
+      await store.delete(id)
+    })
+  }
+
+  async sweep(approvals: Approvals): Promise<void> {
+    for await (const [id, { untilS }] of (await this.#store()).entries())
+      if (untilS <= nowS()) await this.close(id, approvals)
+  }
+
+  async #change(token: string, change: (row: GrantRow) => Partial<GrantRow>): Promise<void> {
+    const [store, id] = [await this.#store(), rowIdOf(token)]
+    await store.exclusive(id, async () => {
+      const row = await store.get(id)
+      if (row !== undefined && row.untilS > nowS()) await store.put(id, { ...row, ...change(row) })
+    })
+  }
+
+  #sign(kind: string, body: string): string {
+    const mac = createHmac('sha256', this.#secret).update(`${kind} ${body}`).digest('base64url')
+    return body + mac.slice(0, PART_LENGTH)
+  }
+}

@@ -1,0 +1,88 @@
+/** Says whether a token holds at this moment, and what it allows: to the FHIR API, and by RFC 7662. */
+import type { FastifyRequest } from 'fastify'
+import { callerOf, type Grant } from '../auth/caller.ts'
+import { profileOf, Tokens } from '../auth/tokens.ts'
+import { Clients, type ClientConfig } from '../clients/clients.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal, unauthenticated } from '../core/refusal.ts'
+import { hasScope, personalScope } from './authorizations.ts'
+import { issuerUrlOf } from './discovery.ts'
+import { Grants, nowS, type Approvals, type GrantRow } from './grants.ts'
+import { authenticateClient, formOf, required } from './requests.ts'
+
+interface Standing {
+  readonly client: ClientConfig
+  readonly grant: Grant
+  readonly claims: {
+    readonly scope: string
+    readonly sub?: string
+    readonly patient?: string | undefined
+    readonly fhirUser?: string | undefined
+    readonly iat?: number | undefined
+    readonly exp?: number | undefined
+  }
+}
+
+/** An outage must not look like the end of a token. */
+export function unlessRefused(error: unknown): undefined {
+  if (error instanceof Refusal && [401, 403].includes(error.status)) return undefined
+  throw error
+}
+
+export class Introspection {
+  readonly #context: GatewayContext
+  readonly #approvals: Approvals
+
+  constructor(context: GatewayContext, approvals: Approvals) {
+    this.#context = context
+    this.#approvals = approvals
+  }
+
+  /** What is left of `asked` under today's registration and consent. */
+  async ofRow(row: GrantRow, asked: string): Promise<Standing | undefined> {
+    const client = this.#context.service(Clients).get(row.client)
+    if (!client?.redirectUris?.length) return undefined
+    const scope = personalScope(client, asked)
+    const grant = await this.#approvals.grantOf(row.connection, scope)
+    const launch = grant && (await this.#approvals.contextOf(row.connection))
+    if (grant === undefined || launch === undefined) return undefined
+    const fhirUser = `${issuerUrlOf(this.#context)}/${launch.fhirUser}`
+    const user = (hasScope(scope, 'fhirUser') || hasScope(scope, 'profile')) && { fhirUser }
+    return { client, grant, claims: { scope, sub: launch.sub, patient: launch.patient, ...user } }
+  }
+
+  async ofToken(kind: string, token: string): Promise<Standing | undefined> {
+    const found = await this.#context.service(Grants).find(kind, token)
+    if (found === undefined) return undefined
+    const { iat, exp, consumed, extra } = found.payload
+    if (consumed || exp! <= nowS()) return undefined
+    const standing = await this.ofRow(found.row, String(extra?.['scope'] ?? found.row.scope))
+    return standing && { ...standing, claims: { ...standing.claims, iat, exp } }
+  }
+
+  /** A client learns of its own tokens. A system, as a resource server, learns of any access token. */
+  async answer(request: FastifyRequest): Promise<object> {
+    const bearer = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
+    const asker = bearer
+      ? (await this.#ofAccessToken(bearer))?.client
+      : await authenticateClient(this.#context, request)
+    if (asker === undefined) throw unauthenticated('the bearer token is not valid')
+    const isSystem = !asker.redirectUris?.length
+    if (isSystem) await callerOf(this.#context, { profile: profileOf(asker), scope: '' })
+    const token = required(formOf(request), 'token')
+    const access = await this.#ofAccessToken(token).catch(unlessRefused)
+    const found = access ?? (await this.ofToken('RefreshToken', token).catch(unlessRefused))
+    if (!found || (found.client.id !== asker.id && !(access && isSystem))) return { active: false }
+    const iss = issuerUrlOf(this.#context)
+    const use = access && { token_type: 'Bearer', aud: iss }
+    return { active: true, client_id: found.client.id, iss, ...use, ...found.claims }
+  }
+
+  async #ofAccessToken(token: string): Promise<Standing | undefined> {
+    const found = await this.ofToken('AccessToken', token)
+    if (found !== undefined) return found
+    const { client, grant, exp } = await this.#context.service(Tokens).ofSystem(token)
+    await callerOf(this.#context, grant)
+    return { client, grant, claims: { scope: grant.scope, exp } }
+  }
+}

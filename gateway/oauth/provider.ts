@@ -1,0 +1,182 @@
+/**
+ * Configures `oidc-provider`. It sees only the requests that `server.ts` builds: their client is
+ * already authenticated, and SMART's scopes travel beside the single scope `openid`.
+ */
+import { exportJWK, generateKeyPair } from 'jose'
+import { errors, Provider, type Adapter, type AdapterPayload, type JWK } from 'oidc-provider'
+import { Clients, type ClientConfig } from '../clients/clients.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { refusalOf } from '../core/refusal.ts'
+import { Authorizations, hasScope, personalScope } from './authorizations.ts'
+import { issuerUrlOf } from './discovery.ts'
+import { APPROVAL_S, Grants, rowIdOf } from './grants.ts'
+
+/** What the tokens of the current request are to say. */
+export interface Terms {
+  readonly scope: string
+  readonly fhirUser?: string | undefined
+}
+
+export const RESUME_COOKIE = 'stele_authorization'
+const SCOPES_MAX = 256
+const HOUR_S = 3600
+const DAY_S = 24 * HOUR_S
+
+export const mayRefresh = (scope: string): boolean =>
+  hasScope(scope, 'offline_access') || hasScope(scope, 'online_access')
+
+export const grantLifetimeS = (scope: string): number =>
+  hasScope(scope, 'offline_access') ? 365 * DAY_S : 12 * HOUR_S
+
+/** A native application's loopback address may have any port (RFC 8252). */
+const isNative = (uri: string): boolean => /^(?!https?:)|^http:\/\/(?:127\.0\.0\.1|\[::1\])\//.test(uri)
+
+const metadataOf = ({ id, redirectUris = [] }: ClientConfig): AdapterPayload => ({
+  client_id: id,
+  token_endpoint_auth_method: 'none',
+  application_type: redirectUris.some(isNative) ? 'native' : 'web',
+  redirect_uris: [...redirectUris],
+  response_types: redirectUris.length > 0 ? ['code'] : [],
+  grant_types: redirectUris.length > 0 ? ['authorization_code', 'refresh_token'] : [],
+})
+
+const invalidScope = (description: string): Error => new errors.CustomOIDCProviderError('invalid_scope', description)
+
+const nothing = async (): Promise<undefined> => undefined
+const FORGETFUL: Adapter = {
+  upsert: nothing,
+  find: nothing,
+  findByUid: nothing,
+  findByUserCode: nothing,
+  consume: nothing,
+  destroy: nothing,
+  revokeByGrantId: nothing,
+}
+
+function storageOf(context: GatewayContext, kind: string): Partial<Adapter> {
+  const [grants, { pending }] = [context.service(Grants), context.service(Authorizations)]
+  // Without sessions, each request needs its own approval, whoever used the browser before.
+  if (kind === 'Session') return {}
+  if (kind === 'Client')
+    return {
+      async find(id) {
+        const client = context.service(Clients).get(id)
+        return client && metadataOf(client)
+      },
+    }
+  if (kind === 'Interaction')
+    return {
+      // A copy, because a parameter's text can keep the whole request in memory.
+upsert: async (uid, payload) => void pending.set(uid, { ...pending.get(uid), payload: structuredClone(payload) }),
+      find: async (uid) => pending.get(uid)?.payload as AdapterPayload | undefined,
+      destroy: async (uid) => void pending.delete(uid),
+    }
+  return {
+    upsert: (token, { jti: _token, ...payload }) => grants.put(token, payload),
+    async find(token) {
+      const found = await grants.find(kind, token)
+      return found && { ...found.payload, jti: token }
+    },
+    async consume(token) {
+      // A refresh token is consumed by the write that stores its successor.
+      const found = kind === 'AuthorizationCode' && (await grants.find(kind, token))
+      if (found) await grants.put(token, { ...found.payload, consumed: true })
+    },
+    destroy: (token) => (kind === 'AccessToken' ? grants.remove(token) : grants.revoke(token)),
+  }
+}
+
+async function signingKeyOf(context: GatewayContext): Promise<JWK> {
+  const store = await context.store<JWK>('oauth-keys', 8192)
+  let key = await store.get('RS256')
+  if (key === undefined) {
+    const { privateKey } = await generateKeyPair('RS256', { extractable: true })
+    key = { ...(await exportJWK(privateKey)), alg: 'RS256', use: 'sig' }
+    await store.put('RS256', key)
+  }
+  return key
+}
+
+export async function createProvider(
+  context: GatewayContext,
+  terms: () => Terms,
+): Promise<Provider> {
+  const issuer = issuerUrlOf(context)
+  const off = { enabled: false }
+  const withinGrant = (seconds: number) => () =>
+    Math.max(1, Math.min(seconds, Provider.ctx!.oidc.entities.Grant!.remainingTTL))
+  const provider = new Provider(issuer, {
+    adapter: (kind: string) => ({ ...FORGETFUL, ...storageOf(context, kind) }),
+    jwks: { keys: [await signingKeyOf(context)] },
+    cookies: {
+      keys: [Buffer.from(context.secret('oauth cookies'))],
+      names: { resume: RESUME_COOKIE },
+    },
+    routes: { authorization: '/auth/authorize', revocation: '/revoke' },
+    features: {
+      devInteractions: off,
+      dPoP: off,
+      pushedAuthorizationRequests: off,
+      resourceIndicators: off,
+      rpInitiatedLogout: off,
+      userinfo: off,
+      revocation: {
+        enabled: true,
+        allowedPolicy: (_ctx, client, token) => token.clientId === client.clientId,
+      },
+    },
+    responseTypes: ['code'],
+    pkce: { required: () => true },
+    allowOmittingSingleRegisteredRedirectUri: false,
+    extraParams: {
+      launch: null,
+      state(_ctx, value) {
+        if (value === undefined) throw new errors.InvalidRequest('state is required')
+      },
+      aud(_ctx, value) {
+        if (value !== issuer && value !== `${issuer}/`)
+          throw new errors.InvalidRequest(`aud must be ${issuer}`)
+      },
+      smart_scope(_ctx, value = '', { clientId }) {
+if (value.split(' ').length > SCOPES_MAX) throw invalidScope(`a request may have at most ${SCOPES_MAX} scopes`)
+        const client = context.service(Clients).get(clientId)
+        if (client === undefined || personalScope(client, value) === '') throw invalidScope('this client is registered for none of these scopes')
+      },
+    },
+    interactions: {
+      url: (_ctx, { uid }) => `${context.config.portal!.url}/#/connect?request=${uid}`,
+    },
+    claims: { openid: ['sub', 'fhirUser'] },
+    findAccount: (_ctx, sub) => ({
+      accountId: sub,
+      claims: () => ({ sub, fhirUser: terms().fhirUser }),
+    }),
+    extraTokenClaims: () => ({ scope: terms().scope }),
+    expiresWithSession: () => false,
+    issueRefreshToken: () => mayRefresh(terms().scope),
+    rotateRefreshToken: true,
+    ttl: {
+      AuthorizationCode: 60,
+      AccessToken: withinGrant(HOUR_S),
+      RefreshToken: withinGrant(90 * DAY_S),
+      IdToken: HOUR_S,
+      Interaction: APPROVAL_S,
+      Session: APPROVAL_S,
+    },
+    renderError: (ctx, out) => void (ctx.body = out),
+  })
+  for (const { prototype } of [provider.AuthorizationCode, provider.AccessToken, provider.RefreshToken])
+    Object.assign(prototype, {
+      generateTokenId(this: { kind: string; grantId: string }) {
+        return context.service(Grants).mint(this.kind, rowIdOf(this.grantId))
+      },
+    })
+  provider.proxy = true
+  provider.use((ctx, next) => {
+    // For `response_mode=form_post`, the provider adds the hash of its script.
+    ctx.set('content-security-policy', "default-src 'none'; frame-ancestors 'none'; script-src")
+    return next()
+  })
+  provider.on('server_error', (_ctx, error) => refusalOf(error, context.logger))
+  return provider
+}

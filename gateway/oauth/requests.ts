@@ -1,0 +1,55 @@
+/** Reads the form of an OAuth request, and authenticates its client. */
+import { unescape } from 'node:querystring'
+import type { FastifyRequest } from 'fastify'
+import { Assertions } from '../auth/assertions.ts'
+import { tokenUrlOf } from '../auth/smart.ts'
+import { digestOf } from '../auth/tokens.ts'
+import { Clients, type ClientConfig } from '../clients/clients.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { badRequest, unauthenticated } from '../core/refusal.ts'
+import { issuerUrlOf } from './discovery.ts'
+
+/** A parameter without a value counts as omitted (RFC 6749, 3.2). */
+export function formOf({ body }: FastifyRequest): URLSearchParams {
+  const fields = [...new URLSearchParams(String(body ?? ''))].filter(([, value]) => value !== '')
+  if (new Map(fields).size < fields.length) throw badRequest('a parameter is repeated')
+  return new URLSearchParams(fields)
+}
+
+export function required(form: URLSearchParams, name: string): string {
+  const value = form.get(name)
+  if (value === null) throw badRequest(`${name} is required`)
+  return value
+}
+
+/** `assumed` is the client of a request that names none, as SMART's public clients may send. */
+export async function authenticateClient(
+  context: GatewayContext,
+  request: FastifyRequest,
+  assumed?: string,
+): Promise<ClientConfig> {
+  const form = formOf(request)
+  const basic = /^Basic +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
+  if ([basic, form.get('client_secret'), form.get('client_assertion')].filter(Boolean).length > 1)
+    throw badRequest('a client must authenticate in only one way')
+  if (form.has('client_assertion')) {
+    const endpoint = context.config.fhir!.url + request.routeOptions.url
+    const audiences = [tokenUrlOf(context), issuerUrlOf(context), endpoint]
+    return (await context.service(Assertions).verify(form, audiences)).client
+  }
+  let [id, secret] = [form.get('client_id'), form.get('client_secret')]
+  if (basic !== undefined) {
+    // An id may hold a colon, which many clients do not escape.
+    const [, user = '', password = ''] = /^(.*):(.*)$/s.exec(Buffer.from(basic, 'base64').toString()) ?? []
+    if (id !== null && id !== unescape(user))
+      throw unauthenticated('client_id must be the id in the Authorization header')
+    id = unescape(user)
+    secret = unescape(password)
+  }
+  const client = context.service(Clients).get(id ?? assumed ?? '')
+  const isPublic =
+    client?.keys === undefined && client?.secretDigest === undefined && client?.redirectUris?.length
+  if (client === undefined || (secret ? digestOf(secret) !== client.secretDigest : !isPublic))
+    throw unauthenticated('the client is not registered, or its credentials are missing or wrong')
+  return client
+}

@@ -1,0 +1,171 @@
+/** SMART App Launch on top of the provider: from the authorization request to the revocation. */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import type { OutgoingHttpHeaders } from 'node:http'
+import type { FastifyRequest } from 'fastify'
+import inject from 'light-my-request'
+import type { Provider } from 'oidc-provider'
+import { Scopes } from '../auth/scopes.ts'
+import { digestOf } from '../auth/tokens.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { badRequest } from '../core/refusal.ts'
+import { Authorizations, hasScope, personalScope } from './authorizations.ts'
+import { Grants, nowS, rowIdOf, type Approvals } from './grants.ts'
+import { Introspection, unlessRefused } from './introspection.ts'
+import { createProvider, grantLifetimeS, mayRefresh, RESUME_COOKIE } from './provider.ts'
+import type { Terms } from './provider.ts'
+import { authenticateClient, formOf, required } from './requests.ts'
+
+export interface Answer {
+  readonly status: number
+  readonly headers?: OutgoingHttpHeaders
+  readonly body: string | object
+}
+
+const refuse = (error: string, description: string): Answer => ({
+  status: 400,
+  body: { error, error_description: description },
+})
+
+const ENDED = refuse('invalid_grant', 'the code or token is not valid, or its approval has ended')
+const PASSED_FIELDS = ['grant_type', 'code', 'code_verifier', 'redirect_uri', 'refresh_token']
+
+export class AuthorizationServer {
+  readonly #context: GatewayContext
+  readonly #approvals: Approvals
+  readonly #grants: Grants
+  readonly #terms = new AsyncLocalStorage<Terms>()
+  #created: Promise<Provider> | undefined
+
+  constructor(context: GatewayContext, approvals: Approvals) {
+    this.#context = context
+    this.#approvals = approvals
+    this.#grants = context.service(Grants)
+  }
+
+  keys(): Promise<Answer> {
+    return this.#call('/jwks')
+  }
+
+  authorize({ method, url, body }: FastifyRequest): Promise<Answer> {
+    const text = method === 'POST' ? String(body ?? '') : url.replace(/^[^?]*/, '')
+    const query = new URLSearchParams(text)
+    const scopes = query.getAll('scope')
+    const asked = (scopes[0] ?? '').split(/\s+/)
+    query.set('smart_scope', asked.filter((each) => each !== 'launch' || query.get(each)).join(' '))
+    // The provider refuses a repeated parameter.
+    if (scopes.length < 2) query.set('scope', 'openid')
+    if (!query.has('aud')) query.set('aud', query.get('resource') ?? '')
+    return this.#call(`/auth/authorize?${query}`)
+  }
+
+  /** The browser is back from the portal. */
+  resume({ params, query, headers }: FastifyRequest): Promise<Answer> {
+    const [{ uid }, { proof }] = [params as { uid: string }, query as { proof?: unknown }]
+    const { pending } = this.#context.service(Authorizations)
+    return this.#context.locks.run(`authorization ${uid}`, async () => {
+      const { Interaction, Grant, Client } = await this.#provider()
+      const { proofDigest, approved } = pending.get(uid) ?? {}
+      const interaction = proofDigest === digestOf(String(proof)) && (await Interaction.find(uid))
+      if (!interaction) throw badRequest('this request has ended')
+      const client = await Client.find(String(interaction.params['client_id']))
+      if (!client?.redirectUriAllowed(String(interaction.params['redirect_uri'])))
+        throw badRequest('the client or its redirect_uri is no longer registered')
+      const launch = approved?.scope && (await this.#approvals.contextOf(approved.connection))
+      interaction.result = { error: 'access_denied' }
+      if (approved && launch) {
+        const grant = new Grant({ accountId: launch.sub, clientId: client.clientId })
+        grant.jti = this.#grants.mint('Grant', approved.rowId)
+        grant.exp = nowS() + grantLifetimeS(approved.scope)
+        grant.addOIDCScope('openid')
+        const consent = { grantId: await grant.save() }
+        interaction.result = { login: { accountId: launch.sub }, consent }
+      }
+      await interaction.persist()
+      // The provider resumes the request that the cookie names, so the browser gives only its signature.
+      const signature = headers.cookie?.split(/; */).find((each) => each.startsWith(`${RESUME_COOKIE}.sig=`))
+      const cookie = `${RESUME_COOKIE}=${uid}; ${signature ?? ''}`
+      const answer = await this.#call(`/auth/authorize/${uid}`, undefined, cookie)
+      pending.delete(uid)
+      if (answer.status !== 400 || typeof answer.body === 'string') return answer
+      if (approved) await this.#exclusive(approved.rowId, () => this.#grants.revoke(approved.rowId))
+      throw badRequest('this request was started in another browser')
+    })
+  }
+
+  async exchange(request: FastifyRequest): Promise<Answer> {
+    const form = formOf(request)
+    const isRefresh = form.get('grant_type') === 'refresh_token'
+    const token = required(form, isRefresh ? 'refresh_token' : 'code')
+    const row = (await this.#grants.find(isRefresh ? 'RefreshToken' : 'AuthorizationCode', token))?.row
+    const isNamed = request.headers.authorization ?? form.get('client_id') ?? form.get('client_assertion')
+    if (row === undefined && !isNamed) return ENDED
+    const client = await authenticateClient(this.#context, request, isRefresh ? row?.client : undefined)
+    if (!client.redirectUris?.length)
+      return refuse('unauthorized_client', 'this client has no redirect address')
+    if (row?.client !== client.id) return ENDED
+    if (!isRefresh) required(form, 'redirect_uri')
+    else if (!mayRefresh(personalScope(client, row.scope))) return ENDED
+    const asked = (isRefresh && form.get('scope')?.trim()) || row.scope
+    const approved = new Scopes(row.scope)
+    if (asked.split(/\s+/).some((each) => approved.narrow(each) !== each))
+      return refuse('invalid_scope', 'a refresh may ask only for scopes that were approved')
+    // The ledger is asked first, so that an outage uses up no code and no refresh token.
+    const introspection = new Introspection(this.#context, this.#approvals)
+    const { claims } = (await introspection.ofRow(row, asked).catch(unlessRefused)) ?? {}
+    if (claims === undefined) return ENDED
+    const fields = Object.fromEntries([...form].filter(([name]) => PASSED_FIELDS.includes(name)))
+    const answer = await this.#exclusive(token, () =>
+      this.#terms.run(claims, () => this.#call('/token', { ...fields, client_id: client.id })),
+    )
+    if (answer.status !== 200) return answer
+    const { scope, patient } = claims
+    const body = {
+      ...(answer.body as object),
+      scope,
+      ...(patient !== undefined && { patient, need_patient_banner: true }),
+      ...(!hasScope(scope, 'openid') && { id_token: undefined }),
+    }
+    return { status: 200, body }
+  }
+
+  async revoke(request: FastifyRequest): Promise<Answer> {
+    const { id } = await authenticateClient(this.#context, request)
+    const token = required(formOf(request), 'token')
+    return this.#exclusive(token, () => this.#call('/revoke', { token, client_id: id }))
+  }
+
+  /** The provider reads a token and consumes it in two steps. Any `task` may revoke the grant. */
+  async #exclusive<T>(token: string, task: () => Promise<T>): Promise<T> {
+    const result = await this.#context.locks.run(`grant ${rowIdOf(token)}`, task)
+    this.#context.spawn('ending a connection', () => this.#grants.close(token, this.#approvals))
+    return result
+  }
+
+  #provider(): Promise<Provider> {
+    const terms = () => this.#terms.getStore()!
+    return (this.#created ??= createProvider(this.#context, terms).catch((error: unknown) => {
+      this.#created = undefined
+      throw error
+    }))
+  }
+
+  /** No header of the caller or of a proxy reaches the provider, so `fhir.url` decides its addresses. */
+  async #call(url: string, form?: Record<string, string>, cookie = ''): Promise<Answer> {
+    const { host, protocol } = new URL(this.#context.config.fhir!.url)
+    const { statusCode, headers, body } = await inject((await this.#provider()).callback(), {
+      url,
+      ...(form && { method: 'POST', payload: String(new URLSearchParams(form)) }),
+      headers: {
+        host,
+        cookie,
+        'x-forwarded-proto': protocol.slice(0, -1),
+        'content-type': 'application/x-www-form-urlencoded',
+      },
+    })
+    if (String(headers['content-type']).includes('json'))
+      return { status: statusCode, body: JSON.parse(body) as object }
+    const passed = Object.entries(headers).filter(([name]) => /^(?:location$|content-)/.test(name))
+    const cookies = [headers['set-cookie'] ?? []].flat().filter((each) => each.startsWith(RESUME_COOKIE))
+    return { status: statusCode, headers: { ...Object.fromEntries(passed), 'set-cookie': cookies }, body }
+  }
+}
