@@ -4,7 +4,7 @@ import { isPurpose, type Purpose } from '../../primitives/calls/purposes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import { CallerAccounts, type Profile } from './accounts.ts'
-import { resourceScopes, Scopes, type Permission } from './scopes.ts'
+import { ReadScopes, resourceScopes, Scopes, type Permission } from './scopes.ts'
 
 /** One account of a patient, and who signs the requests for it. */
 export interface ApprovedChart {
@@ -70,6 +70,12 @@ export async function callerOf(
     purpose,
     details: { who: profile.name, device: grant.application ?? 'FHIR gateway' },
   }
+}
+
+/** Whether a granular scope may limit the type. What is served without a chart must then be withheld. */
+export function isLimited({ grant, charts }: Caller, type: string): boolean {
+  const scopes = new ReadScopes(grant.scope, charts !== undefined)
+  return (scopes.limitsOn(type, 'r') ?? scopes.limitsOn(type, 's')) !== undefined
 }
 
 export function requireScope({ scopes }: Caller, type: string, permission: Permission): void {
