@@ -98,7 +98,7 @@ t.test('dates compare as ranges', async (t) => {
     ['ne2024', 'in spring', false],
   ])
     t.equal(dateTest(text)(value), expected, `${text} on ${JSON.stringify(value)}`)
-  for (const text of ['2023-02-29', '2024-13', 'ap2024', '24', '2024-03-09T25:00', 'ge'])
+  for (const text of ['2023-02-29', '2024-13', 'xx2024', '24', '2024-03-09T25:00', 'ge'])
     t.equal(dateTest(text), undefined, text)
 })
 
@@ -115,7 +115,7 @@ t.test("parameters follow R4's paths and choices", async (t) => {
 t.test('a query is refused unless all of it is understood', async (t) => {
   for (const [text, message] of [
     ['colour=red', /"colour" is not supported.*patient, subject.*code.*_count/],
-    ['code:text=x', /"code:text" is not supported/],
+    ['code:exact=x', /modifier of code must be one of: missing, not, text/],
     ['code=', /code must be/],
     ['patient=a,', /empty value/],
     ['date=yesterday', /must be a date/],
@@ -123,7 +123,7 @@ t.test('a query is refused unless all of it is understood', async (t) => {
     ['_sort=colour', /_sort must be one of: _id/],
     ['_include=Patient:link', /Observation:encounter/],
     ['_include=Observation:encounter:Patient', /target of _include/],
-    ['_summary=true', /count, false/],
+    ['_summary=short', /count, false/],
     ['_format=xml', /json/],
     [`code=${'a'.repeat(8000)}`, /at most 8000/],
   ])

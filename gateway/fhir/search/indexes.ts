@@ -81,6 +81,7 @@ export async function patientsWith(
   reading: Reading,
   identifiers: readonly Token[],
   isLocal: boolean,
+  shows = matchesToken,
 ): Promise<Served[]> {
   if (identifiers.some(({ code }) => code === undefined))
     throw badRequest("a patient's identifier needs a value")
@@ -96,7 +97,7 @@ export async function patientsWith(
   })
   // Otherwise an identifier in a withheld Patient record could be confirmed by guessing.
   return (await reading.named(names)).filter(({ json }) =>
-    [json['identifier']].flat().some((own) => identifiers.some((each) => matchesToken(each, own))),
+    [json['identifier']].flat().some((own) => identifiers.some((each) => shows(each, own))),
   )
 }
 
