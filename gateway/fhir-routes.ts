@@ -1,6 +1,6 @@
 /** The FHIR listener: its content types, its errors, and the list of its parts. */
 import type { FastifyInstance } from 'fastify'
-import { serveSmart } from './auth/smart.ts'
+import { Connections } from './apps/connections.ts'
 import { Tokens } from './auth/tokens.ts'
 import { serveCors } from './clients/cors.ts'
 import { serveBeacon } from './genomics/routes.ts'
@@ -12,12 +12,13 @@ import { serveMetadata } from './fhir/interactions/metadata.ts'
 import { serveReads } from './fhir/interactions/routes.ts'
 import { serveWrites } from './fhir/write/routes.ts'
 import { serveSubscriptions } from './fhir/subscriptions/routes.ts'
+import { serveOAuth } from './oauth/routes.ts'
 
 type Part = (app: FastifyInstance, context: GatewayContext) => void | Promise<void>
 
 /** Each adds its routes. They load their heavy modules on first use. */
 const PARTS: readonly Part[] = [
-  serveSmart,
+  (app, context) => serveOAuth(app, context, context.service(Connections)),
   serveMetadata,
   serveReads,
   (app, context) =>

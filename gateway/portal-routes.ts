@@ -1,6 +1,7 @@
 /** The portal's listener: the built pages, their settings, and the institution's API. */
 import rateLimit from '@fastify/rate-limit'
 import type { FastifyInstance } from 'fastify'
+import { serveApps } from './apps/routes.ts'
 import { serveGenomeChoices } from './genomics/choices.ts'
 import { serveCoin } from './coin/routes.ts'
 import { serveClaims } from './claims/routes.ts'
@@ -39,6 +40,7 @@ const PARTS: readonly Part[] = [
   serveAccessRequests,
   serveInvitations,
   serveHealthLinks,
+  serveApps,
   serveCoin,
   serveTrials,
   serveClaims,

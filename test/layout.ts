@@ -167,7 +167,7 @@ const GATEWAY_ROWS = [
   ['gateway.ts'],
   ['portal-routes.ts', 'fhir-routes.ts', 'health.ts', 'metrics.ts'],
   Object.keys(ADD_ONS),
-  ['credentials', 'health-links', 'mllp'],
+  ['apps', 'credentials', 'health-links', 'mllp'],
   ['feed'],
   ['portal', 'fhir'],
   ['auth'],

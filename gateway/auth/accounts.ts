@@ -68,11 +68,17 @@ export class CallerAccounts {
     const stated = system?.isRegistered
       ? { ...asked, name: system.name, role: system.role, readBack: system.readBack }
       : asked
+    const { id, accountOf } = stated
+    if (accountOf !== undefined) {
+      const shared = await this.admit({ ...stated, id: accountOf, accountOf: undefined })
+      return { ...shared, profile: { ...shared.profile, id, accountOf } }
+    }
     const known = this.#known.get(stated.id) ?? (await this.#open(stated))
     if ((stated.issuedAtS ?? Infinity) >= (known.newest.issuedAtS ?? 0)) known.newest = stated
     const checked = await this.#check(known)
     // Before the account gets a role, so that it never reads without its colleagues' refusals.
-    if (stated.kind === 'clinician' && known.isMarked !== true) await this.#markSignIn(known)
+    if (stated.kind === 'clinician' && !stated.isStandIn && !known.isMarked)
+      await this.#markSignIn(known)
     if (hasNewName(known)) await this.#publishName(known)
     if (stated.readBack)
       await this.#context.service(ReadBackApprovals).require(known.client.signer().id)

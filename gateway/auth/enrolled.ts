@@ -20,6 +20,10 @@ export interface Profile {
   readonly name: string
   readonly role: Role | undefined
   readonly readBack: boolean
+  /** The id of the profile whose account it uses, if it has none of its own. */
+  readonly accountOf?: string | undefined
+  /** It reads for a clinician's applications, and is no sign-in of hers. */
+  readonly isStandIn?: boolean
   /** When the provider said so, in seconds. */
   readonly issuedAtS?: number | undefined
 }

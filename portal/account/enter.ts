@@ -30,10 +30,11 @@ export async function refresh(portal: Portal, vault: Vault): Promise<Hospital[]>
 
 export async function enter(portal: Portal, vault: Vault): Promise<void> {
   const { wallet, isCodeNew, rotating = {} } = vault.keyring
+  const mayLeave = (): boolean => !/^#\/(?:join$|connect\?)/.test(location.hash)
   // The account's screen says where a lost device is not shut out yet.
   if (
     wallet.relations.some(({ account, seed }) => account && seed in rotating) &&
-    location.hash !== '#/join'
+    mayLeave()
   )
     navigate('/account')
   // Without an account there is nothing to show until an interrupted joining is finished.
@@ -44,5 +45,5 @@ export async function enter(portal: Portal, vault: Vault): Promise<void> {
     refresh(portal, vault).catch(() => undefined)
   }
   const hasAccount = vault.keyring.wallet.relations.some(({ account }) => account !== undefined)
-  if (isCodeNew && hasAccount && location.hash !== '#/join') navigate('/account/code')
+  if (isCodeNew && hasAccount && mayLeave()) navigate('/account/code')
 }

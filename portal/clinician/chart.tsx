@@ -90,7 +90,7 @@ function Opened(props: Props): JSX.Element {
     </div>
   )
   return (
-    <PatientChart chart={chart!} {...{ target, back, actions, notices }}>
+    <PatientChart hasApps chart={chart!} {...{ target, back, actions, notices }}>
       <ChangeStatus change={refreshing} pending={chartText.refreshing} />
       <p class="muted">
         {text.openedFor(text.purposes[use!.purpose])}{' '}

@@ -3,6 +3,7 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { identityConflictOf } from 'stele/portal'
 import { keyOf, patientKey, peopleIn, type Person } from 'stele/summary'
+import { LaunchApp } from '../apps/launch.tsx'
 import type { ShownChart } from '../chart/gaps.tsx'
 import { ChartViewer } from '../chart/viewer.tsx'
 import { text } from '../text/clinician.ts'
@@ -18,6 +19,7 @@ export function PatientChart(props: {
   readonly back: string
   readonly actions: ComponentChildren
   readonly notices: ComponentChildren
+  readonly hasApps?: boolean
   readonly children?: ComponentChildren
 }): JSX.Element {
   const { target, chart, back, actions, notices, children } = props
@@ -77,7 +79,8 @@ export function PatientChart(props: {
       actions={
         <>
           <AddNote resources={shown.resources} />
-          {actions}
+          {props.hasApps && !chart.isLoading && <LaunchApp resources={shown.resources} />}
+{actions}
         </>
       }
       recordActions={(item) => <WithdrawOwn key={item.key} item={item} />}

@@ -53,7 +53,11 @@ export default function Patients(): JSX.Element {
   )
 }
 
-function PatientList({ patients }: { readonly patients: readonly ListedPatient[] }): JSX.Element {
+/** Without it, choosing a patient opens the chart. */
+type Choosing = { readonly onChoose?: ((patient: ListedPatient) => void) | undefined }
+
+export function PatientList(props: Choosing & { readonly patients: readonly ListedPatient[] }): JSX.Element {
+const { patients, onChoose } = props
   const [query, setQuery] = useState('')
   const [shown, setShown] = useState(PAGE)
   const words = foldedWords(query)
@@ -67,7 +71,7 @@ function PatientList({ patients }: { readonly patients: readonly ListedPatient[]
       {matching.length === 0 && <Empty icon="search" title={text.noMatch} />}
       <List>
         {matching.slice(0, shown).map((patient) => (
-          <PatientRow key={toHex(patient.accounts[0]!.subject)} {...patient} />
+          <PatientRow key={toHex(patient.accounts[0]!.subject)} {...patient} onChoose={onChoose} />
         ))}
       </List>
       {matching.length > shown && (
@@ -78,7 +82,7 @@ function PatientList({ patients }: { readonly patients: readonly ListedPatient[]
   )
 }
 
-function PatientRow(patient: ListedPatient): JSX.Element {
+function PatientRow({ onChoose, ...patient }: ListedPatient & Choosing): JSX.Element {
   const { name, birthDate, unconfirmed } = patient
   const accounts = withPlaceNames(useNetwork(), patient.accounts)
   // A consent ends at the first instant after its last day.
@@ -94,7 +98,7 @@ function PatientRow(patient: ListedPatient): JSX.Element {
       avatar={name}
       title={<bdi>{name || text.noName}</bdi>}
       detail={joined(detail, ' · ')}
-      onClick={() => choosePatient('/patients', { accounts, note: { name, birthDate } })}
+      onClick={() => onChoose ? onChoose(patient) : choosePatient('/patients', { accounts, note: { name, birthDate } })}
     />
   )
 }

@@ -25,12 +25,17 @@ export function namedPerson(
   return { name: name ?? text.unnamed, detail }
 }
 
+export const isApplication = ({ terms }: SharingGroup): boolean =>
+  terms.every(({ choices }) => choices?.purpose === 'PATRQT')
+
 export function namedGroup(group: SharingGroup, { people }: Sharing, network: Network): Named {
   const { grantee, effect, terms } = group
   if (grantee !== undefined && 'member' in grantee)
     return { name: network.institution(grantee.member).name, detail: text.wholeInstitution }
   if (grantee !== undefined) {
     const person = people.get(toHex(grantee.account))
+    if (person && isApplication(group))
+ return { ...namedPerson(person), detail: text.appAt(person.institution) }
     return person ? namedPerson(person) : { name: text.unnamed, detail: '' }
   }
   const { actors, purposes } = terms[0]!.rules[0]!

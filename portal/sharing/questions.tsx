@@ -9,19 +9,25 @@ import { consentDay } from './names.ts'
 import { lastDayAfter, PERIOD_DAYS } from './periods.ts'
 
 interface Props {
-  readonly choices: SharingChoices
+  readonly choices: Omit<SharingChoices, 'grantee'>
   readonly onChange: (changes: Partial<SharingChoices>) => void
 }
 
-const capital = (words: string): string => words.charAt(0).toUpperCase() + words.slice(1)
+export const capital = (words: string): string => words.charAt(0).toUpperCase() + words.slice(1)
 
 /** Keeps the order of `all`. */
-function toggled<T>(all: readonly T[], chosen: readonly T[], item: T, isOn: boolean): T[] {
+export function toggled<T>(all: readonly T[], chosen: readonly T[], item: T, isOn: boolean): T[] {
   return all.filter((each) => (each === item ? isOn : chosen.includes(each)))
 }
 
-export function What({ choices, onChange }: Props): JSX.Element {
-  const { types, topics, withUnsorted } = choices
+export const What = (props: Props): JSX.Element => (
+  <>
+    <Kinds {...props} />
+    <Topics {...props} />
+  </>
+)
+
+export function Kinds({ choices: { types }, onChange }: Props): JSX.Element {
   const kinds = kindsIn(types ?? [])
   return (
     <>
@@ -46,7 +52,10 @@ export function What({ choices, onChange }: Props): JSX.Element {
           ))}
         </Group>
       )}
-      <Group label={text.topics} hint={text.topicsHint}>
+</>)}
+
+export function Topics({ choices: { topics, withUnsorted }, onChange }: Props): JSX.Element {
+return (<Group label={text.topics} hint={text.topicsHint}>
         {SHARING_TOPICS.map((topic) => (
           <Check
             key={topic}
@@ -61,8 +70,7 @@ export function What({ choices, onChange }: Props): JSX.Element {
           checked={withUnsorted}
           onChange={(isOn) => onChange({ withUnsorted: isOn })}
         />
-      </Group>
-    </>
+</Group>
   )
 }
 

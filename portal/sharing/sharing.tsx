@@ -17,7 +17,7 @@ import { savingOf, startWith } from './draft.ts'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
 import { ListState } from './list-state.tsx'
 import { Merges } from './merges.tsx'
-import { namedGroup } from './names.ts'
+import { isApplication, namedGroup } from './names.ts'
 import { termsSentences } from './sentences.ts'
 import { usePlaces, useSharer, useSharing } from './sharer.ts'
 import { StopDialog, type Stopping } from './stop.tsx'
@@ -90,7 +90,7 @@ function GroupCard(props: Listed & { readonly onStop: () => void }): JSX.Element
         >
           {isRefusal ? text.lift : text.stop}
         </Button>
-        {grantee && (
+        {grantee && !isApplication(group) && (
           <Button
             to="/sharing/new"
             label={text.changeFor(named.name)}
@@ -139,7 +139,7 @@ function Terms(
         </Note>
       )}
       {learning.state !== 'idle' && <ChangeStatus change={learning} pending={common.loading} />}
-      {!isUnnamed && (terms.missingAt.length > 0 || extending.needsRetry) && (
+      {!isUnnamed && !isApplication(props.group) && (terms.missingAt.length > 0 || extending.needsRetry) && (
         <Note tone="warning">
           {terms.missingAt.length > 0 && <p>{text.missing(places(terms.missingAt))}</p>}
           <Button busy={extending.change.isPending} onClick={extend}>

@@ -10,7 +10,7 @@ import { Dialog } from '../ui/dialog.tsx'
 import { joinWords } from '../ui/format.ts'
 import { Note } from '../ui/page.tsx'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
-import { namedGroup } from './names.ts'
+import { isApplication, namedGroup } from './names.ts'
 import { useSharer } from './sharer.ts'
 
 /** A group as it was listed when the patient chose it. */
@@ -70,9 +70,9 @@ function alsoCovering(group: SharingGroup, { groups, people }: Sharing): Sharing
   const memberOf = ({ grantee }: SharingGroup): number | undefined =>
     grantee && ('member' in grantee ? grantee.member : people.get(toHex(grantee.account))?.member)
   const isPerson = ({ grantee }: SharingGroup): boolean => 'account' in (grantee ?? {})
-  if (group.grantee === undefined) return []
+  if (group.grantee === undefined || isApplication(group)) return []
   return groups.filter((other) => {
-    if (other === group || other.effect === 'deny') return false
+    if (other === group || other.effect === 'deny' || isApplication(other)) return false
     if (other.grantee === undefined) return true
     return isPerson(other) !== isPerson(group) && memberOf(other) === memberOf(group)
   })

@@ -25,6 +25,7 @@ export const text = {
   wholeInstitution: 'All staff who work there',
   roleAt: (role: string, place: string): string => `${role} at ${place}`,
   worksAt: (place: string): string => `At ${place}`,
+  appAt: (place: string): string => `An app, connected through ${place}`,
   findNames: 'Look up what this covers',
   findNamesHint: 'This reads your records, so it shows in your activity.',
   namesUnknown: 'We could not name all of it. You can still stop it.',
@@ -89,7 +90,8 @@ export const text = {
     TREAT: 'your care',
     HRESCH: 'research',
     PUBHLTH: 'public health',
-  } satisfies Record<SharingPurpose, string>,
+    PATRQT: 'your own use',
+  } satisfies Record<SharingPurpose | 'PATRQT', string>,
 
   staffOf: (place: string): string => `staff at ${place}`,
   canReadAll: (who: string): string => sentence(`${who} can read all kinds of record`),

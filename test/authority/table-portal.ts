@@ -11,6 +11,7 @@ import { textHash } from '../../primitives/calls/drugs.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { eventually } from '../helpers/dev.ts'
 import { newNumber, pid, resultOf, sendAll } from '../helpers/feed.ts'
+import { registerClient } from '../helpers/fhir-clients.ts'
 
 const example = (path) => readFileSync(new URL(`../../examples/${path}`, import.meta.url))
 const random = (length = 32) => toHex(randomBytes(length))
@@ -190,6 +191,26 @@ async function* healthLinks(scene) {
   const [{ location }] = JSON.parse(manifest).files
   yield route('GET /shl/files/:id', (wrong) => fetch(location + wrong))
   yield call('healthLink_revoke', { id }, { by: 'patient' })
+}
+
+async function* applications(scene) {
+  const call = gatewayOf(scene, 1)
+  const [back, scope] = ['http://127.0.0.1/never-opened', 'patient/*.rs']
+  const app = { scopes: `launch ${scope}`, redirectUris: [back], launchUrl: back }
+  const { id } = await registerClient(scene.net, 1, app)
+  const { fhir: aud } = scene.net.gateway(1)
+  const query = new URLSearchParams({
+    ...{ client_id: id, response_type: 'code', redirect_uri: back, state: random(), scope, aud },
+    ...{ code_challenge_method: 'S256', code_challenge: randomBytes(32).toString('base64url') },
+  })
+  const { headers } = await fetch(new URL(`/auth/authorize?${query}`, aud), { redirect: 'manual' })
+  const [, request] = headers.get('location').split('request=')
+  yield call('app_list')
+  yield call('app_launch', { client: id, accounts: [random()] })
+  yield call('app_describe', { request })
+  yield call('app_prepare', { request }, { by: 'patient' })
+  yield call('app_approve', { request, scope }, { stopsAt: 'GATEWAY_BAD_REQUEST' })
+  yield call('app_deny', { request }, { by: 'patient' })
 }
 
 async function* patients(scene) {
@@ -479,6 +500,7 @@ export const PORTAL_CASES = [
   people,
   patients,
   healthLinks,
+  applications,
   credentials,
   studies,
   claims,

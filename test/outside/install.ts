@@ -6,11 +6,13 @@ import { installHapi, installIpsProfiles } from './hapi.ts'
 import { installLinkClient } from './health-link-steps.ts'
 import { installPrometheus } from './prometheus.ts'
 import { pythonWithClients } from './python.ts'
+import { installSmartClient } from './smart-client.ts'
 
 const folders = await Promise.all([
   installHapi(),
   installIpsProfiles(),
   installLinkClient(),
+  installSmartClient(),
   pythonWithClients(),
   installPrometheus(),
   deployTool('helm'),

@@ -1,6 +1,6 @@
 /** The choices of the portal's sharing steps, and the terms that they stand for. */
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
+import { conditionsOf, type DirectiveTerms } from '../../../primitives/calls/directives.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
 import type { ConsentChoices } from '../../consent-choices.ts'
 import { compileDirective, type RuleChoices } from '../../directives/choices.ts'
@@ -37,7 +37,8 @@ export interface SharingChoices {
   readonly topics: readonly SharingTopic[]
   /** Also opens records that are closed without a topic, such as scans. */
   readonly withUnsorted: boolean
-  readonly purpose: SharingPurpose
+  /** `PATRQT` is for an application that the patient connects. */
+  readonly purpose: SharingPurpose | 'PATRQT'
   /** The last day, `YYYY-MM-DD` in UTC. */
   readonly until: string
   /** Single records that open whatever the types and topics are. From `checkSharing`. */
@@ -53,6 +54,22 @@ export function includedAt({ included = [] }: SharingChoices, patient: Uint8Arra
 export const granteeKey = (grantee: Grantee): string =>
   'account' in grantee ? toHex(grantee.account) : `member ${grantee.member}`
 
+/** Refuses what is not chosen, so that no consent to an institution or a role can add to it. */
+function allBut({
+  types,
+  topics,
+  withUnsorted,
+}: Pick<SharingChoices, 'types' | 'topics' | 'withUnsorted'>): RuleChoices {
+  const chosen = { effect: 'permit', types } as const
+  const ordinary = { ...chosen, levels: ['U', 'L', 'M', 'N'] } as const
+  const sensitive = topics.length === 0 ? [] : [{ ...chosen, topics }]
+  return { effect: 'deny', exceptions: withUnsorted ? [chosen] : [ordinary, ...sensitive] }
+}
+
+/** Whether the terms have the form that `compileSharing` gives an application's consent. */
+export const isApplicationConsent = ({ rules: [root, rest] }: DirectiveTerms): boolean =>
+  String(root!.purposes) === 'PATRQT' && rest?.effect === 'deny' && conditionsOf(rest).length === 0
+
 /**
  * A record about a chosen and an unchosen topic stays closed. The exceptions name the closed levels,
  * or they would also close ordinary records that were stored without topics.
@@ -66,6 +83,12 @@ export function compileSharing(
   const unchosen = SHARING_TOPICS.filter((topic) => !topics.includes(topic))
   const closing: RuleChoices[] =
     unchosen.length === 0 ? [] : [{ effect: 'deny', topics: unchosen, levels }]
+  if (purpose === 'PATRQT') {
+    const exceptions = [allBut({ types, topics, withUnsorted })]
+    if (withUnsorted || topics.length > 0) exceptions.push(...closing)
+    const whole = { actors: [grantee], purposes: [purpose], until, exceptions }
+    return compileDirective({ ...whole, effect: 'permit', confidentialityMax: 'V' }, tags, nowMs)
+  }
   const opening: RuleChoices[] =
     topics.length === 0 ? [] : [{ effect: 'permit', topics, levels, exceptions: closing }]
   const root: RuleChoices = {

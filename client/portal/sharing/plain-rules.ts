@@ -15,7 +15,7 @@ import { isAboutDates, TOPIC_CODES } from '../../directives/data-choices.ts'
 import { meansTheSame } from '../../directives/stored.ts'
 import { guessDataPeriod } from '../../fhir-consent/data-period.ts'
 import type { Period } from '../../fhir-consent/periods.ts'
-import { compileSharing, SHARING_PURPOSES, SHARING_TOPICS } from './choices.ts'
+import { compileSharing, isApplicationConsent, SHARING_PURPOSES, SHARING_TOPICS } from './choices.ts'
 import type { Grantee, SharingChoices } from './choices.ts'
 
 /** A later end, in the year 10000 or beyond, counts as none. */
@@ -90,15 +90,17 @@ export function choicesOf(
   tags: TagDictionary | undefined,
   nowMs: number,
 ): SharingChoices | undefined {
-  const [root, first] = plainRules(terms, tags, nowMs) as [PlainRule, ...PlainRule[]]
+  const rules = plainRules(terms, tags, nowMs)
+  const [root, isApplication] = [rules[0]!, isApplicationConsent(terms)]
+  const [chosen, first] = rules.slice(isApplication ? 2 : 0)
   const valuesOf = (kind: string, rule: PlainRule | undefined): string[] =>
     (rule?.conditions ?? [])
       .flatMap(({ meanings }) => meanings)
       .flatMap((meaning) => (meaning.kind === kind ? [meaning.value] : []))
-  const purpose = SHARING_PURPOSES.find((each) => each === root.purposes[0])
+  const purpose: SharingChoices['purpose'] | undefined = isApplication ? 'PATRQT' : SHARING_PURPOSES.find((each) => each === root.purposes[0])
   if (purpose === undefined || root.untilMs === undefined || root.untilMs % DAY_MS !== 0) return
-  const withUnsorted = root.conditions.some(({ levels }) => levels.includes('V'))
-  const [types, named] = [valuesOf('type', root), valuesOf('topic', first)]
+  const withUnsorted = !chosen?.conditions.some(({ levels }) => levels[0] && !levels.includes('V'))
+  const [types, named] = [valuesOf('type', chosen), valuesOf('topic', first)]
   const topics = SHARING_TOPICS.filter((each) => named.includes(TOPIC_CODES[each]) !== withUnsorted)
   const until = new Date(root.untilMs - 1).toISOString().slice(0, 10)
   const choices = { grantee, topics, withUnsorted, purpose, until }

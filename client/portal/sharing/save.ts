@@ -18,7 +18,7 @@ import type { Holder } from '../../wallet-holder.ts'
 import { accountsOf, atEach, hasChart } from './accounts.ts'
 import type { HospitalOutcome, Sharer, SharerAccount } from './accounts.ts'
 import { compileSharing, granteeKey, includedAt, SHARING_TOPICS } from './choices.ts'
-import type { Grantee, SharingChoices } from './choices.ts'
+import { isApplicationConsent, type Grantee, type SharingChoices } from './choices.ts'
 import type { SharedTerms } from './list.ts'
 import { isOwnResearchConsent } from './research.ts'
 
@@ -111,7 +111,9 @@ async function storeEverywhere(
   const storing = {
     store: async (at: SharerAccount) => {
       const terms = ready.get(at)!
-      return { consent: await store(client, at, terms, replaced), grantee: soleGrantee(terms) }
+      // An application has no list of patients, so it gets no note.
+      const grantee = isApplicationConsent(terms) ? undefined : soleGrantee(terms)
+      return { consent: await store(client, at, terms, replaced), grantee }
     },
     holder,
     accounts: linked,

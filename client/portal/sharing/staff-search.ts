@@ -73,7 +73,8 @@ export async function openStaffSearch(client: Client, signal: AbortSignal): Prom
         entries.get(member),
       )!
       const role = (await provenStanding(client, account, { signal }))?.role
-      found.push({ account, name, member, institution, role })
+      // An application's account gets its consent when the patient connects it.
+      if (main.kind !== 'service' || role !== 'clerk') found.push({ account, name, member, institution, role })
     }
     proven.set(`${member} ${toHex(id)}`, found)
     return found

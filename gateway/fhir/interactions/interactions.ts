@@ -15,6 +15,7 @@ import { subsetter } from '../search/subset.ts'
 import { everything, everythingOf, type EverythingOptions } from './everything.ts'
 import { openReading } from './open-reading.ts'
 import { summary } from './summary.ts'
+import { ownPractitioner } from './fhir-user.ts'
 import { history, readVersion } from './instance.ts'
 import { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
@@ -95,6 +96,8 @@ export interface Interaction {
 }
 
 async function read({ reading, type, id, params }: Asked, version = 0): Promise<Answer> {
+  const user = version === 0 ? ownPractitioner(reading.caller, type, id) : undefined
+  if (user !== undefined) return { resource: user }
   requireScope(reading.caller, type, 'r')
   allowOnly(params, ['_elements', '_summary'])
   const subsetOf = await subsetter(params.get('_summary') ?? undefined, params.get('_elements')?.split(','))

@@ -26,6 +26,7 @@ export const text: typeof en.text = {
   wholeInstitution: 'Todo el personal que trabaja allí',
   roleAt: (role, place) => `${role} en ${place}`,
   worksAt: (place) => `En ${place}`,
+  appAt: (place) => `Una aplicación, conectada a través de ${place}`,
   findNames: 'Consultar qué incluye',
   findNamesHint: 'Esto lee sus registros, así que aparece en su actividad.',
   namesUnknown: 'No pudimos identificar todo. Aun así puede dejar de compartir.',
@@ -85,7 +86,7 @@ export const text: typeof en.text = {
     GDIS: 'genes y enfermedades hereditarias',
     SCA: 'anemia falciforme',
   },
-  purposes: { TREAT: 'su atención médica', HRESCH: 'investigación', PUBHLTH: 'salud pública' },
+  purposes: { TREAT: 'su atención médica', HRESCH: 'investigación', PUBHLTH: 'salud pública', PATRQT: 'su propio uso' },
 
   staffOf: (place) => `el personal de ${place}`,
   canReadAll: (who) => sentence(`${who} puede leer todos los tipos de registro`),

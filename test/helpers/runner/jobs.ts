@@ -41,7 +41,7 @@ const GROUPS = [
   ['journey', 'join', 'second-file', 'devices', 'feed', 'staff'].map(
     (name) => `test/portal/${name}.browser.ts`,
   ),
-  ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
+  ['patient', 'records', 'apps'].map((name) => `test/portal/${name}.browser.ts`),
   ['payments', 'feed-cases'].map((name) => `test/gateway/${name}.long.test.ts`),
   ['validator', 'hl7v2', 'ccda', 'gateway'].map((name) => `test/outside/${name}.interop.ts`),
 ]

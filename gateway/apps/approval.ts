@@ -1,0 +1,108 @@
+/** What a person has approved for an application, and how much of it the ledger still upholds. */
+import { isApplicationConsent } from '../../client/portal/sharing/choices.ts'
+import { isChartClosed } from '../../contracts/charts/read.ts'
+import { heads } from '../../contracts/charts/tables.ts'
+import { directives } from '../../contracts/consent/directives.ts'
+import { accounts, certifiedValue } from '../../contracts/identity/accounts.ts'
+import { lendersIn, personRowOf } from '../../contracts/identity/persons.ts'
+import { policyJudge, type PolicySources } from '../../contracts/policy/judge.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { ROLES } from '../../primitives/calls/attributes.ts'
+import { soleGrantee } from '../../primitives/calls/directive-grantee.ts'
+import { COARSE_CLASSES, CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
+import type { Profile } from '../auth/accounts.ts'
+import type { Actor } from '../core/acting.ts'
+
+/** A patient's account. If she approved, with the key that proved it hers, and its consent. */
+export type ApprovedChart = { readonly account: string } | (Actor & { readonly consent: string })
+
+export interface Approval {
+  readonly client: string
+  readonly scope: string
+  readonly owner: Actor
+  /** The account that reads: the application's, or one that is linked to the clinician's. */
+  readonly reader: { readonly account: string; readonly profile: Profile }
+  /** The first gives the Patient's id. */
+  readonly charts: readonly ApprovedChart[]
+  readonly untilMs: number
+}
+
+interface Sources extends PolicySources {
+  readonly protocol: number
+  readonly members: readonly number[]
+}
+
+/** The charts that still hold. Undefined once the approval has ended, as it does with its first chart. */
+export function upheldCharts(sources: Sources, approval: Approval): ApprovedChart[] | undefined {
+  const { owner, reader, charts, untilMs } = approval
+  // No check is skipped, so that one round of proofs fetches the rows of all.
+  const held = charts.filter((chart) =>
+    [
+      isOpen(sources, chart),
+      !('key' in chart) || hasKey(sources, chart),
+      !('consent' in chart) || hasConsent(sources, chart, reader.account),
+    ].every(Boolean),
+  )
+  const holds = [
+    sources.timeMs < untilMs,
+    held[0] === charts[0],
+    hasKey(sources, owner),
+    reader.profile.kind === 'clinician' ? standsIn(sources, approval) : isOpen(sources, owner),
+  ]
+  return holds.every(Boolean) ? held : undefined
+}
+
+function isOpen({ reader, protocol }: Sources, { account }: ApprovedChart): boolean {
+  const id = fromHex(account)
+  return !isChartClosed(reader, protocol, id) && reader.get(heads, id)?.erased !== true
+}
+
+function hasKey({ reader }: Sources, { account, key }: Actor): boolean {
+  const found = reader.get(accounts, fromHex(account))
+  return found?.suspended === false && found.signKeys.some((each) => toHex(each.key) === key)
+}
+
+function hasConsent(
+  { reader, timeMs }: Sources,
+  { account, consent }: Readonly<Record<'account' | 'consent', string>>,
+  application: string,
+): boolean {
+  const found = reader.get(directives, fromHex(consent))
+  if (found?.state !== 'live' || toHex(found.patient) !== account) return false
+  const grantee = soleGrantee(found.terms)
+  const isForIt = grantee !== undefined && toHex(grantee) === application
+  return isForIt && isApplicationConsent(found.terms) && timeMs < found.terms.rules[0]!.until
+}
+
+/** Whether the linked account has the clinician's consents, refusals and role, and no more rights. */
+function standsIn(sources: Sources, approval: Approval): boolean {
+  const { reader, timeMs } = sources
+  const [own, linked] = [fromHex(approval.owner.account), fromHex(approval.reader.account)]
+  const [hers, its] = [personRowOf(sources, own), personRowOf(sources, linked)]
+  const refusing = new Set([linked, ...its.links.map(({ account }) => account)].map(toHex))
+  const { member } = reader.get(accounts, own)!
+  const roles = [own, linked].map((id) => certifiedValue(reader, id, 'role', member, timeMs))
+  return (
+    lendersIn(reader, its).some((each) => equalBytes(each, own)) &&
+    hers.links.every(({ account }) => refusing.has(toHex(account))) &&
+    roles.every((role) => role === ROLES[approval.reader.profile.role!]) &&
+    isWithinPolicyOf(sources, own, linked)
+  )
+}
+
+/** The policy judges each account by its own licence, specialty and other attributes. */
+function isWithinPolicyOf(sources: Sources, own: Uint8Array, linked: Uint8Array): boolean {
+  const uses = sources.members.flatMap((custodian) =>
+    (['query', 'read'] as const).map((action) => ({ custodian, action, emergency: false })),
+  )
+  return uses.every((use) => {
+    const [hers, its] = [own, linked].map((requester) =>
+      policyJudge(sources, { ...use, requester, purpose: 'TREAT' }),
+    )
+    return COARSE_CLASSES.every((coarse) =>
+      CONFIDENTIALITIES.every(
+        (level) => hers!.on(coarse, level).allowed || !its!.on(coarse, level).allowed,
+      ),
+    )
+  })
+}

@@ -1,0 +1,145 @@
+/** Keeps people's approvals of applications, and asks the ledger about one before each use. */
+import { randomUUID } from 'node:crypto'
+import { protocolAt } from '../../contracts/membership/protocol.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { NO_END } from '../../primitives/calls/directives.ts'
+import type { Grant } from '../auth/caller.ts'
+import { callerKeys } from '../auth/enrolled.ts'
+import { Scopes } from '../auth/scopes.ts'
+import { Clients } from '../clients/clients.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { forbidden } from '../core/refusal.ts'
+import type { Store } from '../core/store.ts'
+import type { Approval, ApprovedChart } from './approval.ts'
+
+interface Connection extends Approval {
+  /** The name of its list, a dot, and a random part. */
+  readonly id: string
+}
+
+/** For one person. A further one ends the oldest of the same application, or else the oldest. */
+const CONNECTIONS_MAX = 64
+const LIST_BYTES_MAX = CONNECTIONS_MAX * 32 * 1024
+
+const listOf = (id: string): string => id.split('.', 1)[0]!
+const isOfPatient = ({ reader }: Approval): boolean => reader.profile.kind === 'service'
+
+export class Connections {
+  readonly #context: GatewayContext
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Returns the connection's id. Throws unless the ledger upholds all of the approval. */
+  async open(approval: Approval): Promise<string> {
+    if ((await this.#upheld(approval))?.length !== approval.charts.length) {
+      throw forbidden(
+        isOfPatient(approval)
+          ? 'each account needs a consent of its own to this application'
+          : 'the linked account is not confirmed, or could read more than you may',
+      )
+    }
+    const id = `${this.#pseudonym(approval.owner.account)}.${randomUUID()}`
+    await this.#change(listOf(id), (list) => {
+      const oldest = list.find(({ client }) => client === approval.client) ?? list[0]
+      const kept = list.filter((each) => list.length < CONNECTIONS_MAX || each !== oldest)
+      return [...kept, { ...approval, id }]
+    })
+    return id
+  }
+
+  /** Undefined once it has ended. Throws if the ledger cannot be asked. */
+  async grantOf(id: string, asked: string): Promise<Grant | undefined> {
+    const found = await this.#live(id)
+    const client = found && this.#context.service(Clients).get(found.client)
+    if (found === undefined || client === undefined) return undefined
+    const scope = new Scopes(client.scopes).narrow(new Scopes(found.scope).narrow(asked))
+    const shared = { ...found.reader.profile, ...(isOfPatient(found) && { name: client.name }) }
+    const { keys } = callerKeys((label) => this.#context.secret(label), shared.id)
+    const signer = this.#context.clientOf({ id: fromHex(found.reader.account), ...keys })
+    const charts = found.charts.map(({ account }) => ({ subject: fromHex(account), client: signer }))
+    // A link to a page belongs to a profile, so no two connections have the same.
+    const profile = { ...shared, id: `connection ${id}`, accountOf: shared.id }
+    const grant = { profile, scope, charts, connection: id, application: client.name }
+    if (!isOfPatient(found)) return { ...grant, purpose: 'TREAT' }
+    const namesUser = scope.split(' ').some((each) => each === 'fhirUser' || each === 'profile')
+    return { ...grant,
+      scope: namesUser ? `${scope} patient/Patient.r` : scope,
+      purpose: 'PATRQT',
+    }
+  }
+
+  async contextOf(
+    id: string,
+  ): Promise<{ sub: string; patient?: string; fhirUser: string } | undefined> {
+    const found = await this.#stored(id)
+    if (found === undefined) return undefined
+    const patient = found.charts[0]?.account
+    return {
+      sub: this.#pseudonym(`${found.owner.account} ${found.client}`),
+      ...(patient !== undefined && { patient }),
+      fhirUser: isOfPatient(found) ? `Patient/${patient}` : `Practitioner/${found.reader.account}`,
+    }
+  }
+
+  end(id: string): Promise<void> {
+    return this.#change(listOf(id), (list) => list.filter((each) => each.id !== id))
+  }
+
+  endAllOf(account: string): Promise<void> {
+    return this.#change(this.#pseudonym(account), () => [])
+  }
+
+  /** Deletes what has ended unnoticed, such as the connections of erased patients. */
+  async sweep(): Promise<void> {
+    for await (const [, list] of (await this.#store()).entries())
+      for (const { id } of list) await this.#live(id)
+  }
+
+  /** What has ended is deleted, so nothing brings it back. */
+  async #live(id: string): Promise<Connection | undefined> {
+    const found = await this.#stored(id)
+    if (found === undefined) return undefined
+    const charts = this.#context.service(Clients).get(found.client) && (await this.#upheld(found))
+    if (charts === undefined) return void (await this.end(id))
+    const live = { ...found, charts }
+    if (charts.length < found.charts.length)
+      await this.#change(listOf(id), (list) => list.map((each) => (each.id === id ? live : each)))
+    return live
+  }
+
+  async #upheld(approval: Approval): Promise<ApprovedChart[] | undefined> {
+    const { institution, signal } = this.#context
+    const { genesis, periods } = institution.client.chain
+    const { upheldCharts } = await import('./approval.ts')
+    const members = new Set(periods.flatMap(({ set }) => set.voters.map(({ member }) => member)))
+    const network = { parameters: genesis.parameters, members: [...members] }
+    const state = remoteState(institution.client, 'linearizable', { signal })
+    return state.read((reader) => {
+      const [protocol, timeMs] = [protocolAt(reader, NO_END), state.notBefore(Date.now())]
+      return upheldCharts({ ...network, reader, protocol, timeMs }, approval)
+    })
+  }
+
+  async #stored(id: string): Promise<Connection | undefined> {
+    return (await (await this.#store()).get(listOf(id)))?.find((each) => each.id === id)
+  }
+
+  async #change(name: string, change: (list: Connection[]) => Connection[]): Promise<void> {
+    const store = await this.#store()
+    await store.exclusive(name, async () => {
+      const list = change((await store.get(name)) ?? [])
+      await (list.length > 0 ? store.put(name, list) : store.delete(name))
+    })
+  }
+
+  #pseudonym(of: string): string {
+    return toHex(this.#context.secret(`connections ${of}`))
+  }
+
+  #store(): Promise<Store<Connection[]>> {
+    return this.#context.store('connections', LIST_BYTES_MAX)
+  }
+}

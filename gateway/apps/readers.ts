@@ -1,0 +1,53 @@
+/** The ledger accounts under which approved applications read (ADR 0078). */
+import { getLinkedAccounts, linkAccounts } from '../../client/actions/staff-links.ts'
+import { sharesConsents } from '../../client/staff/people.ts'
+import { protocolAt } from '../../contracts/membership/protocol.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { NO_END } from '../../primitives/calls/directives.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { CallerAccounts, type Profile } from '../auth/accounts.ts'
+import { entryOf } from '../auth/enrolled.ts'
+import type { ClientConfig } from '../clients/clients.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { forbidden, Refusal } from '../core/refusal.ts'
+import type { Signer } from '../core/signatures.ts'
+import type { Approval } from './approval.ts'
+
+/** Enrols the account on first use. */
+export async function readerFor(
+  context: GatewayContext,
+  signer: Signer,
+  { id, name }: ClientConfig,
+): Promise<Approval['reader']> {
+  // The default policy lets a clerk act on a patient's request, and for no other purpose.
+  const profile: Profile =
+    signer.kind === 'patient'
+      ? { id: `application ${id}`, kind: 'service', name, role: 'clerk', readBack: false }
+      : await standInFor(context, signer)
+  const client = await context.service(CallerAccounts).clientOf(profile)
+  return { account: toHex(client.signer().id), profile }
+}
+
+async function standInFor(context: GatewayContext, { account, role }: Signer): Promise<Profile> {
+  const state = remoteState(context.institution.client, 'final', { signal: context.signal })
+  if ((await state.read((reader) => protocolAt(reader, NO_END))) < AUTHORITY_PROTOCOL)
+    throw new Refusal(409, 'UPGRADE_VOTE_MISSING', "clinicians' applications need protocol 3")
+  const name = (await entryOf(context, account))?.name
+  if (name === undefined) throw forbidden('the staff directory must name you, for patients to see')
+  const id = `applications of ${toHex(account)}`
+  return { id, kind: 'clinician', name, role, readBack: false, isStandIn: true }
+}
+
+/** Returns whether the clinician has confirmed the link, which only her own key can do. */
+export async function linkStandIn(
+  { institution: { client }, signal }: GatewayContext,
+  { account }: Signer,
+  standIn: string,
+): Promise<boolean> {
+  const person = await getLinkedAccounts(client, account, { signal })
+  const linked = person.find((each) => toHex(each.account) === standIn)
+  if (linked !== undefined) return sharesConsents(account, linked)
+  await linkAccounts(client, { account, other: fromHex(standIn) }, { signal })
+  return false
+}

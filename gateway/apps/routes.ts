@@ -1,0 +1,172 @@
+/** The methods with which patients and clinicians approve and launch applications. */
+import { randomUUID } from 'node:crypto'
+import { LRUCache } from 'lru-cache'
+import { Type, type Static } from 'typebox'
+import { CHART_PROOF, type AppRequest } from '../../client/apps/types.ts'
+import { signedMethod } from '../../client/gateway/call.ts'
+import { mayAskForAccess } from '../../client/portal/access-request-terms.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+import { APPLICATION_SCOPES, parseScope, Scopes } from '../auth/scopes.ts'
+import { Clients } from '../clients/clients.ts'
+import { actorOf } from '../core/acting.ts'
+import type { PortalApi } from '../core/api.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { badRequest, forbidden, notFound } from '../core/refusal.ts'
+import { CLOSED, hex32, nothing } from '../core/schemas.ts'
+import { Signatures, type Signer } from '../core/signatures.ts'
+import { Authorizations } from '../oauth/authorizations.ts'
+import type { ApprovedChart } from './approval.ts'
+import { Connections } from './connections.ts'
+import { linkStandIn, readerFor } from './readers.ts'
+
+const SWEEP_PAUSE_MS = 3_600_000
+const LAUNCHES = { max: 10_000, ttl: 600_000 }
+/** A patient's connection also ends with her consent. */
+const LIFETIME_MS = { patient: 367 * DAY_MS, clinician: DAY_MS / 2 }
+const CHARTS = { maxItems: 32, uniqueItems: true }
+const KNOWN_TYPES = new Set(['*', ...RESOURCE_TYPES])
+
+const name = Type.String({ maxLength: 256 })
+const byRequest = Type.Object({ request: name }, CLOSED)
+const provenConsent = Type.Object(
+  { consent: hex32, proof: Type.String({ maxLength: 1024 }) },
+  CLOSED,
+)
+const approval = Type.Object(
+  {
+    request: name,
+    scope: Type.String({ maxLength: 16_384 }),
+    consents: Type.Optional(Type.Array(provenConsent, CHARTS)),
+    accounts: Type.Optional(Type.Array(hex32, CHARTS)),
+  },
+  CLOSED,
+)
+const newLaunch = Type.Object(
+  { client: name, accounts: Type.Array(hex32, { ...CHARTS, minItems: 1 }) },
+  CLOSED,
+)
+
+function requireClinician(signer: Signer): void {
+  if (!signer.isOwn || !mayAskForAccess(signer))
+    throw forbidden("this account cannot use the institution's applications")
+}
+
+function requirePerson(signer: Signer): void {
+  if (!signer.isOwn || signer.kind !== 'patient') requireClinician(signer)
+}
+
+const needsPatient = (scope: string): boolean => /(?:^| )(?:launch\/patient|patient\/)/.test(scope)
+
+export function serveApps(api: PortalApi, context: GatewayContext): void {
+  const connections = context.service(Connections)
+  const clients = context.service(Clients)
+  const authorizations = context.service(Authorizations)
+  const launches = new LRUCache<string, Static<typeof newLaunch> & { owner: string }>(LAUNCHES)
+  context.every('dropping connections that have ended', SWEEP_PAUSE_MS, () => connections.sweep())
+
+  /** With `isLastUse`, the request's launch handle is spent. */
+  function requestOf(request: string, signer: Signer, isLastUse = false) {
+    requirePerson(signer)
+    const { client, scope, launch, redirectUri } = authorizations.describe(request)
+    const launched = launch === undefined ? undefined : launches.get(launch)
+    if (launch !== undefined) {
+      if (launched?.owner !== toHex(signer.account) || launched.client !== client.id)
+        throw notFound('this launch has ended, or is of another person or application')
+      if (isLastUse) launches.delete(launch)
+    }
+    return { client, scope: APPLICATION_SCOPES.narrow(scope), launched, redirectUri }
+  }
+
+  /** Each account signs for this request and this owner, so its proof serves nobody else. */
+  function provenCharts(
+    { request, consents = [] }: Static<typeof approval>,
+    { account, member }: Signer,
+  ): Promise<ApprovedChart[]> {
+    const [signatures, method] = [context.service(Signatures), signedMethod(member, CHART_PROOF)]
+    return Promise.all(
+      consents.map(async ({ consent, proof }) => {
+        const signed = { request, owner: toHex(account), consent }
+        return { ...actorOf(await signatures.verify(proof, method, signed)), consent }
+      }),
+    )
+  }
+
+  api.signed('app_describe', byRequest, async ({ request }, signer): Promise<AppRequest> => {
+    const { client, scope, launched, redirectUri } = requestOf(request, signer)
+    const words = scope.split(' ').filter(Boolean)
+    const { host, protocol } = new URL(redirectUri)
+    return {
+      request,
+      name: client.name,
+      returnsTo: protocol.startsWith('http') ? host : protocol.slice(0, -1),
+      context: words.filter((word) => parseScope(word) === undefined),
+      reads: words.flatMap((word) => {
+        const { type = '', conditions = [] } = parseScope(word) ?? {}
+        const only = conditions.flatMap(([, values]) => values)
+        return KNOWN_TYPES.has(type) ? [{ scope: word, type, only }] : []
+      }),
+      patient: launched ? 'launched' : needsPatient(scope) ? 'wanted' : 'none',
+    }
+  })
+
+  api.signed('app_prepare', byRequest, async ({ request }, signer) => {
+    const { client } = requestOf(request, signer)
+    const { account } = await readerFor(context, signer, client)
+    const mustConfirm = signer.kind !== 'patient' && !(await linkStandIn(context, signer, account))
+    // A new confirmation must not bring back what she ended by withdrawing the last.
+    if (mustConfirm) await connections.endAllOf(toHex(signer.account))
+    return { account, mustConfirm }
+  })
+
+  api.signed('app_approve', approval, async (params, signer) => {
+    const { client, scope: offered, launched } = requestOf(params.request, signer, true)
+    const scope = new Scopes(offered).narrow(params.scope)
+    const isPatient = signer.kind === 'patient'
+    const charts = isPatient
+      ? await provenCharts(params, signer)
+      : (launched?.accounts ?? params.accounts ?? []).map((account) => ({ account }))
+    if (charts.length === 0 && (isPatient || needsPatient(scope)))
+      throw badRequest("the approval needs a patient's account")
+    if (new Set(charts.map(({ account }) => account)).size < charts.length)
+      throw badRequest('the approval names an account twice')
+    const connection = await connections.open({
+      client: client.id,
+      scope,
+      owner: actorOf(signer),
+      reader: await readerFor(context, signer, client),
+      charts,
+      untilMs: Date.now() + LIFETIME_MS[isPatient ? 'patient' : 'clinician'],
+    })
+    try {
+      return { url: await authorizations.finish(params.request, { connection, scope }) }
+    } catch (error) {
+      await connections.end(connection)
+      throw error
+    }
+  })
+
+  api.signed('app_deny', byRequest, async ({ request }, signer) => {
+    requestOf(request, signer, true)
+    return { url: await authorizations.finish(request, undefined) }
+  })
+
+  api.signed('app_list', nothing, async (_, signer) => {
+    requireClinician(signer)
+    const apps = clients.all().filter(({ launchUrl }) => launchUrl && context.config.fhir)
+    return { apps: apps.map((each) => ({ id: each.id, name: each.name })) }
+  })
+
+  api.signed('app_launch', newLaunch, async (params, signer) => {
+    requireClinician(signer)
+    const [address, { fhir }] = [clients.get(params.client)?.launchUrl, context.config]
+    if (address === undefined || fhir === undefined)
+      throw notFound('no such application can be launched')
+    const [url, handle] = [new URL(address), randomUUID()]
+    launches.set(handle, { ...params, owner: toHex(signer.account) })
+    url.searchParams.set('iss', `${fhir.url}/fhir`)
+    url.searchParams.set('launch', handle)
+    return { url: url.href }
+  })
+}

@@ -1,0 +1,15 @@
+/** The Practitioner that `fhirUser` names for a clinician's application. No chart stores it. */
+import { toHex } from '../../../primitives/bytes.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { FhirJson } from '../json.ts'
+
+/** Undefined for any other resource or caller. */
+export function ownPractitioner(
+  { grant: { profile, scope }, client }: Caller,
+  type: string,
+  id: string,
+): FhirJson | undefined {
+  const isOwn = profile.isStandIn && type === 'Practitioner' && id === toHex(client.signer().id)
+  if (!isOwn || !/(?:^| )(?:fhirUser|profile)(?: |$)/.test(scope)) return undefined
+  return { resourceType: 'Practitioner', id, active: true, name: [{ text: profile.name }] }
+}

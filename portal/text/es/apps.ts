@@ -1,0 +1,42 @@
+import type * as en from '../apps.ts'
+
+export const text: typeof en.text = {
+  title: 'Conectar una aplicación',
+  question: (app) => `¿Conectar ${app}?`,
+  lead: (place, address) =>
+    `${place} ha registrado esta aplicación. Al responder, volverá a ${address}.`,
+  noAccount: (place) =>
+    `Necesita una cuenta de paciente o de profesional en ${place}. Vuelva a la aplicación y elija su hospital.`,
+  ended: 'Esta solicitud terminó o es para otra persona. Empiece de nuevo en la aplicación.',
+  asks: 'Pide leer',
+  asksHint: 'Desmarque lo que no deba recibir. No puede cambiar ningún registro.',
+  asksAll:
+    'Pide leer todos los tipos de registro. Usted puede darle menos. La aplicación no puede cambiar ningún registro.',
+  everything: 'Todos los tipos de registro',
+  only: (kind, codes) => `${kind}: solo ${codes}`,
+  codes: {
+    laboratory: 'análisis de laboratorio',
+    'vital-signs': 'signos vitales',
+    'social-history': 'hábitos y estilo de vida',
+    survey: 'cuestionarios',
+    sdoh: 'condiciones de vida',
+    'problem-list-item': 'la lista de problemas',
+    'encounter-diagnosis': 'diagnósticos de las visitas',
+    'health-concern': 'preocupaciones de salud',
+    'clinical-note': 'notas clínicas',
+  },
+  identity:
+    'Elija lo que elija, la aplicación puede conocer sus datos personales, como su nombre y dirección.',
+  hospitals: '¿De qué hospitales?',
+  several: (place) =>
+    `${place} y la aplicación sabrán que todos los registros que elija son suyos. Otros hospitales también podrían deducirlo.`,
+  noHospital: 'Elija al menos un hospital.',
+  offline: 'También puede leer cuando no la estoy usando',
+  decrypts: (place, app) =>
+    `Un servidor de ${place} descifra estos registros para ${app}. Ambos pueden verlos, y la aplicación puede guardar una copia.`,
+  canStop:
+    'Puede detenerla en Compartir y ver lo que lee en Actividad. Estas opciones sustituyen a las que eligió antes para esta aplicación. Sus prohibiciones siguen vigentes.',
+  maybeSaved: 'Puede que su permiso ya esté guardado. Inténtelo de nuevo o retírelo en Compartir.',
+  allow: 'Permitir',
+  deny: 'No permitir',
+}

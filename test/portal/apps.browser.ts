@@ -1,0 +1,104 @@
+// An application on SMART's own `fhirclient` is approved by a patient and by a clinician.
+import { randomUUID } from 'node:crypto'
+import t from 'tap'
+import { grantConsentEverywhere, listAudit } from '../../client/index.ts'
+import { createInvitation } from '../../client/portal/index.ts'
+import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import { addPasskeyDevice, identify, joinWithPasskey } from '../helpers/portal-join.ts'
+import { press, unlockWithPasskey } from '../helpers/portal-join.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { approvalRules } from './apps/rules.ts'
+import { addResults, BORN, HOME, newPerson, startApp } from './apps/scene.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+const ASKED = 'openid fhirUser offline_access launch/patient patient/Observation.rs'
+const outcomeOn = (page) => page.getByText(/^Done (?:for|with) /).innerText()
+
+t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
+  const net = await startSampleNetwork(t)
+  const { portal } = net.gateway(HOME)
+  const [openDevice, startOf] = await Promise.all([startBrowser(t), startApp(t, net)])
+
+  async function invite(member) {
+    const identifier = { system: 'urn:example:mrn', value: randomUUID() }
+    const { link, account } = await createInvitation(
+      net.institution(member).client,
+      { member, portal: net.gateway(member).portal },
+      { kind: 'patient', name: 'Mira Voss', birthDate: BORN, identifier },
+    )
+    await addResults(net, member, account)
+    return `${portal}/${new URL(link).hash}`
+  }
+
+  await t.test('a patient connects two hospitals, and stops it', LONG, async (t) => {
+    const [page, first, second] = await Promise.all([openDevice(portal), invite(HOME), invite(1)])
+    await addPasskeyDevice(page)
+    await joinWithPasskey(page, first, BORN)
+    await page.goto(second)
+    await identify(page, BORN)
+    await press(page, 'Yes, add it')
+    await see(page, 'is now part of your account')
+
+    await page.goto(startOf(`${ASKED} patient/Condition.rs`))
+    await unlockWithPasskey(page)
+    await see(page, /gateway of Lakeside Clinic.* decrypts these records for Lab Diary/)
+    await page.getByRole('checkbox', { name: 'Conditions' }).uncheck()
+    await page.getByRole('checkbox', { name: 'City Hospital' }).check()
+    await checkScreen(t, page, 'app-approval')
+    await press(page, 'Allow')
+    t.match(await outcomeOn(page), /^Done for .*Voss: Sodium 1,Sodium 2$/)
+    const { scope } = await page.evaluate(async () => (await window.smart.refresh()).tokenResponse)
+    t.same(scope.split(' ').sort(), ASKED.split(' ').sort(), 'without what she unticked')
+    const [app, state] = [page.url(), await page.evaluate(() => window.smart.state)]
+
+    await page.goto(`${portal}/#/activity`)
+    await unlockWithPasskey(page)
+    await see(page, /Lab Diary .*read .*for a patient.s request/)
+    await goTo(page, '/sharing')
+    await see(page, 'An app, connected through Lakeside Clinic')
+    await see(page, /Lab Diary can read your .*test results/)
+    await press(page, 'Stop sharing with Lab Diary')
+    await press(page, 'Yes, stop sharing')
+    await see(page, 'You have stopped sharing with Lab Diary')
+
+    await page.goto(app)
+    t.match(await outcomeOn(page), /^Done with 401/, 'its next request fails')
+    const refresh = page.evaluate((kept) => window.FHIR.client(kept).refresh(), state)
+    await t.rejects(refresh, /invalid_grant/, 'and so does its refresh')
+
+    await page.goto(startOf('launch/patient patient/*.read'))
+    await press(page, 'Español')
+    await page.getByRole('button', { name: /^Desbloquear/ }).click()
+    await see(page, 'descifra estos registros para Lab Diary')
+    await press(page, 'No permitir')
+    t.match(await outcomeOn(page), 'access_denied')
+  })
+
+  await t.test('a clinician picks a patient, or launches from a chart', LONG, async (t) => {
+    const { client, wallet } = await newPerson(net, 'patient', [HOME])
+    const grantee = { account: (await net.person('rao')).id }
+    const holder = { name: 'Olga Lind', birthDate: BORN }
+    const choices = { grantee, purposes: ['TREAT'], days: 2 }
+    await grantConsentEverywhere(client, wallet, choices, { holder })
+    const page = await openDevice(startOf(ASKED), DESKTOP)
+    await signInAs(page, 'Dr Rao')
+    await press(page, /Olga Lind/)
+    await checkScreen(t, page, 'app-clinician')
+    await press(page, 'Allow')
+    t.equal(await outcomeOn(page), 'Done for Dr Rao: Sodium 2')
+    t.match((await listAudit(client)).entries[0].details, { who: 'Dr Rao', device: 'Lab Diary' })
+
+    const desk = await openDevice(`${portal}/#/patients`, DESKTOP)
+    await signInAs(desk, 'Dr Rao')
+    await press(desk, /Olga Lind/)
+    await press(desk, 'Open')
+    await press(desk, 'Apps')
+    const [tab] = await Promise.all([desk.context().waitForEvent('page'), press(desk, 'Lab Diary')])
+    await signInAs(tab, 'Dr Rao')
+    await press(tab, 'Allow')
+    t.equal(await outcomeOn(tab), 'Done for Dr Rao: Sodium 2')
+  })
+
+  await approvalRules(t, net)
+})
