@@ -15,11 +15,15 @@ interface Selection {
   readonly changedAfter?: number
 }
 
-/** The answer includes every consent, revocation and record that was committed before the call. */
+/**
+ * The answer includes every consent, revocation and record that was committed before the call. It
+ * ends early once it has more than `max` charts.
+ */
 export async function readableCharts(
   { institution, signal }: GatewayContext,
   { client, purpose, recheck }: Caller,
   selection: Selection,
+  max = Infinity,
 ): Promise<ReadableChart[]> {
   const reader = toHex(client.signer().id)
   const params = { ...selection, reader, purpose, consistency: 'linearizable' } as const
@@ -33,7 +37,7 @@ export async function readableCharts(
     )
     charts.push(...page.items)
     from = page.next
-  } while (from !== null)
+  } while (from !== null && charts.length <= max)
   // A caller who has been shut out must get a refusal, not an answer that looks complete.
   if (charts.length === 0) await recheck()
   return charts

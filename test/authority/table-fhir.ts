@@ -180,6 +180,19 @@ async function* records(scene) {
     yield route(`GET ${name}/_search`, `${path}/_search?_id=${made}`, read)
     yield route(`POST ${name}/_search`, `${path}/_search`, form)
   }
+  await scene.net.fhir(1, 'POST', 'DocumentReference', {
+    resourceType: 'DocumentReference',
+    status: 'current',
+    type: { coding: [{ system: 'urn:test', code: 'note' }] },
+    subject: resource.subject,
+    content: [{ attachment: { title: valueString } }],
+  })
+  for (const [path, query] of [
+    ['/fhir/DocumentReference/$docref', 'type=note'],
+    ['/fhir/Observation/$lastn', `_id=${made}`],
+  ])
+    for (const method of ['GET', 'POST'])
+      yield route(`${method} ${path}`, `${path}?patient=${id}&${query}`, read)
   const named = { secret: ['Silva', 'grantee'] }
   for (const method of ['GET', 'POST'])
     yield route(

@@ -12,6 +12,8 @@ import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from '../search/parameters.t
 import { allowOnly, parseQuery } from '../search/query.ts'
 import { searchset } from '../search/searchset.ts'
 import { subsetter } from '../search/subset.ts'
+import { docref } from './docref.ts'
+import { lastn } from './lastn.ts'
 import { everything, everythingOf, type EverythingOptions } from './everything.ts'
 import { openReading } from './open-reading.ts'
 import { summary } from './summary.ts'
@@ -146,6 +148,18 @@ export const INTERACTIONS: readonly Interaction[] = [
     path: 'Patient/$summary',
     post: 'parameters',
     answer: async ({ reading, params }) => ({ resource: await summary(reading, undefined, params) }),
+  },
+  {
+    path: 'DocumentReference/$docref',
+    post: 'parameters',
+    answer: async ({ reading, params }) => ({ resource: await docref(reading, params) }),
+  },
+  {
+    path: 'Observation/$lastn',
+    post: 'parameters',
+    answer: async ({ reading, params, isLenient }) => ({
+      resource: await lastn(reading, params, isLenient),
+    }),
   },
   { code: 'read', path: ':type/:id', except: ['AuditEvent'], answer: (asked) => read(asked) },
   { code: 'vread', path: ':type/:id/_history/:last', except: LEDGER_TYPES, answer: vread },

@@ -1,15 +1,13 @@
 /** Which institution stored a record, and when, as the ledger proves it. */
-import { LRUCache } from 'lru-cache'
 import { getStateProofs } from '../../../client/actions/get-state-proofs.ts'
-import { sourceFinder } from '../../../client/charts/sources.ts'
 import type { ChartSource } from '../../../client/charts/types.ts'
 import { concatBytes, toHex, u32Bytes } from '../../../primitives/bytes.ts'
 import { provenance, RECORD_LIMITS } from '../../../primitives/calls/records.ts'
 import { array, decode, fixedBytes, struct, u32, u64 } from '../../../primitives/codec.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { enrollerOf } from '../ledger.ts'
 import { unavailable } from '../read/permits.ts'
 import type { Served } from '../read/served.ts'
+import { sourceOf } from '../read/sources.ts'
 
 /** The table of format 1 versions (contracts/records/README.md). */
 const VERSIONS = Uint8Array.of(4, 2)
@@ -28,23 +26,9 @@ export interface Origin {
   readonly timeMs: number
 }
 
-export class Origins {
-  readonly #context: GatewayContext
-  readonly #members: LRUCache<number, ChartSource>
-
-  constructor(context: GatewayContext) {
-    const { institution, signal } = (this.#context = context)
-    const fetchMethod = (member: number) => sourceFinder(institution.client, { signal })(member)
-    this.#members = new LRUCache({ max: 1000, ttl: 600_000, fetchMethod })
-  }
-
-  member(member: number): Promise<ChartSource> {
-    return this.#members.forceFetch(member)
-  }
-
   /** In the order of `list`. A record in format 1 has no time, and may be another institution's. */
-  async of(list: readonly Served[]): Promise<Origin[]> {
-    const { institution, signal } = this.#context
+  export async function originsOf(context: GatewayContext, list: readonly Served[]): Promise<Origin[]> {
+    const { institution, signal } = context
     const keyOf = ({ record, version }: Served) => concatBytes(VERSIONS, record, u32Bytes(version))
     const older = new Map<string, Uint8Array | undefined>()
     await getStateProofs(
@@ -59,9 +43,8 @@ export class Origins {
       const row = value && decode(versionRow, value)
       const timeMs = Number(row?.timeMs ?? served.timeMs ?? 0)
       if (timeMs === 0) throw unavailable('a node is behind')
-      const member = await enrollerOf(this.#context, row?.registrar ?? served.subject)
-      origins.push({ source: await this.member(member), timeMs })
+      const source = await sourceOf(context, row?.registrar ?? served.subject)
+      origins.push({ source, timeMs })
     }
     return origins
   }
-}

@@ -11,7 +11,8 @@ import { locate } from '../locate.ts'
 import { DECISIONS_AT_ONCE } from '../read/permits.ts'
 import type { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
-import { Origins, type Origin } from './origins.ts'
+import { markSource, sourceOf } from '../read/sources.ts'
+import { originsOf, type Origin } from './origins.ts'
 import { US_CORE } from './profiles.ts'
 
 const HL7 = 'http://terminology.hl7.org/CodeSystem'
@@ -75,19 +76,22 @@ export async function provenancesOf(reading: Reading, list: readonly Served[]): 
   const may = (type: string) => caller.scopes.allows(type, 'r') || caller.scopes.allows(type, 's')
   const records = list.filter(({ type, size }) => size !== undefined && may(type))
   if (records.length === 0 || !may('Provenance')) return []
-  const service = context.service(Origins)
-  const origins = await service.of(records)
-  const transmitter = await service.member(context.institution.member)
+  const origins = await originsOf(context, records)
+  const transmitter = await sourceOf(context, context.institution.client.signer().id)
   const made = records.map((served, at) => {
     const { subject, record } = served
     const json = bodyOf(served, origins[at]!, transmitter)
+    if (reading.confined) markSource(json, origins[at]!.source)
+    // It is no record, so nothing that writes may take it for its target.
+    const none = new Uint8Array(record.length)
     const target = { type: 'Provenance', id: toHex(record) }
-    return { ...target, subject, record, version: 1, json, target, date: String(json['recorded']) }
+    return { ...target, subject, record: none, version: 1, json, target, date: String(json['recorded']) }
   })
   // Linking needs an id on the ledger, so the final one is set afterwards.
   await reading.link(made)
   for (const [at, each] of made.entries()) each.id = each.json['id'] = provenanceId(records[at]!)
-  return made
+  const admitted = await Promise.all(made.map(async (each) => reading.filter?.admits(each) ?? true))
+  return made.filter((_, at) => admitted[at])
 }
 
 /** Each costs what reading that version of its target costs. Other ids are left out. */

@@ -1,0 +1,51 @@
+/** US Core's `DocumentReference/$docref`. It finds stored documents, and generates none. */
+import { valuesAt } from '../../../interop/fhir/json.ts'
+import { badRequest } from '../../core/refusal.ts'
+import type { FhirJson } from '../json.ts'
+import type { Reading } from '../read/reading.ts'
+import { PageRequest } from '../search/bundle.ts'
+import { dateTest } from '../search/matching.ts'
+import { parametersOf } from '../search/parameters.ts'
+import { allowOnly, oneOf, parseQuery } from '../search/query.ts'
+import { factsOf, groupedSearchset, newestByCode } from './newest.ts'
+
+const TYPE = 'DocumentReference'
+const CCD = 'http://loinc.org|34133-9'
+const AS_IN_A_SEARCH = ['patient', '_count', '_elements', '_summary']
+
+export async function docref(reading: Reading, params: URLSearchParams): Promise<FhirJson> {
+  const request = new PageRequest(reading, `${TYPE}/$docref`, params)
+  const asked = request.params
+  allowOnly(asked, [...AS_IN_A_SEARCH, 'start', 'end', 'type', 'on-demand', 'profile'])
+  const outside = Object.entries({ start: 'eb', end: 'sa' }).flatMap(([name, prefix]) =>
+    asked.getAll(name).map((date) => {
+      const test = dateTest(prefix + date)
+      if (test === undefined) throw badRequest(`${name} must be a date such as 2024-03-09T08:00:00Z`)
+      return test
+    }),
+  )
+  const isDated = outside.length > 0
+  const onDemand = oneOf('on-demand', asked.get('on-demand') ?? 'false', ['true', 'false'])
+  if (onDemand === 'true' || asked.has('profile'))
+    reading.warn('not-supported', 'this server neither generates documents nor selects them by profile')
+  const search = new URLSearchParams([...asked].filter(([name]) => AS_IN_A_SEARCH.includes(name)))
+  search.set('status', isDated ? 'current,superseded' : 'current')
+  if (asked.has('type')) search.set('type', asked.getAll('type').join())
+
+  return groupedSearchset(reading, request, parseQuery(TYPE, search, await parametersOf(TYPE)), {
+    facts(json) {
+      const [care, ...made] = ['context.period', 'date', 'content.attachment.creation'].map((path) => valuesAt(json, path)[0])
+      const written = made.find(Boolean)
+      const time = care ?? written
+      const isOutside = outside.some((test) => time === undefined || test(time))
+      if (isOutside || onDemand === 'true' || json['docStatus'] === 'entered-in-error') return null
+      // Every summary of a life covers the care since birth, so its period cannot tell the newest.
+      return factsOf(json['type'], written ?? valuesAt(care, 'end')[0] ?? care)
+    },
+    groups(items) {
+      if (isDated) return [['', items]]
+      const summaries = asked.has('type') ? [] : items.filter(({ codes }) => codes.includes(CCD))
+      return newestByCode(summaries.length > 0 ? summaries : items, 1)
+    },
+  })
+}

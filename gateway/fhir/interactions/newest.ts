@@ -1,0 +1,111 @@
+/** A search whose matches are grouped by code and cut to the newest, for `$lastn` and `$docref`. */
+import { hash } from 'node:crypto'
+import { asObject } from '../../../interop/fhir/json.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { requireScope } from '../../auth/caller.ts'
+import { badRequest } from '../../core/refusal.ts'
+import type { FhirJson } from '../json.ts'
+import type { Row } from '../read/listing.ts'
+import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
+import { entryOf, INCLUDE, MATCH, type PageRequest } from '../search/bundle.ts'
+import { decides } from '../search/described.ts'
+import { keepMatches, rowTest } from '../search/filter.ts'
+import { judgeBodies, openPage, type RowHit } from '../search/hits.ts'
+import { includedBy } from '../search/includes.ts'
+import { rangeOf, tokensOf } from '../search/matching.ts'
+import { parametersOf } from '../search/parameters.ts'
+import { placesOf } from '../search/places.ts'
+import { preload } from '../search/preload.ts'
+import type { Query } from '../search/query.ts'
+import { subsetter } from '../search/subset.ts'
+
+export interface Facts {
+  readonly codes: readonly string[]
+  readonly timeMs: number | null
+}
+
+/** Two unknown codes are not the same code. Without any other, the text stands for the concept. */
+export function factsOf(concept: unknown, date: unknown): Facts {
+  const codes = tokensOf(concept)
+    .filter(({ system = '' }) => !/\/(?:v3-NullFlavor|data-absent-reason)$/.test(system))
+    .map(({ system, code }) => `${system}|${code}`)
+  const range = rangeOf(date)
+  const timeMs = [range?.start, range?.end].find(Number.isFinite) ?? null
+  return { codes: codes.length > 0 ? codes : [JSON.stringify([asObject(concept)?.['text']])], timeMs }
+}
+
+/**
+ * Items that share a code, directly or through others, form a group, which is named after its
+ * smallest code. Each keeps its `max` newest, and those that tie with the last of them.
+ */
+export function newestByCode<T extends Facts>(items: readonly T[], max: number): [string, T[]][] {
+  const parents = new Map<string, string>()
+  function rootOf(code: string): string {
+    const path: string[] = []
+    for (; parents.has(code); code = parents.get(code)!) path.push(code)
+    for (const each of path) parents.set(each, code)
+    return code
+  }
+  for (const { codes } of items) {
+    const [root, ...others] = [...new Set(codes.map(rootOf))].sort()
+    for (const each of others) parents.set(each, root!)
+  }
+  const timeOf = ({ timeMs }: T): number => timeMs ?? Number.MIN_SAFE_INTEGER
+  return [...Map.groupBy(items, ({ codes }) => rootOf(codes[0]!))].map(([name, group]) => {
+    const last = group.sort((a, b) => timeOf(b) - timeOf(a)).slice(0, max).at(-1)!
+    return [name, group.filter((each) => timeOf(each) >= timeOf(last))]
+  })
+}
+
+export interface Selection {
+  /** Null leaves a match out. */
+  readonly facts: (json: FhirJson) => Facts | null
+  /** The search parameters that cover all that `facts` reads, if a descriptor can state them. */
+  readonly reads?: readonly string[]
+  /** Gets the matches of one patient. */
+  readonly groups: <T extends Facts>(items: T[]) => [string, T[]][]
+}
+
+export async function groupedSearchset(reading: Reading, request: PageRequest, query: Query, { facts, reads, groups }: Selection): Promise<FhirJson> {
+  requireScope(reading.caller, query.type, 's')
+  if (query.patients.length + query.patientIdentifiers.length === 0 && !reading.confined)
+    throw badRequest('this operation needs the parameter patient')
+  const known = await parametersOf(query.type)
+  const { charts = reading.confined ?? [] } = await placesOf(reading, query, known, false)
+  const test = await rowTest(reading, query, known)
+  const matches: (Facts & Omit<RowHit, 'key'> & { patient: string })[] = []
+  await forEachBounded(charts, CHARTS_AT_ONCE, async (chart) => {
+    const rows = (await chart.listing()).ofTypes([query.type])
+    const found = new WeakMap<Row, Facts | null>()
+    for (const row of rows) {
+      const outline = test(row)
+      if (outline === null) found.set(row, null)
+      else if (outline && reads?.every((name) => decides(outline, known.filters.get(name)!, known)))
+        found.set(row, facts(outline.json))
+    }
+    if (query.includes.length > 0 || rows.some((row) => !found.has(row)))
+      await preload(reading, chart, rows.filter((row) => found.get(row) !== null), query, known)
+    await judgeBodies(chart, rows, found, async (batch) => {
+      const kept = new Set(await keepMatches(reading, batch, query, known))
+      return (served) => (kept.has(served) ? facts(served.json) : null)
+    })
+    const patient = (await reading.chartsOf(chart.subject))[0]!.hex
+    for (const row of rows) if (found.get(row)) matches.push({ ...found.get(row)!, chart, row, patient })
+  })
+  const hits = [...Map.groupBy(matches, ({ patient }) => patient)].flatMap(([patient, own]) =>
+    groups(own).flatMap(([name, group]) =>
+      // The key travels in a cursor, and a name may be long.
+      group.map((each) => ({ ...each, key: [patient, hash('sha256', name), each.timeMs, each.row.id] })),
+    ),
+  )
+  const opened = await openPage(hits, [false, false, true], query.count, request.after)
+  const page = await keepMatches(reading, opened.page, query, known)
+  await reading.link(page)
+  const included = await includedBy(reading, page, query.includes, known)
+  const subsetOf = await subsetter(query.summary, query.elements)
+  const entries = [
+    ...page.map((each) => entryOf(reading, each, MATCH, subsetOf(each.json))),
+    ...included.map((each) => entryOf(reading, each, INCLUDE)),
+  ]
+  return request.bundle('searchset', entries, query.hasTotal ? hits.length : undefined, opened.next)
+}
