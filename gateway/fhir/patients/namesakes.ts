@@ -75,8 +75,8 @@ export async function namesakes(
   const allowance = context.service(SearchAllowance)
   allowance.admit(caller.grant.profile.id)
   const all = await context.institution.door.findByName(query)
-  if (all === undefined) throw badRequest('a search by name needs a custodian of this release')
-  const unchecked = all.filter((account) => toHex(account) > after)
+  if (all === undefined) reading.warn('incomplete', 'to search by name, upgrade the custodian')
+  const unchecked = (all ?? []).filter((account) => toHex(account) > after)
   const readable: Uint8Array[] = []
   return async (count) => {
     const found: Served[] = []

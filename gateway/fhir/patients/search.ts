@@ -19,7 +19,12 @@ interface Query {
   }[]
 }
 
-interface Found {
+export interface NamePaging {
+  readonly count: number | undefined
+  readonly after: readonly unknown[] | undefined
+}
+
+export interface NamePage {
   readonly page: Served[]
   readonly next: [string] | undefined
   readonly total: number | undefined
@@ -63,8 +68,8 @@ export async function findPatients(
   reading: Reading,
   query: Query,
   keep: (candidates: readonly Served[]) => Promise<readonly Served[]>,
-  paging?: { readonly count: number | undefined; readonly after: readonly unknown[] | undefined },
-): Promise<Found> {
+  paging?: NamePaging,
+): Promise<NamePage> {
   const open = await namesakes(reading, nameQueryOf(query), paging?.after?.at(-1)?.toString())
   const count = paging === undefined ? OPENED.max : (paging.count ?? OPENED.usual)
   const [opened, matches]: [Served[], Served[]] = [[], []]

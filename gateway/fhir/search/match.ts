@@ -69,12 +69,16 @@ export async function matchPatient(
   const count = parseCount(params.get('count') ?? '100', SEARCH_LIMITS.countMax)
   const limit = Math.min(Math.max(params.has('count') ? count : 0, OPENED.usual), OPENED.max)
 
-  const numbered = await patientsWith(reading, tokens, false)
-  const found = numbered.length > 0 ? numbered : await alike(reading, queries, limit)
+  const found = await patientsWith(reading, tokens, false)
+  // A number that the other details contradict may be mistyped.
+  if (found.every(({ json }) => gradeOf(scoreOf(patient, json)) === 'possible')) {
+    const named = await alike(reading, queries, limit)
+    found.push(...named.filter(({ id }) => found.every((each) => each.id !== id)))
+  }
   const scored = found.map((served) => ({ served, score: scoreOf(patient, served.json) }))
   // Without an identifier, a match is certain only if it has no rival.
   const close = scored.filter(({ score }) => score === SCORES.withContact)
-  if (close.length > 1 || found.length === limit)
+  if (close.length > 1 || found.length >= limit)
     for (const each of close) each.score = SCORES.nameAndBirthDate
   const onlyCertain = params.get('onlyCertainMatches') === 'true'
   const best = scored

@@ -6,6 +6,7 @@ import { requireScope } from '../../auth/caller.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { isFhirId } from '../ids.ts'
 import { locate } from '../locate.ts'
+import { findPatients, type NamePage, type NamePaging } from '../patients/search.ts'
 import { AUDIT_ROLE, auditEventsOf } from '../read/audit-events.ts'
 import type { Chart } from '../read/chart.ts'
 import { consentsNamed, consentsOf } from '../read/consents.ts'
@@ -15,7 +16,7 @@ import { allAccountsOf } from '../readable.ts'
 import { Unfiled } from '../unfiled.ts'
 import { provenancesNamed, provenancesOf } from '../us-core/provenance.ts'
 import { comparesLinks } from './conditions.ts'
-import { chartsAround, joinedBy, relative, typeIn, wantedBy } from './filter.ts'
+import { chartsAround, joinedBy, keepMatches, relative, typeIn, wantedBy } from './filter.ts'
 import { patientsWith } from './indexes.ts'
 import type { Token } from './matching.ts'
 import type { TypeParameters } from './parameters.ts'
@@ -62,6 +63,8 @@ async function accountsOf(
 
 /** Where the matches of a search are. */
 export interface Places {
+  /** The finished page of a search by name, which opens no other patients. */
+  readonly named?: NamePage
   readonly charts?: readonly Chart[]
   /** Candidates that are open already. */
   readonly served?: readonly Served[]
@@ -123,6 +126,7 @@ export async function placesOf(
   query: Query,
   known: TypeParameters,
   isLocal: boolean,
+  paging?: NamePaging,
 ): Promise<Places> {
   const { type, filters } = query
   const { context, caller, confined } = reading
@@ -146,7 +150,11 @@ export async function placesOf(
       .filter(({ parameter, modifier }) => parameter.name === 'identifier' && !modifier)
       .map(({ values }) => tokensIn('identifier', values))
       .find((list) => list.every(({ code }) => code !== undefined))
-    if (tokens === undefined) throw badRequest('a search for Patient needs _id or identifier')
+    if (tokens === undefined) {
+      const keep = (some: readonly Served[]) => keepMatches(reading, some, query, known)
+      const named = await findPatients(reading, query, keep, paging)
+      return paging ? { named } : { served: named.page }
+    }
     return { served: await patientsWith(reading, limited(tokens), isLocal) }
   }
   if (DIRECTORY_TYPES.includes(type)) return { charts: reading.directories }

@@ -12,6 +12,7 @@ import { entryOf, INCLUDE, MATCH, PageRequest } from './bundle.ts'
 import { decides, outlineOf, type Comparable } from './described.ts'
 import { keepMatches, rowTest } from './filter.ts'
 import { judgeBodies, openPage, type Hit, type Page } from './hits.ts'
+import { asIheServes } from './ihe-results.ts'
 import { includedBy } from './includes.ts'
 import { hitPages, openHits, recordsWith } from './indexes.ts'
 import { rangeOf, tokensOf, type Token } from './matching.ts'
@@ -205,19 +206,21 @@ export async function searchset(
   const offset = request.after ? 0 : query.offset
   const needsTotal = query.count === 0 || query.offset > 0 || request.params.get('_total') === 'accurate'
   const search = { reading, query, known, order, after: request.after, offset, needsTotal }
-  const places = await placesOf(reading, query, known, false)
   const needsEveryHit = query.sort.length > 0 || needsTotal
+  const paging = { count: request.params.has('_count') ? query.count : undefined, after: request.after }
+  const places = await placesOf(reading, query, known, false, needsEveryHit ? undefined : paging)
   // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
   const { page, next, total } =
-    places.codes && !needsEveryHit && (request.after?.length ?? 1) === 1
+    places.named ??
+    (places.codes && !needsEveryHit && (request.after?.length ?? 1) === 1
       ? await indexPage(search, places.codes)
-      : await sortedPage(search, places)
+      : await sortedPage(search, places))
   await reading.link(page)
   const included = await includedBy(reading, page, query.includes, known)
   const { summary, elements, hasTotal } = query
   const [ofMatch, ofIncluded] = [await subsetter(summary, elements), await subsetter(summary)]
   const entries = [
-    ...page.map((each) => entryOf(reading, each, MATCH, ofMatch(each.json))),
+    ...page.map((each) => entryOf(reading, each, MATCH, ofMatch(asIheServes(reading, query, each.json)))),
     ...included.map((each) => entryOf(reading, each, INCLUDE, ofIncluded(each.json))),
   ]
   return request.bundle('searchset', entries, hasTotal ? total : undefined, next)
