@@ -19,9 +19,10 @@ import { comparesLinks } from './conditions.ts'
 import { chartsAround, joinedBy, keepMatches, relative, typeIn, wantedBy } from './filter.ts'
 import { patientsWith } from './indexes.ts'
 import type { Token } from './matching.ts'
-import type { TypeParameters } from './parameters.ts'
+import { PATIENT_PARAMETERS, type TypeParameters } from './parameters.ts'
 import { preload } from './preload.ts'
 import { plainValues, SEARCH_LIMITS, type Query } from './query.ts'
+import { chartsToScan } from './unindexed.ts'
 import { tokensIn } from './values.ts'
 
 function limited<T>(places: readonly T[]): readonly T[] {
@@ -86,12 +87,13 @@ async function ofAccounts(reading: Reading, type: string, accounts: string[]): P
 
 async function ofIds(reading: Reading, query: Query, known: TypeParameters, ids: readonly string[]): Promise<Served[]> {
   const { type, joins, includes } = query
-  if (joins.length + includes.length > 0) {
+  // Other includes take one more decision, which is less than listing a large chart.
+  const needsListing = includes.some(({ isReverse, iterates, parameter }) => isReverse || iterates || PATIENT_PARAMETERS.includes(parameter.name))
+  if (joins.length > 0 || needsListing) {
     const places = await Promise.all(ids.map((id) => locate(reading, type, id)))
     // Only an id that shows its chart may lead to a listing before its record is known to be permitted.
     const shown = places.filter(({ id, subject }) => id.includes(toHex(subject).slice(0, 32)))
-    const isListed = type === 'Patient' || joins.length > 0 || includes.some((each) => each.isReverse || each.iterates || each.parameter.targets.includes('Patient'))
-    const byChart = groupBy(isListed ? shown : [], ({ subject }) => reading.chart(subject))
+    const byChart = groupBy(shown, ({ subject }) => reading.chart(subject))
     await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, own]) => {
       const listing = await chart.listing()
       const rows = type === 'Patient' ? listing.ofTypes([type]) : own.flatMap(({ id }) => listing.byId.get(id) ?? [])
@@ -163,6 +165,8 @@ export async function placesOf(
   if (codes !== undefined) return { codes: tokensIn('code', codes) }
   const cited = await citedBy(reading, query, INTO_A_CHART)
   if (cited !== undefined) return { charts: [...(await chartsAround(reading, cited))] }
+  const scanned = isLocal ? undefined : await chartsToScan(reading, query)
+  if (scanned !== undefined) return { charts: scanned }
   const others = ['code', ...INTO_A_CHART].filter((name) => known.filters.has(name))
   const ways = ['patient', 'subject', 'patient.identifier', ...others, '_id']
   throw badRequest(`a search for ${type} must name one of: ${ways.join(', ')}`)
