@@ -108,7 +108,7 @@ async function ofIds(reading: Reading, query: Query, known: TypeParameters, ids:
 }
 
 /** The references that lead into one chart, whichever patient's it is. */
-const INTO_A_CHART = ['encounter', 'target', 'beneficiary']
+export const INTO_A_CHART = ['encounter', 'target', 'beneficiary']
 
 /** The permitted resources that the search's matches must cite. Undefined if it names none. */
 async function citedBy(reading: Reading, { filters }: Query, names: readonly string[]): Promise<Served[] | undefined> {
