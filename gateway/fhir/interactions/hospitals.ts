@@ -1,12 +1,15 @@
 /** Finds a patient's charts at other hospitals, for one `$everything` or `$summary`. */
+import { listPatients } from '../../../client/actions/list-patients.ts'
 import { DIFFERS } from '../../../client/summary/patient.ts'
 import { NO_IDENTITY } from '../../../custodian/patient-identity.ts'
 import { isUnnamed } from '../../../custodian/patient-matching.ts'
 import { isPlaceholder, isSsn } from '../../../interop/fhir/patient-numbers.ts'
 import { identifierKey, personOf, type Person } from '../../../interop/fhir/person.ts'
-import type { Identifier } from '../../../interop/fhir/search.ts'
+import { identifiersOf, type Identifier } from '../../../interop/fhir/search.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { purposeCovers } from '../../../primitives/calls/purposes.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { identifierTerms } from '../../../privacy/search/terms.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
 import { isFhirId } from '../ids.ts'
@@ -15,7 +18,7 @@ import { locate } from '../locate.ts'
 import type { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { patientsWith } from '../search/indexes.ts'
-import { parseToken, type Token } from '../search/matching.ts'
+import { matchesToken, parseToken, type Token } from '../search/matching.ts'
 
 /** Each costs one of the caller's daily lookups. */
 const IDENTIFIERS_MAX = 8
@@ -52,9 +55,34 @@ function numbersOf(patient: FhirJson): Identifier[] {
   return [...all.values()].filter((each) => each.system !== '' && !isPlaceholder(each))
 }
 
+/** Hospitals spell one number differently, so this compares as the index does. */
+function showsNumber(wanted: Token, own: unknown): boolean {
+  const [term] = identifierTerms(wanted.system ?? '', wanted.code!)
+  const terms = identifiersOf(own).flatMap(({ system, value }) => identifierTerms(system, value))
+  return matchesToken(wanted, own) || terms.some(({ value }) => value === term?.value)
+}
+
+const survivorOf = async (reading: Reading, account: Uint8Array): Promise<Served | undefined> =>
+  reading.patient((await reading.chartsOf(account))[0]!.subject)
+
+/** Her Patients, by the sealed notes that came with her consents to the caller. */
+async function notedWith(reading: Reading, { subject }: Served): Promise<Served[]> {
+  const [{ client }, { signal }] = [reading.caller, reading.context]
+  const lists = (await reading.chartsOf(subject)).map(({ hex }) =>
+    listPatients(client, { match: hex, signal }).catch((error: unknown) => {
+      if (signal.aborted || !(error instanceof SteleError)) throw error
+      reading.warn('incomplete', `patients' notes of their accounts are missing (${error.code})`)
+      return { patients: [] }
+    }),
+  )
+  const noted = (await Promise.all(lists)).flatMap(({ patients }) => patients[0]?.accounts ?? [])
+  const found = await Promise.all(noted.map((each) => survivorOf(reading, each.subject)))
+  return found.filter((each) => each !== undefined)
+}
+
 /** A hospital without a consent for the caller leaves no trace in the result or the warnings. */
-async function lookUp(reading: Reading, { json }: Served, done?: Token): Promise<Served[]> {
-  const tokens = numbersOf(json).map(({ system, value }) => ({ system, code: value }))
+async function lookUp(reading: Reading, first: Served, done?: Token): Promise<Served[]> {
+  const tokens = numbersOf(first.json).map(({ system, value }) => ({ system, code: value }))
   if (!purposeCovers('TREAT', reading.caller.purpose))
     reading.warn('suppressed', 'other hospitals are searched only for a treatment purpose')
   else if (tokens.length === 0)
@@ -64,7 +92,8 @@ async function lookUp(reading: Reading, { json }: Served, done?: Token): Promise
   const due = tokens
     .slice(0, IDENTIFIERS_MAX)
     .filter(({ system, code }) => system !== done?.system || code !== done.code)
-  return patientsWith(reading, due, false)
+  const found = [notedWith(reading, first), patientsWith(reading, due, false, showsNumber)]
+  return (await Promise.all(found)).flat()
 }
 
 /** Returns the ids of those that it has joined to the first. */
@@ -107,14 +136,12 @@ export async function joinHospitals(
   if (params.has('hospitals')) requireScope(reading.caller, 'Patient', 's')
 
   reading.reportOutages()
-  const survivorOf = async (account: Uint8Array): Promise<Served | undefined> =>
-    reading.patient((await reading.chartsOf(account))[0]!.subject)
-  const first = await survivorOf(subject)
+  const first = await survivorOf(reading, subject)
   if (first === undefined)
     return reading.warn('suppressed', 'no other chart was joined, because that needs the Patient')
   const candidates = isFirstPage && params.has('hospitals') ? await lookUp(reading, first) : []
   for (const id of ids) {
-    const patient = await survivorOf((await locate(reading, 'Patient', id)).subject)
+    const patient = await survivorOf(reading, (await locate(reading, 'Patient', id)).subject)
     if (patient !== undefined) candidates.push(patient)
     else reading.warn('not-found', `Patient/${id} could not be read, so its records are left out`)
   }
@@ -128,7 +155,7 @@ export async function joinIdentified(reading: Reading, texts: string[]): Promise
   const token = texts.length === 1 ? parseToken(texts[0]!) : undefined
   if (token?.code === undefined) throw badRequest('give one identifier, as system|value')
   reading.reportOutages()
-  const found = await patientsWith(reading, [token], false)
+  const found = await patientsWith(reading, [token], false, showsNumber)
   const [first] = found
   if (first === undefined) {
     reading.requireComplete()
