@@ -481,7 +481,9 @@ const READ: Row = ['client', '(it gets only what consent and policy permit)']
 
 /** The FHIR listener, and HL7 v2. */
 const fhir: Rows = {
-  'POST /auth/token': ['client', '(with an assertion that its key signed)'],
+  'POST /auth/token': ['client', '(with its signed assertion, or a code or refresh token)'],
+  'POST /auth/introspect': ['client', '(an application learns only of its own tokens)'],
+  'POST /auth/revoke': ['client', '(only its own tokens)'],
   'GET /fhir/:type': READ,
   'GET /fhir/:type/_search': READ,
   'POST /fhir/:type/_search': READ,

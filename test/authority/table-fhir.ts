@@ -290,8 +290,8 @@ async function* others(scene) {
   const { id, name } = scene.fhir.development
   const aud = new URL('/auth/token', scene.net.gateway(1).fhir).href
   const { privateKey: otherKey } = await generateKeyPair('ES384')
-  yield {
-    name: 'POST /auth/token',
+  yield* ['token', 'introspect', 'revoke'].map((endpoint) => ({
+    name: `POST /auth/${endpoint}`,
     writes: true,
     async send(caller) {
       const claims = { iss: id, sub: id, aud, jti: randomUUID() }
@@ -300,11 +300,12 @@ async function* others(scene) {
         client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
         client_assertion: await scene.fhir.jwt(claims, caller.name === name ? undefined : otherKey),
         scope: 'system/*.rs',
+        token: 'unknown',
       }).toString()
       const headers = { 'content-type': 'application/x-www-form-urlencoded' }
-      return route('POST /auth/token', undefined, { body, headers }).send(caller)
+      return route(`POST /auth/${endpoint}`, undefined, { body, headers }).send(caller)
     },
-  }
+  }))
 }
 
 export const FHIR_CASES = [records, jobs, others]
