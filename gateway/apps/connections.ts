@@ -59,16 +59,16 @@ export class Connections {
     const shared = { ...found.reader.profile, ...(isOfPatient(found) && { name: client.name }) }
     const { keys } = callerKeys((label) => this.#context.secret(label), shared.id)
     const signer = this.#context.clientOf({ id: fromHex(found.reader.account), ...keys })
-    const charts = found.charts.map(({ account }) => ({ subject: fromHex(account), client: signer }))
+    const charts = found.charts.map(({ account }) => ({
+      subject: fromHex(account),
+      client: signer,
+    }))
     // A link to a page belongs to a profile, so no two connections have the same.
     const profile = { ...shared, id: `connection ${id}`, accountOf: shared.id }
     const grant = { profile, scope, charts, connection: id, application: client.name }
     if (!isOfPatient(found)) return { ...grant, purpose: 'TREAT' }
     const namesUser = scope.split(' ').some((each) => each === 'fhirUser' || each === 'profile')
-    return { ...grant,
-      scope: namesUser ? `${scope} patient/Patient.r` : scope,
-      purpose: 'PATRQT',
-    }
+    return { ...grant, scope: namesUser ? `${scope} patient/Patient.r` : scope, purpose: 'PATRQT' }
   }
 
   async contextOf(

@@ -32,10 +32,7 @@ export async function enter(portal: Portal, vault: Vault): Promise<void> {
   const { wallet, isCodeNew, rotating = {} } = vault.keyring
   const mayLeave = (): boolean => !/^#\/(?:join$|connect\?)/.test(location.hash)
   // The account's screen says where a lost device is not shut out yet.
-  if (
-    wallet.relations.some(({ account, seed }) => account && seed in rotating) &&
-    mayLeave()
-  )
+  if (wallet.relations.some(({ account, seed }) => account && seed in rotating) && mayLeave())
     navigate('/account')
   // Without an account there is nothing to show until an interrupted joining is finished.
   if (wallet.relations.every(({ account }) => account === undefined)) await refresh(portal, vault)

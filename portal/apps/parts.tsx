@@ -45,7 +45,9 @@ export function Reads(props: {
           label={label}
           checked={kept.some((each) => wordsFor(each) === label)}
           onChange={(isOn) =>
-            onChange(asked.filter((each) => (wordsFor(each) === label ? isOn : kept.includes(each))))
+            onChange(
+              asked.filter((each) => (wordsFor(each) === label ? isOn : kept.includes(each))),
+            )
           }
         />
       ))}

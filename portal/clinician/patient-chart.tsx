@@ -80,7 +80,7 @@ export function PatientChart(props: {
         <>
           <AddNote resources={shown.resources} />
           {props.hasApps && !chart.isLoading && <LaunchApp resources={shown.resources} />}
-{actions}
+          {actions}
         </>
       }
       recordActions={(item) => <WithdrawOwn key={item.key} item={item} />}

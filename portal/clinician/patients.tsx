@@ -56,8 +56,10 @@ export default function Patients(): JSX.Element {
 /** Without it, choosing a patient opens the chart. */
 type Choosing = { readonly onChoose?: ((patient: ListedPatient) => void) | undefined }
 
-export function PatientList(props: Choosing & { readonly patients: readonly ListedPatient[] }): JSX.Element {
-const { patients, onChoose } = props
+export function PatientList(
+  props: Choosing & { readonly patients: readonly ListedPatient[] },
+): JSX.Element {
+  const { patients, onChoose } = props
   const [query, setQuery] = useState('')
   const [shown, setShown] = useState(PAGE)
   const words = foldedWords(query)
@@ -98,7 +100,11 @@ function PatientRow({ onChoose, ...patient }: ListedPatient & Choosing): JSX.Ele
       avatar={name}
       title={<bdi>{name || text.noName}</bdi>}
       detail={joined(detail, ' · ')}
-      onClick={() => onChoose ? onChoose(patient) : choosePatient('/patients', { accounts, note: { name, birthDate } })}
+      onClick={() =>
+        onChoose
+          ? onChoose(patient)
+          : choosePatient('/patients', { accounts, note: { name, birthDate } })
+      }
     />
   )
 }

@@ -35,7 +35,7 @@ export function namedGroup(group: SharingGroup, { people }: Sharing, network: Ne
   if (grantee !== undefined) {
     const person = people.get(toHex(grantee.account))
     if (person && isApplication(group))
- return { ...namedPerson(person), detail: text.appAt(person.institution) }
+      return { ...namedPerson(person), detail: text.appAt(person.institution) }
     return person ? namedPerson(person) : { name: text.unnamed, detail: '' }
   }
   const { actors, purposes } = terms[0]!.rules[0]!

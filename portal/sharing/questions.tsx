@@ -52,25 +52,28 @@ export function Kinds({ choices: { types }, onChange }: Props): JSX.Element {
           ))}
         </Group>
       )}
-</>)}
+    </>
+  )
+}
 
 export function Topics({ choices: { topics, withUnsorted }, onChange }: Props): JSX.Element {
-return (<Group label={text.topics} hint={text.topicsHint}>
-        {SHARING_TOPICS.map((topic) => (
-          <Check
-            key={topic}
-            label={capital(sharing.topics[topic])}
-            checked={topics.includes(topic)}
-            onChange={(isOn) => onChange({ topics: toggled(SHARING_TOPICS, topics, topic, isOn) })}
-          />
-        ))}
+  return (
+    <Group label={text.topics} hint={text.topicsHint}>
+      {SHARING_TOPICS.map((topic) => (
         <Check
-          label={text.unsorted}
-          hint={text.unsortedHint}
-          checked={withUnsorted}
-          onChange={(isOn) => onChange({ withUnsorted: isOn })}
+          key={topic}
+          label={capital(sharing.topics[topic])}
+          checked={topics.includes(topic)}
+          onChange={(isOn) => onChange({ topics: toggled(SHARING_TOPICS, topics, topic, isOn) })}
         />
-</Group>
+      ))}
+      <Check
+        label={text.unsorted}
+        hint={text.unsortedHint}
+        checked={withUnsorted}
+        onChange={(isOn) => onChange({ withUnsorted: isOn })}
+      />
+    </Group>
   )
 }
 

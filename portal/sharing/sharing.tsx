@@ -139,14 +139,16 @@ function Terms(
         </Note>
       )}
       {learning.state !== 'idle' && <ChangeStatus change={learning} pending={common.loading} />}
-      {!isUnnamed && !isApplication(props.group) && (terms.missingAt.length > 0 || extending.needsRetry) && (
-        <Note tone="warning">
-          {terms.missingAt.length > 0 && <p>{text.missing(places(terms.missingAt))}</p>}
-          <Button busy={extending.change.isPending} onClick={extend}>
-            {extending.needsRetry ? common.retry : text.extend}
-          </Button>
-        </Note>
-      )}
+      {!isUnnamed &&
+        !isApplication(props.group) &&
+        (terms.missingAt.length > 0 || extending.needsRetry) && (
+          <Note tone="warning">
+            {terms.missingAt.length > 0 && <p>{text.missing(places(terms.missingAt))}</p>}
+            <Button busy={extending.change.isPending} onClick={extend}>
+              {extending.needsRetry ? common.retry : text.extend}
+            </Button>
+          </Note>
+        )}
       <EverywhereStatus of={extending}>{text.extended}</EverywhereStatus>
     </div>
   )

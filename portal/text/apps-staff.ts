@@ -6,7 +6,8 @@ export const text = {
   choose: 'Choose the patient',
   chooseLead: 'For a patient who is not listed, open the app from their chart.',
   chooseFirst: 'Choose a patient first.',
-  onlyAt: (place: string): string => `Only the records at ${place}. For all hospitals, open the app from the chart.`,
+  onlyAt: (place: string): string =>
+    `Only the records at ${place}. For all hospitals, open the app from the chart.`,
   another: 'Choose another patient',
   launched: 'It opens with the patient whose chart you came from.',
   onePatient: 'It can read only this patient’s records.',

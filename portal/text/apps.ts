@@ -9,7 +9,8 @@ export const text = {
   ended: 'This request has ended, or is for someone else. Start again in the app.',
   asks: 'It asks to read',
   asksHint: 'Untick what it should not get. It cannot change any record.',
-  asksAll: 'It asks to read all kinds of record. You can give it less. It cannot change any record.',
+  asksAll:
+    'It asks to read all kinds of record. You can give it less. It cannot change any record.',
   everything: 'All kinds of record',
   only: (kind: string, codes: string): string => `${kind}: only ${codes}`,
   /** US Core's categories. */
@@ -24,7 +25,8 @@ export const text = {
     'health-concern': 'health concerns',
     'clinical-note': 'clinical notes',
   } as Readonly<Record<string, string>>,
-  identity: 'Whatever you choose, it may learn your personal details, such as your name and address.',
+  identity:
+    'Whatever you choose, it may learn your personal details, such as your name and address.',
   hospitals: 'From which hospitals?',
   several: (place: string): string =>
     `${place} and the app learn that the records you choose are all yours. Other hospitals may work that out too.`,

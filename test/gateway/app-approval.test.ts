@@ -47,7 +47,10 @@ t.test("it opens what a doctor's consent would, and refuses all else", async (t)
   })
   const property = fc.property(anyChoices, anyRecord, (choices, record) => {
     const { type, topics, confidentiality, kinds } = record
-    const own = [typeTag(type), ...topics.map((each) => tags.tagOf(topicMeaning(TOPIC_CODES[each])))]
+    const own = [
+      typeTag(type),
+      ...topics.map((each) => tags.tagOf(topicMeaning(TOPIC_CODES[each]))),
+    ]
     const flags = [encodeFlags({ class: 'clinical', confidentiality })]
     const labels = { kinds, tags: own, keys: [], flags, indexes: [[...own.keys()]] }
     const [ofDoctor, ofApplication] = ['TREAT', 'PATRQT'].map((purpose) => {
@@ -78,7 +81,13 @@ t.test("a patient's approval holds on protocol 2, chart by chart", async (t) => 
   const charts = held.map(({ who, consent }) => ({ ...actorOf(who), consent: toHex(consent) }))
   const reader = { account: toHex(account), profile: { kind: 'service' } }
   const upheld = (changes) =>
-    upheldCharts(sourcesOf(world), { owner: charts[0], reader, charts, untilMs: Infinity, ...changes })
+    upheldCharts(sourcesOf(world), {
+      owner: charts[0],
+      reader,
+      charts,
+      untilMs: Infinity,
+      ...changes,
+    })
   const revoke = ({ who, consent }) => world.call(who, 'consent', 'revoke', { seq: 2n, consent })
   t.same(upheld(), charts)
   t.equal(upheld({ untilMs: 1 }), undefined)

@@ -15,7 +15,12 @@ import { isAboutDates, TOPIC_CODES } from '../../directives/data-choices.ts'
 import { meansTheSame } from '../../directives/stored.ts'
 import { guessDataPeriod } from '../../fhir-consent/data-period.ts'
 import type { Period } from '../../fhir-consent/periods.ts'
-import { compileSharing, isApplicationConsent, SHARING_PURPOSES, SHARING_TOPICS } from './choices.ts'
+import {
+  compileSharing,
+  isApplicationConsent,
+  SHARING_PURPOSES,
+  SHARING_TOPICS,
+} from './choices.ts'
 import type { Grantee, SharingChoices } from './choices.ts'
 
 /** A later end, in the year 10000 or beyond, counts as none. */
@@ -97,7 +102,9 @@ export function choicesOf(
     (rule?.conditions ?? [])
       .flatMap(({ meanings }) => meanings)
       .flatMap((meaning) => (meaning.kind === kind ? [meaning.value] : []))
-  const purpose: SharingChoices['purpose'] | undefined = isApplication ? 'PATRQT' : SHARING_PURPOSES.find((each) => each === root.purposes[0])
+  const purpose: SharingChoices['purpose'] | undefined = isApplication
+    ? 'PATRQT'
+    : SHARING_PURPOSES.find((each) => each === root.purposes[0])
   if (purpose === undefined || root.untilMs === undefined || root.untilMs % DAY_MS !== 0) return
   const withUnsorted = !chosen?.conditions.some(({ levels }) => levels[0] && !levels.includes('V'))
   const [types, named] = [valuesOf('type', chosen), valuesOf('topic', first)]

@@ -74,7 +74,8 @@ export async function openStaffSearch(client: Client, signal: AbortSignal): Prom
       )!
       const role = (await provenStanding(client, account, { signal }))?.role
       // An application's account gets its consent when the patient connects it.
-      if (main.kind !== 'service' || role !== 'clerk') found.push({ account, name, member, institution, role })
+      if (main.kind !== 'service' || role !== 'clerk')
+        found.push({ account, name, member, institution, role })
     }
     proven.set(`${member} ${toHex(id)}`, found)
     return found

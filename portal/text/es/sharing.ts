@@ -86,7 +86,12 @@ export const text: typeof en.text = {
     GDIS: 'genes y enfermedades hereditarias',
     SCA: 'anemia falciforme',
   },
-  purposes: { TREAT: 'su atención médica', HRESCH: 'investigación', PUBHLTH: 'salud pública', PATRQT: 'su propio uso' },
+  purposes: {
+    TREAT: 'su atención médica',
+    HRESCH: 'investigación',
+    PUBHLTH: 'salud pública',
+    PATRQT: 'su propio uso',
+  },
 
   staffOf: (place) => `el personal de ${place}`,
   canReadAll: (who) => sentence(`${who} puede leer todos los tipos de registro`),

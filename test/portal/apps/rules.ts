@@ -34,7 +34,12 @@ export async function approvalRules(t, net) {
   async function begin(more = {}) {
     const verifier = randomBytes(32).toString('base64url')
     const query = new URLSearchParams({
-      ...{ client_id: app.id, response_type: 'code', redirect_uri: BACK, state: verifier.slice(20) },
+      ...{
+        client_id: app.id,
+        response_type: 'code',
+        redirect_uri: BACK,
+        state: verifier.slice(20),
+      },
       ...{ scope, aud: gateway.fhir, code_challenge_method: 'S256', ...more },
       code_challenge: createHash('sha256').update(verifier).digest('base64url'),
     })

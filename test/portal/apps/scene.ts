@@ -48,7 +48,7 @@ export async function startApp(t, net) {
     scopes: SCOPES,
     origins: [origin],
     redirectUris: [`${origin}/back`],
-    launchUrl: start({ ask: 'launch openid fhirUser patient/*.read' }),
+    launchUrl: start({ ask: 'launch openid fhirUser patient/Observation.read' }),
   })
   return (ask) => start({ ask, iss: net.gateway(HOME).fhir })
 }
