@@ -47,6 +47,12 @@ export const RELATIVE_ROLES: ReadonlySet<string> = new Set(
   policyHolder recorder requester source subscriber verification`.split(/\s+/),
 )
 
+/** Tags the DocumentReferences that came in an IHE MHD submission. */
+export const SUBMITTED = { system: 'urn:ihe:event-type-code', code: 'ITI-65' }
+
+export const isSubmitted = (document: JsonObject): boolean =>
+  valuesAt(document, 'meta.tag.code').includes(SUBMITTED.code)
+
 /** `FhirResource.subject`. It depends on the resource's own bundle alone: record names hold it. */
 export function findSubject(item: Item, { resolve, onlyPatient }: Scope): string | undefined {
   const { resourceType, reference, resource } = item
@@ -78,6 +84,11 @@ export function findMentions(item: Item, scope: Scope): number[] {
     typeof value === 'string' ? { reference: value } : asObject(value),
   )
   const found = subjects.flatMap((target) => mentionOf(target, true, item, scope) ?? [])
+  // In MHD, a contained `sourcePatientInfo` is the subject as the document's source knew her.
+  if (found.length > 0 && resourceType === 'DocumentReference' && isSubmitted(resource)) {
+    const info = asObject(valuesAt(resource, 'context.sourcePatientInfo')[0])
+    if (asText(info?.['reference'])?.startsWith('#')) subjects.push(info)
+  }
   const others = links.filter(({ target, isUrl }) => !isUrl && !subjects.includes(target))
   const add = (target: JsonObject | undefined, isSubject: boolean): void => {
     const number = mentionOf(target, isSubject, item, scope)

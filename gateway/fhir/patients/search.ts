@@ -76,7 +76,8 @@ export async function findPatients(
   // One patient beyond either limit shows that there is a next page.
   while (matches.length <= count && opened.length <= OPENED.max) {
     const some = await open(1 + Math.min(count - matches.length, OPENED.max - opened.length))
-    if (some.length === 0) return { page: matches, next: undefined, total: paging?.after ? undefined : matches.length }
+    if (some.length === 0)
+      return { page: matches, next: undefined, total: paging?.after ? undefined : matches.length }
     opened.push(...some)
     matches.push(...(await keep(some)))
   }

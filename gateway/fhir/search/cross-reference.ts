@@ -60,7 +60,8 @@ export async function crossReference(reading: Reading, params: URLSearchParams):
   if (!(await isDomain(reading, system, found)))
     throw unknownDomain(400, 'sourceIdentifier Assigning Authority not found')
   for (const target of targets)
-    if (!(await isDomain(reading, target, found))) throw unknownDomain(403, 'targetSystem not found')
+    if (!(await isDomain(reading, target, found)))
+      throw unknownDomain(403, 'targetSystem not found')
   if (found.length === 0) throw notFound('sourceIdentifier Patient Identifier not found')
 
   await reading.link(found)

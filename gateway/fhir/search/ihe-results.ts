@@ -1,16 +1,11 @@
 /** What PDQm and MHD want of a resource in a search's result. */
-import { asList, asObject, asText, valuesAt } from '../../../interop/fhir/json.ts'
+import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
+import { isSubmitted } from '../../../interop/fhir/subjects.ts'
 import { baseUrlOf } from '../http.ts'
 import type { FhirJson } from '../json.ts'
 import type { Reading } from '../read/reading.ts'
 import { parseToken } from './matching.ts'
 import type { Query } from './query.ts'
-
-/** Marks the DocumentReferences of a submission. Other clients rely on relative URLs. */
-export const SUBMITTED = { system: 'urn:ihe:event-type-code', code: 'ITI-65' }
-
-export const isSubmitted = (document: FhirJson): boolean =>
-  valuesAt(document, 'meta.tag.code').includes(SUBMITTED.code)
 
 /** ITI-78: `identifier=system|` also chooses the identifiers that are returned. */
 function inDomains(patient: FhirJson, { filters }: Query): FhirJson {
@@ -29,7 +24,7 @@ function inDomains(patient: FhirJson, { filters }: Query): FhirJson {
 export function asIheServes({ context }: Reading, query: Query, json: FhirJson): FhirJson {
   if (query.type === 'Patient') return inDomains(json, query)
   if (query.type !== 'DocumentReference' || !isSubmitted(json)) return json
-  // ITI-67: a consumer fetches the URL as it is.
+  // ITI-67: a consumer fetches the URL as it is. Other clients rely on relative URLs.
   const content = asList(json['content']).map((each) => {
     const attachment = asObject(asObject(each)?.['attachment'])
     const url = asText(attachment?.['url']) ?? ''

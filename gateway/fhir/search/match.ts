@@ -22,7 +22,9 @@ const NAMES_MAX = 4
 function queriesFor({ names, birthDates }: Person): NameQuery[] {
   const born = birthDates.flatMap((date) => spanOf(date) ?? [])
   const full = names
-    .map(({ text, given, family }) => termOf(family ? `${wordsOf(given)[0] ?? ''} ${family}` : text))
+    .map(({ text, given, family }) =>
+      termOf(family ? `${wordsOf(given)[0] ?? ''} ${family}` : text),
+    )
     .filter(({ words }) => words.length > 0)
     .slice(0, NAMES_MAX)
   if (full.length === 0) return born.map((span) => ({ names: [], born: [[span]] }))
@@ -65,7 +67,9 @@ export async function matchPatient(
     code: value,
   }))
   if (tokens.length + queries.length === 0 || tokens.length > IDENTIFIERS_MAX)
-    throw badRequest(`the Patient needs a name, a birth date, or 1 to ${IDENTIFIERS_MAX} identifiers`)
+    throw badRequest(
+      `the Patient needs a name, a birth date, or 1 to ${IDENTIFIERS_MAX} identifiers`,
+    )
   const count = parseCount(params.get('count') ?? '100', SEARCH_LIMITS.countMax)
   const limit = Math.min(Math.max(params.has('count') ? count : 0, OPENED.usual), OPENED.max)
 

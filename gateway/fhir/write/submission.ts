@@ -1,13 +1,18 @@
 /** Checks MHD's Provide Document Bundle (ITI-65), and turns it into an ordinary transaction. */
 import { createHash } from 'node:crypto'
+import { toIdentity } from '../../../custodian/patient-identity.ts'
 import { asObject, asText, valuesAt } from '../../../interop/fhir/json.ts'
+import { personOf } from '../../../interop/fhir/person.ts'
+import { isSubmitted, SUBMITTED } from '../../../interop/fhir/subjects.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { baseUrlOf } from '../http.ts'
 import { findResources, readResource } from '../interactions/interactions.ts'
 import type { FhirJson } from '../json.ts'
-import { isSubmitted, SUBMITTED } from '../search/ihe-results.ts'
+import { Lookups } from './lookups.ts'
+import { asRefusal } from './refusals.ts'
 
 /** Each costs access decisions. */
 const REPLACED_MAX = 100
@@ -34,7 +39,12 @@ function checkContent(documents: readonly FhirJson[], entries: readonly FhirJson
     const [url, id] = [textAt(entry, 'fullUrl'), textAt(entry, 'resource.id')]
     if (textAt(entry, 'resource.resourceType') === 'Binary') {
       const content = measure(entry['resource'])
-      for (const name of [url, url.replace(/^.*\/Binary/, 'Binary'), `Binary/${id}`, `urn:uuid:${id}`])
+      for (const name of [
+        url,
+        url.replace(/^.*\/Binary/, 'Binary'),
+        `Binary/${id}`,
+        `urn:uuid:${id}`,
+      ])
         contents.set(name, content)
     } else contents.set(url, null)
   }
@@ -52,6 +62,23 @@ function checkContent(documents: readonly FhirJson[], entries: readonly FhirJson
     if (hash !== '' && !spellings.includes(content.digest.toString('hex')))
       throw refused('XDSRepositoryMetadataError', "attachment.hash is not the document's SHA-1")
   }
+}
+
+/** The source has its own numbers for the patient, so only her name and birth date are compared. */
+async function checkSourcePatient(
+  lookups: Lookups,
+  subject: string,
+  document: FhirJson,
+): Promise<void> {
+  const info = textAt(document, 'context.sourcePatientInfo.reference')
+  const patient = objectsAt(document, 'contained').find(({ id }) => id === info.slice(1))
+  const account = patient && (await lookups.patient(subject.replace('Patient/', '')))
+  if (!patient || !account) return
+  const { names, birthDates } = personOf(patient)
+  const identity = toIdentity({ names: names.map(({ text }) => text), birthDates })
+  await lookups.checkIdentity(fromHex(account), identity).catch((error: unknown) => {
+    throw asRefusal(error) ?? error
+  })
 }
 
 /** The entry that supersedes the document `id`. A repeated submission finds it superseded already. */
@@ -105,6 +132,11 @@ export async function prepareSubmission(
   if (new Set(patients.filter(Boolean)).size > 1)
     throw refused('XDSPatientIdDoesNotMatch', 'the set and its documents must have one subject')
   checkContent(documents, entries)
+  const lookups = new Lookups(context, caller)
+  for (const each of current) {
+    if (!lookups.mayUpdate('DocumentReference')) requireScope(caller, 'DocumentReference', 'c')
+    await checkSourcePatient(lookups, patients.find(Boolean) ?? '', each)
+  }
   for (const each of documents.filter((document) => !isSubmitted(document)))
     each['meta'] = { ...asObject(each['meta']), tag: [...valuesAt(each, 'meta.tag'), SUBMITTED] }
 
@@ -124,7 +156,8 @@ export async function prepareSubmission(
     const patch = ['valueString', 'valueCode'].flatMap((part) =>
       valuesAt(own, `resource.parameter.part.${part}`),
     )
-    const isPatch = patch.map(String).sort().join() === 'DocumentReference.status,replace,superseded'
+    const isPatch =
+      patch.map(String).sort().join() === 'DocumentReference.status,replace,superseded'
     if (id === undefined || (own !== undefined && !isPatch)) continue
     const at = own === undefined ? stored.length : stored.indexOf(own)
     stored[at] = await superseding(context, caller, id, successor)

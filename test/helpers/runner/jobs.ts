@@ -31,6 +31,7 @@ const GROUPS = [
     'updates',
     'updates-fhir',
     'patient-index',
+    'ihe',
     'people',
     'callers',
     'fhir-write',
