@@ -19,7 +19,7 @@ const REPLACED_MAX = 100
 
 const textAt = (value: unknown, path: string): string => asText(valuesAt(value, path)[0]) ?? ''
 const objectsAt = (value: unknown, path: string): FhirJson[] =>
-  valuesAt(value, path).flatMap((each) => asObject(each) ?? [])
+  valuesAt(value, path).filter((each): each is FhirJson => asObject(each) !== undefined)
 
 /** `code` is one of IHE's for document sharing. */
 const refused = (code: string, message: string): Refusal =>
