@@ -30,16 +30,25 @@ const STEP =
   /\.(?:where\((\w+) ?= ?'([^']+)'\)|where\(resolve\(\) is (\w+)\)|(\w+)(?:\.ofType\((\w+)\))?)\)?/g
 const DECEASED = '.deceased.exists() and Patient.deceased != false'
 
-const MHD = 'https://profiles.ihe.net/ITI/MHD'
-const extension = (url: string): string => `extension.where(url='${url}').value`
+const [HL7, MHD] = ['http://hl7.org/fhir', 'https://profiles.ihe.net/ITI/MHD']
+const extension = (guide: string, name: string): string =>
+  `extension.where(url='${guide}/StructureDefinition/${name}').value`
 
 /** What IHE's MHD and PDQm add, and the package lacks. */
-const IHE: readonly Pick<Definition, 'code' | 'type' | 'url' | 'base' | 'expression' | 'target'>[] = [
-  { base: ['DocumentReference'], code: 'creation', type: 'date', url: `${MHD}/SearchParameter/DocumentReference-Creation`, expression: 'content.attachment.creation' },
-  { base: ['List'], code: 'sourceId', type: 'token', url: `${MHD}/SearchParameter/List-SourceId`, expression: `${extension(`${MHD}/StructureDefinition/ihe-sourceId`)}.ofType(Identifier)` },
-  { base: ['List'], code: 'designationType', type: 'token', url: `${MHD}/SearchParameter/List-DesignationType`, expression: extension(`${MHD}/StructureDefinition/ihe-designationType`) },
-  { base: ['Patient'], code: 'mothersMaidenName', type: 'string', url: 'http://hl7.org/fhir/SearchParameter/patient-extensions-Patient-mothersMaidenName', expression: extension('http://hl7.org/fhir/StructureDefinition/patient-mothersMaidenName') },
-]
+const IHE = (
+  [
+    ['DocumentReference', 'creation', 'date', 'content.attachment.creation'],
+    ['List', 'sourceId', 'token', `${extension(MHD, 'ihe-sourceId')}Identifier`],
+    ['List', 'designationType', 'token', extension(MHD, 'ihe-designationType')],
+    ['Patient', 'mothersMaidenName', 'string', extension(HL7, 'patient-mothersMaidenName')],
+  ] as const
+).map(([owner, code, type, expression]) => {
+  const url =
+    owner === 'Patient'
+      ? `${HL7}/SearchParameter/patient-extensions-Patient-${code}`
+      : `${MHD}/SearchParameter/${owner}-${code.charAt(0).toUpperCase()}${code.slice(1)}`
+  return { base: [owner], code, type, expression, url, target: [] }
+})
 
 /** By resource type, then by name. A parameter that needs more of FHIRPath is left out. */
 export function readSearchParameters(): Map<string, Map<string, SearchParameter>> {
@@ -90,6 +99,9 @@ export function valuesOf({ paths, type }: SearchParameter, resource: unknown): u
     return asList(object[step] ?? CHOICES[type].flatMap((choice) => object[step + choice] ?? []))
   }
   return paths.flatMap((path) =>
-    path.reduce<unknown[]>((values, step) => values.flatMap((each) => take(each, step)), [resource]),
+    path.reduce<unknown[]>(
+      (values, step) => values.flatMap((each) => take(each, step)),
+      [resource],
+    ),
   )
 }

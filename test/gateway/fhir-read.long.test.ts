@@ -175,7 +175,14 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     const answer = await get(1, 'metadata', { authorization: '' })
     t.same(errorsOf(answer), [])
     const listed = answer.json.rest[0].resource.find(({ type }) => type === 'Observation')
-    const values = { token: 'x', date: '2020', reference: ida.id, string: 'x', quantity: 1, uri: 'x' }
+    const values = {
+      token: 'x',
+      date: '2020',
+      reference: ida.id,
+      string: 'x',
+      quantity: 1,
+      uri: 'x',
+    }
     const all = listed.searchParam.map(({ name, type }) => `${name}=${values[type]}`)
     all.push(...listed.searchInclude.map((each) => `_include=${each}`))
     t.match((await get(1, `Observation?${all.join('&')}`)).json, { total: 0 })

@@ -1,5 +1,5 @@
 /** Parses the conditions and includes of a search. No refusal here depends on any record. */
-import { badRequest, Refusal } from '../../core/refusal.ts'
+import { Refusal } from '../../core/refusal.ts'
 import { tooCostly } from '../read/permits.ts'
 import { DIRECTORY_TYPES } from '../read/reading.ts'
 import type { SearchParameter, TypeParameters } from './parameters.ts'
@@ -66,12 +66,19 @@ const isAcrossCharts = (source: string, target: string): boolean =>
 const acrossCharts = (source: string): Refusal =>
   notSupported(`_has and _revinclude stay within one chart; search for ${source} by patient`, false)
 
-function filterOf(parameter: SearchParameter, modifier: string | undefined, values: readonly string[]): Filter {
+function filterOf(
+  parameter: SearchParameter,
+  modifier: string | undefined,
+  values: readonly string[],
+): Filter {
   if (modifier !== undefined && parameter.targets.includes(modifier))
     return { parameter: { ...parameter, targets: [modifier] }, values }
   const allowed = ['missing', ...(MODIFIERS[parameter.type] ?? [])]
   if (modifier !== undefined && !allowed.includes(modifier))
-    throw notSupported(`the modifier of ${parameter.name} must be one of: ${allowed.join(', ')}`, false)
+    throw notSupported(
+      `the modifier of ${parameter.name} must be one of: ${allowed.join(', ')}`,
+      false,
+    )
   const filter = { parameter, modifier, values }
   if (!comparesLinks(filter)) valuesTest(parameter, modifier, values)
   return filter
@@ -87,10 +94,17 @@ export function parseCondition(
   const { type } = known
   if (name.split(/\.|_has:/).length - 1 > LINKS_MAX)
     throw tooCostly(`the chain is too deep: a parameter follows at most ${LINKS_MAX} references`)
-  const join = (parameter: SearchParameter, types: readonly string[], rest: string, isReverse: boolean) => {
+  const join = (
+    parameter: SearchParameter,
+    types: readonly string[],
+    rest: string,
+    isReverse: boolean,
+  ) => {
     if ((spent.branches += types.length) > BRANCHES_MAX)
       throw tooCostly('the chains lead to too many types; name them, as in subject:Patient.name')
-    const branches = types.flatMap((each) => parseCondition(known.of(each), rest, values, spent) ?? [])
+    const branches = types.flatMap(
+      (each) => parseCondition(known.of(each), rest, values, spent) ?? [],
+    )
     return branches[0] && { type, filters: [], joins: [{ parameter, isReverse, branches }] }
   }
   const [, source, back, condition] = /^_has:(\w+):([\w-]+):(.+)$/.exec(name) ?? []

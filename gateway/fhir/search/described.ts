@@ -21,6 +21,7 @@ export const decides = (
   parameter: SearchParameter,
   { valuesOf }: TypeParameters,
 ): boolean =>
-  (parameter.type === 'date' || (parameter.type === 'token' && parameter.paths[0]![0] === 'code')) &&
+  (parameter.type === 'date' ||
+    (parameter.type === 'token' && parameter.paths[0]![0] === 'code')) &&
   parameter.paths.length === 1 &&
   valuesOf(parameter, json).length > 0

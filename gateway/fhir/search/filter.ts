@@ -41,7 +41,9 @@ export const targetsOf = (
   parameter: SearchParameter,
   { valuesOf }: TypeParameters,
 ): string[] =>
-  valuesOf(parameter, served.json).flatMap((value) => reading.linksOf(served).get(value as object) ?? [])
+  valuesOf(parameter, served.json).flatMap(
+    (value) => reading.linksOf(served).get(value as object) ?? [],
+  )
 
 /** The branches that the token may search. Throws if there is none. */
 function branchesOf(caller: Caller, { branches }: Join): Conditions[] {
@@ -51,8 +53,16 @@ function branchesOf(caller: Caller, { branches }: Join): Conditions[] {
 }
 
 /** At every depth. Call it before reading, so that a refusal does not depend on the records. */
-export const joinedBy = (caller: Caller, { joins }: Conditions): { branch: Conditions; isReverse: boolean }[] =>
-  joins.flatMap((join) => branchesOf(caller, join).flatMap((branch) => [{ branch, isReverse: join.isReverse }, ...joinedBy(caller, branch)]))
+export const joinedBy = (
+  caller: Caller,
+  { joins }: Conditions,
+): { branch: Conditions; isReverse: boolean }[] =>
+  joins.flatMap((join) =>
+    branchesOf(caller, join).flatMap((branch) => [
+      { branch, isReverse: join.isReverse },
+      ...joinedBy(caller, branch),
+    ]),
+  )
 
 /** The charts in which references to these resources are looked for. */
 export async function chartsAround(reading: Reading, list: readonly Served[]): Promise<Set<Chart>> {
@@ -85,14 +95,25 @@ async function testOf(
   const { parameter, modifier, values } = filter
   if (comparesIds(filter)) {
     const aliases = reading.context.service(Aliases)
-    const ids = new Set(await Promise.all(values.map(async (id) => (await aliases.resolve(reading.caller, type, id)) ?? id)))
+    const ids = new Set(
+      await Promise.all(
+        values.map(async (id) => (await aliases.resolve(reading.caller, type, id)) ?? id),
+      ),
+    )
     return ({ id }) => ids.has(id) !== (modifier === 'not')
   }
   const test = valuesTest(parameter, modifier, values)
   return ({ json }) => test(valuesOf(parameter, json))
 }
 
-async function keepReferring(reading: Reading, list: readonly Served[], filter: Filter, known: TypeParameters): Promise<Served[]> {
+type Keep<Condition> = (
+  reading: Reading,
+  list: readonly Served[],
+  condition: Condition,
+  known: TypeParameters,
+) => Promise<readonly Served[]>
+
+const keepReferring: Keep<Filter> = async (reading, list, filter, known) => {
   const { parameter, values } = filter
   const aliases = reading.context.service(Aliases)
   const links = list.map((served) => targetsOf(reading, served, parameter, known))
@@ -106,13 +127,15 @@ async function keepReferring(reading: Reading, list: readonly Served[], filter: 
   }
   const urls = values.map(unescaped)
   const isWritten = (value: unknown): boolean =>
-    names.has(asObject(value)?.['reference'] ?? value) || urls.some((url) => isCanonical(url, value))
+    names.has(asObject(value)?.['reference'] ?? value) ||
+    urls.some((url) => isCanonical(url, value))
   return list.filter(
-    ({ json }, at) => links[at]!.some((name) => names.has(name)) || known.valuesOf(parameter, json).some(isWritten),
+    ({ json }, at) =>
+      links[at]!.some((name) => names.has(name)) || known.valuesOf(parameter, json).some(isWritten),
   )
 }
 
-async function keepChained(reading: Reading, list: readonly Served[], join: Join, known: TypeParameters): Promise<Served[]> {
+const keepChained: Keep<Join> = async (reading, list, join, known) => {
   const branches = branchesOf(reading.caller, join)
   const types = new Set(branches.map(({ type }) => type))
   const links = list.map((served) => targetsOf(reading, served, join.parameter, known))
@@ -123,27 +146,39 @@ async function keepChained(reading: Reading, list: readonly Served[], join: Join
 
   // A chain may end in a contained resource, such as the Medication of a request.
   const isMet = (inner: unknown): boolean => {
-    const filter = branches.find(({ type }) => type === asObject(inner)?.['resourceType'])?.filters[0]
+    const filter = branches.find(({ type }) => type === asObject(inner)?.['resourceType'])
+      ?.filters[0]
     if (filter === undefined || comparesLinks(filter)) return false
     const { parameter, modifier, values } = filter
     return valuesTest(parameter, modifier, values)(known.valuesOf(parameter, inner))
   }
   const containsMatch = ({ json }: Served): boolean => {
-    const cited = new Set(known.valuesOf(join.parameter, json).map((each) => asObject(each)?.['reference']))
-    return asList(json['contained']).some((inner) => cited.has(`#${asText(asObject(inner)?.['id'])}`) && isMet(inner))
+    const cited = new Set(
+      known.valuesOf(join.parameter, json).map((each) => asObject(each)?.['reference']),
+    )
+    return asList(json['contained']).some(
+      (inner) => cited.has(`#${asText(asObject(inner)?.['id'])}`) && isMet(inner),
+    )
   }
-  return list.filter((served, at) => links[at]!.some((name) => names.has(name)) || containsMatch(served))
+  return list.filter(
+    (served, at) => links[at]!.some((name) => names.has(name)) || containsMatch(served),
+  )
 }
 
 /** A `Chart` lasts for one request, whose batches of candidates share these answers. */
 const citedIn = new WeakMap<Chart, Map<Join, Set<string>>>()
 
-async function keepCited(reading: Reading, list: readonly Served[], join: Join, known: TypeParameters): Promise<Served[]> {
+const keepCited: Keep<Join> = async (reading, list, join, known) => {
   const branch = branchesOf(reading.caller, join)[0]!
   const test = await rowTest(reading, branch, known)
   const scan = async (chart: Chart): Promise<Set<string>> => {
     const names = new Set<string>()
-    for await (const batch of resourcesIn(reading, chart, [branch.type], (row) => test(row) !== null)) {
+    for await (const batch of resourcesIn(
+      reading,
+      chart,
+      [branch.type],
+      (row) => test(row) !== null,
+    )) {
       const matches = await keepMatches(reading, batch, branch, known)
       await reading.link(matches)
       for (const served of matches)
@@ -174,7 +209,9 @@ export async function rowTest(
     const outline = outlineOf(row)
     if (outline === undefined) return undefined
     const verdicts = usable.map((filter, at) =>
-      comparesIds(filter) || decides(outline, filter.parameter, known) ? tests[at]!(outline) : undefined,
+      comparesIds(filter) || decides(outline, filter.parameter, known)
+        ? tests[at]!(outline)
+        : undefined,
     )
     if (verdicts.includes(false)) return null
     return isWhole && !verdicts.includes(undefined) ? outline : undefined
@@ -182,12 +219,8 @@ export async function rowTest(
 }
 
 /** Applies every parameter but those that name the patient. */
-export async function keepMatches(
-  reading: Reading,
-  candidates: readonly Served[],
-  { type, filters, joins }: Conditions,
-  known: TypeParameters,
-): Promise<readonly Served[]> {
+export const keepMatches: Keep<Conditions> = async (reading, candidates, conditions, known) => {
+  const { type, filters, joins } = conditions
   let found = candidates.filter((each) => each.type === type)
   const needsLinks = ({ parameter }: Filter): number => Number(parameter.type === 'reference')
   for (const filter of filters.toSorted((a, b) => needsLinks(a) - needsLinks(b))) {

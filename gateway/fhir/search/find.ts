@@ -31,7 +31,9 @@ async function* openCandidates(
 ): AsyncGenerator<Served[]> {
   const listing = await chart.listing()
   const rows = listing.ofTypes([type])
-  const filter = filters.find(({ parameter, modifier }) => parameter.name === 'identifier' && !modifier)
+  const filter = filters.find(
+    ({ parameter, modifier }) => parameter.name === 'identifier' && !modifier,
+  )
   const tokens = tokensIn('identifier', filter?.values ?? [])
   if (filter === undefined || tokens.some(({ code }) => code === undefined))
     return yield* chart.open(rows.filter(mayMatch))

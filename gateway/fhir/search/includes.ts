@@ -11,9 +11,7 @@ import type { TypeParameters } from './parameters.ts'
 /** The types that includes may add under the token. Finding what cites a resource is a search. */
 export function includedTypes({ scopes }: Caller, includes: readonly Include[]): string[] {
   const types = includes.flatMap(({ source, parameter, target, isReverse }) =>
-    isReverse
-      ? [source].filter((type) => scopes.allows(type, 's'))
-      : (target ?? parameter.targets),
+    isReverse ? [source].filter((type) => scopes.allows(type, 's')) : (target ?? parameter.targets),
   )
   return [...new Set(types)].filter((type) => scopes.allows(type, 'r'))
 }
@@ -31,16 +29,24 @@ export async function includedBy(
     rules
       .filter(({ source }) => source === served.type)
       .flatMap(({ parameter, target = parameter.name === 'patient' ? 'Patient' : undefined }) =>
-        targetsOf(reading, served, parameter, known).filter((name) => !target || typeIn(name) === target),
+        targetsOf(reading, served, parameter, known).filter(
+          (name) => !target || typeIn(name) === target,
+        ),
       )
 
-  async function* neighbours(list: readonly Served[], rules: readonly Include[]): AsyncGenerator<Served[]> {
+  async function* neighbours(
+    list: readonly Served[],
+    rules: readonly Include[],
+  ): AsyncGenerator<Served[]> {
     const forward = rules.filter(({ isReverse }) => !isReverse)
     const cited = list.flatMap((served) => endsOf(served, forward))
-    yield reading.named(cited.filter((name) => !seen.has(name) && caller.scopes.allows(typeIn(name), 'r')))
+    yield reading.named(
+      cited.filter((name) => !seen.has(name) && caller.scopes.allows(typeIn(name), 'r')),
+    )
     const reverse = rules.filter(({ isReverse }) => isReverse)
     const names = new Set(list.map(nameOf))
-    const cites = (served: Served): boolean => endsOf(served, reverse).some((name) => names.has(name))
+    const cites = (served: Served): boolean =>
+      endsOf(served, reverse).some((name) => names.has(name))
     if (reverse.some(({ source }) => source === 'Provenance'))
       yield (await provenancesOf(reading, list)).filter(cites)
     const types = includedTypes(caller, reverse)

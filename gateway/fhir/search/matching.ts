@@ -34,7 +34,8 @@ export function parseToken(text: string): Token | undefined {
 
 /** Of a code, Coding, CodeableConcept or Identifier. A bare code has no system of its own. */
 export function tokensOf(value: unknown): Token[] {
-  if (typeof value === 'string' || typeof value === 'boolean') return [{ system: undefined, code: String(value) }]
+  if (typeof value === 'string' || typeof value === 'boolean')
+    return [{ system: undefined, code: String(value) }]
   const { coding, system, code, value: identifier } = asObject(value) ?? {}
   if (coding !== undefined) return asList(coding).flatMap(tokensOf)
   const text = asText(code) ?? asText(identifier)

@@ -85,10 +85,18 @@ async function ofAccounts(reading: Reading, type: string, accounts: string[]): P
   return { charts, served: lists.flat() }
 }
 
-async function ofIds(reading: Reading, query: Query, known: TypeParameters, ids: readonly string[]): Promise<Served[]> {
+async function ofIds(
+  reading: Reading,
+  query: Query,
+  known: TypeParameters,
+  ids: readonly string[],
+): Promise<Served[]> {
   const { type, joins, includes } = query
   // Other includes take one more decision, which is less than listing a large chart.
-  const needsListing = includes.some(({ isReverse, iterates, parameter }) => isReverse || iterates || PATIENT_PARAMETERS.includes(parameter.name))
+  const needsListing = includes.some(
+    ({ isReverse, iterates, parameter }) =>
+      isReverse || iterates || PATIENT_PARAMETERS.includes(parameter.name),
+  )
   if (joins.length > 0 || needsListing) {
     const places = await Promise.all(ids.map((id) => locate(reading, type, id)))
     // Only an id that shows its chart may lead to a listing before its record is known to be permitted.
@@ -96,7 +104,10 @@ async function ofIds(reading: Reading, query: Query, known: TypeParameters, ids:
     const byChart = groupBy(shown, ({ subject }) => reading.chart(subject))
     await forEachBounded([...byChart], CHARTS_AT_ONCE, async ([chart, own]) => {
       const listing = await chart.listing()
-      const rows = type === 'Patient' ? listing.ofTypes([type]) : own.flatMap(({ id }) => listing.byId.get(id) ?? [])
+      const rows =
+        type === 'Patient'
+          ? listing.ofTypes([type])
+          : own.flatMap(({ id }) => listing.byId.get(id) ?? [])
       await preload(reading, chart, rows, query, known)
     })
   }
@@ -111,12 +122,18 @@ async function ofIds(reading: Reading, query: Query, known: TypeParameters, ids:
 export const INTO_A_CHART = ['encounter', 'target', 'beneficiary']
 
 /** The permitted resources that the search's matches must cite. Undefined if it names none. */
-async function citedBy(reading: Reading, { filters }: Query, names: readonly string[]): Promise<Served[] | undefined> {
+async function citedBy(
+  reading: Reading,
+  { filters }: Query,
+  names: readonly string[],
+): Promise<Served[] | undefined> {
   const filter = filters.find((each) => comparesLinks(each) && names.includes(each.parameter.name))
   if (filter === undefined) return undefined
   const wanted = wantedBy(reading, filter).filter((name) => /^[A-Z]\w+\/[^/]/.test(name))
   if (wanted.length > SEARCH_LIMITS.placesMax)
-    throw badRequest(`${filter.parameter.name} must be Type/ID, at most ${SEARCH_LIMITS.placesMax} times`)
+    throw badRequest(
+      `${filter.parameter.name} must be Type/ID, at most ${SEARCH_LIMITS.placesMax} times`,
+    )
   const { scopes } = reading.caller
   const allowed = wanted.filter((name) => scopes.allows(typeIn(name), 'r'))
   if (wanted[0] && !allowed[0]) requireScope(reading.caller, typeIn(wanted[0]), 'r')
@@ -138,16 +155,29 @@ export async function placesOf(
   const targets = type === 'Provenance' ? await citedBy(reading, query, ['target']) : undefined
   if (targets !== undefined) {
     const own = targets.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
-    return { charts: [...(await chartsAround(reading, own))], served: await provenancesOf(reading, own) }
+    return {
+      charts: [...(await chartsAround(reading, own))],
+      served: await provenancesOf(reading, own),
+    }
   }
   if (accounts !== undefined) return ofAccounts(reading, type, accounts)
   if (type === 'AuditEvent') throw badRequest('a search for AuditEvent must name the patient')
   const listed = await context.service(Unfiled).list(caller, type)
   const served = listed ?? []
   if (ids !== undefined)
-    return { served: served.concat(await ofIds(reading, query, known, limited(ids).filter(isFhirId))) }
+    return {
+      served: served.concat(await ofIds(reading, query, known, limited(ids).filter(isFhirId))),
+    }
   if (type === 'Patient') {
-    if (confined) return { served: await ofIds(reading, query, known, confined.slice(0, 1).map(({ hex }) => hex)) }
+    if (confined)
+      return {
+        served: await ofIds(
+          reading,
+          query,
+          known,
+          confined.slice(0, 1).map(({ hex }) => hex),
+        ),
+      }
     const tokens = filters
       .filter(({ parameter, modifier }) => parameter.name === 'identifier' && !modifier)
       .map(({ values }) => tokensIn('identifier', values))

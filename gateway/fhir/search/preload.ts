@@ -28,7 +28,8 @@ export async function preload(
   }
   for (const rows of lists.sort((a, b) => a.length - b.length)) {
     const added = rows.filter((row) => !wanted.has(row))
-    if (wanted.size + added.length <= PAGE_LIMITS.entriesMax) for (const row of added) wanted.add(row)
+    if (wanted.size + added.length <= PAGE_LIMITS.entriesMax)
+      for (const row of added) wanted.add(row)
   }
   await chart.preload([...wanted])
 }

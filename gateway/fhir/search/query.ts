@@ -19,7 +19,16 @@ export const SEARCH_LIMITS = {
   hitsMax: 5000,
 } as const
 
-export const RESULT_PARAMETERS = ['_count', '_offset', '_sort', '_include', '_revinclude', '_total', '_summary', '_elements']
+export const RESULT_PARAMETERS = [
+  '_count',
+  '_offset',
+  '_sort',
+  '_include',
+  '_revinclude',
+  '_total',
+  '_summary',
+  '_elements',
+]
 /** `_totalMethod` is what fhirpy sends with `_count=0`. */
 const IGNORED = ['_format', '_pretty', '_totalMethod']
 
@@ -86,7 +95,12 @@ const BY_PATIENT = /^(?:patient|subject)(?::Patient)?(?:\._id|([.:]identifier))?
 const INCLUDES_MAX = 1000
 
 /** `isLenient` is for `Prefer: handling=lenient`. A condition of a write is never lenient. */
-export function parseQuery(type: string, params: URLSearchParams, known: TypeParameters, isLenient = false): Query {
+export function parseQuery(
+  type: string,
+  params: URLSearchParams,
+  known: TypeParameters,
+  isLenient = false,
+): Query {
   if (params.toString().length > SEARCH_LIMITS.charactersMax)
     throw badRequest(`a search has at most ${SEARCH_LIMITS.charactersMax} characters`)
   checkFormat(params)
@@ -103,7 +117,8 @@ export function parseQuery(type: string, params: URLSearchParams, known: TypePar
     else if (name === '_count') query.count = parseCount(text, SEARCH_LIMITS.countMax)
     else if (name === '_offset') query.offset = parseCount(text, Infinity, name)
     else if (name === '_elements') query.elements = values.map((each) => each.trim())
-    else if (name === '_summary') query.summary = oneOf(name, text, ['true', 'text', 'data', 'count', 'false'])
+    else if (name === '_summary')
+      query.summary = oneOf(name, text, ['true', 'text', 'data', 'count', 'false'])
     else if (name === '_total')
       query.hasTotal = oneOf(name, text, ['accurate', 'estimate', 'none']) !== 'none'
     else if (name === '_sort') query.sort.push(...values.map((value) => sortRuleOf(value, known)))

@@ -103,7 +103,10 @@ async function hitsIn(search: Search, chart: Chart): Promise<{ hits: Hit[]; all:
     ({ parameter }) => parameter.name === '_id' || parameter.type === 'reference',
   )
   // The other end of a join may close between two pages, and must then leave the total.
-  const keys = query.joins.length > 0 ? new WeakMap<Row, SortKey | null>() : await chart.memo<SortKey | null>(name, isVolatile && after === undefined)
+  const keys =
+    query.joins.length > 0
+      ? new WeakMap<Row, SortKey | null>()
+      : await chart.memo<SortKey | null>(name, isVolatile && after === undefined)
   const test = await rowTest(reading, query, known)
   const isOrdered = (outline: Comparable): boolean =>
     query.sort.every(({ parameter }) => decides(outline, parameter, known))
@@ -165,7 +168,13 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
   if (query.includes.length > 0) {
     const due = pageOf(hits, byKey, query.count, start).page.filter((hit) => 'row' in hit)
     await forEachBounded([...groupBy(due, ({ chart }) => chart)], CHARTS_AT_ONCE, ([chart, own]) =>
-      preload(reading, chart, own.map(({ row }) => row), query, known),
+      preload(
+        reading,
+        chart,
+        own.map(({ row }) => row),
+        query,
+        known,
+      ),
     )
   }
   const { page, next } = await openPage(hits, order.descending, query.count, start)
@@ -204,10 +213,14 @@ export async function searchset(
   for (const [name, value] of query.ignored) request.ignore(name, value)
   const order = orderOf(query.sort, known.valuesOf)
   const offset = request.after ? 0 : query.offset
-  const needsTotal = query.count === 0 || query.offset > 0 || request.params.get('_total') === 'accurate'
+  const needsTotal =
+    query.count === 0 || query.offset > 0 || request.params.get('_total') === 'accurate'
   const search = { reading, query, known, order, after: request.after, offset, needsTotal }
   const needsEveryHit = query.sort.length > 0 || needsTotal
-  const paging = { count: request.params.has('_count') ? query.count : undefined, after: request.after }
+  const paging = {
+    count: request.params.has('_count') ? query.count : undefined,
+    after: request.after,
+  }
   const places = await placesOf(reading, query, known, false, needsEveryHit ? undefined : paging)
   // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
   const { page, next, total } =
@@ -220,7 +233,9 @@ export async function searchset(
   const { summary, elements, hasTotal } = query
   const [ofMatch, ofIncluded] = [await subsetter(summary, elements), await subsetter(summary)]
   const entries = [
-    ...page.map((each) => entryOf(reading, each, MATCH, ofMatch(asIheServes(reading, query, each.json)))),
+    ...page.map((each) =>
+      entryOf(reading, each, MATCH, ofMatch(asIheServes(reading, query, each.json))),
+    ),
     ...included.map((each) => entryOf(reading, each, INCLUDE, ofIncluded(each.json))),
   ]
   return request.bundle('searchset', entries, hasTotal ? total : undefined, next)

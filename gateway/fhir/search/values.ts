@@ -16,7 +16,7 @@ export function tokensIn(name: string, values: readonly string[]): Token[] {
 }
 
 /** Letters that Unicode does not decompose. */
-const PLAIN: Readonly<Record<string, string>> = { Ø: 'O', Ł: 'L', Đ: 'D', Æ: 'AE', Œ: 'OE', '’': "'" }
+const PLAIN: Record<string, string> = { Ø: 'O', Ł: 'L', Đ: 'D', Æ: 'AE', Œ: 'OE', '’': "'" }
 
 /** Without case, accents and repeated spaces. */
 export const folded = (text: string): string =>
@@ -55,7 +55,8 @@ function stringTest(name: string, modifier: string | undefined, text: string): T
     const orders = [given.concat(family), given.slice(0, 1).concat(family), family.concat(given)]
     return orders.map((parts) => parts.join(' '))
   }
-  return (value) => [...stringsOf(value), ...fullNamesOf(value)].some((each) => folded(each).startsWith(wanted))
+  return (value) =>
+    [...stringsOf(value), ...fullNamesOf(value)].some((each) => folded(each).startsWith(wanted))
 }
 
 function numberOf(value: unknown): number | undefined {
@@ -112,9 +113,13 @@ function quantityTest(text: string): Test | undefined {
   if (test === undefined || ![0, 2].includes(unit.length)) return undefined
   return (value) => {
     const { low, high, currency } = asObject(value) ?? {}
-    const own = currency ? { system: 'urn:iso:std:iso:4217', code: currency } : (low ?? high ?? value)
+    const own = currency
+      ? { system: 'urn:iso:std:iso:4217', code: currency }
+      : (low ?? high ?? value)
     if (system && asObject(own)?.['system'] !== system) return false
-    return test(value) && (!code || textsAt(own, system ? ['code'] : ['code', 'unit']).includes(code))
+    return (
+      test(value) && (!code || textsAt(own, system ? ['code'] : ['code', 'unit']).includes(code))
+    )
   }
 }
 
@@ -125,7 +130,11 @@ const ORDERED = {
 }
 
 /** Throws a `Refusal` for a malformed value. Of a reference, it compares the identifier. */
-function valueTest({ name, type }: SearchParameter, modifier: string | undefined, text: string): Test {
+function valueTest(
+  { name, type }: SearchParameter,
+  modifier: string | undefined,
+  text: string,
+): Test {
   const plain = unescaped(text)
   if (type === 'string' || modifier === 'text') return stringTest(name, modifier, plain)
   if (type === 'uri')
@@ -133,7 +142,8 @@ function valueTest({ name, type }: SearchParameter, modifier: string | undefined
       modifier === 'below' ? asText(value)?.startsWith(plain) === true : isCanonical(plain, value)
   if (type === 'token' || type === 'reference') {
     const [token] = tokensIn(name, [text])
-    return (value) => matchesToken(token!, type === 'token' ? value : asObject(value)?.['identifier'])
+    return (value) =>
+      matchesToken(token!, type === 'token' ? value : asObject(value)?.['identifier'])
   }
   const { parse, example } = ORDERED[type]
   const test = parse(text)
@@ -160,8 +170,9 @@ export function valuesTest(
   if (modifier === 'missing') {
     if (!texts.every((text) => text === 'true' || text === 'false'))
       throw badRequest(`${parameter.name}:missing must be true or false`)
-    return (values) => texts.includes(String(!values.some(isPresent)))
+    return (values) => texts.includes(values.some(isPresent) ? 'false' : 'true')
   }
   const tests = texts.map((text) => valueTest(parameter, modifier, text))
-  return (values) => values.some((value) => tests.some((test) => test(value))) !== (modifier === 'not')
+  return (values) =>
+    values.some((value) => tests.some((test) => test(value))) !== (modifier === 'not')
 }
