@@ -1,9 +1,10 @@
 /** What all FHIR routes share: the caller of a request, responses and OperationOutcomes. */
-import type { FastifyReply, FastifyRequest } from 'fastify'
+import { STATUS_CODES } from 'node:http'
+import type { FastifyReply, FastifyRequest, FastifyServerOptions } from 'fastify'
 import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
 import { Tokens } from '../auth/tokens.ts'
 import type { GatewayContext } from '../core/context.ts'
-import type { Refusal } from '../core/refusal.ts'
+import { Refusal } from '../core/refusal.ts'
 
 export interface OutcomeIssue {
   readonly severity: 'error' | 'warning' | 'information'
@@ -23,9 +24,11 @@ const ISSUE_TYPES: Readonly<Record<number, string>> = {
   410: 'deleted',
   412: 'conflict',
   413: 'too-long',
+  414: 'too-long',
   415: 'not-supported',
   422: 'processing',
   429: 'throttled',
+  431: 'too-long',
   500: 'exception',
   503: 'transient',
 }
@@ -71,6 +74,9 @@ export const outcomeOf = (issue: readonly OutcomeIssue[]): object => ({
   issue,
 })
 
+export const informed = (diagnostics: string): object =>
+  outcomeOf([{ severity: 'information', code: 'informational', diagnostics }])
+
 /** A refusal lists several issues in `details.issues`. */
 export function outcomeOfRefusal({ status, code, message, details }: Refusal): object {
   const own = { severity: 'error', code: ISSUE_TYPES[status] ?? 'invalid', diagnostics: message }
@@ -83,4 +89,32 @@ export function sendRefusal(reply: FastifyReply, refusal: Refusal): FastifyReply
   if (refusal.status === 401) reply.header('www-authenticate', 'Bearer error="invalid_token"')
   if (refusal.retryable) reply.header('retry-after', refusal.retryAfter(2))
   return sendFhir(reply, refusal.status, outcomeOfRefusal(refusal))
+}
+
+/** Refuses a request that takes no JSON, before it has any effect. Files have types of their own. */
+export async function requireJson({ url, headers, query }: FastifyRequest): Promise<void> {
+  if (!/^\/fhir\b(?!\/(?:_export|\$ingest))/.test(url)) return
+  const { _format: wanted = headers.accept ?? '' } = (query ?? {}) as { _format?: string }
+  const ranges = String(wanted).toLowerCase().split(',')
+  const isFile = url.startsWith('/fhir/Binary') && wanted === headers.accept
+  const other = isFile ? /fhir\+xml|xml\+fhir/ : /xml|turtle|ttl/
+  if (ranges.every((range) => other.test(range) || /;\s*q=0(?:\.0*)?\s*$/.test(range)))
+    throw new Refusal(406, 'GATEWAY_BAD_REQUEST', 'this server answers only in application/fhir+json')
+}
+
+const unreadable = (status = 400): Refusal =>
+  new Refusal(status, 'GATEWAY_BAD_REQUEST', `the request is malformed (${STATUS_CODES[status]})`)
+
+/** For the errors that come before any route, which Fastify would answer in its own format. */
+export const EARLY_ERRORS: Pick<FastifyServerOptions, 'frameworkErrors' | 'clientErrorHandler'> = {
+  frameworkErrors: ({ statusCode }, _request, reply) =>
+    void sendRefusal(reply as FastifyReply, unreadable(statusCode)),
+  clientErrorHandler({ code }, socket) {
+    const status = { HPE_HEADER_OVERFLOW: 431, ERR_HTTP_REQUEST_TIMEOUT: 408 }[code] ?? 400
+    const body = JSON.stringify(outcomeOfRefusal(unreadable(status)))
+    const head = `Content-Type: application/fhir+json\r\nContent-Length: ${body.length}`
+    const line = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close`
+    if (socket.writable) socket.write(`${line}\r\n${head}\r\n\r\n${body}`)
+    socket.destroy()
+  },
 }

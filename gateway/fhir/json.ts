@@ -21,12 +21,13 @@ function decode(bytes: Uint8Array): string {
 }
 
 /** `JSON.stringify` writes the numbers back as they were. Throws a `Refusal`. */
-export function parseFhirJson(bytes: Uint8Array | undefined): FhirJson {
+export function parseFhirJson(bytes: Uint8Array | undefined, opening: '{' | '[' = '{'): FhirJson {
   const text = decode(bytes ?? new Uint8Array(0))
   const first = /\S/.exec(text)?.[0]
   if (first === '<')
     throw new Refusal(415, 'GATEWAY_BAD_REQUEST', 'XML is not supported; send FHIR JSON')
-  if (first !== '{') throw badRequest('the body must be a FHIR resource, as a JSON object')
+  const wanted = opening === '{' ? 'a FHIR resource, as a JSON object' : 'a JSON Patch, as a list'
+  if (first !== opening) throw badRequest(`the body must be ${wanted}`)
   try {
     checkDepth(text, DEPTH_MAX)
     return parseWithDecimals(text) as FhirJson

@@ -7,9 +7,10 @@ import { SHARED_TYPES } from '../../interop/labels/elements.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { Caller } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { Refusal } from '../core/refusal.ts'
+import { badRequest, tooLarge } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { Aliases } from './aliases.ts'
+import { isFhirId } from './ids.ts'
 import { parseFhirJson, type FhirJson } from './json.ts'
 import type { Served } from './read/served.ts'
 
@@ -36,15 +37,18 @@ export interface UnfiledEntry {
   readonly version: number
   readonly timeMs: number
   readonly size: number
+  readonly digest: string
   /** Undefined once it is deleted. An upload's is only on disk. */
   readonly text?: string | undefined
 }
 
-const keyOf = ({ type, id }: Pick<UnfiledEntry, 'type' | 'id'>): string => `${type}/${id}`
+export type UnfiledPlace = Pick<UnfiledEntry, 'type' | 'id' | 'version'> & Partial<UnfiledEntry>
+
+const keyOf = ({ type, id }: UnfiledPlace): string => `${type}/${id}`
 const inMemory = (entry: UnfiledEntry): UnfiledEntry =>
   entry.owner === undefined ? entry : { ...entry, text: '' }
 
-/** An application of one patient gets the medicines of that chart, and none that others take. */
+/** An application of one patient searches the medicines of that chart. */
 const isListedFor = ({ charts }: Caller, type: string): boolean =>
   CATALOGUE_TYPES.has(type) && (charts === undefined || !/^(?:Medication|Substance)$/.test(type))
 
@@ -58,18 +62,19 @@ export class Unfiled {
 
   /** The id of what a caller has named, as a UUID. It differs for each id space and uploader. */
   idFor(caller: Caller, type: string, name: string): string {
-    const space = type === 'Binary' ? caller.grant.profile.id : this.#spaceOf(caller)
+    const space = type === 'Binary' ? caller.grant.profile.id : this.spaceOf(caller)
     const hex = toHex(this.#context.secret(`unfiled ${JSON.stringify([space, type, name])}`))
     return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5')
   }
 
-  shownId(caller: Caller, { type, id, alias }: UnfiledEntry): string {
+  shownId(caller: Caller, { type, id, alias }: UnfiledPlace): string {
     return alias !== undefined && this.idFor(caller, type, alias) === id ? alias : id
   }
 
   /** It also finds what was deleted from the catalogue. */
   async find(caller: Caller, type: string, name: string): Promise<UnfiledEntry | undefined> {
-    if (type !== 'Binary' && !isListedFor(caller, type)) return undefined
+    const mayExist = type === 'Binary' ? !caller.grant.connection : CATALOGUE_TYPES.has(type)
+    if (!mayExist || !isFhirId(name)) return undefined
     const all = await this.#all()
     const entry = all.get(`${type}/${this.idFor(caller, type, name)}`) ?? all.get(`${type}/${name}`)
     return [undefined, caller.grant.profile.id].includes(entry?.owner) ? entry : undefined
@@ -89,7 +94,7 @@ export class Unfiled {
     if (text === undefined) return undefined
     const id = this.shownId(caller, entry)
     const json: FhirJson = { ...parseFhirJson(Buffer.from(text)), id }
-    for (const { target } of entry.space === this.#spaceOf(caller) ? [] : linksOf(json)) {
+    for (const { target } of entry.space === this.spaceOf(caller) ? [] : linksOf(json)) {
       const reference = entry.references[String(target['reference'])]
       if (typeof reference === 'string') Object.assign(target, { reference })
     }
@@ -99,12 +104,13 @@ export class Unfiled {
 
   async requireRoom(added: readonly UnfiledEntry[]): Promise<void> {
     const replaced = new Set(added.map(keyOf))
+    if (replaced.size < added.length) throw badRequest('two entries write the same resource')
     const kept = [...(await this.#all()).values()].filter((each) => !replaced.has(keyOf(each)))
     for (const owner of new Set(added.map((each) => each.owner))) {
       const own = [...kept, ...added].filter((each) => each.owner === owner)
       const weight = own.reduce((sum, { size }) => sum + size + ENTRY_WEIGHT, 0)
       const message = owner ? 'too many uploads wait for a document' : 'the catalogue is full'
-      if (weight > UNFILED_LIMITS.weight) throw new Refusal(413, 'GATEWAY_TOO_LARGE', message)
+      if (weight > UNFILED_LIMITS.weight) throw tooLarge(message)
     }
   }
 
@@ -114,8 +120,11 @@ export class Unfiled {
     all.set(keyOf(entry), inMemory(entry))
   }
 
-  async delete(entry: UnfiledEntry): Promise<void> {
-    if (entry.owner === undefined) return this.put({ ...entry, text: undefined, size: 0 })
+  delete(entry: UnfiledEntry): Promise<void> {
+    return entry.owner ? this.drop(entry) : this.put({ ...entry, text: undefined, size: 0 })
+  }
+
+  async drop(entry: UnfiledPlace): Promise<void> {
     const all = await this.#all()
     await (await this.#store()).delete(keyOf(entry))
     all.delete(keyOf(entry))
@@ -123,10 +132,10 @@ export class Unfiled {
 
   async dropOldUploads(nowMs = Date.now()): Promise<void> {
     for (const each of (await this.#all()).values())
-      if (each.owner && each.timeMs + UNFILED_LIMITS.uploadMs < nowMs) await this.delete(each)
+      if (each.owner && each.timeMs + UNFILED_LIMITS.uploadMs < nowMs) await this.drop(each)
   }
 
-  #spaceOf(caller: Caller): string {
+  spaceOf(caller: Caller): string {
     return this.#context.service(Aliases).spaceOf(caller)
   }
 

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
 import type { Caller } from '../../auth/caller.ts'
+import { Clients } from '../../clients/clients.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { notFound, Refusal, refusalOf } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
@@ -40,6 +41,11 @@ export class ExportJobs {
 
   /** A job that was running has no token to go on with, so it fails. */
   async load(): Promise<void> {
+    const clients = this.#context.service(Clients)
+    clients.onChange(async () => {
+      for (const job of this.#jobs.values())
+        if (clients.wasRemoved({ id: job.owner })) await this.remove(job)
+    })
     for await (const [id, job] of (await this.#store()).entries()) this.#jobs.set(id, job)
     for (const job of this.#jobs.values()) {
       if (job.expiresMs !== undefined) continue

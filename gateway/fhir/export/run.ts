@@ -12,6 +12,7 @@ import { streamEverything } from '../interactions/everything.ts'
 import { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { allAccountsOf, readableCharts, versionKey } from '../readable.ts'
+import { binaryAsDocument } from './binary.ts'
 import type { ExportRequest } from './request.ts'
 import type { SpoolWriter } from './spool.ts'
 
@@ -99,8 +100,12 @@ async function* readPatient(
   const readable = await readableCharts(context, caller, { subject })
   if (readable.length === 0) return
   const reading = new Reading(context, caller)
+  const wraps =
+    caller.scopes.allows('DocumentReference', 'r') && (types?.includes('DocumentReference') ?? true)
   try {
-    for await (const batch of streamEverything(reading, fromHex(subject), { types, since })) {
+    const options = { types: types && wraps ? [...types, 'Binary'] : types, since }
+    for await (const read of streamEverything(reading, fromHex(subject), options)) {
+      const batch = wraps ? await Promise.all(read.map((each) => binaryAsDocument(reading, each))) : read
       const matches = await Promise.all(filters.map((query) => matching(reading, query, batch)))
       const kept = new Set(matches.flat())
       yield batch.filter(

@@ -1,8 +1,9 @@
 /** Reads one resource: its newest version, an earlier one, or all of them. */
 import { fromHex } from '../../../primitives/bytes.ts'
 import { requireScope } from '../../auth/caller.ts'
-import { badRequest, notFound } from '../../core/refusal.ts'
-import { outcomeOf } from '../http.ts'
+import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
+import { hasDeleted } from '../deletions.ts'
+import { informed } from '../http.ts'
 import { locate } from '../locate.ts'
 import type { FhirJson } from '../json.ts'
 import { PageRequest, urlOf } from '../search/bundle.ts'
@@ -12,19 +13,23 @@ import { consentsNamed } from '../read/consents.ts'
 import type { Reading } from '../read/reading.ts'
 import { lastUpdatedOf, updatedMs, type Served } from '../read/served.ts'
 import { provenancesNamed } from '../us-core/provenance.ts'
+import { Unfiled } from '../unfiled.ts'
+import { documentOf } from './document.ts'
 
 /** Each version costs a decision. */
 export const HISTORY_COUNT = { default: 20, max: 100 } as const
 
 export const etagOf = ({ version }: Served): string => `W/"${version}"`
 
-const writtenBy = (writer: string): ReturnType<typeof outcomeOf> =>
-  outcomeOf([
-    { severity: 'information', code: 'informational', diagnostics: `written by ${writer}` },
-  ])
+/** For a resource that was not found. Only a caller who knew of it learns that it was deleted. */
+export async function absent({ context, caller }: Reading, type: string, id: string): Promise<Refusal> {
+  const entry = await context.service(Unfiled).find(caller, type, id)
+  const isGone = entry ? entry.text === undefined : await hasDeleted(context, caller, type, id)
+  return isGone ? new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'the resource was deleted') : notFound()
+}
 
 /** Not linked. Version 0 is the newest. */
-async function unlinked(
+export async function unlinked(
   reading: Reading,
   type: string,
   name: string,
@@ -35,6 +40,10 @@ async function unlinked(
   const [derived] =
     type === 'Provenance' && version <= 1 ? await provenancesNamed(reading, [name]) : []
   if (derived !== undefined) return derived
+  const unfiled = reading.context.service(Unfiled)
+  const entry = await unfiled.find(reading.caller, type, name)
+  if (entry !== undefined)
+    return [0, entry.version].includes(version) ? unfiled.serve(reading.caller, entry) : undefined
   const { id, subject } = await locate(reading, type, name)
   if (type === 'Patient') {
     const newest = await reading.patient(subject)
@@ -51,6 +60,8 @@ async function versionOf(
   version: number,
 ): Promise<Served | undefined> {
   const served = await reading.chart(subject).version(record, version)
+  if (type === 'Bundle' && served?.type === 'Composition' && reading.caller.scopes.allows(served.type, 'r'))
+    return documentOf(reading, served)
   return served?.type === type ? { ...served, id } : undefined
 }
 
@@ -83,9 +94,11 @@ export async function history(
     throw badRequest('_since must be an instant, such as 2024-03-09T08:00:00Z')
 
   const newest = await unlinked(reading, type, id, 0)
-  if (newest === undefined) throw notFound()
+  if (newest === undefined) throw await absent(reading, type, id)
   const first = Math.min(newest.version, Number(request.after?.[0] ?? Infinity) - 1)
-  const numbers = Array.from({ length: Math.min(count, first) }, (_, at) => first - at)
+  // What is in no chart has only its newest version.
+  const oldest = newest.size === undefined ? newest.version : 1
+  const numbers = Array.from({ length: Math.min(count, first - oldest + 1) }, (_, at) => first - at)
   const versions: Served[] = []
   for (let at = 0; at < numbers.length; at += 10) {
     const part = numbers
@@ -106,12 +119,12 @@ export async function history(
       status: each.version === 1 ? '201 Created' : '200 OK',
       etag: etagOf(each),
       lastModified: lastUpdatedOf(each),
-      ...(each.writer !== undefined && { outcome: writtenBy(each.writer) }),
+      ...(each.writer !== undefined && { outcome: informed(`written by ${each.writer}`) }),
     },
   }))
   // The numbers of versions have no gaps, so the newest tells how many there are anyway.
   const last = numbers.at(-1) ?? 1
-  const hasMore = last > 1 && page.length === versions.length
+  const hasMore = last > oldest && page.length === versions.length
   const total = request.after === undefined && !hasMore && count > 0 ? page.length : undefined
   return request.bundle('history', entries, total, hasMore ? [last] : undefined)
 }

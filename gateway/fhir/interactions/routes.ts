@@ -33,6 +33,8 @@ function postedBy(
     return { params: new URLSearchParams(bytes.toString()) }
   }
   const body = parseFhirJson(bytes)
+  if (body['resourceType'] === 'Patient' && request.routeOptions.url?.endsWith('$match'))
+    return { params: new URLSearchParams(), body }
   if (body['resourceType'] !== 'Parameters') throw badRequest('the body must be a Parameters')
   const params = new URLSearchParams()
   for (const { name, resource, ...rest } of asList(body['parameter']).map(

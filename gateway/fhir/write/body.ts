@@ -1,4 +1,6 @@
 /** Parses the JSON of a write. */
+import type { FastifyRequest } from 'fastify'
+import { Refusal } from '../../core/refusal.ts'
 import { parseFhirJson, type FhirJson } from '../json.ts'
 
 /** `json` keeps the text of decimals, and is stored. `plain` has numbers, for the validator. */
@@ -8,4 +10,23 @@ export function parseBody(bytes: Uint8Array | undefined): {
 } {
   const json = parseFhirJson(bytes)
   return { json, plain: JSON.parse(new TextDecoder().decode(bytes)) as FhirJson }
+}
+
+/** Any body but a Binary resource is the content of one (R4 §2.35.3.1). */
+export function parseUpload({ headers, params, body }: FastifyRequest): ReturnType<typeof parseBody> {
+  const bytes = (body ?? Buffer.alloc(0)) as Buffer
+  const { 'content-type': contentType = 'application/octet-stream' } = headers
+  const reference = headers['x-security-context']
+  const context = reference ? { securityContext: { reference } } : {}
+  if (/fhir\+xml|xml\+fhir/i.test(contentType) && bytes.subarray(0, 256).includes('<Binary'))
+    throw new Refusal(415, 'GATEWAY_BAD_REQUEST', 'XML is not supported; send FHIR JSON')
+  if (/^application\/(?:fhir\+)?json/i.test(contentType) && bytes.includes('"Binary"')) {
+    const { json, plain } = parseBody(bytes)
+    if (json['resourceType'] === 'Binary')
+      return { json: { ...context, ...json }, plain: { ...context, ...plain } }
+  }
+  const { id } = params as { id?: string }
+  const data = bytes.length > 0 && { data: bytes.toString('base64') }
+  const json = { resourceType: 'Binary', ...(id && { id }), contentType, ...context, ...data }
+  return { json, plain: json }
 }

@@ -10,7 +10,9 @@ import { authenticate, baseUrlOf, outcomeOfRefusal, sendFhir } from '../http.ts'
 import { answerGet } from '../interactions/interactions.ts'
 import { parseBody } from './body.ts'
 import { isDocument, storeDocument } from './document.ts'
-import { etagOf, locationOf, outcomeOfWritten, preferenceOf } from './responses.ts'
+import { changeOf } from './existing.ts'
+import { PATCH_LIMITS } from './json-patch.ts'
+import { etagOf, locationOf, outcomeOfDeletion, outcomeOfWritten, preferenceOf } from './responses.ts'
 import { representationOf, type Preference } from './responses.ts'
 import type { Written } from './results.ts'
 import { transact } from './transact.ts'
@@ -43,7 +45,7 @@ export async function writeBundle(
   if (bundle['resourceType'] !== 'Bundle' || (type !== 'transaction' && type !== 'batch'))
     throw badRequest('the base URL takes a Bundle of type document, transaction or batch')
   const isAtomic = type === 'transaction'
-  const steps = await stepsOf(bundle, plain, caller, `${baseUrlOf(context)}/`)
+  const steps = await stepsOf(context, caller, bundle, plain)
   const security = valuesAt(plain, 'meta.security')
   const writes = steps.filter(isWrite)
   const written = await transact(context, caller, writes, { isAtomic, security })
@@ -56,6 +58,8 @@ export async function writeBundle(
     else if (step.refusal !== undefined) {
       const outcome = outcomeOfRefusal(step.refusal)
       entry.push({ response: { status: statusLine(step.refusal.status), outcome } })
+    } else if (step.deletes) {
+      entry.push({ response: { status: statusLine(200), outcome: outcomeOfDeletion(step) } })
     } else {
       entry.push(await writtenEntry(context, caller, written.get(step)!, preference))
     }
@@ -65,10 +69,10 @@ export async function writeBundle(
 }
 
 async function stepsOf(
+  context: GatewayContext,
+  caller: Caller,
   bundle: JsonObject,
   plain: JsonObject,
-  caller: Caller,
-  base: string,
 ): Promise<Step[]> {
   const entries = asList(bundle['entry'])
   if (entries.length > ENTRIES_MAX) throw tooLarge(`a bundle has at most ${ENTRIES_MAX} entries`)
@@ -82,7 +86,11 @@ async function stepsOf(
   const refusal = invalid(validate(hasList ? { ...plain, entry: envelopes } : plain))
   if (refusal !== undefined) throw refusal
 
-  const steps = entries.map((item, at): Step => {
+  const methods = valuesAt(plain, 'entry.request.method')
+  if (methods.filter((each) => each !== 'POST' && each !== 'PUT').length > READS_MAX)
+    throw tooLarge(`a bundle has at most ${READS_MAX} GET entries, patches and deletions`)
+  const base = `${baseUrlOf(context)}/`
+  const stepOf = (item: unknown, at: number): Step | Promise<Step> => {
     const { fullUrl, request, resource } = item as JsonObject
     const { method, url, ifMatch, ifNoneExist } = request as Record<string, string | undefined>
     const relative = url?.startsWith(base) ? url.slice(base.length) : (url ?? '')
@@ -90,12 +98,22 @@ async function stepsOf(
     const given = plainEntries[at]!['resource']
     const issues: Issue[] = isBatch && given !== undefined ? validate(given) : []
     const asked = { method: method!, url: relative, ifMatch, ifNoneExist, fullUrl: asText(fullUrl) }
-    return writeOf(caller, asked, asObject(resource), issues)
-  })
+    if (method === 'POST' || method === 'PUT') return writeOf(caller, asked, asObject(resource), issues)
+    // A JSON Patch comes as the content of a Binary.
+    const patch = Buffer.from(asText(asObject(resource)?.['data']) ?? '', 'base64')
+    return changeOf(context, caller, asked, patch)
+  }
+  const steps: Step[] = []
+  let patchedBytes = 0
+  for (const [at, item] of entries.entries()) {
+    const step = await stepOf(item, at)
+    if (methods[at] === 'PATCH') patchedBytes += JSON.stringify((step as Write).resource).length
+    if (patchedBytes > PATCH_LIMITS.readBytes) throw tooLarge('the patched resources are too large')
+    steps.push(step)
+  }
   const reads = steps.filter((step) => typeof step === 'string')
-  if (reads.length > READS_MAX) throw tooLarge(`a bundle has at most ${READS_MAX} GET entries`)
   // Reads come after the commit, when it is too late to refuse the transaction.
-  for (const url of isBatch ? [] : reads) {
+  for (const url of isBatch || !steps.some(isWrite) ? [] : reads) {
     const type = /^\/?([A-Za-z]*)/.exec(url)![1]!
     if (!caller.scopes.allows(type, 'r') && !caller.scopes.allows(type, 's'))
       throw forbidden(`the token lacks the scope ${type}.rs`)

@@ -16,6 +16,7 @@ import { outcomeOf, type OutcomeIssue } from '../http.ts'
 import { importedWrite, uuidFrom, type Imported } from './imported.ts'
 import { asRefusal, noPatient } from './refusals.ts'
 import { groupedWarnings, writeWarning } from './responses.ts'
+import type { Written } from './results.ts'
 import { transact } from './transact.ts'
 import { ENTRIES_MAX, isWritable, writeOf, type Write } from './write.ts'
 
@@ -28,12 +29,16 @@ export function isDocument({ resourceType, type, entry }: JsonObject): boolean {
 }
 
 /** `bundle` is `body`, parsed. Returns an OperationOutcome that names each entry left out. */
-export async function storeDocument(
+export const storeDocument = async (...args: Parameters<typeof fileDocument>): Promise<object> =>
+  (await fileDocument(...args)).outcome
+
+/** `composition` is undefined unless every entry was stored. */
+export async function fileDocument(
   context: GatewayContext,
   caller: Caller,
   body: Uint8Array,
   bundle: JsonObject,
-): Promise<object> {
+): Promise<{ readonly outcome: object; readonly composition: Written | undefined }> {
   const warnings = new WarningList()
   const entries = await entriesOf(caller, body, bundle, warnings.add).catch((error: unknown) => {
     throw asRefusal(error) ?? error
@@ -85,7 +90,10 @@ export async function storeDocument(
   const stored = [...written.values()].filter(({ isChanged }) => isChanged).length
   const diagnostics = `stored ${stored} new versions for Patient/${written.get(patient)!.id}`
   const summary = { severity: 'information', code: 'informational', diagnostics } as const
-  return outcomeOf([summary, ...errors, ...groupedWarnings(warnings)])
+  const isWhole = errors.length === 0 && writes[0]!.type === 'Composition'
+  return {
+ outcome: outcomeOf([summary, ...errors, ...groupedWarnings(warnings)]),
+ composition: isWhole ? written.get(writes[0]!) : undefined }
 }
 
 /** Without a time, nothing would keep an older document from replacing the entries of a newer one. */

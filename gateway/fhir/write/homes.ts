@@ -1,6 +1,6 @@
 /** Decides which chart each write goes to: a patient's, or the institution's directory. */
 import { asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
-import { linksOf, type Link } from '../../../interop/fhir/links.ts'
+import type { Link } from '../../../interop/fhir/links.ts'
 import { fitsDisplay, personOf } from '../../../interop/fhir/person.ts'
 import { saysPatient } from '../../../interop/fhir/references.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
@@ -11,7 +11,7 @@ import { Refusal } from '../../core/refusal.ts'
 import type { Lookups } from './lookups.ts'
 import { noPatient, unknownPatient } from './refusals.ts'
 import type { Siblings } from './siblings.ts'
-import { refusing, type Write } from './write.ts'
+import { linksIn, refusing, type Write } from './write.ts'
 
 export interface Homed {
   readonly write: Write
@@ -31,6 +31,8 @@ export interface HomeParts {
   readonly directory: string
   /** Whether a practitioner or the like is at level U. A labelled one stays with its patient. */
   readonly isUnlabelled: (write: Write) => boolean
+  /** Whether a write without a chart may go to the catalogue or the uploads. It then has no home. */
+  readonly mayStandAlone?: (write: Write) => boolean
   /** May move a write to another account of its patient. */
   readonly followMerge?: ((homed: Homed) => Promise<void>) | undefined
 }
@@ -47,7 +49,7 @@ export const subjectsOf = (resource: JsonObject): JsonObject[] =>
 /** A write that fits no chart gets its `refusal`. */
 export async function findHomes(writes: readonly Write[], parts: HomeParts): Promise<Homed[]> {
   const all: Homed[] = writes.map((write) => {
-    return { write, links: linksOf(write.resource), patients: new Map(), homes: new Set() }
+    return { write, links: linksIn(write), patients: new Map(), homes: new Set() }
   })
   for (const each of all) await refusing([each.write], () => findOwnHome(each, parts))
   for (const each of all) await refusing([each.write], () => parts.followMerge?.(each))
@@ -65,6 +67,7 @@ async function findOwnHome(homed: Homed, parts: HomeParts): Promise<void> {
     const sibling = reference === undefined ? undefined : parts.siblings.find(reference)
     // A practitioner's details do not decide the label of a resource that names them.
     if (sibling?.refusal !== undefined && sibling !== write && !DIRECTORY_TYPES.has(sibling.type)) {
+      if (sibling.isCopy) throw sibling.refusal
       const message = `it refers to this request's ${sibling.type}, which was refused`
       throw new Refusal(422, 'GATEWAY_REFERENCE_FAILED', message)
     }
@@ -127,7 +130,7 @@ function namesAnother({ resource }: Write, patient: Write): boolean {
 async function adopt(
   all: readonly Homed[],
   homeless: readonly Homed[],
-  { siblings, lookups, directory }: HomeParts,
+  { siblings, lookups, directory, mayStandAlone }: HomeParts,
 ): Promise<void> {
   const byWrite = new Map(all.map((each) => [each.write, each]))
   const referencesOf = ({ links }: Homed): string[] =>
@@ -156,10 +159,12 @@ async function adopt(
   }
   all.forEach(passOn)
 
+  const targets = new Set(edges.map(({ to }) => to))
   const owners = all.filter(({ write }) => write.type === 'Patient')
   const patients = new Set(all.flatMap(({ homes }) => [...homes]).filter((id) => id !== directory))
   for (const each of homeless) {
-    const { type, id } = each.write
+    const { type, id, unfiled } = each.write
+    if (unfiled !== undefined && type !== 'Binary') continue
     if (each.homes.size === 0 && id !== undefined) add(each, [await lookups.chartOf(type, id)])
     // A Provenance belongs with its targets.
     if (each.homes.size === 0 && !isShared(type)) {
@@ -175,13 +180,16 @@ async function adopt(
   for (const each of homeless) {
     const { write, homes } = each
     // As in a file of one patient. A subject that is given in another way may be another person.
-    if (homes.size === 0 && patients.size === 1 && subjectsOf(write.resource).length === 0)
+    const isLoose = homes.size === 0 && subjectsOf(write.resource).length === 0
+    if (isLoose && patients.size === 1 && write.unfiled === undefined)
       add(each, patients)
     if (homes.size > 1 && !isShared(write.type))
       write.refusal = noPatient('the resource is linked with more than one patient')
     if (owners.some((owner) => homes.has([...owner.homes][0]!) && namesAnother(write, owner.write)))
       write.refusal = noPatient('its subject names another person than the patient')
-    if (homes.size > 0) continue
+    // An upload that only the directory or the catalogue cites would expire under them.
+    const wouldExpire = write.type === 'Binary' && targets.has(each)
+    if (homes.size > 0 || (isLoose && !wouldExpire && mayStandAlone?.(write))) continue
     const kind = DIRECTORY_TYPES.has(write.type) ? `labelled ${write.type}` : write.type
     write.refusal = noPatient(
       `this ${kind} refers to no patient; give its subject as Patient/ID, contain it, ` +

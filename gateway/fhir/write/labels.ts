@@ -39,7 +39,8 @@ export function labelDrafts(
       ofChart.map(({ draft: { write, resource }, entry }) => {
         const text = JSON.stringify(resource)
         const json = JSON.parse(text) as JsonObject
-        return { resourceType: write.type, json, bytes: Buffer.from(text), entry, bundle }
+        const [bytes, fullUrl] = [Buffer.from(text), write.patches?.source?.fullUrl]
+        return { resourceType: write.type, json, bytes, entry, bundle, ...(fullUrl && { fullUrl }) }
       }),
     )
   }

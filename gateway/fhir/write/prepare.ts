@@ -4,6 +4,7 @@ import { isForDirectory } from '../../../institution/directory.ts'
 import { previewChart } from '../../../institution/import-preview.ts'
 import type { WrittenResource } from '../../../institution/pack-import.ts'
 import { latestVersion } from '../../../institution/stored-chart.ts'
+import { atLeast, CurrentChart } from '../../../institution/updates/current-chart.ts'
 import { AFFECTED_TYPES, lateAmong } from '../../../institution/updates/store-fhir.ts'
 import type { StoredVersion } from '../../../institution/version-rules.ts'
 import type { FhirResource } from '../../../interop/fhir/bundle.ts'
@@ -87,7 +88,8 @@ export class Preparation {
     const parts = { siblings, lookups, targets: this.targets, directory, warn: this.warn }
     await this.#forEach(async ({ write }) => {
       for (const target of this.targets.get(write)!.filter(({ keeps }) => !keeps)) {
-        const { chart, place, id } = target
+        const { chart, place } = target
+        const id = write.patches?.source?.sourceId ?? target.id
         const replacements = await resolveReferences(target, parts)
         if (isDry) continue
         this.drafts.set(target, {
@@ -132,7 +134,7 @@ export class Preparation {
         const entries = new Set(preview.versions.map(({ known }) => known.resource.entry))
         const changed = resources.filter(({ entry }) => entries.has(entry))
         for (const each of changed) {
-          const isReplacing = latestVersion(targets[each.entry]!.place) > 0
+          const isReplacing = latestVersion(targets[each.entry]!.place) > 0 && !writeOf(each).isCopy
           if (isReplacing && !this.#parts.lookups.mayUpdate(each.resourceType))
             refuse(each, forbidden(`the token lacks the scope ${each.resourceType}.u`))
         }
@@ -161,8 +163,11 @@ export class Preparation {
   #asWritten(resource: PlannedResource, target: Target): PlannedResource & WrittenResource {
     const { write } = target.homed
     const joins = write.type === 'Patient' && target.place.packed.at(-1)?.state === 'live'
+    // A level may have come from a bundle or an importer's option, which the content does not show.
+    const { institution, stored, scope } = target.chart
+    const floor = write.patches && new CurrentChart(institution, stored, scope).levelUnder(resource.name)
     return {
-      ...resource,
+      ...(floor ? atLeast(resource, floor) : resource),
       ...(joins && { joins: write.isUpdate ? 'update' : 'create' }),
       by: this.#parts.by,
       mayChange: AFFECTED_TYPES.filter((type) => this.#parts.lookups.mayUpdate(type)),

@@ -20,31 +20,38 @@ export interface ReferenceParts {
   readonly warn: (write: Write, message: string) => void
 }
 
-const LITERAL = /^([A-Z][A-Za-z]+)\/([A-Za-z0-9.-]{1,255})(\/_history\/[^/]+)?$/
+export const LITERAL = /^([A-Z][A-Za-z]+)\/([A-Za-z0-9.-]{1,255})(\/_history\/[^/]+)?$/
+
+/** `Type/id` of the request's write that a reference names, in `chart` if it has several homes. */
+export function inRequest(
+  reference: string,
+  { siblings, targets }: Pick<ReferenceParts, 'siblings' | 'targets'>,
+  chart?: OpenChart,
+): string | undefined {
+  const sibling = siblings.find(reference)
+  const copies = (sibling && targets.get(sibling)) ?? []
+  const to = copies.find((each) => each.chart === chart) ?? sibling?.unfiled ?? copies[0]
+  return to && `${sibling!.type}/${to.id}`
+}
 
 export async function resolveReferences(
   from: Target,
   parts: ReferenceParts,
 ): Promise<Replacements> {
   const { write, links, patients } = from.homed
-  const inRequest = (reference: string): string | undefined => {
-    const sibling = parts.siblings.find(reference)
-    const copies = (sibling && parts.targets.get(sibling)) ?? []
-    const to = copies.find(({ chart }) => chart === from.chart) ?? copies[0]
-    return to && `${sibling!.type}/${to.id}`
-  }
   const references = new Map<JsonObject, JsonObject>()
   const binaries = new Map<string, string>()
   for (const { target, isUrl } of links) {
     const patient = patients.get(target)
     const given = asText(target['reference'])
-    const known = patient === undefined ? given && inRequest(given) : `Patient/${patient}`
+    const known = patient === undefined ? given && inRequest(given, parts, from.chart) : `Patient/${patient}`
     if (known !== undefined) references.set(target, { reference: known })
     if (known !== undefined || given === undefined) continue
     const reference = parts.siblings.relative(given)
     if (isUrl) {
       const stored = reference.startsWith('Binary/') && (await literal(reference, from, parts))
       if (stored) binaries.set(given, stored)
+      else if (stored === undefined) parts.warn(write, `the file ${reference} was not found`)
     } else if (/^[A-Z][A-Za-z]+\?/.test(reference)) {
       references.set(target, await conditional(reference, from, parts))
     } else if (reference.startsWith('urn:') || LITERAL.test(reference)) {
@@ -54,7 +61,7 @@ export async function resolveReferences(
     }
   }
   const url = (given: string): string | undefined =>
-    parts.siblings.find(given)?.type === undefined ? binaries.get(given) : inRequest(given)
+    parts.siblings.find(given)?.type === undefined ? binaries.get(given) : inRequest(given, parts, from.chart)
   return { references, url }
 }
 

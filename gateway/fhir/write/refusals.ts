@@ -17,13 +17,11 @@ export const severalMatches = (): Refusal => preconditionFailed('the condition h
 export const notCollected = (): Refusal =>
   new Refusal(403, 'COLLECTION_REFUSED', 'the patient has forbidden the collection of this data')
 
-export const notDeleted = (): Refusal =>
-  new Refusal(
-    405,
-    'GATEWAY_NOT_WRITABLE',
-    'records are never deleted or patched; send the whole resource with PUT, ' +
-      'or withdraw a misfiled record with `stele record withdraw`',
-  )
+export const staleVersion = (): Refusal =>
+  preconditionFailed('If-Match does not name the current version, or the record has just changed')
+
+export const notWritable = (message: string): Refusal =>
+  new Refusal(405, 'GATEWAY_NOT_WRITABLE', message)
 
 /** Their messages quote no data. Their details may name accounts, and stay behind. */
 const CALLER_FAULT = /^(?:FHIR_|CCDA_|HL7|IMPORT_CHART_FULL$|IMPORT_RESOURCE_TOO_LARGE$)/

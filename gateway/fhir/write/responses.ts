@@ -2,9 +2,10 @@
 import { groupLines, type ImportWarning, type WarningList } from '../../../interop/fhir/warnings.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { outcomeOf, type OutcomeIssue } from '../http.ts'
+import { informed, outcomeOf, type OutcomeIssue } from '../http.ts'
 import { readResource } from '../interactions/interactions.ts'
 import type { Written } from './results.ts'
+import type { Write } from './write.ts'
 
 export type Preference = 'minimal' | 'representation' | 'operationoutcome'
 
@@ -42,6 +43,9 @@ export function outcomeOfWritten(written: Written): object {
     ...written.warnings.map(warningOf),
   ])
 }
+
+export const outcomeOfDeletion = ({ deletes }: Write): object =>
+  informed(deletes?.served ? 'withdrawn' : 'nothing that the caller can read was left to withdraw')
 
 /** A resource that the caller did not send is shown only if the caller may read it. */
 export async function representationOf(

@@ -20,7 +20,7 @@ export interface Written {
   readonly id: string
   readonly version: number
   readonly lastUpdated: string | undefined
-  /** What the caller sent, as stored. Undefined if a stored resource was kept instead. */
+  /** What the caller sent, as stored. Undefined for a patch, and if a stored resource was kept. */
   readonly resource: JsonObject | undefined
   readonly warnings: readonly string[]
 }
@@ -70,7 +70,7 @@ export async function resultsOf(
       id,
       version,
       lastUpdated,
-      resource: draft && { ...draft, id, meta: { ...meta, versionId: `${version}`, lastUpdated } },
+      resource: write.patches ? undefined : draft && { ...draft, id, meta: { ...meta, versionId: `${version}`, lastUpdated } },
       warnings: [...(warnings.get(write) ?? [])],
     })
   }

@@ -18,7 +18,7 @@ export interface Rewritten {
 const URL_MEMBERS: ReadonlySet<string> = new Set(['url', 'valueUrl', 'valueUri'])
 
 /** `parseFhirJson` gives a decimal such as 1.50 as a frozen object without a prototype. */
-const isLeaf = (value: unknown): boolean =>
+export const isLeaf = (value: unknown): boolean =>
   typeof value !== 'object' || value === null || Object.getPrototypeOf(value) === null
 
 /** Leaves `given` as it is. */

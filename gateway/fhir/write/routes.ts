@@ -3,15 +3,15 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate } from '../http.ts'
+import { Unfiled } from '../unfiled.ts'
 import { Journal } from './journal.ts'
 import { WriteLoad } from './load.ts'
 import { dropOldMismatches } from './mismatches.ts'
-import { notDeleted } from './refusals.ts'
 
 export const BODY_BYTES_MAX = 64 * 2 ** 20
 export const IMPORT_BYTES_MAX = 2 ** 30
 const JOURNAL_PAUSE_MS = 2000
-const MISMATCH_SWEEP_MS = 3_600_000
+const SWEEP_MS = 3_600_000
 
 type Handler = (request: FastifyRequest, reply: FastifyReply) => Promise<unknown>
 
@@ -28,6 +28,13 @@ const RESOURCE: Accepted = {
   wanted: 'application/fhir+json; XML is not supported',
   bytesMax: BODY_BYTES_MAX,
 }
+const PATCH: Accepted = {
+  ...RESOURCE,
+  types: /^application\/(?:json-patch\+)?json$/,
+  wanted: 'a JSON Patch as application/json-patch+json',
+}
+/** As base64 it grows by a third. */
+const FILE: Accepted = { types: /^/, wanted: 'any type', bytesMax: (BODY_BYTES_MAX / 4) * 3 }
 const NDJSON: Accepted = {
   types: /^application\/(?:fhir\+ndjson|(?:x-)?ndjson|(?:x-)?gzip)$/,
   wanted: 'the resources themselves as application/fhir+ndjson; no URL is fetched',
@@ -40,10 +47,13 @@ const CONVERTED: Accepted = {
   bytesMax: BODY_BYTES_MAX,
 }
 
-function checkHeaders({ headers }: FastifyRequest, accepted: Accepted): void {
+function checkHeaders({ headers, params, url }: FastifyRequest, usual: Accepted): void {
   const unsupported = (message: string): Refusal => new Refusal(415, 'GATEWAY_BAD_REQUEST', message)
   const type = (headers['content-type'] ?? '').split(';', 1)[0]!.trim().toLowerCase()
-  if (!accepted.types.test(type)) throw unsupported(`send ${accepted.wanted}`)
+  const isBinary = (params as { type?: string }).type === 'Binary' && !url.includes('$validate')
+  const accepted = usual === RESOURCE && isBinary && !usual.types.test(type) ? FILE : usual
+  const hasBody = Number(headers['content-length']) > 0 || 'transfer-encoding' in headers
+  if (!accepted.types.test(type) && (hasBody || accepted === NDJSON)) throw unsupported(`send ${accepted.wanted}`)
   const encoding = headers['content-encoding'] ?? 'identity'
   if (encoding !== 'identity' && !(encoding === 'gzip' && accepted.takesGzip === true))
     throw unsupported('this Content-Encoding is not supported here')
@@ -57,7 +67,8 @@ export async function serveWrites(
   ingest: Handler,
 ): Promise<void> {
   context.every('transactions', JOURNAL_PAUSE_MS, () => context.service(Journal).finish())
-  context.every('mismatches', MISMATCH_SWEEP_MS, () => dropOldMismatches(context))
+  context.every('mismatches', SWEEP_MS, () => dropOldMismatches(context))
+  context.every('uploads', SWEEP_MS, () => context.service(Unfiled).dropOldUploads())
   const load = new WriteLoad()
   const route = (
     server: FastifyInstance,
@@ -91,12 +102,14 @@ export async function serveWrites(
       (await import('./single.ts')).writeOne(context, request, reply),
     )
   }
-  for (const url of ['/fhir/:type', '/fhir/:type/:id']) {
-    const refuse = async (request: FastifyRequest): Promise<never> => {
-      await authenticate(context, request)
-      throw notDeleted()
-    }
-    app.route({ method: ['DELETE', 'PATCH'], url, onRequest: refuse, handler: refuse })
+  const change: Handler = async (request, reply) =>
+    (await import('./single.ts')).changeOne(context, request, reply)
+  for (const url of ['/:type', '/:type/:id']) {
+    route(app, ['PATCH', url], PATCH, change)
+    route(app, ['DELETE', url], RESOURCE, change)
+    route(app, ['POST', `${url}/$validate`], RESOURCE, async (request, reply) =>
+      (await import('./validate.ts')).validate(context, request, reply),
+    )
   }
   route(app, ['POST', '/$ingest'], CONVERTED, ingest)
   route(app, ['POST', '/Patient/$merge'], RESOURCE, async (request, reply) =>

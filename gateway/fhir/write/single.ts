@@ -1,14 +1,26 @@
-/** Create and update of one resource. */
+/** Create, update, patch and deletion of one resource. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { loadValidator } from '../../../interop/validation/validate.ts'
+import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { authenticate, baseUrlOf, sendFhir } from '../http.ts'
-import { parseBody } from './body.ts'
-import { isDocument, storeDocument } from './document.ts'
-import { etagOf, locationOf, outcomeOfWritten } from './responses.ts'
+import { parseBody, parseUpload } from './body.ts'
+import { fileDocument, isDocument } from './document.ts'
+import { changeOf } from './existing.ts'
+import { etagOf, locationOf, outcomeOfDeletion, outcomeOfWritten } from './responses.ts'
 import { preferenceOf, representationOf } from './responses.ts'
+import type { Written } from './results.ts'
 import { transact } from './transact.ts'
-import { writeOf } from './write.ts'
+import { writeOf, type WriteRequest } from './write.ts'
+
+const ATTEMPTS_MAX = 4
+
+const askedBy = ({ method, url, headers }: FastifyRequest): WriteRequest => ({
+  method,
+  url: url.replace(/^.*?\/fhir\//, ''),
+  ifMatch: headers['if-match'],
+  ifNoneExist: headers['if-none-exist']?.toString(),
+})
 
 export async function writeOne(
   context: GatewayContext,
@@ -16,27 +28,48 @@ export async function writeOne(
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const caller = await authenticate(context, request)
-  const { method, headers } = request
-  const { json, plain } = parseBody(request.body as Uint8Array | undefined)
-  const asked = {
-    method,
-    url: request.url.replace(/^.*?\/fhir\//, ''),
-    ifMatch: headers['if-match'],
-    ifNoneExist: headers['if-none-exist']?.toString(),
+  const [{ type }, body] = [request.params as { type: string }, request.body as Uint8Array]
+  const { json, plain } = type === 'Binary' ? parseUpload(request) : parseBody(body)
+  if (request.method === 'POST' && type === 'Bundle' && isDocument(plain)) {
+    const { outcome, composition } = await fileDocument(context, caller, body, plain)
+    if (composition === undefined) return sendFhir(reply, 200, outcome)
+    return send(context, caller, reply, { ...composition, type, resource: undefined }, outcome)
   }
-  if (method === 'POST' && /^Bundle\/?(?:\?|$)/.test(asked.url) && isDocument(plain))
-    return sendFhir(
-      reply,
-      200,
-      await storeDocument(context, caller, request.body as Uint8Array, plain),
-    )
   const issues = (await loadValidator()).validate(plain, { takesLongIds: true })
-  const write = writeOf(caller, asked, json, issues)
+  const write = writeOf(caller, askedBy(request), json, issues)
   const written = await transact(context, caller, [write], { isAtomic: true })
   if (write.refusal !== undefined) throw write.refusal
+  return send(context, caller, reply, written.get(write)!)
+}
 
-  const result = written.get(write)!
-  const { status, lastUpdated } = result
+/** Without If-Match, a change that another writer overtakes starts again from the new version. */
+export async function changeOne(
+  context: GatewayContext,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): Promise<FastifyReply> {
+  const [caller, asked] = [await authenticate(context, request), askedBy(request)]
+  for (let attempt = 1; ; attempt++) {
+    const [write, written] = await context.locks.run(`change ${asked.url}`, async () => {
+      const change = await changeOf(context, caller, asked, request.body as Uint8Array | undefined)
+      if (change.refusal !== undefined) throw change.refusal
+      return [change, await transact(context, caller, [change], { isAtomic: true })] as const
+    })
+    if (write.refusal?.status === 412 && attempt < ATTEMPTS_MAX) continue
+    if (write.refusal !== undefined) throw write.refusal
+    if (write.deletes) return sendFhir(reply, 200, outcomeOfDeletion(write))
+    return send(context, caller, reply, written.get(write)!)
+  }
+}
+
+async function send(
+  context: GatewayContext,
+  caller: Caller,
+  reply: FastifyReply,
+  result: Written,
+  outcome = outcomeOfWritten(result),
+): Promise<FastifyReply> {
+  const [{ status, type, id, lastUpdated }, { headers }] = [result, reply.request]
   const location = `${baseUrlOf(context)}/${locationOf(result)}`
   reply.headers({ location, 'content-location': location, etag: etagOf(result) })
   if (lastUpdated !== undefined) reply.header('last-modified', new Date(lastUpdated).toUTCString())
@@ -44,5 +77,8 @@ export async function writeOne(
   if (preference === 'minimal') return reply.code(status).send()
   const resource =
     preference === 'representation' ? await representationOf(context, caller, result) : undefined
-  return sendFhir(reply, status, resource ?? outcomeOfWritten(result))
+  // Medplum's client takes an attachment's address from this element, which R4 does not have.
+  if (resource && type === 'Binary' && 'x-medplum' in headers)
+    return sendFhir(reply, status, { ...resource, url: `${baseUrlOf(context)}/Binary/${id}` })
+  return sendFhir(reply, status, resource ?? outcome)
 }

@@ -10,7 +10,7 @@ import { isLedgerId } from '../ids.ts'
 import type { OpenChart } from './chart.ts'
 import { isShared, type Homed } from './homes.ts'
 import type { Lookups } from './lookups.ts'
-import { noPatient, preconditionFailed } from './refusals.ts'
+import { noPatient, staleVersion } from './refusals.ts'
 import { identifierNames, isOwnIdentifier } from './siblings.ts'
 import { uuidOf, type Write } from './write.ts'
 
@@ -58,7 +58,7 @@ export async function findTarget(
   if (isUpdate && isLedgerId(own) && own !== id && !parts.takesAnyId)
     throw badRequest('the id of the resource is not that of the record to update')
   if (ifMatch !== undefined && ifMatch !== version)
-    throw preconditionFailed('If-Match does not name the current version')
+    throw staleVersion()
   const keeps = isPatient
     ? parts.keepsPatient(write)
     : !isUpdate &&

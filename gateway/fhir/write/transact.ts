@@ -1,12 +1,17 @@
 /** Carries out the writes of one request: checks them all, enrols new patients, and stores. */
 import { claimIdentity } from '../../../institution/identity-check.ts'
 import { retry } from '../../../institution/retry.ts'
+import { latestVersion } from '../../../institution/stored-chart.ts'
+import { asText, valuesAt } from '../../../interop/fhir/json.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf } from '../http.ts'
 import { Aliases, type Alias } from '../aliases.ts'
+import { isLedgerId } from '../ids.ts'
+import { CATALOGUE_TYPES, Unfiled } from '../unfiled.ts'
+import { OpenCharts } from './chart.ts'
 import { authorshipOf, commit, untilUndisturbed } from './commit.ts'
 import { WriteGroups } from './groups.ts'
 import { findHomes, type Homed } from './homes.ts'
@@ -19,7 +24,9 @@ import { Preparation, type PrepareParts } from './prepare.ts'
 import { noPatient } from './refusals.ts'
 import { resultsOf, type Written } from './results.ts'
 import { Siblings } from './siblings.ts'
-import { refusing, type Write } from './write.ts'
+import { draftAlone, placeAlone, withCopies } from './standalone.ts'
+import { checkWithdrawal, withdraw } from './withdrawals.ts'
+import { linksIn, refusing, type Write } from './write.ts'
 
 export interface TransactOptions {
   /** One refusal stops all writes. Otherwise the others are stored. */
@@ -39,12 +46,15 @@ export interface TransactOptions {
 export async function transact(
   context: GatewayContext,
   caller: Caller,
-  writes: readonly Write[],
+  sent: readonly Write[],
   options: TransactOptions,
 ): Promise<ReadonlyMap<Write, Written>> {
+  // The ids in a document are its author's.
+  const writes = options.patient ? sent : await withCopies(context, caller, sent)
   const run = new Run(context, caller, writes, options)
   // Two requests must not give one alias to two resources.
-  const ids = writes.flatMap(({ type, id }) => (id === undefined ? [] : `alias ${type}/${id}`))
+  const named = writes.filter(({ id, type, isCopy }) => id && (!isCopy || type === 'Binary'))
+  const ids = named.map(({ type, id }) => `alias ${type}/${id}`)
   return withLocks(context.locks, ids, () => untilUndisturbed(() => run.untilDone()))
 }
 
@@ -74,17 +84,18 @@ class Run {
   async untilDone(): Promise<ReadonlyMap<Write, Written>> {
     for (;;) {
       const open = this.#writes.filter(({ refusal }) => refusal === undefined)
-      const isStopped = this.#options.isAtomic && open.length < this.#writes.length
+      const isStopped = this.#options.isAtomic && this.#writes.some(({ refusal, isCopy }) => refusal && !isCopy)
       if (isStopped || this.#options.patient?.refusal || open.length === 0) return new Map()
       const written = await this.#attempt(open)
       if (written !== undefined) return written
     }
   }
 
-  async #attempt(writes: readonly Write[]): Promise<Map<Write, Written> | undefined> {
+  async #attempt(open: readonly Write[]): Promise<Map<Write, Written> | undefined> {
+    const writes = open.filter(({ deletes }) => deletes === undefined)
     const [context, lookups, siblings] = [this.#context, this.#lookups, this.#siblings]
     const { security = [], isImport: takesAnyId = false } = this.#options
-    const isClean = (): boolean => writes.every(({ refusal }) => refusal === undefined)
+    const isClean = (): boolean => open.every(({ refusal }) => refusal === undefined)
     const patients = new Map<Write, PatientTarget>()
     const patientWrites = writes.filter(({ type }) => type === 'Patient')
     await forEachBounded(patientWrites, 8, (write) =>
@@ -97,7 +108,9 @@ class Run {
     const labeller = labellerOf(context)
     const isBundleOpen = labeller.judgeLabels({ meta: { security } }).confidentiality === 'U'
     const directory = toHex(context.institution.client.signer().id)
-    const homed = await findHomes(writes, {
+    const mayStandAlone = this.#standaloneRule(isBundleOpen)
+    const placed = await findHomes(writes, {
+      mayStandAlone,
       siblings,
       lookups,
       accounts: new Map([...patients].map(([write, { account }]) => [write, account])),
@@ -106,6 +119,13 @@ class Run {
       isUnlabelled: ({ type, resource }) =>
         isBundleOpen && labeller.judge(type, resource).confidentiality === 'U',
     })
+    const homed = placed.filter(({ homes }) => homes.size > 0)
+    const alone = placed
+      .filter(({ write, homes, patients: named }) => {
+        const isListed = write.unfiled !== undefined && write.type !== 'Binary' && named.size === 0
+        return !write.isCopy && (homes.size === 0 || (isListed && mayStandAlone(write)))
+      })
+      .map(({ write }) => write)
     const only = this.#options.patient && patients.get(this.#options.patient)!.account
     for (const { write, homes } of only === undefined ? [] : homed) {
       const allowed = [directory, ...(await lookups.accounts(only!))]
@@ -118,7 +138,7 @@ class Run {
     const parts = { context, lookups, siblings, patients, security, takesAnyId, by }
     const homes = new Set(homed.flatMap((each) => [...each.homes]))
     // Patients and directory entries are found by their identifiers, so each must see the one before.
-    if (writes.length === 1 && patients.size === 0 && !homes.has(directory))
+    if (open.length === 1 && homed.length === 1 && !open[0]!.unfiled && patients.size === 0 && !homes.has(directory))
       return this.#storeInGroup(homed[0]!, parts)
     const preparation = new Preparation(homed, parts)
     const newcomers = patientWrites.filter((write) => patients.get(write)!.isProvisional)
@@ -134,14 +154,63 @@ class Run {
       }
       return undefined
     }
-    return withLocks(context.locks, [...homes].map(chartLock), async (release) => {
+    const [caller, unfiled] = [this.#caller, context.service(Unfiled)]
+    const deleted = open.flatMap(({ deletes }) => deletes?.served ?? [])
+    // The directory's lock also guards what is in no chart.
+    const locked = [...homes, ...deleted.map(({ subject }) => toHex(subject))]
+    if (alone.length > 0) locked.push(directory)
+    return withLocks(context.locks, locked.map(chartLock), async (release) => {
+      for (const write of alone)
+        await refusing([write], () => placeAlone(context, caller, lookups, write))
       if (!(await preparation.draft()) || !(await preparation.check())) return undefined
-      await this.#rememberPatients(preparation, patientWrites, patients)
+      if (deleted.length > 0) await this.#checkDeletions(open, preparation)
+      if (!isClean()) return undefined
+      const linked = { siblings, lookups, targets: preparation.targets }
+      const drafts = await Promise.all(alone.map((each) => draftAlone(context, caller, each, linked)))
+      const entries = drafts.flatMap(({ entry }) => entry ?? [])
+      if (entries.length > 0) await refusing(alone, () => unfiled.requireRoom(entries))
+      if (isClean()) await this.#rememberPatients(preparation, patientWrites, patients)
       if (!isClean()) return undefined
       await this.#rememberAliases(preparation)
-      const versions = await commit(context, preparation.changes, by, release)
-      return resultsOf(context, this.#caller, writes, preparation, versions)
+      const isLast = entries.length + deleted.length === 0
+      const versions = await commit(context, preparation.changes, by, isLast ? release : () => {})
+      const filed = homed.map(({ write }) => write)
+      const results = await resultsOf(context, caller, filed, preparation, versions)
+      for (const entry of entries) await unfiled.put(entry)
+      for (const { unfiled: upload } of filed) if (upload?.owner) await unfiled.drop(upload)
+      await withdraw(context, caller, deleted)
+      alone.forEach((write, at) => results.set(write, drafts[at]!.written))
+      return results
     })
+  }
+
+  /** No consent guards the catalogue, so nothing that may be about a patient goes there. */
+  #standaloneRule(isBundleOpen: boolean): (write: Write) => boolean {
+    let ofRefused: Set<Write | undefined> | undefined
+    return (write) => {
+      const { type, id, resource, unfiled, isCopy } = write
+      ofRefused ??= new Set(
+        this.#writes
+          .flatMap((each) => (each.refusal ? linksIn(each) : []))
+          .map(({ target }) => this.#siblings.find(asText(target['reference']) ?? '')),
+      )
+      if (isCopy) return true
+      if (!isBundleOpen || ofRefused.has(write) || isLedgerId(id ?? '')) return false
+      // A record may cite a chosen id already, and would never fetch the upload.
+      if (type === 'Binary') return !this.#options.isImport && (!id || unfiled !== undefined)
+      const { confidentiality } = labellerOf(this.#context).judgeLabels(resource)
+      const hasPatient = valuesAt(resource, 'contained.resourceType').includes('Patient')
+      return CATALOGUE_TYPES.has(type) && !'RV'.includes(confidentiality) && !hasPatient
+    }
+  }
+
+  async #checkDeletions(writes: readonly Write[], { targets }: Preparation): Promise<void> {
+    const charts = new OpenCharts(this.#context.institution)
+    const written = new Set([...writes, ...[...targets.values()].flat()].map(({ id }) => id))
+    for (const write of writes) {
+      const served = write.deletes?.served
+      if (served) await refusing([write], () => checkWithdrawal(charts, served, written))
+    }
   }
 
   async #storeInGroup(homed: Homed, parts: PrepareParts): Promise<Map<Write, Written> | undefined> {
@@ -181,10 +250,13 @@ class Run {
   /** Before the resources, so that no acknowledged or journalled resource lacks its alias. */
   async #rememberAliases({ targets }: Preparation): Promise<void> {
     const aliases: Alias[] = []
-    for (const [{ type, id: alias, hidesOlder }, [target]] of targets) {
-      if (alias === undefined || alias === target!.id) continue
-      const each = { type, alias, id: target!.id }
-      if (hidesOlder === true || (await this.#lookups.isFree(each))) aliases.push(each)
+    for (const [{ type, id: alias, hidesOlder, unfiled }, all] of targets) {
+      // Each chart's copy is served under the id by which it was cited.
+      for (const { id, place } of unfiled ? all : all.slice(0, 1)) {
+        if (alias === undefined || alias === id) continue
+        const isDue = hidesOlder === true || (unfiled !== undefined && latestVersion(place) === 0)
+        if (isDue || (await this.#lookups.isFree({ type, alias, id }))) aliases.push({ type, alias, id })
+      }
     }
     if (aliases.length > 0) await this.#context.service(Aliases).setAll(this.#caller, aliases)
   }

@@ -1,13 +1,17 @@
-/** One create or update, whether it came alone, in a bundle or in a bulk import. */
+/** One create, update or deletion, whether it came alone, in a bundle or in a bulk import. */
 import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
+import { linksOf, type Link } from '../../../interop/fhir/links.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
 import type { Issue } from '../../../interop/validation/validate.ts'
 import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
+import type { OutcomeIssue } from '../http.ts'
 import { isFhirId, isLedgerId } from '../ids.ts'
 import { dropJoined } from '../read/merged.ts'
-import { asRefusal, notDeleted } from './refusals.ts'
+import type { Served } from '../read/served.ts'
+import type { UnfiledPlace } from '../unfiled.ts'
+import { asRefusal, notWritable } from './refusals.ts'
 
 export const ENTRIES_MAX = 20_000
 
@@ -29,6 +33,17 @@ export interface Write {
   randomName?: string
   /** Of an original: the `Type/id` of its content, by which others cite it. */
   standsFor?: string
+  /** Of a PATCH: the references that stay as stored, and the names that an import gave the record. */
+  readonly patches?: {
+    readonly kept: ReadonlySet<unknown>
+    readonly source: Served['target'] | undefined
+  }
+  /** Of a DELETE, which has no resource. Without `served`, nothing is left to do. */
+  readonly deletes?: { readonly served: Served | undefined }
+  /** Its place in the catalogue or among the uploads. */
+  unfiled?: UnfiledPlace | undefined
+  /** The caller did not send it, but cited it. */
+  readonly isCopy?: boolean
   /** Set once it is known that this write will not be stored. */
   refusal?: Refusal | undefined
   /** Its id is an older alias of somebody else, and becomes an alias of the caller's own. */
@@ -91,17 +106,24 @@ export function writeOf(
   }
 }
 
+export function readUrl(url: string): { type: string } & Record<'inUrl' | 'query', string | undefined> {
+  const [, type = '', inUrl, query] = /^\/?([^/?]*)(?:\/([^?]+))?\/?(?:\?(.*))?$/s.exec(url) ?? []
+  if (!RESOURCE_TYPES.includes(type))
+    throw notFound('the URL must start with a resource type of R4')
+  if (!isWritable(type)) throw notWritable(NOT_CREATED[type]!)
+  return { type, inUrl, query }
+}
+
+/** The references and URLs that are the caller's to resolve. */
+export const linksIn = ({ resource, patches }: Write): Link[] =>
+  linksOf(resource).filter(({ target }) => !patches?.kept.has(target['reference']))
+
 function readTarget(
   caller: Caller,
   { method, url, ifMatch, ifNoneExist }: WriteRequest,
   resource: JsonObject | undefined,
 ): Pick<Write, 'id' | 'condition' | 'ifMatch'> {
-  if (method !== 'POST' && method !== 'PUT') throw notDeleted()
-  const [, type = '', inUrl, query] = /^\/?([^/?]*)(?:\/([^?]+))?\/?(?:\?(.*))?$/s.exec(url) ?? []
-  if (!RESOURCE_TYPES.includes(type))
-    throw notFound('the URL must start with a resource type of R4')
-  if (Object.hasOwn(NOT_CREATED, type))
-    throw new Refusal(405, 'GATEWAY_NOT_WRITABLE', NOT_CREATED[type]!)
+  const { type, inUrl, query } = readUrl(url)
   requireScope(caller, type, method === 'PUT' ? 'u' : 'c')
   if (resource?.['resourceType'] !== type)
     throw badRequest(`the resource must be of the type ${type}`)
@@ -125,27 +147,25 @@ function readTarget(
   return { id, condition, ifMatch: ifMatch === undefined ? undefined : versionIn(ifMatch) }
 }
 
-function conditionOf(query = ''): string | undefined {
-  const parameters = query.split('&').filter((each) => !/^(?:_format=|_pretty=|$)/.test(each))
+export function conditionOf(query = ''): string | undefined {
+  const parameters = query.split('&').filter((each) => !/^(?:_format=|_pretty=|_filename=|$)/.test(each))
   return parameters.length === 0 ? undefined : parameters.join('&')
 }
 
-function versionIn(etag: string): number {
+export function versionIn(etag: string): number {
   const version = /^(?:W\/)?"?(\d{1,9})"?$/.exec(etag.trim())?.[1]
   if (version === undefined) throw badRequest('If-Match must be an ETag such as W/"1"')
   return Number(version)
 }
 
+export const issueOf = ({ severity, code, message, expression }: Issue): OutcomeIssue => ({
+ severity, code, diagnostics: message, expression: [expression] })
+
 /** 400 if the structure is wrong, 422 if only a rule is broken. Undefined if nothing is an error. */
 export function invalid(all: readonly Issue[]): Refusal | undefined {
   const errors = all.filter(({ severity }) => severity === 'error')
   if (errors.length === 0) return undefined
-  const issues = errors.map(({ severity, code, message, expression }) => ({
-    severity,
-    code,
-    diagnostics: message,
-    expression: [expression],
-  }))
+  const issues = errors.map(issueOf)
   const status = errors.some(({ code }) => code === 'structure') ? 400 : 422
   return new Refusal(status, 'GATEWAY_INVALID_RESOURCE', errors[0]!.message, { issues })
 }

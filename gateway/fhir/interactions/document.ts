@@ -1,0 +1,34 @@
+/** `Bundle/ID` of a posted document: its Composition, and the permitted records that this cites. */
+import { randomUUID } from 'node:crypto'
+import type { Reading } from '../read/reading.ts'
+import { lastUpdatedOf, type Served } from '../read/served.ts'
+import { urlOf } from '../search/bundle.ts'
+
+/** Each level of references costs a decision. */
+const LEVELS_MAX = 8
+
+export async function documentOf(reading: Reading, composition: Served): Promise<Served> {
+  const [all, seen] = [[composition], new Set([`Composition/${composition.id}`])]
+  await reading.link(all)
+  for (let level = 0; level < LEVELS_MAX; level++) {
+    const names = all
+      .flatMap((each) => [...reading.linksOf(each).values()])
+      .filter((name) => !seen.has(name) && reading.caller.scopes.allows(name.split('/')[0]!, 'r'))
+    for (const name of names) seen.add(name)
+    const found = await reading.named(names)
+    await reading.link(found)
+    all.push(...found)
+  }
+  reading.requireComplete()
+  const [{ id, version }, lastUpdated] = [composition, lastUpdatedOf(composition)]
+  const json = {
+    resourceType: 'Bundle',
+    id,
+    meta: { versionId: `${version}`, lastUpdated },
+    identifier: { system: 'urn:ietf:rfc:3986', value: `urn:uuid:${randomUUID()}` },
+    type: 'document',
+    timestamp: new Date().toISOString(),
+    entry: all.map((each) => ({ fullUrl: urlOf(reading, each), resource: each.json })),
+  }
+  return { ...composition, type: 'Bundle', json }
+}

@@ -1,0 +1,103 @@
+/** Turns a PATCH or a DELETE into a write. Each acts only on a record that the caller can read. */
+import { linksOf } from '../../../interop/fhir/links.ts'
+import { loadValidator } from '../../../interop/validation/validate.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { requireScope, type Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { badRequest, forbidden, notFound, Refusal } from '../../core/refusal.ts'
+import { isFhirId } from '../ids.ts'
+import { absent, unlinked } from '../interactions/instance.ts'
+import { Reading } from '../read/reading.ts'
+import { referencesIn } from '../read/references.ts'
+import type { Served } from '../read/served.ts'
+import { parseProvenanceId } from '../us-core/provenance.ts'
+import { parseBody } from './body.ts'
+import { patched } from './json-patch.ts'
+import { Lookups } from './lookups.ts'
+import { notWritable, staleVersion } from './refusals.ts'
+import { conditionOf, readUrl, refusing, versionIn, writeOf } from './write.ts'
+import type { Write, WriteRequest } from './write.ts'
+
+/** As `writeOf`, it gives a bad request its `refusal`. `patch` is a JSON Patch. */
+export async function changeOf(
+  context: GatewayContext,
+  caller: Caller,
+  request: WriteRequest,
+  patch?: Uint8Array,
+): Promise<Write> {
+  let write: Write = { resource: {}, type: '', isUpdate: false, fullUrl: request.fullUrl }
+  await refusing([write], async () => {
+    const reading = new Reading(context, caller, { isVisit: true })
+    const served = await findExisting(reading, request)
+    if (request.method === 'DELETE') write = { ...write, fullUrl: undefined, deletes: { served } }
+    else if (served === undefined) throw notFound()
+    else write = await patchOf(reading, request, served, patch)
+  })
+  return write
+}
+
+/** Undefined if a condition has no match, or if the caller deletes it once more. */
+async function findExisting(
+  reading: Reading,
+  { method, url, ifMatch }: WriteRequest,
+): Promise<Served | undefined> {
+  const [{ context, caller }, isDelete] = [reading, method === 'DELETE']
+  const { type, inUrl, query } = readUrl(url)
+  for (const each of isDelete ? (['d'] as const) : (['u', 'r'] as const))
+    requireScope(caller, type, each)
+  if (isDelete && type === 'Patient')
+    throw notWritable('a Patient cannot be withdrawn; merge a duplicate, or erase the chart')
+  const [lookups, condition] = [new Lookups(context, caller), conditionOf(query)]
+  if (inUrl === undefined ? condition === undefined : !isFhirId(inUrl))
+    throw badRequest('the URL needs an id or search parameters')
+  const id = inUrl ?? (await lookups.match(type, condition!))
+  if (id === undefined) return undefined
+  if (type === 'Provenance' && parseProvenanceId(id))
+    throw notWritable('this Provenance is derived from its target, and cannot be changed')
+  const served = await unlinked(reading, type, id, 0)
+  if (served === undefined) {
+    const refusal = await absent(reading, type, id)
+    if (isDelete && refusal.status === 410) return undefined
+    throw refusal
+  }
+  const account = toHex(served.subject)
+  const isDirectory = account === toHex(context.institution.client.signer().id)
+  if (!isDirectory && (await lookups.patient(account)) === undefined)
+    throw forbidden('only the institution that keeps a record can change it')
+  if (ifMatch !== undefined && versionIn(ifMatch) !== served.version) throw staleVersion()
+  return served
+}
+
+/** The patch sees what a read shows. What it leaves alone goes back to its stored form. */
+async function patchOf(
+  reading: Reading,
+  { fullUrl }: WriteRequest,
+  served: Served,
+  patch: Uint8Array | undefined,
+): Promise<Write> {
+  const { type, id, version, target, json: shown } = served
+  const [survivor] = type === 'Patient' ? await reading.chartsOf(fromHex(id)) : []
+  if (survivor !== undefined && (survivor.hex !== id || toHex(served.subject) !== id))
+    throw new Refusal(409, 'GATEWAY_PATCH_FAILED', "patch the surviving account's own Patient")
+  const stored = new Map(referencesIn(shown).map((each) => [each, each.reference]))
+  await reading.link([served])
+  const { json, plain } = parseBody(patched(shown, patch))
+  if (json['id'] !== shown['id']) throw badRequest('a patch cannot change the id')
+  const issues = (await loadValidator()).validate(plain, { takesLongIds: true })
+  const asked = { method: 'PUT', url: `${type}/${id}`, ifMatch: `${version}`, fullUrl }
+  const write = writeOf(reading.caller, asked, { ...json, id }, issues)
+  if (served.size === undefined) return write
+
+  // Other records, and the patient's rules, know an imported record and its visit by their old names.
+  const isImported = target.sourceId !== id && type !== 'Patient'
+  const before = new Map<unknown, string>()
+  for (const [holder, text] of stored) {
+    const linked = reading.linksOf(served).get(holder)
+    if (linked?.startsWith('Patient/')) continue
+    before.set(holder.reference, !linked || isImported || text.startsWith(linked) ? text : linked)
+  }
+  for (const each of referencesIn(json)) each.reference = before.get(each.reference) ?? each.reference
+  const urls = linksOf(shown).flatMap((link) => (link.isUrl ? link.target['reference'] : []))
+  const kept = new Set([...before.values(), ...urls])
+  return { ...write, patches: { kept, source: isImported ? target : undefined } }
+}

@@ -1,0 +1,44 @@
+/** Carries out the DELETEs of a request. The caller holds the lock of each chart. */
+import { withdrawRecords } from '../../../client/actions/withdraw-records.ts'
+import { latestVersion } from '../../../institution/stored-chart.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { badRequest } from '../../core/refusal.ts'
+import { noteDeletion } from '../deletions.ts'
+import type { Served } from '../read/served.ts'
+import { Unfiled } from '../unfiled.ts'
+import type { OpenCharts } from './chart.ts'
+import { staleVersion } from './refusals.ts'
+
+/** A newer version may be one that the caller cannot read. `written` are the request's other ids. */
+export async function checkWithdrawal(
+  charts: OpenCharts,
+  { id, subject, record, version, size }: Served,
+  written: ReadonlySet<string | undefined>,
+): Promise<void> {
+  if (written.has(id)) throw badRequest('another entry of the request writes the same resource')
+  if (size === undefined) return
+  const { stored } = await charts.open(toHex(subject))
+  if (latestVersion(stored.byId(record)) !== version) throw staleVersion()
+}
+
+export async function withdraw(
+  context: GatewayContext,
+  caller: Caller,
+  list: readonly Served[],
+): Promise<void> {
+  const [{ institution, signal, logger }, unfiled] = [context, context.service(Unfiled)]
+  for (const { type, id } of list) {
+    const entry = await unfiled.find(caller, type, id)
+    await (entry ? unfiled.delete(entry) : noteDeletion(context, caller, type, id))
+  }
+  const inCharts = list.filter(({ size }) => size !== undefined)
+  for (const own of Map.groupBy(inCharts, ({ subject }) => toHex(subject)).values()) {
+    const records = own.map(({ record }) => record)
+    const withdrawal = { subject: own[0]!.subject, records, reason: 'deleted-at-source' } as const
+    await withdrawRecords(institution.client, withdrawal, { signal })
+    const account = toHex(caller.client.signer().id)
+    logger.info({ account, records: records.length }, 'withdrew records for a FHIR caller')
+  }
+}
