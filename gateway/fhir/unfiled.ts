@@ -12,7 +12,6 @@ import type { Store } from '../core/store.ts'
 import { Aliases } from './aliases.ts'
 import { isFhirId } from './ids.ts'
 import { parseFhirJson, type FhirJson } from './json.ts'
-import type { Served } from './read/served.ts'
 
 export const CATALOGUE_TYPES: ReadonlySet<string> = new Set([
   ...SHARED_TYPES,
@@ -43,6 +42,15 @@ export interface UnfiledEntry {
 }
 
 export type UnfiledPlace = Pick<UnfiledEntry, 'type' | 'id' | 'version'> & Partial<UnfiledEntry>
+
+/** The form in which reads serve a record. Its `subject` is the directory's. */
+interface Served extends Pick<UnfiledEntry, 'type' | 'id' | 'version'> {
+  readonly subject: Uint8Array
+  readonly record: Uint8Array
+  readonly json: FhirJson
+  readonly target: Pick<UnfiledEntry, 'type' | 'id'>
+  readonly date: undefined
+}
 
 const keyOf = ({ type, id }: UnfiledPlace): string => `${type}/${id}`
 const inMemory = (entry: UnfiledEntry): UnfiledEntry =>

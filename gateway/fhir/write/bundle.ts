@@ -15,6 +15,7 @@ import { PATCH_LIMITS } from './json-patch.ts'
 import { etagOf, locationOf, outcomeOfDeletion, outcomeOfWritten, preferenceOf } from './responses.ts'
 import { representationOf, type Preference } from './responses.ts'
 import type { Written } from './results.ts'
+import { prepareSubmission } from './submission.ts'
 import { transact } from './transact.ts'
 import { ENTRIES_MAX, invalid, writeOf, type Write } from './write.ts'
 
@@ -45,6 +46,7 @@ export async function writeBundle(
   if (bundle['resourceType'] !== 'Bundle' || (type !== 'transaction' && type !== 'batch'))
     throw badRequest('the base URL takes a Bundle of type document, transaction or batch')
   const isAtomic = type === 'transaction'
+  const added = isAtomic ? await prepareSubmission(context, caller, bundle, plain) : 0
   const steps = await stepsOf(context, caller, bundle, plain)
   const security = valuesAt(plain, 'meta.security')
   const writes = steps.filter(isWrite)
@@ -53,7 +55,7 @@ export async function writeBundle(
 
   const preference = preferenceOf(request.headers['prefer']) ?? 'minimal'
   const entry: object[] = []
-  for (const step of steps) {
+  for (const step of steps.slice(0, steps.length - added)) {
     if (!isWrite(step)) entry.push(await readEntry(context, caller, step))
     else if (step.refusal !== undefined) {
       const outcome = outcomeOfRefusal(step.refusal)

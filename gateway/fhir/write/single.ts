@@ -7,6 +7,7 @@ import { authenticate, baseUrlOf, sendFhir } from '../http.ts'
 import { parseBody, parseUpload } from './body.ts'
 import { fileDocument, isDocument } from './document.ts'
 import { changeOf } from './existing.ts'
+import { feedIdentity, isIdentityFeed } from './identity-feed.ts'
 import { etagOf, locationOf, outcomeOfDeletion, outcomeOfWritten } from './responses.ts'
 import { preferenceOf, representationOf } from './responses.ts'
 import type { Written } from './results.ts'
@@ -37,7 +38,7 @@ export async function writeOne(
   }
   const issues = (await loadValidator()).validate(plain, { takesLongIds: true })
   const write = writeOf(caller, askedBy(request), json, issues)
-  const written = await transact(context, caller, [write], { isAtomic: true })
+  const written = isIdentityFeed(write) ? await feedIdentity(context, caller, write) : await transact(context, caller, [write], { isAtomic: true })
   if (write.refusal !== undefined) throw write.refusal
   return send(context, caller, reply, written.get(write)!)
 }
