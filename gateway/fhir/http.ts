@@ -4,7 +4,7 @@ import type { FastifyReply, FastifyRequest, FastifyServerOptions } from 'fastify
 import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
 import { Tokens } from '../auth/tokens.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { Refusal } from '../core/refusal.ts'
+import { forbidden, Refusal } from '../core/refusal.ts'
 
 export interface OutcomeIssue {
   readonly severity: 'error' | 'warning' | 'information'
@@ -52,6 +52,11 @@ export async function authenticate(
   const caller = await callerOf(context, grant, purpose?.toString())
   admissions.set(request, { grant, caller, atMs: performance.now() })
   return caller
+}
+
+/** An application only reads. It may share its user's profile, and so could reach her exports. */
+export function refuseApplications({ grant }: Caller): void {
+  if (grant.connection !== undefined) throw forbidden('an application can only read and search')
 }
 
 /** `resource` is JSON text, or a value to serialise. */

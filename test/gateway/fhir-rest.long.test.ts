@@ -54,7 +54,7 @@ const { consent } = await stele.grantConsent(patient, terms, tags)
 
 const result = (more) => ({ resourceType: 'Observation', status: 'final', code: { text: 'Pulse' }, subject, ...more })
 const versionsOf = async (name) =>
-  historyOf((await getChartLog(client, { subject: account })).chart, stele.fromHex(name.slice(-64)))
+  historyOf((await getChartLog(client, account)).chart, stele.fromHex(name.slice(-64)))
 
 await t.test('patches', LONG, async (t) => {
   const name = await create(result({ valueQuantity: { value: JSON.rawJSON('1.50') } }))

@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { requireScope } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, notFound, Refusal } from '../../core/refusal.ts'
-import { authenticate, baseUrlOf } from '../http.ts'
+import { authenticate, baseUrlOf, refuseApplications } from '../http.ts'
 import { ExportJobs, type Job } from './jobs.ts'
 import { parseExportRequest, postedParameters } from './request.ts'
 import { OUTCOMES } from './run.ts'
@@ -17,7 +17,7 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
   await jobs.load()
   const baseUrl = baseUrlOf(context)
   const urlOf = ({ id }: Job): string => `${baseUrl}/_export/${id}`
-  const onRequest = async (request: FastifyRequest) => void (await authenticate(context, request))
+  const onRequest = async (request: FastifyRequest) => refuseApplications(await authenticate(context, request))
   const options = { onRequest, exposeHeadRoute: false }
 
   async function kickOff(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {

@@ -2,7 +2,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
-import { authenticate } from '../http.ts'
+import { authenticate, refuseApplications } from '../http.ts'
 import { Unfiled } from '../unfiled.ts'
 import { Journal } from './journal.ts'
 import { WriteLoad } from './load.ts'
@@ -77,7 +77,9 @@ export async function serveWrites(
     answer: Handler,
   ): void => {
     const onRequest = async (request: FastifyRequest): Promise<void> => {
-      await authenticate(context, request)
+      const caller = await authenticate(context, request)
+      // A batch may only read.
+      if (url !== '') refuseApplications(caller)
       checkHeaders(request, accepted)
       // An import's body goes to disk.
       load.requireRoom(accepted === NDJSON ? 0 : Number(request.headers['content-length'] ?? 0))

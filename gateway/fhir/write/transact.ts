@@ -254,8 +254,9 @@ class Run {
       // Each chart's copy is served under the id by which it was cited.
       for (const { id, place } of unfiled ? all : all.slice(0, 1)) {
         if (alias === undefined || alias === id) continue
-        const isDue = hidesOlder === true || (unfiled !== undefined && latestVersion(place) === 0)
-        if (isDue || (await this.#lookups.isFree({ type, alias, id }))) aliases.push({ type, alias, id })
+        const each = { type, alias, id, isOneWay: unfiled !== undefined && type !== 'Binary' }
+        const isDue = each.isOneWay ? latestVersion(place) === 0 : hidesOlder === true || (await this.#lookups.isFree(each))
+        if (isDue) aliases.push(each)
       }
     }
     if (aliases.length > 0) await this.#context.service(Aliases).setAll(this.#caller, aliases)
