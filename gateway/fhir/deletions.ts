@@ -23,6 +23,8 @@ export async function hasDeleted(...[context, caller, type, name]: Deletion): Pr
     return false
   const { subject } = await locate({ context, caller }, type, id)
   const { readStoredChart } = await import('../../institution/stored-chart.ts')
-  const { packed, original } = (await readStoredChart(context.institution, subject)).byId(fromHex(id))
+  const { packed, original } = (await readStoredChart(context.institution, subject)).byId(
+    fromHex(id),
+  )
   return (packed.at(-1) ?? original)?.state === 'withdrawn'
 }

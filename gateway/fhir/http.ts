@@ -104,7 +104,11 @@ export async function requireJson({ url, headers, query }: FastifyRequest): Prom
   const isFile = url.startsWith('/fhir/Binary') && wanted === headers.accept
   const other = isFile ? /fhir\+xml|xml\+fhir/ : /xml|turtle|ttl/
   if (ranges.every((range) => other.test(range) || /;\s*q=0(?:\.0*)?\s*$/.test(range)))
-    throw new Refusal(406, 'GATEWAY_BAD_REQUEST', 'this server answers only in application/fhir+json')
+    throw new Refusal(
+      406,
+      'GATEWAY_BAD_REQUEST',
+      'this server answers only in application/fhir+json',
+    )
 }
 
 const unreadable = (status = 400): Refusal =>

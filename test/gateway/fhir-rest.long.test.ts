@@ -19,7 +19,9 @@ const LONG = { timeout: 300_000 }
 const net = await startSampleNetwork(t)
 const { client, door } = net.institution(1)
 const PATCH = { 'content-type': 'application/json-patch+json' }
-const RESTRICTED = [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }]
+const RESTRICTED = [
+  { system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' },
+]
 
 const statusAt = async (...request) => (await net.fhir(...request)).status
 async function ok(...request) {
@@ -32,7 +34,11 @@ const create = async (resource) => nameOf(await ok('POST', resource.resourceType
 const found = async (query, member = 1) =>
   (await net.fhir(member, 'GET', query)).json.entry?.map(({ resource }) => nameOf(resource)) ?? []
 const bundle = (type, ...entry) => ({ resourceType: 'Bundle', type, entry })
-const entryOf = (method, url, resource, fullUrl) => ({ fullUrl, resource, request: { method, url } })
+const entryOf = (method, url, resource, fullUrl) => ({
+  fullUrl,
+  resource,
+  request: { method, url },
+})
 const set = (path, value) => [{ op: 'add', path, value }]
 const person = () => ({
   resourceType: 'Patient',
@@ -52,13 +58,23 @@ const terms = { grantee: { member: 2 }, purposes: ['TREAT'], days: 1, confidenti
 const tags = stele.createTagDictionary(await door.tagKey(account))
 const { consent } = await stele.grantConsent(patient, terms, tags)
 
-const result = (more) => ({ resourceType: 'Observation', status: 'final', code: { text: 'Pulse' }, subject, ...more })
+const result = (more) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  code: { text: 'Pulse' },
+  subject,
+  ...more,
+})
 const versionsOf = async (name) =>
   historyOf((await getChartLog(client, account)).chart, stele.fromHex(name.slice(-64)))
 
 await t.test('patches', LONG, async (t) => {
   const name = await create(result({ valueQuantity: { value: JSON.rawJSON('1.50') } }))
-  await Promise.all(['a', 'b', 'c'].map((text, at) => ok('PATCH', name + (at ? '' : '?_format=json'), set('/note/-', { text }), PATCH)))
+  await Promise.all(
+    ['a', 'b', 'c'].map((text, at) =>
+      ok('PATCH', name + (at ? '' : '?_format=json'), set('/note/-', { text }), PATCH),
+    ),
+  )
   const { text, json } = await net.fhir(1, 'GET', name)
   t.same(json.note.map((each) => each.text).sort(), ['a', 'b', 'c'], 'no update is lost')
   t.match(text, '"value":1.50')
@@ -84,7 +100,8 @@ await t.test('a patch keeps the level, names and tags of an imported record', LO
   const file = { ...bundle('collection', ...resources), meta: { security: RESTRICTED } }
   const path = join(t.testdir({ 'a.json': JSON.stringify(file) }), 'a.json')
   const names = {}
-  const onStored = (_subject, { id, resourceType }, { record }) => (names[id] = `${resourceType}/${stele.toHex(record)}`)
+  const onStored = (_subject, { id, resourceType }, { record }) =>
+    (names[id] = `${resourceType}/${stele.toHex(record)}`)
   await withImportPlan([path], { labeller: createLabeller() }, (plan) =>
     importFhir(net.institution(1), plan, { subject: account, source: IMPORTER, onStored }),
   )
@@ -92,7 +109,9 @@ await t.test('a patch keeps the level, names and tags of an imported record', LO
   const test = { op: 'test', path: '/encounter/reference', value: names[visit] }
   const answer = await ok('PATCH', names[pulse], [test, ...set('/status', 'amended')], PATCH)
   t.match(answer, { status: 'amended', encounter: { reference: names[visit] } })
-  const [before, after] = (await versionsOf(names[pulse])).map((each) => new Set(tagsOf(each).map((tag) => stele.toHex(tag))))
+  const [before, after] = (await versionsOf(names[pulse])).map(
+    (each) => new Set(tagsOf(each).map((tag) => stele.toHex(tag))),
+  )
   t.same([...before.difference(after)], [stele.toHex(tags.tagOf({ kind: 'source', ...IMPORTER }))])
   for (const [method, ...rest] of [['GET'], ['DELETE'], ['PATCH', [test], PATCH]]) {
     const withheld = await net.fhir(2, method, names[pulse], ...rest)
@@ -110,23 +129,44 @@ await t.test('deletions', LONG, async (t) => {
   t.same([await statusAt(1, 'GET', one), await statusAt(2, 'GET', one)], [410, 404])
   t.match(await versionsOf(one), [{ state: 'withdrawn' }])
   const patching = (name) =>
-    entryOf('PATCH', name, { resourceType: 'Binary', contentType: PATCH['content-type'], data: btoa(JSON.stringify(set('/status', 'amended'))) })
+    entryOf('PATCH', name, {
+      resourceType: 'Binary',
+      contentType: PATCH['content-type'],
+      data: btoa(JSON.stringify(set('/status', 'amended'))),
+    })
   const removal = entryOf('DELETE', two)
   t.equal(await statusAt(1, 'POST', '', bundle('transaction', removal, patching(two))), 400)
   t.equal(await statusAt(1, 'GET', two), 200, 'a refused transaction withdraws nothing')
   await ok('POST', '', bundle('transaction', removal, patching(three)))
   t.equal((await ok('GET', three)).status, 'amended')
   const left = await found(`Observation?patient=${me}`)
-  t.same([one, two, three].filter((name) => left.includes(name)), [three])
+  t.same(
+    [one, two, three].filter((name) => left.includes(name)),
+    [three],
+  )
   const doctor = await create({ resourceType: 'Practitioner', active: true })
   await ok('PATCH', doctor, set('/active', false), PATCH)
-  const { entry } = await ok('POST', '', bundle('batch', entryOf('DELETE', me), entryOf('DELETE', doctor), entryOf('GET', doctor)))
-  t.same(entry.map(({ response }) => Number.parseInt(response.status)), [405, 200, 410])
+  const { entry } = await ok(
+    'POST',
+    '',
+    bundle('batch', entryOf('DELETE', me), entryOf('DELETE', doctor), entryOf('GET', doctor)),
+  )
+  t.same(
+    entry.map(({ response }) => Number.parseInt(response.status)),
+    [405, 200, 410],
+  )
 })
 
 await t.test('an upload follows the document that cites it', LONG, async (t) => {
-  const upload = async (text, more) => nameOf(await ok('POST', 'Binary', text, { 'content-type': 'text/plain', ...more }))
-  const citing = (url, more) => ({ resourceType: 'DocumentReference', status: 'current', subject, content: [{ attachment: { url } }], ...more })
+  const upload = async (text, more) =>
+    nameOf(await ok('POST', 'Binary', text, { 'content-type': 'text/plain', ...more }))
+  const citing = (url, more) => ({
+    resourceType: 'DocumentReference',
+    status: 'current',
+    subject,
+    content: [{ attachment: { url } }],
+    ...more,
+  })
   const [open, closed] = [await upload('Walks well.'), await upload('Sleeps well.')]
   t.equal((await net.fhir(1, 'GET', open)).text, 'Walks well.')
   const photo = { resourceType: 'Practitioner', photo: [{ url: open }] }
@@ -141,10 +181,22 @@ await t.test('an upload follows the document that cites it', LONG, async (t) => 
   const filed = await upload('Eats well.', { 'x-security-context': note })
   t.equal((await net.fhir(2, 'GET', filed)).headers.get('x-security-context'), note)
 
-  const { headers } = await net.fhir(2, 'GET', `Patient/$export?patient=${me}&_type=DocumentReference`, undefined, { prefer: 'respond-async' })
+  const { headers } = await net.fhir(
+    2,
+    'GET',
+    `Patient/$export?patient=${me}&_type=DocumentReference`,
+    undefined,
+    { prefer: 'respond-async' },
+  )
   const job = headers.get('content-location')
-  const { json } = await eventually(() => net.fhir(2, 'GET', job), ({ status }) => status !== 202)
-  t.same(json.output.map(({ type }) => type), ['DocumentReference'])
+  const { json } = await eventually(
+    () => net.fhir(2, 'GET', job),
+    ({ status }) => status !== 202,
+  )
+  t.same(
+    json.output.map(({ type }) => type),
+    ['DocumentReference'],
+  )
   const lines = (await net.fhir(2, 'GET', json.output[0].url)).text.trim().split('\n')
   const files = lines.flatMap((line) => JSON.parse(line).content[0].attachment.data ?? [])
   t.same(files.map(atob).sort(), ['Eats well.', 'Walks well.'])
@@ -154,7 +206,13 @@ await t.test('an upload follows the document that cites it', LONG, async (t) => 
 await t.test('the catalogue', LONG, async (t) => {
   const drug = (text, more) => ({ resourceType: 'Medication', code: { text }, ...more })
   const prescribe = (reference, to = subject) =>
-    create({ resourceType: 'MedicationRequest', status: 'active', intent: 'order', subject: to, medicationReference: { reference } })
+    create({
+      resourceType: 'MedicationRequest',
+      status: 'active',
+      intent: 'order',
+      subject: to,
+      medicationReference: { reference },
+    })
   const [id, other] = [`drug-${randomUUID()}`, await create(person())]
   const mild = nameOf(await ok('PUT', `Medication/${id}`, drug('Paracetamol', { id })))
   const telling = await create(drug('Dolutegravir'))
@@ -162,14 +220,24 @@ await t.test('the catalogue', LONG, async (t) => {
   t.same([await statusAt(2, 'GET', open), await statusAt(2, 'GET', closed)], [200, 404])
   const second = await prescribe(mild, { reference: other })
   const include = '_include=MedicationRequest:medication'
-  t.same(await found(`MedicationRequest?patient=${other}&medication=${mild}&${include}`), [second, mild])
+  t.same(await found(`MedicationRequest?patient=${other}&medication=${mild}&${include}`), [
+    second,
+    mild,
+  ])
   t.same(await found(`MedicationRequest?patient=${me}&medication=${mild}`), [open])
   t.same(await found(`Medication?_id=${id}`), [mild])
   t.equal((await ok('PATCH', mild, set('/code/text', 'Ibuprofen'), PATCH)).meta.versionId, '2')
   t.equal((await ok('GET', `${mild}/_history`)).entry.length, 1)
   await ok('PATCH', open, set('/priority', 'routine'), PATCH)
-  t.match((await net.fhir(2, 'GET', `${me}/$summary`)).text, 'Paracetamol', 'the chart keeps its copy')
-  t.equal(await statusAt(1, 'POST', 'Medication', drug('A', { meta: { security: RESTRICTED } })), 422)
+  t.match(
+    (await net.fhir(2, 'GET', `${me}/$summary`)).text,
+    'Paracetamol',
+    'the chart keeps its copy',
+  )
+  t.equal(
+    await statusAt(1, 'POST', 'Medication', drug('A', { meta: { security: RESTRICTED } })),
+    422,
+  )
 
   const form = { resourceType: 'Questionnaire', status: 'active', url: `urn:test:${id}` }
   const condition = { 'if-none-exist': `url=${form.url}` }
@@ -182,8 +250,22 @@ await t.test('the catalogue', LONG, async (t) => {
 
 await t.test('a document can be read back', LONG, async (t) => {
   const [who, what] = [1, 2].map(() => ({ reference: `urn:uuid:${randomUUID()}` }))
-  const head = { resourceType: 'Composition', status: 'final', type: { text: 'Note' }, subject: who, date: '2024-03-09', author: [who], title: 'Note', section: [{ entry: [what] }] }
-  const sent = bundle('document', { resource: head }, { fullUrl: who.reference, resource: person() }, { fullUrl: what.reference, resource: result({ subject: who }) })
+  const head = {
+    resourceType: 'Composition',
+    status: 'final',
+    type: { text: 'Note' },
+    subject: who,
+    date: '2024-03-09',
+    author: [who],
+    title: 'Note',
+    section: [{ entry: [what] }],
+  }
+  const sent = bundle(
+    'document',
+    { resource: head },
+    { fullUrl: who.reference, resource: person() },
+    { fullUrl: what.reference, resource: result({ subject: who }) },
+  )
   const { status, headers, json } = await net.fhir(1, 'POST', 'Bundle', sent)
   t.same([status, await statusAt(2, 'GET', nameOf(json))], [201, 404])
   t.match(await found(headers.get('location')), [/^Composition/, /^Observation/, /^Patient/])
@@ -191,7 +273,13 @@ await t.test('a document can be read back', LONG, async (t) => {
 })
 
 await t.test('validation, and errors before any route', LONG, async (t) => {
-  const wrapped = (resource, valueCode) => ({ resourceType: 'Parameters', parameter: [{ name: 'resource', resource }, { name: 'mode', valueCode }] })
+  const wrapped = (resource, valueCode) => ({
+    resourceType: 'Parameters',
+    parameter: [
+      { name: 'resource', resource },
+      { name: 'mode', valueCode },
+    ],
+  })
   for (const [status, severity, ...request] of [
     [200, 'information', 'POST', 'Patient/$validate', person()],
     [200, 'error', 'POST', 'Observation/$validate', wrapped(result({ status: 'done' }), 'create')],

@@ -47,7 +47,10 @@ t.test('any patch gives a result or a refusal', async (t) => {
   const step = fc.constantFrom('/a', '/o', '/s', '/d', '/0', '/-', '/', '/length', '/__proto__')
   const path = fc.array(step, { maxLength: 3 }).map((steps) => steps.join(''))
   const op = fc.constantFrom('add', 'remove', 'replace', 'move', 'copy', 'test')
-  const patches = fc.array(fc.record({ op, path, from: path, value: fc.jsonValue({ maxDepth: 1 }) }), { maxLength: 3 })
+  const patches = fc.array(
+    fc.record({ op, path, from: path, value: fc.jsonValue({ maxDepth: 1 }) }),
+    { maxLength: 3 },
+  )
   const isAnswered = (patch) => {
     try {
       return !apply(patch).includes('rawJSON')
@@ -71,7 +74,14 @@ t.test('only a request that takes no JSON gets 406', async (t) => {
     [200, 'Patient'],
   ]) {
     const asked = requireJson({ url: `/fhir/${path}`, headers: { accept }, query: { _format } })
-    t.equal(await asked.then(() => 200, (error) => error.status), status, `${path} ${accept}`)
+    t.equal(
+      await asked.then(
+        () => 200,
+        (error) => error.status,
+      ),
+      status,
+      `${path} ${accept}`,
+    )
   }
 })
 

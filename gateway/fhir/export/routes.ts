@@ -17,7 +17,8 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
   await jobs.load()
   const baseUrl = baseUrlOf(context)
   const urlOf = ({ id }: Job): string => `${baseUrl}/_export/${id}`
-  const onRequest = async (request: FastifyRequest) => refuseApplications(await authenticate(context, request))
+  const onRequest = async (request: FastifyRequest) =>
+    refuseApplications(await authenticate(context, request))
   const options = { onRequest, exposeHeadRoute: false }
 
   async function kickOff(request: FastifyRequest, reply: FastifyReply): Promise<FastifyReply> {

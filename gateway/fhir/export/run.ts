@@ -105,7 +105,9 @@ async function* readPatient(
   try {
     const options = { types: types && wraps ? [...types, 'Binary'] : types, since }
     for await (const read of streamEverything(reading, fromHex(subject), options)) {
-      const batch = wraps ? await Promise.all(read.map((each) => binaryAsDocument(reading, each))) : read
+      const batch = wraps
+        ? await Promise.all(read.map((each) => binaryAsDocument(reading, each)))
+        : read
       const matches = await Promise.all(filters.map((query) => matching(reading, query, batch)))
       const kept = new Set(matches.flat())
       yield batch.filter(

@@ -22,7 +22,11 @@ export const HISTORY_COUNT = { default: 20, max: 100 } as const
 export const etagOf = ({ version }: Served): string => `W/"${version}"`
 
 /** For a resource that was not found. Only a caller who knew of it learns that it was deleted. */
-export async function absent({ context, caller }: Reading, type: string, id: string): Promise<Refusal> {
+export async function absent(
+  { context, caller }: Reading,
+  type: string,
+  id: string,
+): Promise<Refusal> {
   const entry = await context.service(Unfiled).find(caller, type, id)
   const isGone = entry ? entry.text === undefined : await hasDeleted(context, caller, type, id)
   return isGone ? new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'the resource was deleted') : notFound()
@@ -60,7 +64,11 @@ async function versionOf(
   version: number,
 ): Promise<Served | undefined> {
   const served = await reading.chart(subject).version(record, version)
-  if (type === 'Bundle' && served?.type === 'Composition' && reading.caller.scopes.allows(served.type, 'r'))
+  if (
+    type === 'Bundle' &&
+    served?.type === 'Composition' &&
+    reading.caller.scopes.allows(served.type, 'r')
+  )
     return documentOf(reading, served)
   return served?.type === type ? { ...served, id } : undefined
 }

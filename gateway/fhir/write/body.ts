@@ -13,7 +13,11 @@ export function parseBody(bytes: Uint8Array | undefined): {
 }
 
 /** Any body but a Binary resource is the content of one (R4 §2.35.3.1). */
-export function parseUpload({ headers, params, body }: FastifyRequest): ReturnType<typeof parseBody> {
+export function parseUpload({
+  headers,
+  params,
+  body,
+}: FastifyRequest): ReturnType<typeof parseBody> {
   const bytes = (body ?? Buffer.alloc(0)) as Buffer
   const { 'content-type': contentType = 'application/octet-stream' } = headers
   const reference = headers['x-security-context']

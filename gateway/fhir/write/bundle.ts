@@ -12,7 +12,13 @@ import { parseBody } from './body.ts'
 import { isDocument, storeDocument } from './document.ts'
 import { changeOf } from './existing.ts'
 import { PATCH_LIMITS } from './json-patch.ts'
-import { etagOf, locationOf, outcomeOfDeletion, outcomeOfWritten, preferenceOf } from './responses.ts'
+import {
+  etagOf,
+  locationOf,
+  outcomeOfDeletion,
+  outcomeOfWritten,
+  preferenceOf,
+} from './responses.ts'
 import { representationOf, type Preference } from './responses.ts'
 import type { Written } from './results.ts'
 import { prepareSubmission } from './submission.ts'
@@ -100,7 +106,8 @@ async function stepsOf(
     const given = plainEntries[at]!['resource']
     const issues: Issue[] = isBatch && given !== undefined ? validate(given) : []
     const asked = { method: method!, url: relative, ifMatch, ifNoneExist, fullUrl: asText(fullUrl) }
-    if (method === 'POST' || method === 'PUT') return writeOf(caller, asked, asObject(resource), issues)
+    if (method === 'POST' || method === 'PUT')
+      return writeOf(caller, asked, asObject(resource), issues)
     // A JSON Patch comes as the content of a Binary.
     const patch = Buffer.from(asText(asObject(resource)?.['data']) ?? '', 'base64')
     return changeOf(context, caller, asked, patch)

@@ -92,8 +92,9 @@ export async function fileDocument(
   const summary = { severity: 'information', code: 'informational', diagnostics } as const
   const isWhole = errors.length === 0 && writes[0]!.type === 'Composition'
   return {
- outcome: outcomeOf([summary, ...errors, ...groupedWarnings(warnings)]),
- composition: isWhole ? written.get(writes[0]!) : undefined }
+    outcome: outcomeOf([summary, ...errors, ...groupedWarnings(warnings)]),
+    composition: isWhole ? written.get(writes[0]!) : undefined,
+  }
 }
 
 /** Without a time, nothing would keep an older document from replacing the entries of a newer one. */

@@ -96,7 +96,8 @@ async function patchOf(
     if (linked?.startsWith('Patient/')) continue
     before.set(holder.reference, !linked || isImported || text.startsWith(linked) ? text : linked)
   }
-  for (const each of referencesIn(json)) each.reference = before.get(each.reference) ?? each.reference
+  for (const each of referencesIn(json))
+    each.reference = before.get(each.reference) ?? each.reference
   const urls = linksOf(shown).flatMap((link) => (link.isUrl ? link.target['reference'] : []))
   const kept = new Set([...before.values(), ...urls])
   return { ...write, patches: { kept, source: isImported ? target : undefined } }

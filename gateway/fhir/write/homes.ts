@@ -181,8 +181,7 @@ async function adopt(
     const { write, homes } = each
     // As in a file of one patient. A subject that is given in another way may be another person.
     const isLoose = homes.size === 0 && subjectsOf(write.resource).length === 0
-    if (isLoose && patients.size === 1 && write.unfiled === undefined)
-      add(each, patients)
+    if (isLoose && patients.size === 1 && write.unfiled === undefined) add(each, patients)
     if (homes.size > 1 && !isShared(write.type))
       write.refusal = noPatient('the resource is linked with more than one patient')
     if (owners.some((owner) => homes.has([...owner.homes][0]!) && namesAnother(write, owner.write)))

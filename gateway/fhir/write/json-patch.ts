@@ -52,7 +52,8 @@ export function patched(resource: FhirJson, patch: Uint8Array | undefined): Uint
       throw tooLarge('the patch copies, moves or tests too much')
     if (op === 'test' && !isDeepStrictEqual(JSON.parse(text), JSON.parse(JSON.stringify(value))))
       throw failed('the element has another value')
-    if (op === 'remove' || op === 'move') applyPatch(document, [{ op: 'remove', path: `${source}` }])
+    if (op === 'remove' || op === 'move')
+      applyPatch(document, [{ op: 'remove', path: `${source}` }])
     if (op === 'remove' || op === 'test') continue
     if (op !== 'replace' && !makeRoom(document, target)) throw failed('the path leads nowhere')
     // The library's own copy of a value would turn a decimal into an object.

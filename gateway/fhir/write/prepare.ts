@@ -165,7 +165,9 @@ export class Preparation {
     const joins = write.type === 'Patient' && target.place.packed.at(-1)?.state === 'live'
     // A level may have come from a bundle or an importer's option, which the content does not show.
     const { institution, stored, scope } = target.chart
-    const floor = (write.patches || write.isCopy) && new CurrentChart(institution, stored, scope).levelUnder(resource.name)
+    const floor =
+      (write.patches || write.isCopy) &&
+      new CurrentChart(institution, stored, scope).levelUnder(resource.name)
     return {
       ...(floor ? atLeast(resource, floor) : resource),
       ...(joins && { joins: write.isUpdate ? 'update' : 'create' }),

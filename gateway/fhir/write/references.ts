@@ -44,7 +44,8 @@ export async function resolveReferences(
   for (const { target, isUrl } of links) {
     const patient = patients.get(target)
     const given = asText(target['reference'])
-    const known = patient === undefined ? given && inRequest(given, parts, from.chart) : `Patient/${patient}`
+    const known =
+      patient === undefined ? given && inRequest(given, parts, from.chart) : `Patient/${patient}`
     if (known !== undefined) references.set(target, { reference: known })
     if (known !== undefined || given === undefined) continue
     const reference = parts.siblings.relative(given)
@@ -61,7 +62,9 @@ export async function resolveReferences(
     }
   }
   const url = (given: string): string | undefined =>
-    parts.siblings.find(given)?.type === undefined ? binaries.get(given) : inRequest(given, parts, from.chart)
+    parts.siblings.find(given)?.type === undefined
+      ? binaries.get(given)
+      : inRequest(given, parts, from.chart)
   return { references, url }
 }
 

@@ -70,7 +70,9 @@ export async function resultsOf(
       id,
       version,
       lastUpdated,
-      resource: write.patches ? undefined : draft && { ...draft, id, meta: { ...meta, versionId: `${version}`, lastUpdated } },
+      resource: write.patches
+        ? undefined
+        : draft && { ...draft, id, meta: { ...meta, versionId: `${version}`, lastUpdated } },
       warnings: [...(warnings.get(write) ?? [])],
     })
   }

@@ -53,7 +53,8 @@ function checkHeaders({ headers, params, url }: FastifyRequest, usual: Accepted)
   const isBinary = (params as { type?: string }).type === 'Binary' && !url.includes('$validate')
   const accepted = usual === RESOURCE && isBinary && !usual.types.test(type) ? FILE : usual
   const hasBody = Number(headers['content-length']) > 0 || 'transfer-encoding' in headers
-  if (!accepted.types.test(type) && (hasBody || accepted === NDJSON)) throw unsupported(`send ${accepted.wanted}`)
+  if (!accepted.types.test(type) && (hasBody || accepted === NDJSON))
+    throw unsupported(`send ${accepted.wanted}`)
   const encoding = headers['content-encoding'] ?? 'identity'
   if (encoding !== 'identity' && !(encoding === 'gzip' && accepted.takesGzip === true))
     throw unsupported('this Content-Encoding is not supported here')

@@ -38,7 +38,9 @@ export async function writeOne(
   }
   const issues = (await loadValidator()).validate(plain, { takesLongIds: true })
   const write = writeOf(caller, askedBy(request), json, issues)
-  const written = isIdentityFeed(write) ? await feedIdentity(context, caller, write) : await transact(context, caller, [write], { isAtomic: true })
+  const written = isIdentityFeed(write)
+    ? await feedIdentity(context, caller, write)
+    : await transact(context, caller, [write], { isAtomic: true })
   if (write.refusal !== undefined) throw write.refusal
   return send(context, caller, reply, written.get(write)!)
 }

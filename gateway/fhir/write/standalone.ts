@@ -26,7 +26,8 @@ export async function withCopies(
     if (write.refusal !== undefined) continue
     if (write.id !== undefined) write.unfiled = await unfiled.find(caller, write.type, write.id)
     for (const { target } of linksIn(write)) {
-      const [, type = '', id] = LITERAL.exec(siblings.relative(asText(target['reference']) ?? '')) ?? []
+      const [, type = '', id] =
+        LITERAL.exec(siblings.relative(asText(target['reference']) ?? '')) ?? []
       const name = `${type}/${id}`
       if (id === undefined || seen.has(name) || siblings.find(name)) continue
       seen.add(name)

@@ -57,8 +57,7 @@ export async function findTarget(
   const own = asText(write.resource['id']) ?? ''
   if (isUpdate && isLedgerId(own) && own !== id && !parts.takesAnyId)
     throw badRequest('the id of the resource is not that of the record to update')
-  if (ifMatch !== undefined && ifMatch !== version)
-    throw staleVersion()
+  if (ifMatch !== undefined && ifMatch !== version) throw staleVersion()
   const keeps = isPatient
     ? parts.keepsPatient(write)
     : !isUpdate &&

@@ -84,7 +84,8 @@ class Run {
   async untilDone(): Promise<ReadonlyMap<Write, Written>> {
     for (;;) {
       const open = this.#writes.filter(({ refusal }) => refusal === undefined)
-      const isStopped = this.#options.isAtomic && this.#writes.some(({ refusal, isCopy }) => refusal && !isCopy)
+      const isStopped =
+        this.#options.isAtomic && this.#writes.some(({ refusal, isCopy }) => refusal && !isCopy)
       if (isStopped || this.#options.patient?.refusal || open.length === 0) return new Map()
       const written = await this.#attempt(open)
       if (written !== undefined) return written
@@ -138,7 +139,13 @@ class Run {
     const parts = { context, lookups, siblings, patients, security, takesAnyId, by }
     const homes = new Set(homed.flatMap((each) => [...each.homes]))
     // Patients and directory entries are found by their identifiers, so each must see the one before.
-    if (open.length === 1 && homed.length === 1 && !open[0]!.unfiled && patients.size === 0 && !homes.has(directory))
+    if (
+      open.length === 1 &&
+      homed.length === 1 &&
+      !open[0]!.unfiled &&
+      patients.size === 0 &&
+      !homes.has(directory)
+    )
       return this.#storeInGroup(homed[0]!, parts)
     const preparation = new Preparation(homed, parts)
     const newcomers = patientWrites.filter((write) => patients.get(write)!.isProvisional)
@@ -166,7 +173,9 @@ class Run {
       if (deleted.length > 0) await this.#checkDeletions(open, preparation)
       if (!isClean()) return undefined
       const linked = { siblings, lookups, targets: preparation.targets }
-      const drafts = await Promise.all(alone.map((each) => draftAlone(context, caller, each, linked)))
+      const drafts = await Promise.all(
+        alone.map((each) => draftAlone(context, caller, each, linked)),
+      )
       const entries = drafts.flatMap(({ entry }) => entry ?? [])
       if (entries.length > 0) await refusing(alone, () => unfiled.requireRoom(entries))
       if (isClean()) await this.#rememberPatients(preparation, patientWrites, patients)
@@ -255,7 +264,9 @@ class Run {
       for (const { id, place } of unfiled ? all : all.slice(0, 1)) {
         if (alias === undefined || alias === id) continue
         const each = { type, alias, id, isOneWay: unfiled !== undefined && type !== 'Binary' }
-        const isDue = each.isOneWay ? latestVersion(place) === 0 : hidesOlder === true || (await this.#lookups.isFree(each))
+        const isDue = each.isOneWay
+          ? latestVersion(place) === 0
+          : hidesOlder === true || (await this.#lookups.isFree(each))
         if (isDue) aliases.push(each)
       }
     }

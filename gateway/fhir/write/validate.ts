@@ -53,7 +53,8 @@ export async function validate(
       ? changeOf(context, caller, { method, url })
       : writeOf(caller, { method, url }, resource, []))
     if (refusal?.retryable) throw refusal
-    if (refusal) issues.push({ severity: 'error', code: 'processing', diagnostics: refusal.message })
+    if (refusal)
+      issues.push({ severity: 'error', code: 'processing', diagnostics: refusal.message })
   }
   const passed = informed('no issue was found; profiles were not checked')
   return sendFhir(reply, 200, issues.length > 0 ? outcomeOf(issues) : passed)

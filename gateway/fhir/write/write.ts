@@ -106,7 +106,9 @@ export function writeOf(
   }
 }
 
-export function readUrl(url: string): { type: string } & Record<'inUrl' | 'query', string | undefined> {
+export function readUrl(
+  url: string,
+): { type: string } & Record<'inUrl' | 'query', string | undefined> {
   const [, type = '', inUrl, query] = /^\/?([^/?]*)(?:\/([^?]+))?\/?(?:\?(.*))?$/s.exec(url) ?? []
   if (!RESOURCE_TYPES.includes(type))
     throw notFound('the URL must start with a resource type of R4')
@@ -148,7 +150,9 @@ function readTarget(
 }
 
 export function conditionOf(query = ''): string | undefined {
-  const parameters = query.split('&').filter((each) => !/^(?:_format=|_pretty=|_filename=|$)/.test(each))
+  const parameters = query
+    .split('&')
+    .filter((each) => !/^(?:_format=|_pretty=|_filename=|$)/.test(each))
   return parameters.length === 0 ? undefined : parameters.join('&')
 }
 
@@ -159,7 +163,11 @@ export function versionIn(etag: string): number {
 }
 
 export const issueOf = ({ severity, code, message, expression }: Issue): OutcomeIssue => ({
- severity, code, diagnostics: message, expression: [expression] })
+  severity,
+  code,
+  diagnostics: message,
+  expression: [expression],
+})
 
 /** 400 if the structure is wrong, 422 if only a rule is broken. Undefined if nothing is an error. */
 export function invalid(all: readonly Issue[]): Refusal | undefined {
