@@ -180,6 +180,9 @@ await t.test('an upload follows the document that cites it', LONG, async (t) => 
   t.equal((await net.fhir(1, 'GET', closed)).text, 'Sleeps well.')
   const filed = await upload('Eats well.', { 'x-security-context': note })
   t.equal((await net.fhir(2, 'GET', filed)).headers.get('x-security-context'), note)
+  const telling = await upload('Takes dolutegravir for HIV.', { 'x-security-context': me })
+  const [plain, sensitive] = [await create(citing(filed)), await create(citing(telling))]
+  t.same([await statusAt(2, 'GET', plain), await statusAt(2, 'GET', sensitive)], [200, 404])
 
   const { headers } = await net.fhir(
     2,

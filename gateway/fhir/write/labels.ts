@@ -19,6 +19,8 @@ export interface Draft extends Rewritten {
   readonly record: string
   /** Further names by which the record can be found. */
   readonly otherNames: readonly string[]
+  /** The URLs of its attachments that were judged when they were stored. */
+  readonly judgedFiles: ReadonlySet<unknown>
 }
 
 /**
@@ -30,15 +32,23 @@ export function labelDrafts(
   security: readonly unknown[],
   labeller: Labeller,
 ): PlannedResource[] | undefined {
-  const planner = new Planner({ labeller, spool: memorySpool(), warn: () => {} })
+  const judged = new Map<unknown, Draft['judgedFiles']>()
+  const judge: Labeller['judge'] = (type, json, follow) =>
+    labeller.judge(type, json, (url, path) => !!(judged.get(json)?.has(url) || follow?.(url, path)))
+  const planner = new Planner({
+    labeller: { ...labeller, judge },
+    spool: memorySpool(),
+    warn: () => {},
+  })
   const entries = drafts.map((draft, entry) => ({ draft, entry }))
   // One planner for all charts, so that a label also follows a reference into another chart.
   for (const ofChart of groupBy(entries, ({ draft }) => draft.account).values()) {
     const bundle = { type: 'collection', security }
     planner.add(
-      ofChart.map(({ draft: { write, resource }, entry }) => {
+      ofChart.map(({ draft: { write, resource, judgedFiles }, entry }) => {
         const text = JSON.stringify(resource)
         const json = JSON.parse(text) as JsonObject
+        judged.set(json, judgedFiles)
         const [bytes, fullUrl] = [Buffer.from(text), write.patches?.source?.fullUrl]
         return { resourceType: write.type, json, bytes, entry, bundle, ...(fullUrl && { fullUrl }) }
       }),

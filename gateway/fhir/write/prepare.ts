@@ -95,6 +95,7 @@ export class Preparation {
         this.drafts.set(target, {
           ...rewrite(write.resource, { id, lastUpdated }, replacements),
           write,
+          judgedFiles: replacements.judgedFiles,
           account: chart.account,
           record: toHex(place.record),
           otherNames: chart.isDirectory ? lastingNames(write, chart) : (write.businessNames ?? []),

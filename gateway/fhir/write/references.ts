@@ -37,7 +37,7 @@ export function inRequest(
 export async function resolveReferences(
   from: Target,
   parts: ReferenceParts,
-): Promise<Replacements> {
+): Promise<Replacements & { readonly judgedFiles: ReadonlySet<unknown> }> {
   const { write, links, patients } = from.homed
   const references = new Map<JsonObject, JsonObject>()
   const binaries = new Map<string, string>()
@@ -65,7 +65,12 @@ export async function resolveReferences(
     parts.siblings.find(given)?.type === undefined
       ? binaries.get(given)
       : inRequest(given, parts, from.chart)
-  return { references, url }
+  const judgedFiles = new Set(write.patches?.kept)
+  for (const name of binaries.values()) {
+    const file = await from.chart.ofType('Binary', name.split('/')[1]!)
+    if (file?.packed.at(-1)?.state === 'live') judgedFiles.add(name)
+  }
+  return { references, url, judgedFiles }
 }
 
 /** Only records of the same patient and of the directory are found. */
