@@ -7,7 +7,7 @@ import { serveBeacon } from './genomics/routes.ts'
 import type { GatewayContext } from './core/context.ts'
 import { notFound, refusalOf } from './core/refusal.ts'
 import { serveExport } from './fhir/export/routes.ts'
-import { sendRefusal } from './fhir/http.ts'
+import { requireJson, sendRefusal } from './fhir/http.ts'
 import { serveMetadata } from './fhir/interactions/metadata.ts'
 import { serveReads } from './fhir/interactions/routes.ts'
 import { serveWrites } from './fhir/write/routes.ts'
@@ -33,6 +33,7 @@ const PARTS: readonly Part[] = [
 export async function serveFhir(app: FastifyInstance, context: GatewayContext): Promise<void> {
   context.service(Tokens)
   await serveCors(app, context)
+  app.addHook('onRequest', requireJson)
   // Bodies stay bytes, because `JSON.parse` would turn 1.50 into 1.5.
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))

@@ -14,6 +14,7 @@ import type { GatewayConfig } from './config/config.ts'
 import { GatewayContext } from './core/context.ts'
 import { watchFeed } from './feed/statistics.ts'
 import { serveFhir } from './fhir-routes.ts'
+import { EARLY_ERRORS } from './fhir/http.ts'
 import { gatewayHealth } from './health.ts'
 import { createListener, listen } from './core/listener.ts'
 import { createGatewayMetrics } from './metrics.ts'
@@ -75,7 +76,11 @@ export async function startGateway(
     const measure = createGatewayMetrics(metrics)
     for (const [name, listener, serve] of services) {
       if (listener === undefined) continue
-      const app: FastifyInstance = createListener(config, listener)
+      const app: FastifyInstance = createListener(
+        config,
+        listener,
+        name === 'fhir' ? EARLY_ERRORS : {},
+      )
       undo.push(() => app.close())
       measure(app, name)
       await serve(app, context)

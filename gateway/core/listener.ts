@@ -1,5 +1,5 @@
 /** An HTTP listener of the gateway: TLS, the host check and the headers of every response. */
-import Fastify, { type FastifyInstance } from 'fastify'
+import Fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastify'
 import { resolveFiles } from '../../host/tls-config.ts'
 import { ServerTls } from '../../host/tls.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -23,7 +23,11 @@ function tlsFor(config: GatewayConfig, listener: ListenerConfig): ServerTls | un
   throw new SteleError({ code: 'GATEWAY_TLS_REQUIRED', message, details: { host } })
 }
 
-export function createListener(config: GatewayConfig, listener: ListenerConfig): FastifyInstance {
+export function createListener(
+  config: GatewayConfig,
+  listener: ListenerConfig,
+  errors: Pick<FastifyServerOptions, 'frameworkErrors' | 'clientErrorHandler'> = {},
+): FastifyInstance {
   const { host, url, trustedProxies } = listener
   const { hostname, protocol } = new URL(url)
   if (protocol === 'http:' && !isLoopback(hostname)) {
@@ -33,6 +37,7 @@ export function createListener(config: GatewayConfig, listener: ListenerConfig):
   const tls = tlsFor(config, listener)
   const https = tls && { ...tls.options, handshakeTimeout: HANDSHAKE_MS_MAX }
   const settings = {
+    ...errors,
     bodyLimit: BODY_BYTES_MAX,
     requestTimeout: REQUEST_MS_MAX,
     forceCloseConnections: true,

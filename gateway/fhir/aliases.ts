@@ -20,6 +20,8 @@ export interface Alias {
   readonly type: string
   readonly alias: string
   readonly id: string
+  /** The record is served under the alias, but the alias does not lead to it. */
+  readonly isOneWay?: boolean
 }
 
 type Asker = Pick<Caller, 'grant'>
@@ -57,7 +59,7 @@ export class Aliases {
         const added = list.map(({ type, alias, id }) => [`${space} ${type}/${id}`, alias])
         await this.#lists.add(prefix, Object.fromEntries(added))
         for (let at = 0; at < list.length; at += 16) {
-          const part = list.slice(at, at + 16)
+          const part = list.slice(at, at + 16).filter(({ isOneWay }) => !isOneWay)
           await Promise.all(
             part.map(({ type, alias, id }) => store.put(`${space} ${type}/${alias}`, id)),
           )

@@ -158,10 +158,21 @@ async function* records(scene) {
       if (code !== 'AA') throw failure(/GATEWAY_\w+/.exec(answer)?.[0], answer)
     },
   }
-  for (const method of ['DELETE', 'PATCH']) {
-    yield route(`${method} /fhir/:type/:id`, one, { orElse: [405] })
-    yield route(`${method} /fhir/:type`, `/fhir/Observation?_id=${made}`, { orElse: [405] })
+  const patch = write([{ op: 'add', path: '/status', value: 'corrected' }], {
+    'content-type': 'application/json-patch+json',
+  })
+  for (const [name, start] of [
+    ['/fhir/:type/:id', '/fhir/Observation/'],
+    ['/fhir/:type', '/fhir/Observation?_id='],
+  ]) {
+    const { json } = await scene.net.fhir(1, 'POST', 'Observation', resource)
+    yield route(`PATCH ${name}`, start + made, patch)
+    yield route(`DELETE ${name}`, start + json.id, write())
   }
+  yield route('POST /fhir/:type/$validate', '/fhir/Observation/$validate', { body: resource })
+  yield route('POST /fhir/:type/:id/$validate', `${one}/$validate`, {
+    secret: ['resourceType', 'grantee'],
+  })
 
   const read = { secret: [valueString, 'grantee'] }
   const form = {

@@ -373,8 +373,8 @@ await t.test('bad input', LONG, async (t) => {
     [405, /only the patient/, 'POST', 'Consent', { resourceType: 'Consent' }],
     [405, /audit trail/, 'POST', 'AuditEvent', { resourceType: 'AuditEvent' }],
     [405, /withdraw/, 'DELETE', ben],
-    [405, /withdraw/, 'PATCH', ben, '[]'],
-    [422, /no patient/, 'POST', 'Medication', { resourceType: 'Medication' }],
+    [415, /JSON Patch/, 'PATCH', ben, '[]'],
+    [422, /no patient/, 'POST', 'Specimen', { resourceType: 'Specimen' }],
     [422, /not one of this/, 'POST', 'Observation', observation(`Patient/${directory}`)],
     [415, /no URL is fetched/, 'POST', '$import', { resourceType: 'Parameters' }],
   ]

@@ -9,9 +9,11 @@ import { shared } from '../helpers/shared.ts'
 import { installed, run } from './cache.ts'
 
 const POM = join(import.meta.dirname, 'hapi/pom.xml')
-const SOURCE = join(import.meta.dirname, 'hapi/Validate.java')
+const SOURCES = ['Validate', 'Client'].map((name) => join(import.meta.dirname, `hapi/${name}.java`))
 const IPS = 'hl7.fhir.uv.ips@2.0.0'
 const COPY_JARS = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies'
+/** The quick compiler and the simple collector use least CPU in a run this short. */
+export const JVM_FLAGS = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Dfile.encoding=UTF-8']
 
 async function install(folder: string): Promise<void> {
   // A repository of its own, because Maven does not lock the shared one.
@@ -19,12 +21,12 @@ async function install(folder: string): Promise<void> {
   const options = [`-Dmaven.repo.local=${repository}`, `-DoutputDirectory=${folder}`]
   await run('mvn', ['--batch-mode', '--quiet', '--file', POM, ...options, COPY_JARS])
   await rm(repository, { recursive: true })
-  await run('javac', ['-proc:none', '-cp', join(folder, '*'), '-d', folder, SOURCE])
+  await run('javac', ['-proc:none', '-cp', join(folder, '*'), '-d', folder, ...SOURCES])
 }
 
-/** The folder with HAPI's jars and our class. */
+/** The folder with HAPI's jars and our classes. */
 export async function installHapi(): Promise<string> {
-  const recipe = (await readFile(POM, 'utf8')) + (await readFile(SOURCE, 'utf8'))
+  const recipe = (await Promise.all([POM, ...SOURCES].map((path) => readFile(path)))).join('')
   return installed('hapi', recipe, install)
 }
 
@@ -39,9 +41,13 @@ export const installIpsProfiles = (): Promise<string> =>
 /** The JVM reads one line of resources, and answers with one line of errors. */
 const startHapi = shared(async (t) => {
   const [hapi, profiles] = await Promise.all([installHapi(), installIpsProfiles()])
-  // The quick compiler and the simple collector use least CPU in a run this short.
-  const flags = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Dfile.encoding=UTF-8']
-  const jvm = spawn('java', [...flags, '-cp', `${hapi}:${join(hapi, '*')}`, 'Validate', profiles])
+  const jvm = spawn('java', [
+    ...JVM_FLAGS,
+    '-cp',
+    `${hapi}:${join(hapi, '*')}`,
+    'Validate',
+    profiles,
+  ])
   const log = text(jvm.stderr)
   const answers = createInterface(jvm.stdout)[Symbol.asyncIterator]()
   await once(jvm, 'spawn')

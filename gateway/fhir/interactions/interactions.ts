@@ -18,7 +18,7 @@ import { everything, everythingOf, type EverythingOptions } from './everything.t
 import { openReading } from './open-reading.ts'
 import { summary } from './summary.ts'
 import { ownPractitioner } from './fhir-user.ts'
-import { history, readVersion } from './instance.ts'
+import { absent, history, readVersion } from './instance.ts'
 import { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 
@@ -102,9 +102,12 @@ async function read({ reading, type, id, params }: Asked, version = 0): Promise<
   if (user !== undefined) return { resource: user }
   requireScope(reading.caller, type, 'r')
   allowOnly(params, ['_elements', '_summary'])
-  const subsetOf = await subsetter(params.get('_summary') ?? undefined, params.get('_elements')?.split(','))
+  const subsetOf = await subsetter(
+    params.get('_summary') ?? undefined,
+    params.get('_elements')?.split(','),
+  )
   const served = await readVersion(reading, type, id, version)
-  if (served === undefined) throw notFound()
+  if (served === undefined) throw await absent(reading, type, id)
   return { resource: subsetOf(served.json), served }
 }
 
@@ -147,7 +150,9 @@ export const INTERACTIONS: readonly Interaction[] = [
   {
     path: 'Patient/$summary',
     post: 'parameters',
-    answer: async ({ reading, params }) => ({ resource: await summary(reading, undefined, params) }),
+    answer: async ({ reading, params }) => ({
+      resource: await summary(reading, undefined, params),
+    }),
   },
   {
     path: 'DocumentReference/$docref',

@@ -35,6 +35,7 @@ const GROUPS = [
     'people',
     'callers',
     'fhir-write',
+    'fhir-rest',
     'lifetime',
     'crashes',
     'review-queue',
@@ -44,7 +45,9 @@ const GROUPS = [
   ),
   ['patient', 'records', 'apps'].map((name) => `test/portal/${name}.browser.ts`),
   ['payments', 'feed-cases'].map((name) => `test/gateway/${name}.long.test.ts`),
-  ['validator', 'hl7v2', 'ccda', 'gateway'].map((name) => `test/outside/${name}.interop.ts`),
+  ['validator', 'hl7v2', 'ccda', 'gateway', 'clients'].map(
+    (name) => `test/outside/${name}.interop.ts`,
+  ),
 ]
 
 const SOURCES = globSync('test/**/*.{ts,tsx,js,mjs,mts}', { cwd: ROOT }).sort()

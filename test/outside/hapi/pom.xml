@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The jars of HAPI FHIR's validator. test/outside/hapi.ts copies them to its cache. -->
+<!-- The jars of HAPI FHIR's validator and client. test/outside/hapi.ts copies them to its cache. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>stele</groupId>
@@ -28,6 +28,11 @@
     <dependency>
       <groupId>ca.uhn.hapi.fhir</groupId>
       <artifactId>hapi-fhir-caching-caffeine</artifactId>
+      <version>${hapi.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>ca.uhn.hapi.fhir</groupId>
+      <artifactId>hapi-fhir-client</artifactId>
       <version>${hapi.version}</version>
     </dependency>
   </dependencies>
