@@ -2026,6 +2026,8 @@ export interface SignedMethods {
       readonly consistency?: 'local' | 'linearizable'
       /** list only these records */
       readonly records?: readonly string[]
+      /** only these patients, without records */
+      readonly subjects?: readonly string[]
     }
     readonly result: RpcReadableCharts
   }
