@@ -185,7 +185,12 @@ t.test('each row of the gateway imports only rows below it', async (t) => {
 t.test('the folders of the gateway form no cycle', async (t) => {
   t.strictSame(cyclicFolders(links), [])
   const back = link('gateway/fhir/read/x.ts', 'gateway/fhir/search/query.ts')
-  t.strictSame(cyclicFolders([...links, ...back]), ['gateway/fhir/read', 'gateway/fhir/search'])
+  t.strictSame(cyclicFolders([...links, ...back]), [
+    'gateway/fhir/patients',
+    'gateway/fhir/read',
+    'gateway/fhir/search',
+    'gateway/fhir/us-core',
+  ])
 })
 
 t.test('cli/support/ holds only what two commands use, and imports no command', async (t) => {
