@@ -20,21 +20,27 @@ export async function docref(reading: Reading, params: URLSearchParams): Promise
   const outside = Object.entries({ start: 'eb', end: 'sa' }).flatMap(([name, prefix]) =>
     asked.getAll(name).map((date) => {
       const test = dateTest(prefix + date)
-      if (test === undefined) throw badRequest(`${name} must be a date such as 2024-03-09T08:00:00Z`)
+      if (test === undefined)
+        throw badRequest(`${name} must be a date such as 2024-03-09T08:00:00Z`)
       return test
     }),
   )
   const isDated = outside.length > 0
   const onDemand = oneOf('on-demand', asked.get('on-demand') ?? 'false', ['true', 'false'])
   if (onDemand === 'true' || asked.has('profile'))
-    reading.warn('not-supported', 'this server neither generates documents nor selects them by profile')
+    reading.warn(
+      'not-supported',
+      'this server neither generates documents nor selects them by profile',
+    )
   const search = new URLSearchParams([...asked].filter(([name]) => AS_IN_A_SEARCH.includes(name)))
   search.set('status', isDated ? 'current,superseded' : 'current')
   if (asked.has('type')) search.set('type', asked.getAll('type').join())
 
   return groupedSearchset(reading, request, parseQuery(TYPE, search, await parametersOf(TYPE)), {
     facts(json) {
-      const [care, ...made] = ['context.period', 'date', 'content.attachment.creation'].map((path) => valuesAt(json, path)[0])
+      const [care, ...made] = ['context.period', 'date', 'content.attachment.creation'].map(
+        (path) => valuesAt(json, path)[0],
+      )
       const written = made.find(Boolean)
       const time = care ?? written
       const isOutside = outside.some((test) => time === undefined || test(time))

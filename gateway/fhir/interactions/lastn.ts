@@ -7,7 +7,11 @@ import { parametersOf } from '../search/parameters.ts'
 import { parseQuery } from '../search/query.ts'
 import { factsOf, groupedSearchset, newestByCode } from './newest.ts'
 
-export async function lastn(reading: Reading, params: URLSearchParams, isLenient: boolean): Promise<FhirJson> {
+export async function lastn(
+  reading: Reading,
+  params: URLSearchParams,
+  isLenient: boolean,
+): Promise<FhirJson> {
   const request = new PageRequest(reading, 'Observation/$lastn', params)
   const max = request.params.has('max') ? request.params.getAll('max').join() : '1'
   if (!/^[1-9]\d{0,9}$/.test(max)) throw badRequest('max must be one positive whole number')

@@ -10,17 +10,42 @@ import {
   parametersOf,
   PATIENT_PARAMETERS,
   SERVED_TYPES,
+  type TypeParameters,
 } from '../search/parameters.ts'
-import { checkFormat, RESULT_PARAMETERS } from '../search/query.ts'
+import { reverseIncludesOf } from '../search/conditions.ts'
+import { INTO_A_CHART } from '../search/places.ts'
+import { UNINDEXED } from '../search/unindexed.ts'
+import { checkFormat, RESULT_PARAMETERS, SEARCH_LIMITS } from '../search/query.ts'
 import { SUBSCRIPTION_CAPABILITY } from '../subscriptions/routes.ts'
+import { CATALOGUE_TYPES } from '../unfiled.ts'
+import { profilesOf, US_CORE } from '../us-core/profiles.ts'
 
 const HL7 = 'http://hl7.org/fhir/OperationDefinition'
-const BULK = 'http://hl7.org/fhir/uv/bulkdata/OperationDefinition'
+const BULK = 'http://hl7.org/fhir/uv/bulkdata'
 const IPS = 'http://hl7.org/fhir/uv/ips/OperationDefinition'
+const IHE = 'https://profiles.ihe.net/ITI'
 const OWN = 'urn:stele:operation'
 
-/** Without `type`, an operation is on the whole server. */
-const OPERATIONS: readonly { type?: string; name: string; definition: string }[] = [
+interface Operation {
+  /** `*` is every type. Without it, the operation is on the whole server. */
+  readonly type?: string
+  readonly name: string
+  readonly definition: string
+  readonly documentation?: string
+}
+
+/** A test compares them with the routes. */
+const OPERATIONS: readonly Operation[] = [
+  { type: '*', name: 'validate', definition: `${HL7}/Resource-validate` },
+  {
+    type: 'DocumentReference',
+    name: 'docref',
+    definition: `${US_CORE}/OperationDefinition/docref`,
+    documentation:
+      'Finds stored documents of any of the types. It generates none, and ignores `profile`.',
+  },
+  { type: 'Observation', name: 'lastn', definition: `${HL7}/Observation-lastn` },
+  { type: 'Patient', name: 'ihe-pix', definition: `${IHE}/PIXm/OperationDefinition/IHE.PIXm.pix` },
   { type: 'Patient', name: 'everything', definition: `${HL7}/Patient-everything` },
   { type: 'Patient', name: 'summary', definition: `${IPS}/summary` },
   { type: 'Patient', name: 'match', definition: `${HL7}/Patient-match` },
@@ -28,9 +53,24 @@ const OPERATIONS: readonly { type?: string; name: string; definition: string }[]
   { type: 'Patient', name: 'conflicts', definition: `${OWN}:conflicts` },
   { name: 'import', definition: `${OWN}:import` },
   { name: 'ingest', definition: `${OWN}:ingest` },
-  { name: 'export', definition: `${BULK}/export` },
-  { type: 'Patient', name: 'export', definition: `${BULK}/patient-export` },
-  { type: 'Group', name: 'export', definition: `${BULK}/group-export` },
+  { name: 'export', definition: `${BULK}/OperationDefinition/export` },
+  { type: 'Patient', name: 'export', definition: `${BULK}/OperationDefinition/patient-export` },
+  {
+    type: 'Group',
+    name: 'export',
+    definition: `${BULK}/OperationDefinition/group-export`,
+    documentation: 'Only for `Group/all`.',
+  },
+]
+
+/** The statements of IHE's actors require XML, so they are not in `instantiates`. */
+const GUIDES = [
+  `${US_CORE}/ImplementationGuide/hl7.fhir.us.core|6.1.0`,
+  'http://hl7.org/fhir/smart-app-launch/ImplementationGuide/hl7.fhir.uv.smart-app-launch',
+  `${BULK}/ImplementationGuide/hl7.fhir.uv.bulkdata`,
+  ...['PDQm', 'PIXm', 'MHD'].map(
+    (name) => `${IHE}/${name}/ImplementationGuide/ihe.iti.${name.toLowerCase()}`,
+  ),
 ]
 
 /** Resources with routes of their own. Each replaces the entry that its type would get. */
@@ -38,9 +78,19 @@ const OTHER_RESOURCES: readonly ({ type: string } & Record<string, unknown>)[] =
   SUBSCRIPTION_CAPABILITY,
 ]
 
-/** The extension `oauth-uris` would need an authorization endpoint. Clients use `.well-known`. */
+/** R4's definition lacks the other endpoints. They are in `.well-known`. */
+const oauthUrisOf = (context: GatewayContext): object => ({
+  url: 'http://fhir-registry.smarthealthit.org/StructureDefinition/oauth-uris',
+  extension: ['authorize', 'token'].map((url) => ({
+    url,
+    valueUri: `${context.config.fhir!.url}/auth/${url}`,
+  })),
+})
+
 const securityOf = (context: GatewayContext): object => ({
-  cors: false,
+  // The extension requires an authorization endpoint, and approval needs the portal.
+  ...(context.config.portal && { extension: [oauthUrisOf(context)] }),
+  cors: true,
   service: [
     {
       coding: [
@@ -51,7 +101,7 @@ const securityOf = (context: GatewayContext): object => ({
       ],
     },
   ],
-  description: `Get a token at ${tokenUrlOf(context)}. Consent and policy decide every read.`,
+  description: `Get a token at ${tokenUrlOf(context)}. Consent and policy decide every read. CORS is for the origins of registered clients.`,
 })
 
 const WRITING = {
@@ -61,64 +111,80 @@ const WRITING = {
   conditionalUpdate: true,
 }
 
-function searchRuleOf(type: string, hasCode: boolean): string {
-  if (type === 'Patient') return 'A search must have _id or identifier.'
+function searchRuleOf({ type, filters }: TypeParameters): string {
+  if (type === 'Patient')
+    return 'A search must have _id, identifier, name, family, given or birthdate.'
   if (DIRECTORY_TYPES.includes(type))
     return "A search without patient or _id is in this institution's directory."
+  if (CATALOGUE_TYPES.has(type))
+    return "A search without patient or _id is in this gateway's catalogue."
   if (type === 'AuditEvent')
     return 'A search must name the patient, and needs read-back or the role privacy-officer.'
-  return `A search must have patient, subject${hasCode ? ', code' : ''} or _id.`
+  const others = ['code', ...INTO_A_CHART].filter((name) => filters.has(name))
+  const rule = `Unless the token is for one patient, a search must have ${[...PATIENT_PARAMETERS, ...others].join(', ')} or _id.`
+  const few = `For a caller who may read at most ${SEARCH_LIMITS.placesMax} charts`
+  return type in UNINDEXED ? `${rule} ${few}, ${UNINDEXED[type]} is enough.` : rule
 }
 
-const operationsOn = (type?: string): object => {
-  const operation = OPERATIONS.filter((each) => each.type === type).map(({ name, definition }) => ({
-    name,
-    definition,
-  }))
-  return operation.length === 0 ? {} : { operation }
+const operationsOn = (...types: (string | undefined)[]): object[] =>
+  OPERATIONS.flatMap(({ type, ...operation }) => (types.includes(type) ? [operation] : []))
+
+function writesOf(type: string): string[] {
+  if (LEDGER_TYPES.includes(type)) return []
+  if (type === 'Bundle') return ['create']
+  return ['create', 'update', 'patch', ...(type === 'Patient' ? [] : ['delete'])]
 }
+
+/** FHIR allows no empty list. */
+const withoutEmpty = (lists: Record<string, readonly string[]>): object =>
+  Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0))
 
 async function resourceOf(type: string): Promise<object> {
-  const { filters, references } = await parametersOf(type)
-  const isWritable = !LEDGER_TYPES.includes(type) && type !== 'Bundle'
+  const known = await parametersOf(type)
+  const writes = writesOf(type)
   const reads = INTERACTIONS.flatMap(({ code, except }) =>
     except?.includes(type) ? [] : (code ?? []),
   )
   const byPatient = type === 'Patient' ? [] : PATIENT_PARAMETERS
   return {
     type,
-    documentation: searchRuleOf(type, filters.has('code')),
-    interaction: [...reads, ...(isWritable ? ['create', 'update'] : [])].map((code) => ({ code })),
-    readHistory: reads.includes('vread'),
-    ...(isWritable && WRITING),
+    documentation: searchRuleOf(known),
+    interaction: [...reads, ...writes].map((code) => ({ code })),
+    readHistory: reads.includes('vread') && !CATALOGUE_TYPES.has(type),
+    ...(writes.includes('update') && WRITING),
     conditionalRead: 'not-supported',
-    conditionalDelete: 'not-supported',
-    ...(references.size > 0 && {
-      searchInclude: [...references.keys()].map((name) => `${type}:${name}`),
+    conditionalDelete: writes.includes('delete') ? 'single' : 'not-supported',
+    ...withoutEmpty({
+      supportedProfile: profilesOf(type),
+      searchInclude: [...known.references.keys()].map((name) => `${type}:${name}`),
+      searchRevInclude: reverseIncludesOf(known),
     }),
     searchParam: [
       ...byPatient.map((name) => ({ name, type: 'reference' })),
-      ...[...filters.values()].map(({ name, definition, type: kind }) => ({
+      ...[...known.filters.values()].map(({ name, definition, type: kind }) => ({
         name,
         definition,
         type: kind,
       })),
     ],
-    ...operationsOn(type),
+    operation: operationsOn(type, '*'),
   }
 }
 
-async function statementOf(context: GatewayContext): Promise<object> {
+export async function statementOf(context: GatewayContext): Promise<object> {
   const types = SERVED_TYPES.filter((type) => !OTHER_RESOURCES.some((each) => each.type === type))
   return {
     resourceType: 'CapabilityStatement',
     status: 'active',
+    instantiates: [`${US_CORE}/CapabilityStatement/us-core-server`],
+    implementationGuide: GUIDES,
     date: new Date(performance.timeOrigin).toISOString(),
     kind: 'instance',
     software: { name: 'Stele' },
     implementation: { description: 'Stele FHIR gateway', url: baseUrlOf(context) },
     fhirVersion: '4.0.1',
     format: ['application/fhir+json', 'json'],
+    patchFormat: ['application/json-patch+json'],
     rest: [
       {
         mode: 'server',
@@ -126,7 +192,7 @@ async function statementOf(context: GatewayContext): Promise<object> {
         security: securityOf(context),
         resource: [...(await Promise.all(types.map(resourceOf))), ...OTHER_RESOURCES],
         interaction: [{ code: 'transaction' }, { code: 'batch' }],
-        ...operationsOn(),
+        operation: operationsOn(undefined),
         compartment: ['http://hl7.org/fhir/CompartmentDefinition/patient'],
       },
     ],

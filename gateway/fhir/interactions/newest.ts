@@ -31,7 +31,10 @@ export function factsOf(concept: unknown, date: unknown): Facts {
     .map(({ system, code }) => `${system}|${code}`)
   const range = rangeOf(date)
   const timeMs = [range?.start, range?.end].find(Number.isFinite) ?? null
-  return { codes: codes.length > 0 ? codes : [JSON.stringify([asObject(concept)?.['text']])], timeMs }
+  return {
+    codes: codes.length > 0 ? codes : [JSON.stringify([asObject(concept)?.['text']])],
+    timeMs,
+  }
 }
 
 /**
@@ -52,7 +55,10 @@ export function newestByCode<T extends Facts>(items: readonly T[], max: number):
   }
   const timeOf = ({ timeMs }: T): number => timeMs ?? Number.MIN_SAFE_INTEGER
   return [...Map.groupBy(items, ({ codes }) => rootOf(codes[0]!))].map(([name, group]) => {
-    const last = group.sort((a, b) => timeOf(b) - timeOf(a)).slice(0, max).at(-1)!
+    const last = group
+      .sort((a, b) => timeOf(b) - timeOf(a))
+      .slice(0, max)
+      .at(-1)!
     return [name, group.filter((each) => timeOf(each) >= timeOf(last))]
   })
 }
@@ -66,7 +72,12 @@ export interface Selection {
   readonly groups: <T extends Facts>(items: T[]) => [string, T[]][]
 }
 
-export async function groupedSearchset(reading: Reading, request: PageRequest, query: Query, { facts, reads, groups }: Selection): Promise<FhirJson> {
+export async function groupedSearchset(
+  reading: Reading,
+  request: PageRequest,
+  query: Query,
+  { facts, reads, groups }: Selection,
+): Promise<FhirJson> {
   requireScope(reading.caller, query.type, 's')
   if (query.patients.length + query.patientIdentifiers.length === 0 && !reading.confined)
     throw badRequest('this operation needs the parameter patient')
@@ -84,18 +95,28 @@ export async function groupedSearchset(reading: Reading, request: PageRequest, q
         found.set(row, facts(outline.json))
     }
     if (query.includes.length > 0 || rows.some((row) => !found.has(row)))
-      await preload(reading, chart, rows.filter((row) => found.get(row) !== null), query, known)
+      await preload(
+        reading,
+        chart,
+        rows.filter((row) => found.get(row) !== null),
+        query,
+        known,
+      )
     await judgeBodies(chart, rows, found, async (batch) => {
       const kept = new Set(await keepMatches(reading, batch, query, known))
       return (served) => (kept.has(served) ? facts(served.json) : null)
     })
     const patient = (await reading.chartsOf(chart.subject))[0]!.hex
-    for (const row of rows) if (found.get(row)) matches.push({ ...found.get(row)!, chart, row, patient })
+    for (const row of rows)
+      if (found.get(row)) matches.push({ ...found.get(row)!, chart, row, patient })
   })
   const hits = [...Map.groupBy(matches, ({ patient }) => patient)].flatMap(([patient, own]) =>
     groups(own).flatMap(([name, group]) =>
       // The key travels in a cursor, and a name may be long.
-      group.map((each) => ({ ...each, key: [patient, hash('sha256', name), each.timeMs, each.row.id] })),
+      group.map((each) => ({
+        ...each,
+        key: [patient, hash('sha256', name), each.timeMs, each.row.id],
+      })),
     ),
   )
   const opened = await openPage(hits, [false, false, true], query.count, request.after)

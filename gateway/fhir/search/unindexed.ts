@@ -13,7 +13,10 @@ export const UNINDEXED: Readonly<Record<string, string>> = {
 }
 
 /** Every chart that the caller may read. Undefined for any other search. */
-export async function chartsToScan(reading: Reading, { type, filters }: Query): Promise<Chart[] | undefined> {
+export async function chartsToScan(
+  reading: Reading,
+  { type, filters }: Query,
+): Promise<Chart[] | undefined> {
   if (!filters.some(({ parameter }) => parameter.name === UNINDEXED[type])) return undefined
   const max = SEARCH_LIMITS.placesMax
   const readable = await readableCharts(reading.context, reading.caller, {}, max)

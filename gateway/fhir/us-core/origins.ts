@@ -26,25 +26,28 @@ export interface Origin {
   readonly timeMs: number
 }
 
-  /** In the order of `list`. A record in format 1 has no time, and may be another institution's. */
-  export async function originsOf(context: GatewayContext, list: readonly Served[]): Promise<Origin[]> {
-    const { institution, signal } = context
-    const keyOf = ({ record, version }: Served) => concatBytes(VERSIONS, record, u32Bytes(version))
-    const older = new Map<string, Uint8Array | undefined>()
-    await getStateProofs(
-      institution.client,
-      list.filter((each) => each.timeMs === undefined).map(keyOf),
-      (key, value) => older.set(toHex(key), value),
-      { signal },
-    )
-    const origins: Origin[] = []
-    for (const served of list) {
-      const value = older.get(toHex(keyOf(served)))
-      const row = value && decode(versionRow, value)
-      const timeMs = Number(row?.timeMs ?? served.timeMs ?? 0)
-      if (timeMs === 0) throw unavailable('a node is behind')
-      const source = await sourceOf(context, row?.registrar ?? served.subject)
-      origins.push({ source, timeMs })
-    }
-    return origins
+/** In the order of `list`. A record in format 1 has no time, and may be another institution's. */
+export async function originsOf(
+  context: GatewayContext,
+  list: readonly Served[],
+): Promise<Origin[]> {
+  const { institution, signal } = context
+  const keyOf = ({ record, version }: Served) => concatBytes(VERSIONS, record, u32Bytes(version))
+  const older = new Map<string, Uint8Array | undefined>()
+  await getStateProofs(
+    institution.client,
+    list.filter((each) => each.timeMs === undefined).map(keyOf),
+    (key, value) => older.set(toHex(key), value),
+    { signal },
+  )
+  const origins: Origin[] = []
+  for (const served of list) {
+    const value = older.get(toHex(keyOf(served)))
+    const row = value && decode(versionRow, value)
+    const timeMs = Number(row?.timeMs ?? served.timeMs ?? 0)
+    if (timeMs === 0) throw unavailable('a node is behind')
+    const source = await sourceOf(context, row?.registrar ?? served.subject)
+    origins.push({ source, timeMs })
   }
+  return origins
+}

@@ -21,7 +21,9 @@ const US_ROLES = `${US_CORE}/CodeSystem/us-core-provenance-participant-type`
 
 /** The record id in hex would leave no room for the version in FHIR's 64 characters. */
 export const provenanceId = ({ record, version }: Pick<Served, 'record' | 'version'>): string =>
-  `v${version}-${BigInt(`0x${toHex(record)}`).toString(36).padStart(50, '0')}`
+  `v${version}-${BigInt(`0x${toHex(record)}`)
+    .toString(36)
+    .padStart(50, '0')}`
 
 export function parseProvenanceId(id: string): Pick<Served, 'record' | 'version'> | undefined {
   const [, version, digits] = /^v([1-9]\d{0,8})-([0-9a-z]{50})$/.exec(id) ?? []
@@ -43,7 +45,10 @@ const organizationOf = ({ member, name }: ChartSource): object => ({
 
 function bodyOf(served: Served, { source, timeMs }: Origin, transmitter: ChartSource): FhirJson {
   const { type, id, version, writer, writerAccount: value } = served
-  const cite = ({ member, name }: ChartSource) => ({ reference: `#member-${member}`, display: name })
+  const cite = ({ member, name }: ChartSource) => ({
+    reference: `#member-${member}`,
+    display: name,
+  })
   const identifier = value && { identifier: { system: 'urn:stele:account', value } }
   const author = writer
     ? { who: { ...identifier, display: writer }, onBehalfOf: cite(source) }
@@ -85,7 +90,15 @@ export async function provenancesOf(reading: Reading, list: readonly Served[]): 
     // It is no record, so nothing that writes may take it for its target.
     const none = new Uint8Array(record.length)
     const target = { type: 'Provenance', id: toHex(record) }
-    return { ...target, subject, record: none, version: 1, json, target, date: String(json['recorded']) }
+    return {
+      ...target,
+      subject,
+      record: none,
+      version: 1,
+      json,
+      target,
+      date: String(json['recorded']),
+    }
   })
   // Linking needs an id on the ledger, so the final one is set afterwards.
   await reading.link(made)
@@ -95,7 +108,10 @@ export async function provenancesOf(reading: Reading, list: readonly Served[]): 
 }
 
 /** Each costs what reading that version of its target costs. Other ids are left out. */
-export async function provenancesNamed(reading: Reading, ids: readonly string[]): Promise<Served[]> {
+export async function provenancesNamed(
+  reading: Reading,
+  ids: readonly string[],
+): Promise<Served[]> {
   const wanted = [...new Set(ids)].flatMap((id) => parseProvenanceId(id) ?? [])
   const targets: Served[] = []
   await forEachBounded(wanted, DECISIONS_AT_ONCE, async ({ record, version }) => {
