@@ -7,6 +7,7 @@ import { parametersOf } from '../../gateway/fhir/search/parameters.ts'
 import { parseQuery } from '../../gateway/fhir/search/query.ts'
 import { chartsToScan } from '../../gateway/fhir/search/unindexed.ts'
 import { parseProvenanceId, provenanceId } from '../../gateway/fhir/us-core/provenance.ts'
+import { loadValidator } from '../../interop/validation/validate.ts'
 import { AUTHORITY } from '../../primitives/authority.ts'
 import { toHex } from '../../primitives/bytes.ts'
 
@@ -103,4 +104,17 @@ t.test('the CapabilityStatement', async (t) => {
     { url: 'authorize', valueUri: 'https://fhir.example/auth/authorize' },
     { url: 'token', valueUri: 'https://fhir.example/auth/token' },
   ])
+})
+
+t.test("`stop` for `end` is a warning only in an Observation's period", async (t) => {
+  const validator = await loadValidator()
+  const severities = (resourceType, effectivePeriod) =>
+    validator
+      .validate({ resourceType, status: 'final', code: { text: 'Sleep' }, effectivePeriod })
+      .map(({ severity }) => severity)
+  const [start, stop] = ['2020', '2021']
+  t.same(severities('Observation', { start, stop }), ['warning'])
+  t.same(severities('DiagnosticReport', { start, stop }), ['error'])
+  for (const period of [{ stop }, { start, until: stop }, { start, stop: { start } }])
+    t.same(severities('Observation', period), ['error'])
 })

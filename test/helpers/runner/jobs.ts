@@ -39,6 +39,7 @@ const GROUPS = [
     'lifetime',
     'crashes',
     'review-queue',
+    'us-core',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
   ['journey', 'join', 'second-file', 'devices', 'feed', 'staff'].map(
     (name) => `test/portal/${name}.browser.ts`,
