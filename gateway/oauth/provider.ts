@@ -167,7 +167,8 @@ if (value.split(' ').length > SCOPES_MAX) throw invalidScope(`a request may have
   })
   for (const { prototype } of [provider.AuthorizationCode, provider.AccessToken, provider.RefreshToken])
     Object.assign(prototype, {
-      generateTokenId(this: { kind: string; grantId: string }) {
+      generateTokenId(this: { kind: string; grantId: string; format?: string }) {
+        this.format = 'opaque'
         return context.service(Grants).mint(this.kind, rowIdOf(this.grantId))
       },
     })
