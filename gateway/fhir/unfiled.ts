@@ -5,7 +5,7 @@
 import { linksOf } from '../../interop/fhir/links.ts'
 import { SHARED_TYPES } from '../../interop/labels/elements.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import type { Caller } from '../auth/caller.ts'
+import { isLimited, type Caller } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, tooLarge } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
@@ -49,7 +49,7 @@ interface Served extends Pick<UnfiledEntry, 'type' | 'id' | 'version'> {
   readonly record: Uint8Array
   readonly json: FhirJson
   readonly target: Pick<UnfiledEntry, 'type' | 'id'>
-  readonly date: undefined
+  readonly date: string | undefined
 }
 
 const keyOf = ({ type, id }: UnfiledPlace): string => `${type}/${id}`
@@ -98,6 +98,7 @@ export class Unfiled {
 
   async serve(caller: Caller, entry: UnfiledEntry): Promise<Served | undefined> {
     const { type, version, owner } = entry
+    if (isLimited(caller, type)) return undefined
     const { text } = (owner ? await (await this.#store()).get(keyOf(entry)) : entry) ?? {}
     if (text === undefined) return undefined
     const id = this.shownId(caller, entry)

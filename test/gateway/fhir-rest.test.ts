@@ -21,7 +21,7 @@ t.test('each operation keeps the text of decimals', async (t) => {
     {"op":"copy","from":"/o","path":"/n/-"},{"op":"replace","path":"/o/d","value":7.0},
     {"op":"move","from":"/a/0","path":"/a/-"},{"op":"remove","path":"/s"}]`
   t.equal(apply(patch), '{"a":[3.00,2,1.50],"o":{"d":7.0},"n":[{"d":0.10}]}')
-  t.notMatch(apply(Array(2).fill({ op: 'remove', path: '/a/0' })), '"a"')
+  t.notMatch(apply([1, 0].map((at) => ({ op: 'remove', path: `/a/${at}` }))), '"a"')
 })
 
 t.test('a bad patch is refused', async (t) => {
@@ -39,7 +39,7 @@ t.test('a bad patch is refused', async (t) => {
   ])
     t.throws(() => apply([{ op, path, from, value: 9 }]), { status }, `${op} ${path}`)
   const large = { op: 'add', path: '/s', value: 'x'.repeat(2 ** 24) }
-  const doubling = Array(30).fill({ op: 'copy', from: '', path: '/a/-' })
+  const doubling = Array.from({ length: 30 }, () => ({ op: 'copy', from: '', path: '/a/-' }))
   t.throws(() => apply([large, ...doubling]), { status: 413 })
 })
 
@@ -90,7 +90,7 @@ t.test('uploads are private and expire, and chosen ids are kept apart', async (t
   const institution = { client: { signer: () => ({ id: new Uint8Array(32) }) } }
   const context = new GatewayContext(config, { masterKey: randomBytes(32), institution })
   context.service(Aliases).spaceOf = ({ grant }) => grant.profile.id
-  const [a, b] = ['a', 'b'].map((id) => ({ grant: { profile: { id } } }))
+  const [a, b] = ['a', 'b'].map((id) => ({ grant: { profile: { id }, scope: 'system/*.rs' } }))
   const first = new Unfiled(context)
   const text = '{"maker":{"reference":"Organization/1"}}'
   const references = { 'Organization/1': 'Organization/global' }
