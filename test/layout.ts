@@ -169,7 +169,7 @@ const GATEWAY_ROWS = [
   Object.keys(ADD_ONS),
   ['apps', 'credentials', 'health-links', 'mllp'],
   ['feed'],
-  ['portal', 'fhir'],
+  ['portal', 'fhir', 'oauth'],
   ['auth'],
   ['clients'],
   ['core'],

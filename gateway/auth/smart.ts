@@ -49,7 +49,11 @@ export interface AppLaunch {
   exchange(request: FastifyRequest, reply: FastifyReply): Promise<unknown>
 }
 
-export function serveSmart(app: FastifyInstance, context: GatewayContext, launch?: AppLaunch): void {
+export function serveSmart(
+  app: FastifyInstance,
+  context: GatewayContext,
+  launch?: AppLaunch,
+): void {
   const assertions = context.service(Assertions)
   context.every('forgetting expired assertions', SWEEP_MS, () => assertions.sweep())
 

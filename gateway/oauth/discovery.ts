@@ -19,7 +19,11 @@ export function configurationOf(context: GatewayContext): object {
     introspection_endpoint: `${base}/introspect`,
     revocation_endpoint: `${base}/revoke`,
     token_endpoint_auth_methods_supported: AUTH_METHODS,
-    grant_types_supported: [...backend.grant_types_supported, 'authorization_code', 'refresh_token'],
+    grant_types_supported: [
+      ...backend.grant_types_supported,
+      'authorization_code',
+      'refresh_token',
+    ],
     response_types_supported: ['code'],
     response_modes_supported: ['query', 'fragment', 'form_post'],
     authorization_response_iss_parameter_supported: true,

@@ -73,7 +73,10 @@ export class Grants {
   }
 
   /** It may have expired. A refresh token that has been replaced comes as `consumed`. */
-  async find(kind: string, token: string): Promise<{ row: GrantRow; payload: Payload } | undefined> {
+  async find(
+    kind: string,
+    token: string,
+  ): Promise<{ row: GrantRow; payload: Payload } | undefined> {
     const digest = digestOf(token)
     if (digestOf(this.#sign(kind, token.slice(0, -PART_LENGTH))) !== digest) return undefined
     const row = await (await this.#store()).get(rowIdOf(token))

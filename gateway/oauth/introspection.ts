@@ -63,9 +63,10 @@ export class Introspection {
   /** A client learns of its own tokens. A system, as a resource server, learns of any access token. */
   async answer(request: FastifyRequest): Promise<object> {
     const bearer = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
-    const asker = bearer && !formOf(request).has('client_assertion')
-      ? (await this.#ofAccessToken(bearer))?.client
-      : await authenticateClient(this.#context, request)
+    const asker =
+      bearer && !formOf(request).has('client_assertion')
+        ? (await this.#ofAccessToken(bearer))?.client
+        : await authenticateClient(this.#context, request)
     if (asker === undefined) throw unauthenticated('the bearer token is not valid')
     const isSystem = !asker.redirectUris?.length
     if (isSystem) await callerOf(this.#context, { profile: profileOf(asker), scope: '' })

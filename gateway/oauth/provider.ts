@@ -29,7 +29,8 @@ export const grantLifetimeS = (scope: string): number =>
   hasScope(scope, 'offline_access') ? 365 * DAY_S : 12 * HOUR_S
 
 /** A native application's loopback address may have any port (RFC 8252). */
-const isNative = (uri: string): boolean => /^(?!https?:)|^http:\/\/(?:127\.0\.0\.1|\[::1\])\//.test(uri)
+const isNative = (uri: string): boolean =>
+  /^(?!https?:)|^http:\/\/(?:127\.0\.0\.1|\[::1\])\//.test(uri)
 
 const metadataOf = ({ id, redirectUris = [] }: ClientConfig): AdapterPayload => ({
   client_id: id,
@@ -40,7 +41,8 @@ const metadataOf = ({ id, redirectUris = [] }: ClientConfig): AdapterPayload => 
   grant_types: redirectUris.length > 0 ? ['authorization_code', 'refresh_token'] : [],
 })
 
-const invalidScope = (description: string): Error => new errors.CustomOIDCProviderError('invalid_scope', description)
+const invalidScope = (description: string): Error =>
+  new errors.CustomOIDCProviderError('invalid_scope', description)
 
 const nothing = async (): Promise<undefined> => undefined
 const FORGETFUL: Adapter = {
@@ -67,7 +69,8 @@ function storageOf(context: GatewayContext, kind: string): Partial<Adapter> {
   if (kind === 'Interaction')
     return {
       // A copy, because a parameter's text can keep the whole request in memory.
-upsert: async (uid, payload) => void pending.set(uid, { ...pending.get(uid), payload: structuredClone(payload) }),
+      upsert: async (uid, payload) =>
+        void pending.set(uid, { ...pending.get(uid), payload: structuredClone(payload) }),
       find: async (uid) => pending.get(uid)?.payload as AdapterPayload | undefined,
       destroy: async (uid) => void pending.delete(uid),
     }
@@ -138,9 +141,11 @@ export async function createProvider(
           throw new errors.InvalidRequest(`aud must be ${issuer}`)
       },
       smart_scope(_ctx, value = '', { clientId }) {
-if (value.split(' ').length > SCOPES_MAX) throw invalidScope(`a request may have at most ${SCOPES_MAX} scopes`)
+        if (value.split(' ').length > SCOPES_MAX)
+          throw invalidScope(`a request may have at most ${SCOPES_MAX} scopes`)
         const client = context.service(Clients).get(clientId)
-        if (client === undefined || personalScope(client, value) === '') throw invalidScope('this client is registered for none of these scopes')
+        if (client === undefined || personalScope(client, value) === '')
+          throw invalidScope('this client is registered for none of these scopes')
       },
     },
     interactions: {
@@ -165,7 +170,12 @@ if (value.split(' ').length > SCOPES_MAX) throw invalidScope(`a request may have
     },
     renderError: (ctx, out) => void (ctx.body = out),
   })
-  for (const { prototype } of [provider.AuthorizationCode, provider.AccessToken, provider.RefreshToken])
+  // The adapter is given only a token, so each must name its row.
+  for (const { prototype } of [
+    provider.AuthorizationCode,
+    provider.AccessToken,
+    provider.RefreshToken,
+  ])
     Object.assign(prototype, {
       generateTokenId(this: { kind: string; grantId: string; format?: string }) {
         this.format = 'opaque'

@@ -40,7 +40,8 @@ export async function authenticateClient(
   let [id, secret] = [form.get('client_id'), form.get('client_secret')]
   if (basic !== undefined) {
     // An id may hold a colon, which many clients do not escape.
-    const [, user = '', password = ''] = /^(.*):(.*)$/s.exec(Buffer.from(basic, 'base64').toString()) ?? []
+    const [, user = '', password = ''] =
+      /^(.*):(.*)$/s.exec(Buffer.from(basic, 'base64').toString()) ?? []
     if (id !== null && id !== unescape(user))
       throw unauthenticated('client_id must be the id in the Authorization header')
     id = unescape(user)

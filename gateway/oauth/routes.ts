@@ -19,7 +19,10 @@ function send(reply: FastifyReply, { status, headers = {}, body }: Answer): Fast
   const { url, headers: asked } = reply.request
   const isPage = url.startsWith('/auth/authorize') && asked.accept?.includes('text/html')
   const page = isPage && typeof body === 'object' && `${ADVICE}\n\n${JSON.stringify(body, null, 2)}`
-  return reply.code(status).headers(headers).send(page || body)
+  return reply
+    .code(status)
+    .headers(headers)
+    .send(page || body)
 }
 
 export async function serveOAuth(

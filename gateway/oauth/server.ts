@@ -82,7 +82,9 @@ export class AuthorizationServer {
       }
       await interaction.persist()
       // The provider resumes the request that the cookie names, so the browser gives only its signature.
-      const signature = headers.cookie?.split(/; */).find((each) => each.startsWith(`${RESUME_COOKIE}.sig=`))
+      const signature = headers.cookie
+        ?.split(/; */)
+        .find((each) => each.startsWith(`${RESUME_COOKIE}.sig=`))
       const cookie = `${RESUME_COOKIE}=${uid}; ${signature ?? ''}`
       const answer = await this.#call(`/auth/authorize/${uid}`, undefined, cookie)
       pending.delete(uid)
@@ -96,10 +98,16 @@ export class AuthorizationServer {
     const form = formOf(request)
     const isRefresh = form.get('grant_type') === 'refresh_token'
     const token = required(form, isRefresh ? 'refresh_token' : 'code')
-    const row = (await this.#grants.find(isRefresh ? 'RefreshToken' : 'AuthorizationCode', token))?.row
-    const isNamed = request.headers.authorization ?? form.get('client_id') ?? form.get('client_assertion')
+    const row = (await this.#grants.find(isRefresh ? 'RefreshToken' : 'AuthorizationCode', token))
+      ?.row
+    const isNamed =
+      request.headers.authorization ?? form.get('client_id') ?? form.get('client_assertion')
     if (row === undefined && !isNamed) return ENDED
-    const client = await authenticateClient(this.#context, request, isRefresh ? row?.client : undefined)
+    const client = await authenticateClient(
+      this.#context,
+      request,
+      isRefresh ? row?.client : undefined,
+    )
     if (!client.redirectUris?.length)
       return refuse('unauthorized_client', 'this client has no redirect address')
     if (row?.client !== client.id) return ENDED
@@ -165,7 +173,13 @@ export class AuthorizationServer {
     if (String(headers['content-type']).includes('json'))
       return { status: statusCode, body: JSON.parse(body) as object }
     const passed = Object.entries(headers).filter(([name]) => /^(?:location$|content-)/.test(name))
-    const cookies = [headers['set-cookie'] ?? []].flat().filter((each) => each.startsWith(RESUME_COOKIE))
-    return { status: statusCode, headers: { ...Object.fromEntries(passed), 'set-cookie': cookies }, body }
+    const cookies = [headers['set-cookie'] ?? []]
+      .flat()
+      .filter((each) => each.startsWith(RESUME_COOKIE))
+    return {
+      status: statusCode,
+      headers: { ...Object.fromEntries(passed), 'set-cookie': cookies },
+      body,
+    }
   }
 }
