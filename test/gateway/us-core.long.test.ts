@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { grantConsent, revokeConsent } from '../../client/actions/consent.ts'
+import { registerRecord } from '../../client/actions/register-record.ts'
 import { createClient } from '../../client/create-client.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { enrol } from '../../institution/enrolment.ts'
@@ -249,6 +250,34 @@ await t.test('a chart with restricted records', LONG, async (t) => {
     for (const query of ['start=soon', 'start=ge2020', 'on-demand=1', 'type=', 'colour=red'])
       t.equal((await docref(query)).status, 400, query)
   })
+
+  await t.test(
+    'the Provenance of a record in format 1 has the time of its block',
+    LONG,
+    async (t) => {
+      const { client: hospital, door } = net.institution(HOME)
+      const source = { system: 'urn:example:source', value: 'ward' }
+      const older = made('Condition', 'older', { meta: { lastUpdated: '2001-01-01T00:00:00Z' } })
+      const plaintext = Buffer.from(JSON.stringify(older))
+      const input = {
+        subject: account,
+        tags: wallet.tags(0),
+        descriptor: Buffer.from('{"resourceType":"Condition"}'),
+        sections: [{ plaintext, class: 'clinical', confidentiality: 'N', meanings: [] }],
+        custodians: [HOME],
+        provenance: { activity: 'import', author: source, source, recordedAtMs: 0 },
+      }
+      const { record } = await registerRecord(hospital, input, { keep: (key) => door.keep(key) })
+      const search = `Condition?patient=${patient}&_revinclude=Provenance:target`
+      const [derived] = await found(get(search, AWAY), 'include')
+      t.match(derived, {
+        target: [{ reference: `Condition/${toHex(record)}` }],
+        agent: [{ who: { reference: `#member-${HOME}` } }],
+      })
+      t.ok(derived.recorded > '2002')
+      t.same((await get(nameOf(derived), AWAY)).json, derived)
+    },
+  )
 
   await t.test('Provenance', LONG, async (t) => {
     const about = (name, ...as) =>
