@@ -67,9 +67,13 @@ export function register(program: Command): void {
       .option('--gateway <file>', 'gateway configuration (default: gateway.yaml beside --config)')
       .action(() => atGateway(command.args[0] ?? '', command.opts<Options>(), run))
   }
-  settingOptions(subcommand('add', 'add a client; it needs --name and --scopes', add))
-    .option('--read-back', "let it read this institution's patients without consent")
-  const changing = settingOptions(subcommand('change', 'replace the settings that you give', change))
+  settingOptions(subcommand('add', 'add a client; it needs --name and --scopes', add)).option(
+    '--read-back',
+    "let it read this institution's patients without consent",
+  )
+  const changing = settingOptions(
+    subcommand('change', 'replace the settings that you give', change),
+  )
   for (const name of ['role', 'redirect-uri', 'launch-url', 'origin', 'endpoint'])
     changing.option(`--no-${name}`, `clear --${name}`)
   subcommand('list', 'list the clients, with those of the configuration file', list)
@@ -77,8 +81,7 @@ export function register(program: Command): void {
   subcommand('remove', 'remove a client, and end its tokens, subscriptions and exports', remove)
 }
 
-const repeated = (value: string, before?: string[] | false): string[] =>
-  [...(before || []), value]
+const repeated = (value: string, before?: string[] | false): string[] => [...(before || []), value]
 
 const settingOptions = (command: Command): Command =>
   command
@@ -138,17 +141,27 @@ function withOptions(before: FhirClientSettings, options: Options): FhirClientSe
     origins: (options.origin ?? before.origins) || undefined,
     endpoints: (options.endpoint ?? before.endpoints) || undefined,
     secretDigest: (keys === undefined && before.secretDigest) || undefined,
-    keys: keys === undefined ? before.keys : parseClientKeys(keys.includes('://') ? keys : readText(keys)),
+    keys:
+      keys === undefined
+        ? before.keys
+        : parseClientKeys(keys.includes('://') ? keys : readText(keys)),
   }
 }
 
 async function save(
   { client, at, id, options }: Call,
-  { settings: before, revision, state }: Pick<FhirClient, 'settings' | 'revision'> & Partial<FhirClient>,
+  {
+    settings: before,
+    revision,
+    state,
+  }: Pick<FhirClient, 'settings' | 'revision'> & Partial<FhirClient>,
   needsSecret = false,
 ): Promise<void> {
   const { secret, secretDigest } = needsSecret ? newClientSecret() : {}
-  const settings = { ...withOptions(before, options), ...(secret && { keys: undefined, secretDigest }) }
+  const settings = {
+    ...withOptions(before, options),
+    ...(secret && { keys: undefined, secretDigest }),
+  }
   if (state === 'removed') throw usage(`the client ${id} has been removed`)
   if (settings.readBack && state !== 'configured' && options.governance === undefined)
     throw usage('a client with read-back needs --governance, the governance key file')
@@ -171,8 +184,12 @@ async function save(
 async function list({ client, at, options }: Call): Promise<void> {
   const clients = await listFhirClients(client, at)
   if (options.json === true) return printJson({ clients })
-  const rows = clients.map(({ state, settings: { id, name, readBack, scopes } }) =>
-    [id, name, readBack && state !== 'removed' ? `${state}, read-back` : state, scopes])
+  const rows = clients.map(({ state, settings: { id, name, readBack, scopes } }) => [
+    id,
+    name,
+    readBack && state !== 'removed' ? `${state}, read-back` : state,
+    scopes,
+  ])
   print(rows.length === 0 ? 'no clients' : table([['ID', 'NAME', 'STATE', 'SCOPES'], ...rows]))
 }
 
@@ -183,7 +200,12 @@ async function show(call: Call): Promise<void> {
   const textOf = (value: unknown) => (typeof value === 'string' ? value : JSON.stringify(value))
   const facts = Object.entries({ ...settings, state, account })
   print(table(facts.map(([field, value]) => [field, textOf(value)])))
-  const rows = history.map(({ atMs, by, action, fields }) => [timeText(atMs), action, by, fields.join()])
+  const rows = history.map(({ atMs, by, action, fields }) => [
+    timeText(atMs),
+    action,
+    by,
+    fields.join(),
+  ])
   if (rows.length > 0) print(`\n${table([['TIME', 'ACTION', 'BY', 'FIELDS'], ...rows])}`)
 }
 

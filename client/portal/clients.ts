@@ -60,7 +60,8 @@ export const isPrivateJwk = (key: object): boolean =>
 
 /** Reads a URL, a JWK Set or one JWK. It refuses a private key, which is thus never sent. */
 export function parseClientKeys(text: string): NonNullable<FhirClientSettings['keys']> {
-  const refuse = (message: string): Error => new SteleError({ code: 'GATEWAY_BAD_REQUEST', message })
+  const refuse = (message: string): Error =>
+    new SteleError({ code: 'GATEWAY_BAD_REQUEST', message })
   const malformed = refuse('keys must be a JWK Set in JSON, or its https URL')
   if (/^https?:\/\/\S+$/i.test(text.trim())) return text.trim()
   let json: { keys?: unknown } | null

@@ -39,7 +39,8 @@ export function settingsFault(
   if (launchUrl !== undefined && redirectUris.length === 0)
     return { field: 'launchUrl', rule: 'needs a redirect address too' }
   if (!origins.every(isOrigin)) {
-    const rule = 'must be https or loopback origins such as https://app.example, without a path or /'
+    const rule =
+      'must be https or loopback origins such as https://app.example, without a path or /'
     return { field: 'origins', rule }
   }
   if (keys !== undefined && secretDigest !== undefined)

@@ -24,7 +24,8 @@ export async function serveCors(app: FastifyInstance, context: GatewayContext): 
     const { origin } = headers
     if (FOR_ANY_ORIGIN.test(url)) return { ...OPTIONS, origin: '*', methods: 'GET, HEAD' }
     if (origin === undefined || !FOR_CLIENTS.test(url)) return { origin: false }
-    if (clients.all().some(({ origins }) => origins?.includes(origin))) return { ...OPTIONS, origin }
+    if (clients.all().some(({ origins }) => origins?.includes(origin)))
+      return { ...OPTIONS, origin }
     if (method === 'OPTIONS') throw forbidden('no client has this origin among its `origins`')
     return { origin: false }
   }

@@ -2,6 +2,7 @@
 import { createPublicKey, type webcrypto } from 'node:crypto'
 import { Type } from 'typebox'
 import { isPrivateJwk, type FhirClientSettings } from '../../client/portal/clients.ts'
+import { DIRECTORY_LIMITS, printable } from '../../primitives/staff-directory.ts'
 import { Scopes } from '../auth/scopes.ts'
 import { isSecure, plainUrl, settingsFault } from '../clients/addresses.ts'
 import { mayBePublic } from '../clients/public-fetch.ts'
@@ -13,16 +14,18 @@ const KEYS_MAX = 16
 const RSA_BITS_MIN = 2048
 const CURVES = ['P-256', 'P-384', 'Ed25519']
 
-const { id, name, role } = clientsSchema.items.properties
+const configured = clientsSchema.items.properties
 const address = Type.String({ maxLength: 1000 })
 
 export const settingsSchema = Type.Object(
   {
-    id,
-    name,
-    role,
+    id: configured.id,
+    name: configured.name,
+    role: configured.role,
     scopes: Type.String({ maxLength: 8000 }),
-    keys: Type.Optional(Type.Union([address, Type.Object({ keys: Type.Array(Type.Object({})) }, CLOSED)])),
+    keys: Type.Optional(
+      Type.Union([address, Type.Object({ keys: Type.Array(Type.Object({})) }, CLOSED)]),
+    ),
     readBack: Type.Optional(Type.Boolean()),
     endpoints: Type.Optional(Type.Array(address, { maxItems: 64 })),
     ...applicationFields,
@@ -33,7 +36,10 @@ export const settingsSchema = Type.Object(
 function canVerify(key: webcrypto.JsonWebKey): boolean {
   if ((key.use ?? 'sig') !== 'sig') return false
   try {
-    const { modulusLength } = createPublicKey({ key, format: 'jwk' }).asymmetricKeyDetails!
+    const { modulusLength } = createPublicKey({
+      key: { ...key },
+      format: 'jwk',
+    }).asymmetricKeyDetails!
     return key.kty === 'RSA' ? modulusLength! >= RSA_BITS_MIN : CURVES.includes(key.crv!)
   } catch {
     return false
@@ -52,18 +58,22 @@ function checkKeys(source: NonNullable<FhirClientSettings['keys']>): void {
   // A published set may also hold keys for encryption, which no assertion selects.
   const signing = keys.filter((key: webcrypto.JsonWebKey) => key.use !== 'enc')
   if (signing.length === 0 || !signing.every(canVerify))
-    throw badRequest(`keys must be signing keys: RSA of ${RSA_BITS_MIN} bits or more, ${CURVES.join(', ')}`)
-  const names = signing.map(({ kty, kid }: { kty?: unknown; kid?: unknown }) => JSON.stringify([kty, kid]))
+    throw badRequest(
+      `keys must be signing keys: RSA of ${RSA_BITS_MIN} bits or more, ${CURVES.join(', ')}`,
+    )
+  const names = signing.map(({ kty, kid }: { kty?: unknown; kid?: unknown }) =>
+    JSON.stringify([kty, kid]),
+  )
   if (new Set(names).size < names.length) throw badRequest('keys must each have their own kid')
 }
 
 /** Throws `GATEWAY_BAD_REQUEST`. */
 export function checkSettings(settings: FhirClientSettings): void {
-  const { scopes, keys, readBack, redirectUris = [], endpoints = [] } = settings
+  const { name, scopes, keys, readBack, redirectUris = [], endpoints = [] } = settings
   const fault = settingsFault(settings)
   if (fault) throw badRequest(`${fault.field} ${fault.rule}`)
-  if (/^\s|\s$|[\p{C}\p{Zl}\p{Zp}]/u.test(settings.name))
-    throw badRequest('name must be one line of visible text, without spaces around it')
+  if (name !== printable(name).trim().toWellFormed().slice(0, DIRECTORY_LIMITS.charactersMax))
+    throw badRequest('name must be one short line of text, without spaces around it')
   for (const scope of scopes.trim().split(/\s+/)) {
     if (new Scopes(scope).narrow(scope) === '')
       throw badRequest(`scopes must be SMART scopes such as system/Patient.rs, not "${scope}"`)

@@ -3,7 +3,11 @@ import { isDeepStrictEqual } from 'node:util'
 import { Type, type Static } from 'typebox'
 import { withdrawReadBack } from '../../client/actions/read-back.ts'
 import { fhirClientApproval } from '../../client/portal/clients.ts'
-import type { FhirClient, FhirClientChange, FhirClientSettings } from '../../client/portal/clients.ts'
+import type {
+  FhirClient,
+  FhirClientChange,
+  FhirClientSettings,
+} from '../../client/portal/clients.ts'
 import { provenMembers } from '../../client/proven-rows.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -24,7 +28,11 @@ import { checkSettings, settingsSchema } from './client-settings.ts'
 const LIMITS = { present: 512, ever: 4096, history: 50, bytes: 32 * 1024 } as const
 
 const saving = Type.Object(
-  { settings: settingsSchema, revision: Type.Integer({ minimum: 0 }), approval: Type.Optional(hex(64)) },
+  {
+    settings: settingsSchema,
+    revision: Type.Integer({ minimum: 0 }),
+    approval: Type.Optional(hex(64)),
+  },
   CLOSED,
 )
 type Saving = Static<typeof saving>
@@ -38,7 +46,11 @@ export function serveClients(api: PortalApi, context: GatewayContext): void {
     ...entry,
     account: await accountOf(context, entry.settings.id),
   })
-  function change(id: string, signer: Signer, task: () => Promise<FhirClient>): Promise<FhirClient> {
+  function change(
+    id: string,
+    signer: Signer,
+    task: () => Promise<FhirClient>,
+  ): Promise<FhirClient> {
     addToLog(signer, { client: id })
     if (context.config.clients.some((each) => each.id === id))
       throw conflict(`the client ${id} is in the configuration file, and can be changed only there`)
@@ -81,7 +93,10 @@ async function save(context: GatewayContext, params: Saving, signer: Signer): Pr
     throw badRequest('readBack cannot be changed; add a client with another id')
   if (readBack) await requireApproval(context, params)
   // Notifications go into the institution's own network, so their addresses are the operator's.
-  if (signer.kind !== 'institution' && endpoints.some((url) => !before?.settings.endpoints?.includes(url)))
+  if (
+    signer.kind !== 'institution' &&
+    endpoints.some((url) => !before?.settings.endpoints?.includes(url))
+  )
     throw forbidden('only the operator may add endpoints, with `stele client change`')
 
   const fields = (Object.keys(settingsSchema.properties) as (keyof FhirClientSettings)[]).filter(
@@ -89,7 +104,9 @@ async function save(context: GatewayContext, params: Saving, signer: Signer): Pr
   )
   if (fields.length > 0) {
     if (params.revision !== (before?.revision ?? 0))
-      throw conflict(`the client ${id} ${params.revision === 0 ? 'exists already' : 'has changed meanwhile'}`)
+      throw conflict(
+        `the client ${id} ${params.revision === 0 ? 'exists already' : 'has changed meanwhile'}`,
+      )
     addToLog(signer, { client: id, fields: fields.join() })
     const step = nextRevision(before, signer, { action: before ? 'changed' : 'added', fields })
     await clients.put({ settings, state: 'registered', ...step })
@@ -140,7 +157,9 @@ async function requireUnused(context: GatewayContext, id: string): Promise<void>
   if (context.institution.senders.some(({ client, registration }) => registration && client === id))
     throw conflict(`\`senders\` lets the id ${id} merge patients; name it there after adding it`)
   if (clients.all().length >= LIMITS.present || clients.registrations.size >= LIMITS.ever)
-    throw conflict(`a gateway may have ${LIMITS.present} clients, and ${LIMITS.ever} with the removed ones`)
+    throw conflict(
+      `a gateway may have ${LIMITS.present} clients, and ${LIMITS.ever} with the removed ones`,
+    )
 }
 
 async function requireApproval({ institution }: GatewayContext, params: Saving): Promise<void> {

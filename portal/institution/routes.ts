@@ -35,6 +35,12 @@ export const routes: readonly Route[] = [
     load: () => import('./staff.tsx'),
   },
   {
+    path: '/clients',
+    isFor: hasRole('administrator'),
+    menu: { label: menus.clients, icon: 'key', order: 248 },
+    load: () => import('./clients.tsx'),
+  },
+  {
     path: '/reviews',
     isFor: (session) => session.staff?.kind === 'auditor' || hasRole('privacy-officer')(session),
     menu: { label: menus.reviews, icon: 'shield', order: 230 },

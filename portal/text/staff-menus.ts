@@ -5,6 +5,7 @@ export const menus = {
   merges: 'Merges',
   feed: 'Feed',
   staff: 'Staff',
+  clients: 'Clients',
   reviews: 'Reviews',
   proposals: 'Proposals',
   network: 'Network',
