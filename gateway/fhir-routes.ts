@@ -32,8 +32,6 @@ const PARTS: readonly Part[] = [
 
 export async function serveFhir(app: FastifyInstance, context: GatewayContext): Promise<void> {
   context.service(Tokens)
-  await serveCors(app, context)
-  app.addHook('onRequest', requireJson)
   // Bodies stay bytes, because `JSON.parse` would turn 1.50 into 1.5.
   app.removeAllContentTypeParsers()
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
@@ -43,5 +41,7 @@ export async function serveFhir(app: FastifyInstance, context: GatewayContext): 
   app.setNotFoundHandler((_request, reply) =>
     sendRefusal(reply, notFound('this server has no such interaction; see /fhir/metadata')),
   )
+  await serveCors(app, context)
+  app.addHook('onRequest', requireJson)
   for (const part of PARTS) await part(app, context)
 }
