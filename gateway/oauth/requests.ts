@@ -1,9 +1,10 @@
 /** Reads the form of an OAuth request, and authenticates its client. */
 import { unescape } from 'node:querystring'
 import type { FastifyRequest } from 'fastify'
+import { CallerAccounts } from '../auth/accounts.ts'
 import { Assertions } from '../auth/assertions.ts'
 import { tokenUrlOf } from '../auth/smart.ts'
-import { digestOf } from '../auth/tokens.ts'
+import { digestOf, profileOf } from '../auth/tokens.ts'
 import { Clients, type ClientConfig } from '../clients/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, unauthenticated } from '../core/refusal.ts'
@@ -35,7 +36,10 @@ export async function authenticateClient(
   if (form.has('client_assertion')) {
     const endpoint = context.config.fhir!.url + request.routeOptions.url
     const audiences = [tokenUrlOf(context), issuerUrlOf(context), endpoint]
-    return (await context.service(Assertions).verify(form, audiences)).client
+    const { client } = await context.service(Assertions).verify(form, audiences)
+    // An application's standing is that of its connections.
+    if (!client.redirectUris?.length) await context.service(CallerAccounts).admit(profileOf(client))
+    return client
   }
   let [id, secret] = [form.get('client_id'), form.get('client_secret')]
   if (basic !== undefined) {

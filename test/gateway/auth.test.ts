@@ -111,9 +111,12 @@ t.test('a system gets the part of its request that it may have', async (t) => {
   await t.rejects(verify(`${answer.access_token.slice(0, -4)}AAAA`), /signature/)
   await t.rejects(verify(await assertion()), /issuer is not trusted/)
   await t.rejects(verify('nonsense'), { status: 401 })
+  const granular = 'system/Observation.rs?category=laboratory'
+  t.equal((await ask(await assertion(), granular)).scope, granular)
   for (const scope of [
     'system/Condition.rs',
-    'system/Observation.rs?category=laboratory',
+    'system/Observation.rs?date=2024',
+    'patient/Observation.rs',
     'system/Patient.sr',
     '',
   ])
