@@ -221,7 +221,7 @@ export async function rowTest(
 /** Applies every parameter but those that name the patient. */
 export const keepMatches: Keep<Conditions> = async (reading, candidates, conditions, known) => {
   const { type, filters, joins } = conditions
-  let found = candidates.filter((each) => each.type === type)
+  let found: readonly Served[] = candidates.filter((each) => each.type === type)
   const needsLinks = ({ parameter }: Filter): number => Number(parameter.type === 'reference')
   for (const filter of filters.toSorted((a, b) => needsLinks(a) - needsLinks(b))) {
     if (found.length === 0) break

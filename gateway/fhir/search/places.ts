@@ -163,7 +163,7 @@ export async function placesOf(
   if (accounts !== undefined) return ofAccounts(reading, type, accounts)
   if (type === 'AuditEvent') throw badRequest('a search for AuditEvent must name the patient')
   const listed = await context.service(Unfiled).list(caller, type)
-  const served = listed ?? []
+  const served: Served[] = listed ?? []
   if (ids !== undefined)
     return {
       served: served.concat(await ofIds(reading, query, known, limited(ids).filter(isFhirId))),

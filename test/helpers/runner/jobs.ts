@@ -26,6 +26,7 @@ const GROUPS = [
   [
     'feeds',
     'fhir-read',
+    'fhir-joins',
     'visits',
     'merged',
     'updates',
