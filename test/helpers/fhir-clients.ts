@@ -37,7 +37,7 @@ export async function signInSystem(gateway, id, { tokenForm }, scope = 'system/*
 export async function registerClient(net, member, { secret: hasSecret, ...given } = {}) {
   const { client } = net.institution(member)
   const at = { member, portal: net.gateway(member).portal }
-  const { id = `test-${randomUUID()}`, scopes = 'system/*.cruds' } = given
+  const { id = `test-${randomUUID().slice(0, 13)}`, scopes = 'system/*.cruds' } = given
   const pair = given.redirectUris ? undefined : await newClientKeys()
   const { secret, secretDigest } = hasSecret ? newClientSecret() : {}
   const settings = { id, name: 'Test client', scopes, keys: pair?.keys, secretDigest, ...given }

@@ -6,6 +6,7 @@ export const menus: typeof en.menus = {
   merges: 'Fusiones',
   feed: 'Mensajes',
   staff: 'Personal',
+  clients: 'Clientes',
   reviews: 'Revisiones',
   proposals: 'Propuestas',
   network: 'Red',

@@ -35,6 +35,7 @@ const GROUPS = [
     'ihe',
     'people',
     'callers',
+    'clients',
     'fhir-write',
     'fhir-rest',
     'lifetime',
@@ -42,7 +43,7 @@ const GROUPS = [
     'review-queue',
     'us-core',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
-  ['journey', 'join', 'second-file', 'devices', 'feed', 'staff'].map(
+  ['journey', 'join', 'second-file', 'devices', 'feed', 'clients', 'staff'].map(
     (name) => `test/portal/${name}.browser.ts`,
   ),
   ['patient', 'records', 'apps'].map((name) => `test/portal/${name}.browser.ts`),
