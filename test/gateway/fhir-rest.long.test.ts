@@ -160,6 +160,7 @@ await t.test('deletions', LONG, async (t) => {
 await t.test('an upload follows the document that cites it', LONG, async (t) => {
   const upload = async (text, more) =>
     nameOf(await ok('POST', 'Binary', text, { 'content-type': 'text/plain', ...more }))
+  const download = (at, url) => net.fhir(at, 'GET', url, undefined, { accept: 'text/plain' })
   const citing = (url, more) => ({
     resourceType: 'DocumentReference',
     status: 'current',
@@ -168,18 +169,18 @@ await t.test('an upload follows the document that cites it', LONG, async (t) => 
     ...more,
   })
   const [open, closed] = [await upload('Walks well.'), await upload('Sleeps well.')]
-  t.equal((await net.fhir(1, 'GET', open)).text, 'Walks well.')
+  t.equal((await download(1, open)).text, 'Walks well.')
   const photo = { resourceType: 'Practitioner', photo: [{ url: open }] }
   t.equal(await statusAt(1, 'POST', 'Practitioner', photo), 422)
   const note = await create(citing(`${net.gateway(1).fhir}/${open}/_history/1`))
   await create(citing(closed, { meta: { security: RESTRICTED } }))
   await ok('PATCH', note, set('/description', 'Gait'), PATCH)
   const { url } = (await net.fhir(2, 'GET', note)).json.content[0].attachment
-  t.equal((await net.fhir(2, 'GET', url)).text, 'Walks well.')
+  t.equal((await download(2, url)).text, 'Walks well.')
   t.same(await found(`Binary?patient=${me}`, 2), [url], "the other has its document's level")
-  t.equal((await net.fhir(1, 'GET', closed)).text, 'Sleeps well.')
+  t.equal((await download(1, closed)).text, 'Sleeps well.')
   const filed = await upload('Eats well.', { 'x-security-context': note })
-  t.equal((await net.fhir(2, 'GET', filed)).headers.get('x-security-context'), note)
+  t.equal((await download(2, filed)).headers.get('x-security-context'), note)
   const telling = await upload('Takes dolutegravir for HIV.', { 'x-security-context': me })
   const [plain, sensitive] = [await create(citing(filed)), await create(citing(telling))]
   t.same([await statusAt(2, 'GET', plain), await statusAt(2, 'GET', sensitive)], [200, 404])

@@ -326,7 +326,6 @@ await t.test('local days, a new page size, and the bytes of a Binary', LONG, asy
     'content-security-policy': /^sandbox;/,
   })
   t.equal((await read('text/*', '/_history/1')).text, page)
-  t.equal((await read('*/*')).text, page)
-  for (const asked of [['application/json, text/plain'], ['text/html', '?_format=json']])
+  for (const asked of [['*/*'], ['application/json, text/plain'], ['text/html', '?_format=json']])
     t.equal((await read(...asked)).json.data, btoa(page), String(asked))
 })

@@ -1,9 +1,9 @@
-/** Answers the read of a Binary with its content, unless the request asks for FHIR (R4 §2.35.3.1). */
+/** Answers the read of a Binary with its content, if the request asks for that (R4 §2.35.3.1). */
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { asObject, asText } from '../../../interop/fhir/json.ts'
 import type { FhirJson } from '../json.ts'
 
-/** Clients that send one of these expect the resource. */
+/** Clients that send one of these, or no preference, expect the resource. */
 const RESOURCE_TYPES = /^application\/(?:fhir\+\w+|\w+\+fhir|json)$/
 const MEDIA_TYPE = /^[\w.+-]+\/[\w.+-]+(?: *; *[\w-]+=(?:[\w.+-]+|"[\w.+/ -]*"))*$/
 
@@ -19,7 +19,8 @@ export function wantsContent({
     const form = RESOURCE_TYPES.test(type) ? 'resource' : 'content'
     best[form] = Math.max(best[form], Number(/;\s*q=([\d.]+)/.exec(range)?.[1] ?? 1))
   }
-  return best.resource === 0 || best.content > best.resource
+  // Medplum's client states no preference when it downloads a file.
+  return best.content > best.resource || (best.resource === 0 && 'x-medplum' in headers)
 }
 
 /** A sender chose the bytes and their type, so no browser may run them. The listener sets `nosniff`. */
