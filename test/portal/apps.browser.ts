@@ -8,7 +8,7 @@ import { addPasskeyDevice, identify, joinWithPasskey } from '../helpers/portal-j
 import { press, unlockWithPasskey } from '../helpers/portal-join.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { approvalRules } from './apps/rules.ts'
-import { addResults, BORN, HOME, newPerson, startApp } from './apps/scene.ts'
+import { addResults, BORN, HOME, newPerson, startApp, write } from './apps/scene.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -27,6 +27,9 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
       { member, portal: net.gateway(member).portal },
       { kind: 'patient', name: 'Mira Voss', birthDate: BORN, identifier },
     )
+    const name = [{ given: ['Mira'], family: 'Voss' }]
+    const details = { id: account, identifier: [identifier], name, birthDate: BORN }
+    await write(net, member, 'PUT', `Patient/${account}`, { resourceType: 'Patient', ...details })
     await addResults(net, member, account)
     return `${portal}/${new URL(link).hash}`
   }

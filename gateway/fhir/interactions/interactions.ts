@@ -17,7 +17,7 @@ import { lastn } from './lastn.ts'
 import { everything, everythingOf, type EverythingOptions } from './everything.ts'
 import { openReading } from './open-reading.ts'
 import { summary } from './summary.ts'
-import { ownPractitioner } from './fhir-user.ts'
+import { barePatient, ownPractitioner } from './fhir-user.ts'
 import { absent, history, readVersion } from './instance.ts'
 import { Reading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
@@ -107,6 +107,8 @@ async function read({ reading, type, id, params }: Asked, version = 0): Promise<
     params.get('_elements')?.split(','),
   )
   const served = await readVersion(reading, type, id, version)
+  const bare = !served && version === 0 && barePatient(reading.caller, type, id)
+  if (bare) return { resource: bare }
   if (served === undefined) throw await absent(reading, type, id)
   return { resource: subsetOf(served.json), served }
 }

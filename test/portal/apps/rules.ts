@@ -88,6 +88,10 @@ export async function approvalRules(t, net) {
     t.equal(await seen(first, eva), 'Sodium 2,Sodium 3', 'a wider consent adds nothing')
     t.notMatch(String(await seen(first, zoe)), /Sodium/, 'nor does another user of the application')
 
+    const patientOf = ({ ids }) => net.fhir(HOME, 'GET', `Patient/${ids[0]}`, undefined, first)
+    t.same((await patientOf(eva)).json, { resourceType: 'Patient', id: eva.ids[0] })
+    t.equal((await patientOf(zoe)).json.resourceType, 'OperationOutcome')
+
     const [group, { request }] = [await sharingOf(eva), await begin()]
     const consent = stele.toHex(group.terms[0].copies[0].consent.id)
     const claim = ({ client, ids }) => {

@@ -66,7 +66,7 @@ export async function addResults(net, member, account) {
   await write(net, member, 'POST', '', { resourceType: 'Bundle', type: 'transaction', entry })
 }
 
-async function write(net, ...request) {
+export async function write(net, ...request) {
   const { status, text } = await net.fhir(...request)
   if (status >= 300) throw new Error(text)
 }
