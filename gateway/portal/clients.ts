@@ -151,7 +151,9 @@ async function requireUnused(context: GatewayContext, id: string): Promise<void>
     clients.registrations.has(id) ||
     (await clients.wasConfigured(id)) ||
     (await accountOf(context, id)) !== undefined ||
-    (await wasEnrolled(context, profileIdOf(id)))
+    (await wasEnrolled(context, profileIdOf(id))) ||
+    // The account that patients' consents to an application name.
+    (await wasEnrolled(context, `application ${id}`))
   )
     throw conflict(`the id ${id} was another client's, and is never used again; choose another`)
   if (context.institution.senders.some(({ client, registration }) => registration && client === id))

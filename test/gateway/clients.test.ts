@@ -9,6 +9,7 @@ import t from 'tap'
 import { parseClientKeys } from '../../client/portal/clients.ts'
 import { CallerAccounts } from '../../gateway/auth/accounts.ts'
 import { ClientKeys } from '../../gateway/auth/client-keys.ts'
+import { callerKeys } from '../../gateway/auth/enrolled.ts'
 import { Tokens } from '../../gateway/auth/tokens.ts'
 import { Clients } from '../../gateway/clients/clients.ts'
 import { isPublicAddress, mayBePublic } from '../../gateway/clients/public-fetch.ts'
@@ -20,6 +21,7 @@ import { serveFhir } from '../../gateway/fhir-routes.ts'
 import { Aliases } from '../../gateway/fhir/aliases.ts'
 import { serveClients } from '../../gateway/portal/clients.ts'
 import { createLogger } from '../../host/logger.ts'
+import { cardId } from '../../institution/enrolment.ts'
 import { gatewayFiles } from '../../node/backup/file-source.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { newClientKeys } from '../helpers/fhir-clients.ts'
@@ -133,8 +135,11 @@ t.test("no client takes another's id or id space", async (t) => {
   await t.rejects(save(LAB, 2), CONFLICT)
   await t.rejects(save({ ...APP, name: 'RECORDS' }), CONFLICT)
   await t.rejects(remove('ehr'), CONFLICT)
-  context.institution.door.enrolment = async () => ({})
-  await t.rejects(save(APP), CONFLICT, 'an id that only the custodian remembers')
+  for (const profile of ['client app', 'application app']) {
+    const known = String(cardId(callerKeys((label) => context.secret(label), profile).card))
+    context.institution.door.enrolment = async (card) => (String(card) === known ? {} : undefined)
+    await t.rejects(save(APP), CONFLICT, `only the custodian remembers ${profile}`)
+  }
   for (const id of ['lab', 'shared'])
     await t.rejects(gatewayIn(t, folder, [{ ...EHR, id }]), { details: { key: 'clients.0.id' } })
   const spaces = ['client ehr', 'client shared', 'client staff', 'client lab', 'a person'].map(
