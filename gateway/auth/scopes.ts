@@ -35,9 +35,10 @@ const TOKEN = /^(?!\|?$)[^|\\]*(?:\|[^|\\]*)?$/
 /** Undefined for a context scope, and for one that is not understood. */
 export function parseScope(text: string): ResourceScope | undefined {
   const [, level, type, letters = '', query = ''] = SCOPE.exec(text) ?? []
-  const conditions = [...new URLSearchParams(query)].map(
-    ([name, values]): Condition => [name, values.split(',')],
-  )
+  const conditions = [...new URLSearchParams(query)].map(([name, values]): Condition => [
+    name,
+    values.split(','),
+  ])
   const isUnderstood = ([name, values]: Condition): boolean =>
     SCOPE_PARAMETERS.includes(name) && values.every((value) => TOKEN.test(value))
   if (type === undefined || letters === '' || !conditions.every(isUnderstood)) return undefined

@@ -213,9 +213,9 @@ export async function everything(
     ? undefined
     : await selectMerged(reading, subject, options, { count, isFirstPage: after === undefined })
   if (selection === undefined) {
-reading.requireComplete()
-throw notFound()
-}
+    reading.requireComplete()
+    throw notFound()
+  }
   const hits = inPageOrder(selection.hits, after)
   const own = await openPage(hits, [], count, after)
   let [page, next] = [await selection.finish(own.page), own.next]

@@ -32,7 +32,8 @@ const isDescribed = ({ names, birthDates }: Person): boolean =>
 export function areOnePerson(a: FhirJson, b: FhirJson): boolean {
   const people = [personOf(a), personOf(b)]
   const differs = (name: string): boolean =>
-    [a, b].every((each) => (each[name] ?? 'unknown') !== 'unknown') && JSON.stringify(a[name]) !== JSON.stringify(b[name])
+    [a, b].every((each) => (each[name] ?? 'unknown') !== 'unknown') &&
+    JSON.stringify(a[name]) !== JSON.stringify(b[name])
   const [ours = [], theirs = []] = people.map(({ identifiers }) =>
     identifiers
       .filter((each) => isSsn(each) && !isPlaceholder(each))
@@ -88,7 +89,10 @@ async function lookUp(reading: Reading, first: Served, done?: Token): Promise<Se
   else if (tokens.length === 0)
     reading.warn('suppressed', 'the Patient has no identifier by which to search other hospitals')
   else if (tokens.length > IDENTIFIERS_MAX)
-    reading.warn('too-costly', `other hospitals were searched by only ${IDENTIFIERS_MAX} identifiers`)
+    reading.warn(
+      'too-costly',
+      `other hospitals were searched by only ${IDENTIFIERS_MAX} identifiers`,
+    )
   const due = tokens
     .slice(0, IDENTIFIERS_MAX)
     .filter(({ system, code }) => system !== done?.system || code !== done.code)

@@ -16,16 +16,22 @@ const TYPES = `Patient AllergyIntolerance Condition Medication MedicationRequest
 /** They are all in memory at once. Device readings do not count. */
 const RECORDS_MAX = 250_000
 
-const PROFILE = /^http:\/\/hl7\.org\/fhir\/uv\/ips\/StructureDefinition\/(?:Composition|Bundle)-uv-ips(?:\||$)/
+const PROFILE =
+  /^http:\/\/hl7\.org\/fhir\/uv\/ips\/StructureDefinition\/(?:Composition|Bundle)-uv-ips(?:\||$)/
 
-async function subjectOf(reading: Reading, id: string | undefined, params: URLSearchParams): Promise<Uint8Array> {
+async function subjectOf(
+  reading: Reading,
+  id: string | undefined,
+  params: URLSearchParams,
+): Promise<Uint8Array> {
   allowOnly(params, ['profile', ...(id === undefined ? ['identifier'] : JOIN_PARAMETERS)])
   if (!params.getAll('profile').every((each) => PROFILE.test(each)))
     throw badRequest('profile must be that of the International Patient Summary')
   if (id === undefined) return joinIdentified(reading, params.getAll('identifier'))
   const { subject } = await locate(reading, 'Patient', id)
   if (reading.isDirectory(subject)) throw notFound()
-  if (JOIN_PARAMETERS.some((name) => params.has(name))) await joinHospitals(reading, subject, params)
+  if (JOIN_PARAMETERS.some((name) => params.has(name)))
+    await joinHospitals(reading, subject, params)
   return subject
 }
 
@@ -38,18 +44,19 @@ export async function summary(
   // Without one of these, a stopped medicine or a withdrawn result could look current.
   for (const type of TYPES) requireScope(reading.caller, type, 'r')
   const limited = TYPES.find((type) => reading.filter?.limits(type))
-  if (limited !== undefined) throw forbidden(`a summary needs the scope ${limited}.r without a query`)
+  if (limited !== undefined)
+    throw forbidden(`a summary needs the scope ${limited}.r without a query`)
   const subject = await subjectOf(reading, id, params)
   const selection = await selectMerged(reading, subject, { types: TYPES })
   if (selection === undefined) {
-reading.requireComplete()
-throw notFound()
-}
+    reading.requireComplete()
+    throw notFound()
+  }
 
   const entries: Entry[] = []
   function keep(batch: readonly Served[]): void {
     for (const { json, id: record, subject: account } of batch) {
- const source = reading.hospitalOf(reading.chart(account)) ?? 'This chart'
+      const source = reading.hospitalOf(reading.chart(account)) ?? 'This chart'
       // Turns the decimals that were kept as text into numbers.
       const entry = { json: JSON.parse(JSON.stringify(json)) as Json, source, record }
       if (isSummarized(entry)) entries.push(entry)

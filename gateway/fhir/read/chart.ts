@@ -133,7 +133,8 @@ export class Chart {
       ? (await this.ofTypes([type])).map(({ target }) => target)
       : listing.rows.map((row) => this.targetOf(row))
     const names = new Names(targets)
-    if (listing.names.has(type) || (type && (this.missing.size > 0 || this.#hasFailed))) return names
+    if (listing.names.has(type) || (type && (this.missing.size > 0 || this.#hasFailed)))
+      return names
     listing.names.set(type, names)
     if (type) listing.weight += IDENTIFIERS_WEIGHT * targets.length
     this.#weigh(await this.#visit())
@@ -201,7 +202,8 @@ export class Chart {
     const due = [...limited].filter((row) => !verdicts.has(row))
     for await (const batch of this.open(due))
       for (const { record } of batch) verdicts.set(all.byId.get(toHex(record))!, true)
-    for (const row of due) if (this.#outOfScope.has(`${row.id}/${row.version}`)) verdicts.set(row, false)
+    for (const row of due)
+      if (this.#outOfScope.has(`${row.id}/${row.version}`)) verdicts.set(row, false)
     return new Listing(all.rows.filter((row) => !limited.has(row) || verdicts.get(row)))
   }
 
@@ -251,7 +253,11 @@ export class Chart {
       (await this.#permits!.listOlder(permit!))
     ).filter(({ record }) => !listing.byId.has(toHex(record)))
     if (older.length === 0) return listing
-    const items = await this.#permits!.older(older, bodies > 0 ? 'body' : 'descriptor', this.missing)
+    const items = await this.#permits!.older(
+      older,
+      bodies > 0 ? 'body' : 'descriptor',
+      this.missing,
+    )
     for (const item of items) if (item.content) this.#held.set(item.row.id, item)
     return new Listing([...listing.rows, ...items.map(({ row }) => row)])
   }
@@ -353,7 +359,8 @@ export class Chart {
     const served = servedOf({ subject: this.subject, record, version, descriptor, bytes }, timeMs)
     const { mark, filter } = this.#options
     await mark(served)
-    if (filter && !(await filter.admits(served))) return void this.#outOfScope.add(`${id}/${version}`)
+    if (filter && !(await filter.admits(served)))
+      return void this.#outOfScope.add(`${id}/${version}`)
     if (served.target.sourceId !== descriptor.id) this.unnamed.set(id, served.target)
     return served
   }
@@ -373,4 +380,3 @@ export class Chart {
     })
   }
 }
-

@@ -56,7 +56,10 @@ export async function patientAt(
 }
 
 /** The first permitted Patient of `sources`, with the others' identifiers and the id of `chart`. */
-export async function onePatient(chart: Chart, sources: readonly Chart[]): Promise<Served | undefined> {
+export async function onePatient(
+  chart: Chart,
+  sources: readonly Chart[],
+): Promise<Served | undefined> {
   const found = await Promise.all(sources.map((each) => each.ofTypes(['Patient'])))
   const [first, ...others] = found.flat()
   if (first === undefined || sources.length === 1) return first

@@ -54,8 +54,7 @@ export class Reading {
   )
   readonly #mergedWith = memoize(async (chart: Chart) => {
     const accounts = this.isDirectory(chart.subject) ? [] : await chart.accounts()
-    const open = accounts.map(fromHex)
- .filter((account) => !this.#isClosed(account))
+    const open = accounts.map(fromHex).filter((account) => !this.#isClosed(account))
     return open.length === 0 ? [chart] : open.map((account) => this.chart(account))
   })
   readonly #isVisit: boolean
@@ -66,7 +65,11 @@ export class Reading {
   /** The error code of each chart that failed. Undefined if a failure ends the request. */
   #outages: Map<Chart, string> | undefined
 
-  constructor(context: GatewayContext, caller: Caller, { isVisit = false, filter }: ReadingOptions = {}) {
+  constructor(
+    context: GatewayContext,
+    caller: Caller,
+    { isVisit = false, filter }: ReadingOptions = {},
+  ) {
     this.filter = filter
     this.#isVisit = isVisit
     this.context = context
@@ -124,8 +127,7 @@ export class Reading {
 
   chart(subject: Uint8Array): Chart {
     const hex = toHex(subject)
-    if (!this.#charts.has(hex))
-      this.#charts.set(hex, this.#newChart(subject))
+    if (!this.#charts.has(hex)) this.#charts.set(hex, this.#newChart(subject))
     return this.#charts.get(hex)!
   }
 
@@ -325,8 +327,7 @@ export class Reading {
         const isReplaced = isJoined
           ? replaced.has(localName(holder.reference))
           : replaced.has(holder.reference) && !ABOUT_ONE_ACCOUNT.includes(served.type)
-        if (isReplaced)
-          holder.reference = `Patient/${charts[0]!.hex}`
+        if (isReplaced) holder.reference = `Patient/${charts[0]!.hex}`
         const [, type, id, version = ''] = LEDGER_REFERENCE.exec(holder.reference) ?? []
         if (id === undefined) continue
         const name = `${type}/${id}`

@@ -96,7 +96,13 @@ export class Visit {
 
 /** Everything that a decision or its audit entry says about who asks. */
 export const visitName = ({ client, grant, purpose, details }: Caller, subject: string): string =>
-  JSON.stringify([toHex(client.signer().id), grant.connection ?? grant.profile.id, details, purpose, subject])
+  JSON.stringify([
+    toHex(client.signer().id),
+    grant.connection ?? grant.profile.id,
+    details,
+    purpose,
+    subject,
+  ])
 
 export class Visits {
   readonly #weightMax: number
