@@ -56,11 +56,13 @@ function numbersOf(patient: FhirJson): Identifier[] {
   return [...all.values()].filter((each) => each.system !== '' && !isPlaceholder(each))
 }
 
-/** Hospitals spell one number differently, so this compares as the index does. */
+/** Hospitals spell one number differently. This is the index's spelling. */
+const termOf = ({ system, value }: Identifier): string | undefined =>
+  identifierTerms(system, value)[0]?.value
+
 function showsNumber(wanted: Token, own: unknown): boolean {
-  const [term] = identifierTerms(wanted.system ?? '', wanted.code!)
-  const terms = identifiersOf(own).flatMap(({ system, value }) => identifierTerms(system, value))
-  return matchesToken(wanted, own) || terms.some(({ value }) => value === term?.value)
+  const term = termOf({ system: wanted.system ?? '', value: wanted.code! })
+  return term ? identifiersOf(own).map(termOf).includes(term) : matchesToken(wanted, own)
 }
 
 const survivorOf = async (reading: Reading, account: Uint8Array): Promise<Served | undefined> =>
@@ -81,40 +83,44 @@ async function notedWith(reading: Reading, { subject }: Served): Promise<Served[
   return found.filter((each) => each !== undefined)
 }
 
-/** A hospital without a consent for the caller leaves no trace in the result or the warnings. */
-async function lookUp(reading: Reading, first: Served, done?: Token): Promise<Served[]> {
-  const tokens = numbersOf(first.json).map(({ system, value }) => ({ system, code: value }))
+/**
+ * Skips the numbers in `searched`, and adds the others. A hospital without a consent for the caller
+ * leaves no trace in the result or the warnings.
+ */
+function lookUp(reading: Reading, { json }: Served, searched: Set<string>): Promise<Served[]> {
+  const due: Token[] = []
+  for (const { system, value } of numbersOf(json)) {
+    const term = termOf({ system, value })
+    if (term === undefined || searched.has(term)) continue
+    if (searched.add(term).size <= IDENTIFIERS_MAX) due.push({ system, code: value })
+    else reading.warn('too-costly', `only ${IDENTIFIERS_MAX} identifiers were looked up`)
+  }
   if (!purposeCovers('TREAT', reading.caller.purpose))
     reading.warn('suppressed', 'other hospitals are searched only for a treatment purpose')
-  else if (tokens.length === 0)
+  else if (searched.size === 0)
     reading.warn('suppressed', 'the Patient has no identifier by which to search other hospitals')
-  else if (tokens.length > IDENTIFIERS_MAX)
-    reading.warn(
-      'too-costly',
-      `other hospitals were searched by only ${IDENTIFIERS_MAX} identifiers`,
-    )
-  const due = tokens
-    .slice(0, IDENTIFIERS_MAX)
-    .filter(({ system, code }) => system !== done?.system || code !== done.code)
-  const found = [notedWith(reading, first), patientsWith(reading, due, false, showsNumber)]
-  return (await Promise.all(found)).flat()
+  return patientsWith(reading, due, false, showsNumber)
 }
 
-/** Returns the ids of those that it has joined to the first. */
+/** Returns the ids of those that it has joined to the first. With `searched`, it looks for more. */
 async function joinAgreeing(
   reading: Reading,
   first: Served,
-  candidates: readonly Served[],
+  named: readonly Served[],
+  searched: Set<string> | undefined,
 ): Promise<string[]> {
-  const joined = [first]
+  const joined: Served[] = []
+  const candidates = [first, ...named, ...(searched ? await notedWith(reading, first) : [])]
+  // The loop also visits what it adds: a third hospital may share a number only with the second.
   for (const each of candidates) {
     if (joined.some(({ id }) => id === each.id)) continue
-    if (joined.every(({ json }) => areOnePerson(json, each.json))) joined.push(each)
-    else
-      reading.warn(
-        'conflict',
-        `the records of Patient/${each.id} are left out: its details differ or are too few, so it may be another person`,
-      )
+    if (joined.every(({ json }) => areOnePerson(json, each.json))) {
+      joined.push(each)
+      if (searched) candidates.push(...(await lookUp(reading, each, searched)))
+    } else {
+      const reason = 'its details differ or are too few, so it may be another person'
+      reading.warn('conflict', `the records of Patient/${each.id} are left out: ${reason}`)
+    }
   }
   await reading.join(joined.map(({ id }) => fromHex(id)))
   return joined.slice(1).map(({ id }) => id)
@@ -143,13 +149,14 @@ export async function joinHospitals(
   const first = await survivorOf(reading, subject)
   if (first === undefined)
     return reading.warn('suppressed', 'no other chart was joined, because that needs the Patient')
-  const candidates = isFirstPage && params.has('hospitals') ? await lookUp(reading, first) : []
+  const searched = isFirstPage && params.has('hospitals') ? new Set<string>() : undefined
+  const candidates: Served[] = []
   for (const id of ids) {
     const patient = await survivorOf(reading, (await locate(reading, 'Patient', id)).subject)
     if (patient !== undefined) candidates.push(patient)
     else reading.warn('not-found', `Patient/${id} could not be read, so its records are left out`)
   }
-  for (const id of await joinAgreeing(reading, first, candidates))
+  for (const id of await joinAgreeing(reading, first, candidates, searched))
     if (!ids.includes(id)) params.append('patient', id)
 }
 
@@ -170,7 +177,7 @@ export async function joinIdentified(reading: Reading, texts: string[]): Promise
     const issues = [{ severity: 'error', code: 'multiple-matches', diagnostics }]
     throw new Refusal(412, 'GATEWAY_BAD_REQUEST', diagnostics, { issues })
   }
-  if (!reading.confined)
-    await joinAgreeing(reading, first, [...found, ...(await lookUp(reading, first, token))])
+  const term = termOf({ system: token.system ?? '', value: token.code })
+  if (!reading.confined) await joinAgreeing(reading, first, found, new Set(term ? [term] : []))
   return fromHex(first.id)
 }

@@ -19,7 +19,13 @@ import { locate } from '../locate.ts'
 import { Chart, type ScopeFilter } from './chart.ts'
 import { onePatient, patientAt } from './merged.ts'
 import { unavailable } from './permits.ts'
-import { referencesIn, subjectIn, typeOfReference, type Reference } from './references.ts'
+import {
+  attachmentsIn,
+  referencesIn,
+  subjectIn,
+  typeOfReference,
+  type Reference,
+} from './references.ts'
 import { Resolver, type Open } from './resolve.ts'
 import type { Served } from './served.ts'
 import { markSource, sourceOf } from './sources.ts'
@@ -297,7 +303,7 @@ export class Reading {
       const subject = isDirectory ? undefined : subjectIn(json)
       const stored = subject?.['reference']
       if (subject !== undefined) subject['reference'] = patient
-      const found = referencesIn(json)
+      const found = referencesIn(json, this.#joined.has(chart) ? attachmentsIn(json) : [])
       for (const holder of found) {
         if (holder.reference === stored) holder.reference = patient
         else if (!isOnLedger(holder.reference)) open.push({ holder, from: target.fullUrl, writer })

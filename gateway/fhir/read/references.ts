@@ -1,5 +1,5 @@
 /** Rewrites the references of imported resources to the ids that the gateway serves. */
-import { asObject } from '../../../interop/fhir/json.ts'
+import { asObject, valuesAt } from '../../../interop/fhir/json.ts'
 import { areTwoServers, fullName, localName } from '../../../interop/fhir/references.ts'
 import { identifiersOf, parseSearch, searchName } from '../../../interop/fhir/search.ts'
 import type { FhirJson } from '../json.ts'
@@ -31,6 +31,21 @@ export function referencesIn(value: object, found: Reference[] = []): Reference[
   for (const each of Array.isArray(value) ? value : Object.values(value))
     if (typeof each === 'object' && each !== null) referencesIn(each as object, found)
   return found
+}
+
+/** The attachments that may name a Binary, each as a reference that writes through to its `url`. */
+export function attachmentsIn(json: FhirJson): Reference[] {
+  return ['content', 'content.attachment', 'presentedForm', 'photo']
+    .flatMap((path) => valuesAt(json, path).map((each) => (asObject(each) ?? {}) as FhirJson))
+    .filter(({ url }) => typeof url === 'string' && /^(?:Binary\/|urn:uuid:)/.test(url))
+    .map((attachment) => ({
+      get reference() {
+        return attachment['url'] as string
+      },
+      set reference(url) {
+        attachment['url'] = url
+      },
+    }))
 }
 
 /** The type that a reference states. Undefined for a URN. */

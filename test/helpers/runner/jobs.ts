@@ -29,6 +29,7 @@ const GROUPS = [
     'fhir-joins',
     'visits',
     'merged',
+    'hospitals',
     'updates',
     'updates-fhir',
     'patient-index',
