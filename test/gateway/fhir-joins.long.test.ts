@@ -14,8 +14,10 @@ import { createWallet } from '../../client/wallet.ts'
 import { enrol } from '../../institution/enrolment.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
+import { awaitIndex } from '../../institution/flush-index.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
+import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { registerClient } from '../helpers/fhir-clients.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
@@ -84,7 +86,7 @@ const net = await startSampleNetwork(t)
 const folder = testDirectory(t)
 const reader = await registerClient(net, 2, {
   name: 'Joiner',
-  scopes: 'system/*.rs',
+  scopes: 'system/*.rs system/Medication.cd',
   role: 'physician',
 })
 let token = await reader.signIn()
@@ -157,7 +159,7 @@ async function newPatient(list) {
     const { entries } = await listAudit(client, { limit: 5000 })
     return entries.filter(({ decision }) => toHex(decision.requester) === toHex(account)).length
   }
-  return { ask, grant, decisions, endWhole: () => revokeConsent(client, whole) }
+  return { ask, put, grant, decisions, endWhole: () => revokeConsent(client, whole) }
 }
 
 const shown = (pages) =>
@@ -294,7 +296,6 @@ function searchFor(type) {
 }
 
 await t.test('answers equal those from only the permitted records', LONG, async (t) => {
-  t.teardown(() => reader.remove())
   const seen = new Set()
   let runs = 0
   const searches = fc.oneof(...[...TYPES, 'Observation', 'Encounter'].map(searchFor))
@@ -311,4 +312,25 @@ await t.test('answers equal those from only the permitted records', LONG, async 
   })
   await fc.assert(property, RUNS)
   t.same([...seen].sort(), ['200', '400', '_has', 'chain', 'include', 'pages'])
+})
+
+await t.test('a search by code finds both the catalogue and the charts', LONG, async (t) => {
+  t.teardown(() => reader.remove())
+  const code = randomUUID()
+  const drug = record('Medication', 'drug', { code: concept(code), subject: undefined })
+  const order = { status: 'active', intent: 'order', medicationReference: to('Medication/drug') }
+  await twin.put([drug, record('MedicationRequest', 'refill', order)])
+  const path = `Medication?code=${NAMES}|${code}`
+  // Each search spends budget, so the long wait is for the index.
+  await eventually(() => awaitIndex(net.institution().door), Boolean)
+  await eventually(
+    () => twin.ask(path),
+    ([{ total }]) => total === 1,
+  )
+  const { json } = await net.fhir(2, 'POST', 'Medication', drug, token)
+  for (const more of ['', '&_count=1', '&_total=accurate']) {
+    const ids = words(shown(await twin.ask(path + more)))
+    t.same([ids.length, new Set(ids).size, ids.includes(json.id)], [2, 2, true], more)
+  }
+  await net.fhir(2, 'DELETE', `Medication/${json.id}`, undefined, token)
 })

@@ -117,7 +117,7 @@ function searchRuleOf({ type, filters }: TypeParameters): string {
   if (DIRECTORY_TYPES.includes(type))
     return "A search without patient or _id is in this institution's directory."
   if (CATALOGUE_TYPES.has(type))
-    return "A search without patient or _id is in this gateway's catalogue."
+    return "A search without patient or _id is in this gateway's catalogue, and by code in all charts too."
   if (type === 'AuditEvent')
     return 'A search must name the patient, and needs read-back or the role privacy-officer.'
   const others = ['code', ...INTO_A_CHART].filter((name) => filters.has(name))

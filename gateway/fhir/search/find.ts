@@ -59,7 +59,7 @@ export async function findMatches(
   { isLocal = false }: FindOptions = {},
 ): Promise<readonly Served[]> {
   const { charts = [], served = [], codes } = await placesOf(reading, query, known, isLocal)
-  const candidates = codes ? await recordsWith(reading, query.type, codes) : served
+  const candidates = served.concat(codes ? await recordsWith(reading, query.type, codes) : [])
   const lists = [await keepMatches(reading, candidates, query, known)]
   const test = await rowTest(reading, query, known)
   await forEachBounded(charts, CHARTS_AT_ONCE, async (chart) => {

@@ -191,8 +191,10 @@ export async function placesOf(
   }
   if (DIRECTORY_TYPES.includes(type)) return { charts: reading.directories }
   if (confined) return { charts: confined, served }
-  if (listed && (listed.length > 0 || codes === undefined)) return { served }
-  if (codes !== undefined) return { codes: tokensIn('code', codes) }
+  const terms = codes && tokensIn('code', codes)
+  const isIndexed = terms?.every(({ code }) => code !== undefined)
+  if (listed && (!isIndexed || (isLocal && listed.length > 0))) return { served }
+  if (terms) return { codes: terms, served: await keepMatches(reading, served, query, known) }
   const cited = await citedBy(reading, query, INTO_A_CHART)
   if (cited !== undefined) return { charts: [...(await chartsAround(reading, cited))] }
   const scanned = isLocal ? undefined : await chartsToScan(reading, query)

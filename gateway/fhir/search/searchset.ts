@@ -152,10 +152,8 @@ async function hitsIn(search: Search, chart: Chart): Promise<{ hits: Hit[]; all:
 
 async function sortedPage(search: Search, places: Places): Promise<Found> {
   const { reading, query, known, order, after } = search
-  const candidates = places.codes
-    ? await recordsWith(reading, query.type, places.codes)
-    : places.served
-  const keys = await keysOf(search, candidates ?? [])
+  const indexed = places.codes ? await recordsWith(reading, query.type, places.codes) : []
+  const keys = await keysOf(search, indexed.concat(places.served ?? []))
   let hits: Hit[] = [...keys].map(([served, key]) => ({ key, served }))
   let isCounted = true
   await forEachBounded(places.charts ?? [], CHARTS_AT_ONCE, async (chart) => {
@@ -183,10 +181,14 @@ async function sortedPage(search: Search, places: Places): Promise<Found> {
   return { page: await keepMatches(reading, page, query, known), next, total }
 }
 
-/** The pages follow the index. The position is the index's cursor. */
-async function indexPage(search: Search, codes: readonly Token[]): Promise<Found> {
+/** The pages follow the index. The position is the index's cursor. `first` fills part of the page. */
+async function indexPage(
+  search: Search,
+  codes: readonly Token[],
+  first: readonly Served[],
+): Promise<Found> {
   const { reading, query, known, order, after } = search
-  const place = { limit: query.count, after: after?.[0] as string | undefined }
+  const place = { limit: query.count - first.length, after: after?.[0] as string | undefined }
   let matches: readonly Served[] = []
   let next: SortKey | undefined
   let taken = 0
@@ -196,7 +198,7 @@ async function indexPage(search: Search, codes: readonly Token[]): Promise<Found
     next = found.next === null ? undefined : [found.next]
     if (matches.length > 0 || ++taken === INDEX_PAGES_MAX) break
   }
-  const { page } = pageOf(matches, order, matches.length)
+  const page = first.concat(pageOf(matches, order, matches.length).page)
   return { page, next, total: (after ?? next) ? undefined : page.length }
 }
 
@@ -222,11 +224,15 @@ export async function searchset(
     after: request.after,
   }
   const places = await placesOf(reading, query, known, false, needsEveryHit ? undefined : paging)
+  const first = request.after ? [] : (places.served ?? [])
   // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
   const { page, next, total } =
     places.named ??
-    (places.codes && !needsEveryHit && (request.after?.length ?? 1) === 1
-      ? await indexPage(search, places.codes)
+    (places.codes &&
+    !needsEveryHit &&
+    first.length < query.count &&
+    (request.after?.length ?? 1) === 1
+      ? await indexPage(search, places.codes, first)
       : await sortedPage(search, places))
   await reading.link(page)
   const included = await includedBy(reading, page, query.includes, known)
