@@ -1,7 +1,8 @@
 // Searches by name, and IHE's PDQm, PIXm and MHD, through a gateway.
 import { hash, randomUUID } from 'node:crypto'
 import t from 'tap'
-import { grantConsent, listAudit } from '../../client/index.ts'
+import { unmergeAccounts } from '../../client/actions/merges.ts'
+import { fromHex, grantConsent, listAudit } from '../../client/index.ts'
 import { registerClient } from '../helpers/fhir-clients.ts'
 import { enrolPatient } from '../helpers/gateway-patient.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
@@ -139,6 +140,16 @@ await t.test("PIXm's feed revises and merges, and the search follows", LONG, asy
   t.same(await ids('Patient?family=Quenard'), both)
   t.match(await found('Patient?name=Remi Quenard'), [{ id: double.id, active: false }])
   t.match((await pix(`${RED}|R-503`)).json.parameter, [{ valueIdentifier: { value: 'R-502' } }])
+
+  const outcomeOf = async (patient) => (await feed(patient, { prefer: desk.prefer })).text
+  const stranger = person('R-504', 'Zoe', '2001-01-02', { active: false, link })
+  t.match(await outcomeOf(stranger), /nothing was merged: neither/, 'a mistyped number')
+  await unmergeAccounts(net.institution(1).client, {
+    from: fromHex(double.id),
+    into: fromHex(remy.id),
+  })
+  t.match(await outcomeOf(duplicate), /nothing was merged: .* undone/, 'a repeat after an unmerge')
+  t.notMatch((await pix(`${RED}|R-502`)).text, /R-50[34]/)
 })
 
 function submission(
@@ -235,4 +246,6 @@ await t.test("a document's security label closes its Binary and its set", LONG, 
       t.equal((await net.fhir(2, 'GET', name)).status, status, name.split('/')[0])
 })
 
-await client.remove()
+await t.test('leaves the shared gateway as it was', LONG, async () => {
+  await client.remove()
+})

@@ -1,5 +1,7 @@
 /** PIXm's identity feed (ITI-104): registration revises and merges by `PUT Patient?identifier=`. */
+import { listMergeHistory } from '../../../client/actions/merges.ts'
 import { toIdentity } from '../../../custodian/patient-identity.ts'
+import { mayBeOnePerson } from '../../../institution/patient-index/identify.ts'
 import { asList, asObject, valuesAt } from '../../../interop/fhir/json.ts'
 import { identifiersOf, parseSearch, type Identifier } from '../../../interop/fhir/search.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -41,6 +43,25 @@ async function asRevision(context: GatewayContext, caller: Caller, write: Write)
   return isRevised ? { ...write, id } : write
 }
 
+/** A number may be mistyped, and a feed repeats itself after staff have undone its mistake. */
+async function doubtAbout(
+  { institution: { client, door } }: GatewayContext,
+  from: string,
+  into: string,
+): Promise<string | undefined> {
+  const last = (await listMergeHistory(client, fromHex(from))).findLast(
+    ({ change }) => change !== 'released',
+  )?.change
+  if (last === 'unmerged' || last === 'declined')
+    return 'a merge of this patient was undone or declined; use $merge'
+  const detailsOf = async (account: string) => (await door.patient(fromHex(account))).identity
+  const [a, b] = [await detailsOf(from), await detailsOf(into)]
+  // As in a revision, either the name or the birth date may differ.
+  if (a.birthDates.some((date) => b.birthDates.includes(date)) || mayBeOnePerson([a], [b]))
+    return undefined
+  return 'neither the names nor the birth dates agree'
+}
+
 /** Merges an inactive Patient into the one that replaces it. Returns the reason if it could not. */
 async function resolveDuplicate(
   context: GatewayContext,
@@ -57,6 +78,8 @@ async function resolveDuplicate(
   const merged = await allAccountsOf(context, from)
   if (merged.includes(into)) return undefined
   if (merged[0] !== from) return 'this patient is merged in another way'
+  const doubt = await doubtAbout(context, from, into)
+  if (doubt !== undefined) return doubt
   const by = { account: toHex(caller.client.signer().id), name: caller.details.who }
   try {
     const { state } = await changeMerge(context, { from, into, action: 'merge', by })

@@ -102,10 +102,14 @@ async function superseding(
       throw refused('XDSRegistryDeprecatedDocumentError', 'the document to replace is not current')
   }
   // A record cannot move, so the new subject makes the write fail if it is another patient.
-  const subject = structuredClone(successor['subject'] ?? old.json['subject'])
+  const patch = Object.entries({ status: 'superseded', subject: successor['subject'] })
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => ({ op: 'add', path: `/${name}`, value }))
+  const data = Buffer.from(JSON.stringify(patch)).toString('base64')
+  // An update would drop a level that the content does not show.
   return {
-    resource: { ...old.json, id, subject, status: 'superseded' },
-    request: { method: 'PUT', url: `${type}/${id}`, ifMatch: `W/"${old.version}"` },
+    resource: { resourceType: 'Binary', contentType: 'application/json-patch+json', data },
+    request: { method: 'PATCH', url: `${type}/${id}`, ifMatch: `W/"${old.version}"` },
   }
 }
 

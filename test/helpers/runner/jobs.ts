@@ -39,6 +39,7 @@ const GROUPS = [
     'clients',
     'fhir-write',
     'fhir-rest',
+    'side-doors',
     'lifetime',
     'crashes',
     'review-queue',

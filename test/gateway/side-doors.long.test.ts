@@ -1,0 +1,253 @@
+// Operations under applications' tokens and granular scopes, and writes that must open nothing.
+import { hash, randomUUID } from 'node:crypto'
+import t from 'tap'
+import { mergeAccounts } from '../../client/actions/merges.ts'
+import * as stele from '../../client/index.ts'
+import { approveAppAsPatient } from '../../client/portal/index.ts'
+import { provenanceId } from '../../gateway/fhir/us-core/provenance.ts'
+import { registerClient } from '../helpers/fhir-clients.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { newPerson } from '../portal/apps/scene.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 300_000 }
+const BACK = 'http://127.0.0.1/never-opened'
+const PATCH = { 'content-type': 'application/json-patch+json' }
+const meta = {
+  security: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }],
+}
+const system = `urn:uuid:${randomUUID()}`
+const net = await startSampleNetwork(t)
+const { fhir, portal } = net.gateway(1)
+const app = await registerClient(net, 1, {
+  scopes: 'launch/patient patient/*.rs',
+  redirectUris: [BACK],
+})
+const desk = await registerClient(net, 1, { role: 'physician' })
+
+async function ok(...request) {
+  const { status, text, json } = await net.fhir(1, ...request)
+  if (status >= 300) throw new Error(`${request[0]} ${request[1]}: ${status} ${text}`)
+  return json
+}
+const get = (path, token) => net.fhir(1, 'GET', path, undefined, token)
+const nameOf = ({ resourceType, id }) => `${resourceType}/${id}`
+const create = async (resource) => nameOf(await ok('POST', resource.resourceType, resource))
+async function transact(resources, more) {
+  const entry = resources.map((resource) => ({
+    resource,
+    request: { method: 'POST', url: resource.resourceType },
+  }))
+  const answer = await ok('POST', '', {
+    resourceType: 'Bundle',
+    type: 'transaction',
+    entry,
+    ...more,
+  })
+  return answer.entry.map(({ response }) => response.location.split('/_')[0])
+}
+const details = (value) => ({
+  resourceType: 'Patient',
+  identifier: [{ system, value }],
+  name: [{ family: 'Szendrey', given: ['Ilka'] }],
+  birthDate: '1948-10-03',
+})
+async function newPatient(number) {
+  const person = await newPerson(net, 'patient', [1])
+  const [id] = person.ids
+  await ok('PUT', `Patient/${id}`, { ...details(number), id })
+  return { ...person, id, subject: { reference: `Patient/${id}` } }
+}
+
+/** Does what the application, its browser and the patient would. */
+async function connect(sharer, scope) {
+  const verifier = randomUUID() + randomUUID()
+  const common = { client_id: app.id, redirect_uri: BACK }
+  const query = new URLSearchParams({
+    ...common,
+    response_type: 'code',
+    state: randomUUID(),
+    scope,
+    aud: fhir,
+    code_challenge_method: 'S256',
+    code_challenge: hash('sha256', verifier, 'base64url'),
+  })
+  const { headers } = await fetch(new URL(`/auth/authorize?${query}`, fhir), { redirect: 'manual' })
+  const cookie = headers
+    .getSetCookie()
+    .map((each) => each.split(';')[0])
+    .join('; ')
+  const until = new Date(Date.now() + 3 * 86_400_000).toISOString().slice(0, 10)
+  const request = headers.get('location').split('request=')[1]
+  const choices = { topics: [], withUnsorted: false, until }
+  const approval = { request, scope, sharer, members: [1], choices, saveWallet: async () => {} }
+  const { url } = await approveAppAsPatient(sharer.client, { member: 1, portal }, approval)
+  const back = await fetch(url, { redirect: 'manual', headers: { cookie } })
+  const code = new URL(back.headers.get('location')).searchParams.get('code')
+  const body = new URLSearchParams({
+    ...common,
+    grant_type: 'authorization_code',
+    code_verifier: verifier,
+    code,
+  })
+  const answer = await (await fetch(new URL('/auth/token', fhir), { method: 'POST', body })).json()
+  return { authorization: `Bearer ${answer.access_token}` }
+}
+
+const ilka = await newPatient('S-101')
+const { subject } = ilka
+const terms = { grantee: { member: 1 }, purposes: ['TREAT'], days: 1, confidentialityMax: 'N' }
+const { consent } = await stele.grantConsent(ilka.client, terms, ilka.wallet.tags(0))
+const staff = await desk.signIn()
+const coded = (code) => ({ coding: [{ system, code }] })
+const common = { subject, category: [coded('in')] }
+const result = (more) => ({
+  resourceType: 'Observation',
+  status: 'final',
+  code: coded('pulse'),
+  effectiveDateTime: '2024',
+  ...common,
+  ...more,
+})
+const note = (more) => ({
+  resourceType: 'DocumentReference',
+  status: 'current',
+  type: coded('note'),
+  date: '2024-01-01T00:00:00Z',
+  content: [{ attachment: { contentType: 'text/plain', data: btoa('Walks well.') } }],
+  ...common,
+  ...more,
+})
+const provenance = (...names) => ({
+  resourceType: 'Provenance',
+  target: names.map((reference) => ({ reference })),
+  recorded: '2024-01-01T00:00:00Z',
+  agent: [{ who: { display: 'Ward' } }],
+})
+const recordOf = (name) => stele.fromHex(name.slice(-64))
+
+await t.test('withheld records and patients change no answer', LONG, async (t) => {
+  const scopeAt = (level) =>
+    [
+      'Patient.rs',
+      'Provenance.rs',
+      'Observation.rs?category=in',
+      'DocumentReference.rs?category=in',
+    ]
+      .map((each) => `${level}/${each}`)
+      .join(' ')
+  const tokens = [await connect(ilka, scopeAt('patient')), await desk.signIn(scopeAt('system'))]
+  const [pulse, letter] = await transact([
+    result({ effectiveDateTime: '2020' }),
+    note({ date: '2020-01-01T00:00:00Z' }),
+  ])
+  const asked = [
+    ['Patient?name=Szendrey&_revinclude=*', pulse],
+    ['Patient?family=Szendrey&birthdate=1948&_count=1', '"total":1'],
+    ['Patient?name=Szendrey&_has:Observation:patient:date=2024', '"total":0'],
+    [`Patient/$ihe-pix?sourceIdentifier=${system}|S-101`, ilka.id],
+    [`Patient/$ihe-pix?sourceIdentifier=${system}|S-202`, 'not-found'],
+    [`Observation/$lastn?patient=${ilka.id}&_revinclude=Provenance:target`, pulse],
+    [`DocumentReference/$docref?patient=${ilka.id}`, letter],
+    [`Provenance?target=${pulse}&_include=Provenance:target`, '"total":1'],
+    [`Provenance?patient=${ilka.id}`, '"total":0'],
+    [`Patient/${ilka.id}/$everything`, letter],
+    ['Patient/$match', '"total":1', details('S-303')],
+  ]
+  const answers = (token) =>
+    Promise.all(
+      asked.map(
+        async ([path, , body]) =>
+          (await net.fhir(1, body ? 'POST' : 'GET', path, body, token)).text,
+      ),
+    )
+  const before = await Promise.all(tokens.map(answers))
+  for (const texts of before) asked.forEach(([path, part], at) => t.match(texts[at], part, path))
+
+  const namesake = await newPatient('S-202')
+  await connect(namesake, scopeAt('patient'))
+  const double = await create(details('S-303'))
+  const kinds = [
+    { meta },
+    {},
+    { category: [coded('out')] },
+    { subject: namesake.subject },
+    { subject: { reference: double } },
+  ]
+  const withheld = await transact(kinds.flatMap((each) => [result(each), note(each)]))
+  await create(provenance(pulse, withheld[0]))
+  await ok('DELETE', withheld[2])
+  await stele.eraseRecords(ilka.client, [recordOf(withheld[3])])
+  await mergeAccounts(net.institution(1).client, {
+    from: recordOf(double),
+    into: recordOf(ilka.id),
+  })
+  for (const [at, token] of tokens.entries()) {
+    t.same(await answers(token), before[at])
+    const derived = (name) =>
+      get(`Provenance/${provenanceId({ record: recordOf(name), version: 1 })}`, token)
+    const unknown = await derived('1'.repeat(64))
+    t.same([(await derived(pulse)).status, unknown.status], [200, 404])
+    for (const { text } of await Promise.all(withheld.map(derived))) t.equal(text, unknown.text)
+    t.equal((await get(`Provenance?target=${withheld}`, token)).json.total, 0)
+    t.equal((await get('Subscription', token)).status, 403)
+    const entry = [{ request: { method: 'DELETE', url: pulse } }]
+    t.equal(
+      (await net.fhir(1, 'POST', '', { resourceType: 'Bundle', type: 'transaction', entry }, token))
+        .status,
+      403,
+    )
+  }
+  await stele.erasePatient(namesake.client)
+  t.notMatch((await get('Patient?name=Szendrey')).text, namesake.id)
+})
+
+await t.test('a document that MHD supersedes keeps its level', LONG, async (t) => {
+  const set = {
+    resourceType: 'List',
+    status: 'current',
+    mode: 'working',
+    code: coded('submissionset'),
+    subject,
+  }
+  const [, reference] = await transact([set, note()], { meta })
+  t.equal((await get(reference, staff)).status, 404)
+  await transact([set, note({ relatesTo: [{ code: 'replaces', target: { reference } }] })])
+  t.equal((await ok('GET', reference)).status, 'superseded')
+  t.equal((await get(reference, staff)).status, 404)
+})
+
+await t.test('a file closes with its document, whichever came first', LONG, async (t) => {
+  const upload = async (context) =>
+    nameOf(
+      await ok('POST', 'Binary', 'Eats well.', {
+        'content-type': 'text/plain',
+        ...(context && { 'x-security-context': context }),
+      }),
+    )
+  const citing = (url, more) => create(note({ content: [{ attachment: { url } }], ...more }))
+  const count = async () => (await get(`Binary?patient=${ilka.id}`, staff)).json.total
+  await upload(await citing(await upload(subject.reference), { meta }))
+  t.equal(await count(), 0)
+  const file = await upload()
+  const open = await citing(file)
+  t.equal(await count(), 1)
+  await ok('PATCH', open, [{ op: 'add', path: '/meta', value: meta }], PATCH)
+  t.equal(await count(), 0)
+  await ok('PUT', file, 'Sleeps well.', { 'content-type': 'text/plain' })
+  t.equal(await count(), 0)
+})
+
+await t.test("a bundle's label closes the copy from the catalogue", LONG, async (t) => {
+  const reference = await create({ resourceType: 'Medication', code: { text: 'Paracetamol' } })
+  const order = { status: 'active', intent: 'order', subject, medicationReference: { reference } }
+  await transact([{ resourceType: 'MedicationRequest', ...order }], { meta })
+  const count = async (token) => (await get(`Medication?patient=${ilka.id}`, token)).json.total
+  t.same([await count(), await count(staff)], [1, 0])
+  await ok('DELETE', reference)
+})
+
+await t.test('leaves the shared gateway as it was', LONG, async () => {
+  await stele.revokeConsent(ilka.client, consent)
+  await Promise.all([app.remove(), desk.remove()])
+})
