@@ -300,4 +300,6 @@ await t.test('validation, and errors before any route', LONG, async (t) => {
   }
 })
 
-await stele.revokeConsent(patient, consent)
+await t.test('leaves the shared gateway as it was', LONG, async () => {
+  await stele.revokeConsent(patient, consent)
+})
