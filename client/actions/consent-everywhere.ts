@@ -4,13 +4,8 @@ import { SteleError } from '../../primitives/error.ts'
 import type { RpcConsent } from '../../primitives/rpc-types.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { NOTE_LIMITS } from '../../privacy/patient-note.ts'
-import {
-  grantOnce,
-  grantsOf,
-  outcomeOf,
-  revokeFound,
-  storeAtEach,
-} from '../charts/consent-steps.ts'
+import { grantOnce, grantsOf, storeAtEach } from '../charts/consent-steps.ts'
+import { outcomeOf, revokeFound } from '../charts/revoke-found.ts'
 import type { AccountOutcome, EverywhereOptions } from '../charts/consent-steps.ts'
 import { attempt, ownAccounts } from '../charts/own-accounts.ts'
 import type { OwnAccount, Retrying } from '../charts/own-accounts.ts'

@@ -1,10 +1,9 @@
-/** Stores and revokes consents at each of a patient's accounts, for the SDK and the portal alike. */
+/** Stores consents at each of a patient's accounts, for the SDK and the portal alike. */
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { ConsentTerms } from '../../primitives/calls/index.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { RpcConsent } from '../../primitives/rpc-types.ts'
 import type { Account } from '../account.ts'
-import { revokeConsent } from '../actions/consent.ts'
 import { sendPatientNote } from '../actions/send-patient-note.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import { sendUnlessWithdrawn } from '../consent-sequence.ts'
@@ -13,24 +12,11 @@ import { clientError } from '../errors.ts'
 import { collectPages } from '../pages.ts'
 import type { Holder } from '../wallet-holder.ts'
 import { attempt, type OwnAccount, type Retrying } from './own-accounts.ts'
+import { outcomeOf, type AccountOutcome, type EverywhereOptions } from './revoke-found.ts'
 import { asListed, hasSameTerms, isOpen } from './same-consent.ts'
 import { signedOf } from './sources.ts'
 
-export interface EverywhereOptions extends Retrying {
-  /** The longest wait for one transaction, in ms. */
-  readonly waitMs?: number
-}
-
-/** What happened at one account. */
-export interface AccountOutcome {
-  readonly relation: number
-  readonly member: number
-  readonly account: Uint8Array
-  /** The consent that is in force after a grant, or those that a revocation ended. */
-  readonly consents: readonly Uint8Array[]
-  /** Why this account is not finished. After a grant that has `consents`, only the note is missing. */
-  readonly error?: SteleError
-}
+export type { AccountOutcome, EverywhereOptions }
 
 export interface Storing<At> {
   /** Stores the consent at one account, and names the person who gets a note, if there is one. */
@@ -38,14 +24,6 @@ export interface Storing<At> {
   /** For the note: the patient's name, and the accounts that it links. */
   readonly holder: Holder | undefined
   readonly accounts: readonly Uint8Array[]
-}
-
-export function outcomeOf(
-  { relation, member, account }: OwnAccount,
-  consents: readonly Uint8Array[],
-  error?: SteleError,
-): AccountOutcome {
-  return { relation, member, account: account.id, consents, ...(error && { error }) }
 }
 
 /** An account that comes with an `error` is only reported. */
@@ -67,26 +45,6 @@ export function storeAtEach<At extends OwnAccount & { readonly error?: SteleErro
       return outcomeOf(at, [consent], sent instanceof SteleError ? sent : undefined)
     }),
   )
-}
-
-/** Revokes the consents that a search found at one account. A failure does not stop the others. */
-export async function revokeFound(
-  client: Client,
-  account: Account,
-  found: AccountOutcome,
-  options: EverywhereOptions,
-): Promise<AccountOutcome> {
-  const revoked: Uint8Array[] = []
-  let { error } = found
-  for (const consent of found.consents) {
-    const result = await attempt(
-      () => revokeConsent(client, consent, { ...options, account }),
-      options,
-    )
-    if (result instanceof SteleError) error = result
-    else revoked.push(consent)
-  }
-  return { ...found, consents: revoked, ...(error && { error }) }
 }
 
 /** A lagging node would hide the very consent that is looked for. */

@@ -1,7 +1,7 @@
 /** Ends a group of consents at all of a patient's hospitals. */
 import { equalBytes } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
-import { outcomeOf, revokeFound } from '../../charts/consent-steps.ts'
+import { outcomeOf, revokeFound } from '../../charts/revoke-found.ts'
 import { attempt } from '../../charts/own-accounts.ts'
 import { storedConsents } from '../../directives/stored.ts'
 import { linkedTo, matchTarget } from '../../directives/targets.ts'
