@@ -97,6 +97,8 @@ t.test('the CapabilityStatement', async (t) => {
       refused.push(...parseQuery(type, new URLSearchParams(query), known, true).ignored)
   }
   t.same(refused, [], 'has only parameters and includes that a search takes')
+  const bundle = resource.find(({ type }) => type === 'Bundle')
+  t.match(bundle.documentation, 'search for its Composition', 'says how to find a document')
 
   t.equal(security.extension, undefined, 'offers no launch without a portal')
   const { rest } = await statementOf({ config: { fhir, portal: {} } })

@@ -36,7 +36,12 @@ interface Operation {
 
 /** A test compares them with the routes. */
 const OPERATIONS: readonly Operation[] = [
-  { type: '*', name: 'validate', definition: `${HL7}/Resource-validate` },
+  {
+    type: '*',
+    name: 'validate',
+    definition: `${HL7}/Resource-validate`,
+    documentation: 'Only against base R4.',
+  },
   {
     type: 'DocumentReference',
     name: 'docref',
@@ -46,7 +51,12 @@ const OPERATIONS: readonly Operation[] = [
   },
   { type: 'Observation', name: 'lastn', definition: `${HL7}/Observation-lastn` },
   { type: 'Patient', name: 'ihe-pix', definition: `${IHE}/PIXm/OperationDefinition/IHE.PIXm.pix` },
-  { type: 'Patient', name: 'everything', definition: `${HL7}/Patient-everything` },
+  {
+    type: 'Patient',
+    name: 'everything',
+    definition: `${HL7}/Patient-everything`,
+    documentation: 'Takes no `start` or `end`. `hospitals=all` or `patient` joins other charts.',
+  },
   { type: 'Patient', name: 'summary', definition: `${IPS}/summary` },
   { type: 'Patient', name: 'match', definition: `${HL7}/Patient-match` },
   { type: 'Patient', name: 'merge', definition: `${HL7}/Patient-merge` },
@@ -122,6 +132,8 @@ function searchRuleOf({ type, filters }: TypeParameters): string {
     return 'A search must name the patient, and needs read-back or the role privacy-officer.'
   const others = ['code', ...INTO_A_CHART].filter((name) => filters.has(name))
   const rule = `Unless the token is for one patient, a search must have ${[...PATIENT_PARAMETERS, ...others].join(', ')} or _id.`
+  if (type === 'Bundle')
+    return `${rule} Only documents can be created. To find one, search for its Composition, which has the same id.`
   const few = `For a caller who may read at most ${SEARCH_LIMITS.placesMax} charts`
   return type in UNINDEXED ? `${rule} ${few}, ${UNINDEXED[type]} is enough.` : rule
 }
