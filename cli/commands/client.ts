@@ -43,8 +43,10 @@ interface Call {
 
 const HELP = `
 Examples:
-  stele client add lab --as city-hospital --name Laboratory --scopes 'system/*.crs' --keys lab.jwks.json
-  stele client add diary --as city-hospital --name 'Health diary' --scopes 'launch/patient patient/*.rs' \\
+  stele client add lab --as city-hospital --name Laboratory --scopes 'system/*.crs' \\
+    --role physician --keys lab.jwks.json
+  stele client add diary --as city-hospital --name 'Health diary' \\
+    --scopes 'launch/patient openid fhirUser offline_access patient/*.rs' \\
     --redirect-uri https://diary.example/back --origin https://diary.example
   stele client change lab --as city-hospital --keys new.jwks.json
   stele client list --as city-hospital
