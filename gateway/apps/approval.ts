@@ -9,6 +9,7 @@ import { policyJudge, type PolicySources } from '../../contracts/policy/judge.ts
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 import { soleGrantee } from '../../primitives/calls/directive-grantee.ts'
+import { isInForce } from '../../primitives/calls/directive-matcher.ts'
 import { COARSE_CLASSES, CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
 import type { Profile } from '../auth/accounts.ts'
 import type { Actor } from '../core/acting.ts'
@@ -71,7 +72,10 @@ function hasConsent(
   if (found?.state !== 'live' || toHex(found.patient) !== account) return false
   const grantee = soleGrantee(found.terms)
   const isForIt = grantee !== undefined && toHex(grantee) === application
-  return isForIt && isApplicationConsent(found.terms) && timeMs < found.terms.rules[0]!.until
+  // Outside a root that she has narrowed it refuses nothing, and her other consents would decide.
+  const { filters, actions } = found.terms.rules[0]!
+  const isWhole = filters.length === 0 && actions.includes('query') && actions.includes('read')
+  return isForIt && isWhole && isApplicationConsent(found.terms) && isInForce(found.terms, timeMs)
 }
 
 /** Whether the linked account has the clinician's consents, refusals and role, and no more rights. */

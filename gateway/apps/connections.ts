@@ -6,7 +6,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { NO_END } from '../../primitives/calls/directives.ts'
 import type { Grant } from '../auth/caller.ts'
 import { callerKeys } from '../auth/enrolled.ts'
-import { Scopes } from '../auth/scopes.ts'
+import { parseScope, resourceScopes, Scopes } from '../auth/scopes.ts'
 import { Clients } from '../clients/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { forbidden } from '../core/refusal.ts'
@@ -25,6 +25,20 @@ const LIST_BYTES_MAX = CONNECTIONS_MAX * 32 * 1024
 const listOf = (id: string): string => id.split('.', 1)[0]!
 const isOfPatient = ({ reader }: Approval): boolean => reader.profile.kind === 'service'
 
+/** It follows from what was approved, so a token with fewer scopes reaches no further patient. */
+const isForAnyPatient = ({ scope }: Approval): boolean =>
+  resourceScopes(scope).every(({ level }) => level !== 'patient')
+
+/** A patient's new choices replace her earlier ones, but a consent has no queries or offline access. */
+function supersedes(approval: Approval, earlier: Approval): boolean {
+  if (!isOfPatient(approval) || earlier.client !== approval.client) return false
+  const approved = new Scopes(approval.scope)
+  const chosen = earlier.scope
+    .split(' ')
+    .filter((word) => word === 'offline_access' || parseScope(word))
+  return chosen.some((word) => approved.narrow(word) !== word)
+}
+
 export class Connections {
   readonly #context: GatewayContext
 
@@ -42,7 +56,8 @@ export class Connections {
       )
     }
     const id = `${this.#pseudonym(approval.owner.account)}.${randomUUID()}`
-    await this.#change(listOf(id), (list) => {
+    await this.#change(listOf(id), (before) => {
+      const list = before.filter((each) => !supersedes(approval, each))
       const oldest = list.find(({ client }) => client === approval.client) ?? list[0]
       const kept = list.filter((each) => list.length < CONNECTIONS_MAX || each !== oldest)
       return [...kept, { ...approval, id }]
@@ -66,7 +81,8 @@ export class Connections {
     // A link to a page belongs to a profile, so no two connections have the same.
     const profile = { ...shared, id: `connection ${id}`, accountOf: shared.id }
     const grant = { profile, scope, charts, connection: id, application: client.name }
-    if (!isOfPatient(found)) return { ...grant, purpose: 'TREAT' }
+    if (!isOfPatient(found))
+      return { ...grant, purpose: 'TREAT', isForAnyPatient: isForAnyPatient(found) }
     const namesUser = scope.split(' ').some((each) => each === 'fhirUser' || each === 'profile')
     return { ...grant, scope: namesUser ? `${scope} patient/Patient.r` : scope, purpose: 'PATRQT' }
   }

@@ -48,6 +48,9 @@ export async function linkStandIn(
   const person = await getLinkedAccounts(client, account, { signal })
   const linked = person.find((each) => toHex(each.account) === standIn)
   if (linked !== undefined) return sharesConsents(account, linked)
+  // A link joins all accounts of both sides, so it would undo an administrator's unlinking of hers.
+  if ((await getLinkedAccounts(client, fromHex(standIn), { signal })).length > 1)
+    throw forbidden(`an administrator must first unlink your applications' account ${standIn}`)
   await linkAccounts(client, { account, other: fromHex(standIn) }, { signal })
   return false
 }

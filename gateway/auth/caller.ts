@@ -4,7 +4,7 @@ import { isPurpose, type Purpose } from '../../primitives/calls/purposes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import { CallerAccounts, type Profile } from './accounts.ts'
-import { ReadScopes, resourceScopes, Scopes, type Permission } from './scopes.ts'
+import { ReadScopes, Scopes, type Permission } from './scopes.ts'
 
 /** One account of a patient, and who signs the requests for it. */
 export interface ApprovedChart {
@@ -23,6 +23,8 @@ export interface Grant {
   readonly application?: string | undefined
   /** The connection's patient. The first account gives the Patient its id. */
   readonly charts?: readonly ApprovedChart[] | undefined
+  /** A clinician approved no patient scope, so `charts` does not confine the token. */
+  readonly isForAnyPatient?: boolean
 }
 
 export interface Caller {
@@ -39,14 +41,6 @@ export interface Caller {
   readonly purpose: Purpose
   /** What the patient reads about the request, apart from the reason. */
   readonly details: { readonly who: string; readonly device: string }
-}
-
-/** A patient's approval always confines. A clinician's does if it has a patient and a patient scope. */
-function confinementOf({ connection, profile, scope, charts = [] }: Grant): Caller['charts'] {
-  if (connection === undefined) return undefined
-  if (profile.kind !== 'clinician') return charts
-  const hasPatientScope = resourceScopes(scope).some(({ level }) => level === 'patient')
-  return hasPatientScope && charts.length > 0 ? charts : undefined
 }
 
 /** `stated` is the header `X-Purpose-Of-Use`. Without it or the token's, the purpose is TREAT. */
@@ -66,7 +60,7 @@ export async function callerOf(
     client,
     recheck: async () => void (await callerOf(context, grant, purpose)),
     scopes: new Scopes(grant.connection === undefined ? grant.scope : ''),
-    charts: confinementOf(grant),
+    charts: grant.isForAnyPatient ? undefined : grant.charts,
     purpose,
     details: { who: profile.name, device: grant.application ?? 'FHIR gateway' },
   }

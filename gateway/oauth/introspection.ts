@@ -1,5 +1,6 @@
 /** Says whether a token holds at this moment, and what it allows: to the FHIR API, and by RFC 7662. */
 import type { FastifyRequest } from 'fastify'
+import { CallerAccounts } from '../auth/accounts.ts'
 import { callerOf, type Grant } from '../auth/caller.ts'
 import { profileOf, Tokens } from '../auth/tokens.ts'
 import { Clients, type ClientConfig } from '../clients/clients.ts'
@@ -60,6 +61,12 @@ export class Introspection {
     return standing && { ...standing, claims: { ...standing.claims, iat, exp } }
   }
 
+  /** Throws if the account that reads is suspended or has lost its role, as the FHIR API would. */
+  readonly admit = async (standing: Standing | undefined): Promise<Standing | undefined> => {
+    if (standing) await this.#context.service(CallerAccounts).admit(standing.grant.profile)
+    return standing
+  }
+
   /** A client learns of its own tokens. A system, as a resource server, learns of any access token. */
   async answer(request: FastifyRequest): Promise<object> {
     const bearer = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1]
@@ -72,7 +79,8 @@ export class Introspection {
     if (isSystem) await callerOf(this.#context, { profile: profileOf(asker), scope: '' })
     const token = required(formOf(request), 'token')
     const access = await this.#ofAccessToken(token).catch(unlessRefused)
-    const found = access ?? (await this.ofToken('RefreshToken', token).catch(unlessRefused))
+    const found =
+      access ?? (await this.ofToken('RefreshToken', token).then(this.admit).catch(unlessRefused))
     if (!found || (found.client.id !== asker.id && !(access && isSystem))) return { active: false }
     const iss = issuerUrlOf(this.#context)
     const use = access && { token_type: 'Bearer', aud: iss }
@@ -81,7 +89,7 @@ export class Introspection {
 
   async #ofAccessToken(token: string): Promise<Standing | undefined> {
     const found = await this.ofToken('AccessToken', token)
-    if (found !== undefined) return found
+    if (found !== undefined) return this.admit(found)
     const { client, grant, exp } = await this.#context.service(Tokens).ofSystem(token)
     await callerOf(this.#context, grant)
     return { client, grant, claims: { scope: grant.scope, exp } }

@@ -119,7 +119,8 @@ export class AuthorizationServer {
       return refuse('invalid_scope', 'a refresh may ask only for scopes that were approved')
     // The ledger is asked first, so that an outage uses up no code and no refresh token.
     const introspection = new Introspection(this.#context, this.#approvals)
-    const { claims } = (await introspection.ofRow(row, asked).catch(unlessRefused)) ?? {}
+    const { claims } =
+      (await introspection.ofRow(row, asked).then(introspection.admit).catch(unlessRefused)) ?? {}
     if (claims === undefined) return ENDED
     const fields = Object.fromEntries([...form].filter(([name]) => PASSED_FIELDS.includes(name)))
     const answer = await this.#exclusive(token, () =>

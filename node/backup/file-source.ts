@@ -9,9 +9,10 @@ import { FILE_PART_BYTES, type Item } from './format.ts'
 
 /**
  * Gateway stores that hold whole records. Exports can be requested again, and an old journal of
- * transactions would overwrite newer writes.
+ * transactions would overwrite newer writes. Old copies of applications' approvals would revive
+ * revoked tokens.
  */
-const LEFT_OUT = new Set(['exports', 'export-parts', 'transactions'])
+const LEFT_OUT = new Set(['exports', 'export-parts', 'transactions', 'oauth-grants', 'connections'])
 
 const unlessGone = (error: unknown): undefined => {
   if (errorCode(error) !== 'ENOENT') throw error

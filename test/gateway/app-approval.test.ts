@@ -1,6 +1,7 @@
 // What the ledger upholds of an approval, and what an application's consent opens.
 import fc from 'fast-check'
 import t from 'tap'
+import { amendTerms } from '../../client/directives/amend.ts'
 import { TOPIC_CODES } from '../../client/directives/data-choices.ts'
 import { topicMeaning } from '../../client/fhir-consent/conditions.ts'
 import { withCommonMeanings } from '../../client/fhir-consent/export-conditions.ts'
@@ -97,6 +98,25 @@ t.test("a patient's approval holds on protocol 2, chart by chart", async (t) => 
   t.same(upheld(), [charts[0]])
   revoke(held[0])
   t.equal(upheld(), undefined)
+})
+
+t.test('an approval ends when its consent no longer refuses all else', async (t) => {
+  const world = new ContractWorld(4, parameters, 3)
+  const [{ account }, nowMs] = [world.enroll(1, 'service', 'app'), Number(world.timeMs)]
+  const whole = compileSharing({ ...PLAIN, grantee: { account } }, undefined, nowMs)
+  const reader = { account: toHex(account), profile: { kind: 'service' } }
+  const changes = [{ days: 2 }, { levels: ['N'] }, { actions: ['query'] }, { from: '2089-01-01' }]
+  const holds = changes.map((change, at) => {
+    const who = world.enroll(1, 'patient', `eva ${at}`)
+    const terms = amendTerms(whole, change, undefined, nowMs)
+    const args = { seq: 1n, patient: who.account, terms, replaces: null }
+    const sent = world.transaction(who, 'consent', 'direct', args)
+    world.run(sent)
+    const owner = { ...actorOf(who), consent: toHex(sent.id) }
+    const approval = { owner, reader, charts: [owner], untilMs: Infinity }
+    return upheldCharts(sourcesOf(world), approval) !== undefined
+  })
+  t.same(holds, [true, false, false, false])
 })
 
 t.test("a clinician's approval ends when the linked account could read more", async (t) => {

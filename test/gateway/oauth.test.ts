@@ -3,7 +3,10 @@ import { mock } from 'node:test'
 import fc from 'fast-check'
 import { createLocalJWKSet, decodeJwt, jwtVerify } from 'jose'
 import t from 'tap'
+import { CallerAccounts } from '../../gateway/auth/accounts.ts'
+import { barred } from '../../gateway/core/refusal.ts'
 import { Grants, rowIdOf } from '../../gateway/oauth/grants.ts'
+import { gatewayFiles } from '../../node/backup/file-source.ts'
 import { BACK, BASE, cookieOf, DIARY, OAuthWorld, ORIGIN } from './oauth-world.ts'
 import { paramsOf, SCOPE, SECRET, signedBy } from './oauth-world.ts'
 
@@ -305,6 +308,24 @@ test('an outage and a restart use up nothing, and a stop or a removal ends all',
   await world.restart({ clients: [] })
   await t.rejects(verify(kept), ENDED)
   t.has(await refresh(kept), INVALID_CLIENT)
+})
+
+test('the tokens of a suspended account are not active until it is resumed', async (t) => {
+  const tokens = await connect()
+  world.context.service(CallerAccounts).admit = () => Promise.reject(barred('suspended', 'no'))
+  for (const token of [tokens.access_token, tokens.refresh_token])
+    t.has(await post('introspect', { token }), { active: false })
+  t.has(await refresh(tokens), INVALID_GRANT)
+  await world.restart()
+  t.has(await refresh(tokens), OK)
+})
+
+test('a backup has the signing key, and nothing that could revive a token', async (t) => {
+  await connect()
+  const { config } = world.context
+  const items = await Array.fromAsync(gatewayFiles(config.file(config.dataDir)))
+  const stores = new Set(items.map(({ value }) => value.path.split('/')[1]))
+  t.same([stores.has('oauth-keys'), stores.has('oauth-grants')], [true, false])
 })
 
 test('everything expires, and the sweep ends its connection', async (t) => {

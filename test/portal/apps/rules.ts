@@ -21,7 +21,11 @@ export async function approvalRules(t, net) {
   const [at, office] = [{ member: HOME, portal: gateway.portal }, net.institution(HOME).client]
   const tokenUrl = new URL('/auth/token', gateway.fhir).href
   const pair = await newClientKeys()
-  const settings = { scopes: `${SCOPES} system/*.rs`, redirectUris: [BACK], launchUrl: BACK }
+  const settings = {
+    scopes: `${SCOPES} system/*.rs user/*.rs`,
+    redirectUris: [BACK],
+    launchUrl: BACK,
+  }
   const register = () => registerClient(net, HOME, { ...settings, keys: pair.keys, role: 'nurse' })
   const [app, otherApp] = [await register(), await register()]
   const [eva, zoe, nurse] = await Promise.all([
@@ -30,6 +34,13 @@ export async function approvalRules(t, net) {
     newPerson(net, 'clinician', [HOME]),
   ])
 
+  async function exchange(grant_type, fields) {
+    const assertion = Object.fromEntries(await pair.tokenForm(app.id, tokenUrl, ''))
+    const body = new URLSearchParams({ ...assertion, grant_type, ...fields })
+    const answer = await (await fetch(tokenUrl, { method: 'POST', body })).json()
+    if (answer.error) throw new Error(JSON.stringify(answer))
+    return answer
+  }
   /** Does what the application and its browser would. */
   async function begin(more = {}) {
     const verifier = randomBytes(32).toString('base64url')
@@ -46,27 +57,22 @@ export async function approvalRules(t, net) {
     const manual = { redirect: 'manual' }
     const { headers } = await fetch(new URL(`/auth/authorize?${query}`, gateway.fhir), manual)
     const cookies = headers.getSetCookie().map((each) => each.split(';')[0])
-    async function redeem({ url }) {
+    async function redeem({ url }, narrower) {
       const back = await fetch(url, { ...manual, headers: { cookie: cookies.join('; ') } })
-      const { scope: _, ...assertion } = Object.fromEntries(await pair.tokenForm(app.id, tokenUrl))
-      const body = new URLSearchParams({
-        ...assertion,
-        grant_type: 'authorization_code',
-        redirect_uri: BACK,
-        code_verifier: verifier,
-        code: new URL(back.headers.get('location')).searchParams.get('code'),
-      })
-      const answer = await (await fetch(tokenUrl, { method: 'POST', body })).json()
-      if (answer.error) throw new Error(JSON.stringify(answer))
+      const code = new URL(back.headers.get('location')).searchParams.get('code')
+      const fields = { code, redirect_uri: BACK, code_verifier: verifier }
+      let answer = await exchange('authorization_code', fields)
+      const { refresh_token } = answer
+      if (narrower) answer = await exchange('refresh_token', { refresh_token, scope: narrower })
       return { authorization: `Bearer ${answer.access_token}` }
     }
     return { request: headers.get('location').split('request=')[1], redeem }
   }
-  async function connect(sharer, members, more) {
-    const { request, redeem } = await begin()
+  async function connect(sharer, members, more, asked = { scope }) {
+    const { request, redeem } = await begin(asked)
     const until = new Date(Date.now() + 3 * 86_400_000).toISOString().slice(0, 10)
     const choices = { topics: [], withUnsorted: false, until, ...more }
-    const approval = { request, scope, sharer, members, choices, saveWallet: async () => {} }
+    const approval = { request, ...asked, sharer, members, choices, saveWallet: async () => {} }
     return redeem(await api.approveAppAsPatient(sharer.client, at, approval))
   }
   /** The names of the results, or the status of a refusal. */
@@ -133,10 +139,43 @@ export async function approvalRules(t, net) {
     const token = await redeem(await api.approveAppAsClinician(nurse.client, at, answer))
     t.equal(await seen(token, zoe), 'Sodium 2', 'and one patient')
     await t.rejects(describe(nurse), NOT_FOUND, 'and one use')
+
+    async function approve(asked, narrower) {
+      const begun = await begin({ scope: asked })
+      const forEva = { request: begun.request, scope: asked, accounts: [eva.ids[1]] }
+      return begun.redeem(await api.approveAppAsClinician(nurse.client, at, forEva), narrower)
+    }
+    t.equal(await seen(await approve('launch/patient user/*.rs'), zoe), 'Sodium 2')
+    const narrowed = await approve(`offline_access ${scope} user/*.rs`, 'user/*.rs')
+    t.equal(await seen(narrowed, zoe), '', 'a refresh without the patient scope stays confined')
     await direct(zoe.client, { effect: 'deny', actors: [{ account }] })
     t.equal(await seen(token, zoe), '', 'a refusal of her holds')
     await sendAndWait(office, { contract: 'identity', call: 'suspend', args: { account } })
     t.equal(await seen(token, zoe), 401, 'so does her suspension')
+  })
+
+  await t.test('an approval does not link again what was unlinked', LONG, async (t) => {
+    const people = await Promise.all([0, 1].map(() => newPerson(net, 'clinician', [HOME])))
+    const [account, other] = people.map(({ client }) => client.signer().id)
+    const role = { account, attribute: 'role', value: 'nurse', untilMs: Date.now() + 86_400_000 }
+    const [{ request }] = await Promise.all([
+      begin(),
+      stele.certifyAttribute(office, role),
+      stele.publishDirectory(office, { add: [{ account, name: 'Ines Brandt' }] }),
+      stele.linkAccounts(office, { account, other }),
+    ])
+    const prepare = () => api.callPortalSigned(people[0].client, at, 'app_prepare', { request })
+    await prepare()
+    await stele.unlinkAccount(office, { account })
+    await t.rejects(prepare(), FORBIDDEN)
+  })
+
+  await t.test('a narrower approval ends her wider connections', LONG, async (t) => {
+    const offline = await connect(zoe, [HOME], {}, { scope: `offline_access ${scope}` })
+    const whole = await connect(zoe, [HOME])
+    t.same([await seen(offline, zoe), await seen(whole, zoe)], [401, 'Sodium 2'])
+    await connect(zoe, [HOME], {}, { scope: 'patient/Observation.rs?category=vital-signs' })
+    t.equal(await seen(whole, zoe), 401)
   })
 
   await t.test('a connection ends with the key that approved it', LONG, async (t) => {
