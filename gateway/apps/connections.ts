@@ -4,6 +4,7 @@ import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { NO_END } from '../../primitives/calls/directives.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { Grant } from '../auth/caller.ts'
 import { callerKeys } from '../auth/enrolled.ts'
 import { parseScope, resourceScopes, Scopes } from '../auth/scopes.ts'
@@ -40,6 +41,7 @@ function supersedes(approval: Approval, earlier: Approval): boolean {
 }
 
 export class Connections {
+  isForPatientsOnly = false
   readonly #context: GatewayContext
 
   constructor(context: GatewayContext) {
@@ -106,6 +108,12 @@ export class Connections {
 
   endAllOf(account: string): Promise<void> {
     return this.#change(this.#pseudonym(account), () => [])
+  }
+
+  async checkProtocol(): Promise<void> {
+    const { institution, signal } = this.#context
+    const { protocol = 1 } = await institution.client.call('node_info', {}, { signal })
+    this.isForPatientsOnly = protocol < AUTHORITY_PROTOCOL
   }
 
   /** Deletes what has ended unnoticed, such as the connections of erased patients. */

@@ -21,6 +21,7 @@ import type { ApprovedChart } from './approval.ts'
 import { Connections } from './connections.ts'
 import { linkStandIn, readerFor } from './readers.ts'
 
+const PROTOCOL_PAUSE_MS = 60_000
 const SWEEP_PAUSE_MS = 3_600_000
 const LAUNCHES = { max: 10_000, ttl: 600_000 }
 /** A patient's connection also ends with her consent. */
@@ -64,6 +65,7 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
   const clients = context.service(Clients)
   const authorizations = context.service(Authorizations)
   const launches = new LRUCache<string, Static<typeof newLaunch> & { owner: string }>(LAUNCHES)
+  context.every('checking the protocol', PROTOCOL_PAUSE_MS, () => connections.checkProtocol())
   context.every('dropping connections that have ended', SWEEP_PAUSE_MS, () => connections.sweep())
 
   /** With `isLastUse`, the request's launch handle is spent. */

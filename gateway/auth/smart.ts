@@ -45,7 +45,7 @@ export function oauthErrorOf(context: GatewayContext, reply: FastifyReply, error
 
 /** What SMART App Launch adds to the two routes. */
 export interface AppLaunch {
-  readonly configuration: object
+  readonly configuration: () => object
   exchange(request: FastifyRequest, reply: FastifyReply): Promise<unknown>
 }
 
@@ -82,6 +82,6 @@ export function serveSmart(
     return { access_token: token, token_type: 'bearer', expires_in: TOKEN_LIFETIME_S, scope }
   })
 
-  const configuration = launch?.configuration ?? backendConfigurationOf(context)
-  app.get('/fhir/.well-known/smart-configuration', async () => configuration)
+  const configuration = launch?.configuration ?? (() => backendConfigurationOf(context))
+  app.get('/fhir/.well-known/smart-configuration', async () => configuration())
 }

@@ -8,7 +8,7 @@ export const issuerUrlOf = ({ config }: GatewayContext): string => `${config.fhi
 const AUTH_METHODS = ['private_key_jwt', 'client_secret_basic', 'client_secret_post', 'none']
 
 /** One document serves SMART's discovery and OpenID's. */
-export function configurationOf(context: GatewayContext): object {
+export function configurationOf(context: GatewayContext, isForPatientsOnly: boolean): object {
   const backend = backendConfigurationOf(context)
   const base = `${context.config.fhir!.url}/auth`
   return {
@@ -37,21 +37,20 @@ export function configurationOf(context: GatewayContext): object {
       'user/*.rs',
       'openid',
       'fhirUser',
-      'launch',
+      ...(isForPatientsOnly ? [] : ['launch']),
       'launch/patient',
       'offline_access',
       'online_access',
     ],
     capabilities: [
       ...backend.capabilities,
-      'launch-ehr',
+      ...(isForPatientsOnly ? [] : ['launch-ehr', 'context-ehr-patient']),
       'launch-standalone',
       'authorize-post',
       'client-public',
       'client-confidential-symmetric',
       'sso-openid-connect',
       'context-banner',
-      'context-ehr-patient',
       'context-standalone-patient',
       'permission-offline',
       'permission-online',

@@ -17,6 +17,8 @@ export interface LaunchContext {
 
 /** The connections that people have approved. */
 export interface Approvals {
+  /** The network's protocol is known to be too old for clinicians' applications. */
+  readonly isForPatientsOnly: boolean
   /** Undefined once the connection is stopped. Throws if the ledger cannot tell. */
   grantOf(connection: string, scope: string): Promise<Grant | undefined>
   contextOf(connection: string): Promise<LaunchContext | undefined>

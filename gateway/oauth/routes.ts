@@ -44,9 +44,9 @@ export async function serveOAuth(
     (await introspection.ofToken('AccessToken', token))?.grant
   context.every('ending expired grants', SWEEP_MS, () => context.service(Grants).sweep(approvals))
 
-  const configuration = configurationOf(context)
+  const configuration = (): object => configurationOf(context, approvals.isForPatientsOnly)
   serveSmart(app, context, { configuration, exchange: route('exchange') })
-  app.get('/fhir/.well-known/openid-configuration', async () => configuration)
+  app.get('/fhir/.well-known/openid-configuration', async () => configuration())
   await app.register(async (auth) => {
     await auth.register(rateLimit, { global: false })
     auth.setErrorHandler((error, _request, reply) => {

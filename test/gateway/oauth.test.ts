@@ -358,6 +358,10 @@ test('anonymous requests are limited, and store nothing', async (t) => {
 test('discovery offers a launch only where a portal can approve it', async (t) => {
   const discover = async () => (await get(`${BASE}/.well-known/smart-configuration`)).json()
   t.has(await discover(), { issuer: BASE, authorization_endpoint: `${ORIGIN}/auth/authorize` })
+  for (const isForPatientsOnly of [true, false]) {
+    Object.assign(world.approvals, { isForPatientsOnly })
+    t.equal((await discover()).capabilities.includes('launch-ehr'), !isForPatientsOnly)
+  }
   await world.restart({ portal: undefined })
   t.same((await discover()).grant_types_supported, ['client_credentials'])
   t.equal((await authorize()).statusCode, 404)
