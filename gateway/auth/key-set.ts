@@ -1,7 +1,7 @@
 /** A JWK Set at a URL, cached for no longer than its response allows. */
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose'
 import { errorCode } from '../../primitives/error.ts'
-import { NOT_PUBLIC, type fetchPublic } from '../clients/public-fetch.ts'
+import { NotPublic, type fetchPublic } from '../clients/public-fetch.ts'
 import { Refusal } from '../core/refusal.ts'
 
 const CACHED_MS_MAX = 600_000
@@ -96,7 +96,7 @@ function causeOf(error: unknown): string {
   const { name, cause } = error as Error
   if (name === 'TimeoutError') return `the server did not answer in ${FETCH_MS_MAX / 1000} seconds`
   const code = errorCode(cause) ?? name
-  if (code === NOT_PUBLIC) return 'its address is not public; register the JWK Set itself'
+  if (cause instanceof NotPublic) return 'its address is not public; register the JWK Set itself'
   if (UNTRUSTED.test(code))
     return `its TLS certificate is not trusted (${code}); start the gateway with NODE_EXTRA_CA_CERTS set to the certificate of its authority`
   if (code.includes('CERT')) return `its TLS certificate is not valid (${code})`

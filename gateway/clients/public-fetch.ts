@@ -4,7 +4,7 @@ import { get } from 'node:https'
 import { BlockList, isIP, type LookupFunction } from 'node:net'
 import { Readable } from 'node:stream'
 
-export const NOT_PUBLIC = 'NOT_PUBLIC'
+export class NotPublic extends Error {}
 
 function subnets(family: 'ipv4' | 'ipv6', text: string): BlockList {
   const list = new BlockList()
@@ -37,8 +37,7 @@ export function mayBePublic({ protocol, hostname }: URL): boolean {
   return protocol === 'https:' && (isIP(host) === 0 || isPublicAddress(host))
 }
 
-const notPublic = (): Error =>
-  Object.assign(new Error('the address is not public'), { code: NOT_PUBLIC })
+const notPublic = (): Error => new NotPublic('the address is not public')
 
 /** The socket connects to the addresses that were checked, so a second DNS answer changes nothing. */
 const publicLookup: LookupFunction = (host, options, done) =>

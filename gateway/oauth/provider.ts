@@ -17,7 +17,7 @@ export interface Terms {
   readonly fhirUser?: string | undefined
 }
 
-export const RESUME_COOKIE = 'stele_authorization'
+export const RESUME_COOKIE = 'stele-authorization'
 const SCOPES_MAX = 256
 const HOUR_S = 3600
 const DAY_S = 24 * HOUR_S
