@@ -196,9 +196,11 @@ export class DeviceAlerts {
       failure = { error }
       wake()
     }
-    // The permit ended after its decision. A new decision says whether the consent did.
+    // The permit may have ended after its decision. A new decision says whether the consent did.
     const readAgain = (error: unknown): Promise<DeviceAlert[]> =>
-      errorCode(error) === 'RELEASE_REFUSED' ? this.read({ signal }) : Promise.reject(error)
+      ['RELEASE_REFUSED', 'CLIENT_SHARES_TOO_FEW'].includes(errorCode(error) ?? '')
+        ? this.read({ signal })
+        : Promise.reject(error)
     signal.addEventListener('abort', () => wake(), { once: true })
     const watch = await watchChart(this.#client, this.#input, { onEvent, onError })
     try {

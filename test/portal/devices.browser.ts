@@ -223,19 +223,23 @@ t.test(
     const [{ points, suspect }] = await seriesOf(patient, rao)
     t.strictSame([points.map(([, , value]) => value), suspect], [[70, 71], 4])
 
-    let revoked
-    const callSigned = async (method, ...rest) => {
-      if (method === 'chart_shares') await (revoked ??= sdk.revokeConsent(client, consent))
-      return watcher.callSigned(method, ...rest)
-    }
-    await t.rejects(
-      new api.DeviceAlerts({ ...watcher, callSigned }, about(patient)).follow(
-        () => t.fail('no alert is given'),
-        AbortSignal.timeout(60_000),
-      ),
-      { code: 'CHART_NOT_PERMITTED' },
-      'the consent ends between a decision and its keys',
-    )
+    // Two more watches have their decision, and ask for the entries or the keys too late.
+    const [waiting, revoked] = [new Set(), Promise.withResolvers()]
+    const late = ['chart_entries', 'chart_shares'].map((delayed) => {
+      const callSigned = async (method, ...rest) => {
+        if (method === delayed) {
+          waiting.add(method)
+          await revoked.promise
+        }
+        return watcher.callSigned(method, ...rest)
+      }
+      return new api.DeviceAlerts({ ...watcher, callSigned }, about(patient))
+        .follow(() => t.fail('no alert is given'), new AbortController().signal)
+        .catch(api.errorCode)
+    })
+    await eventually(async () => waiting.size === late.length, Boolean)
+    revoked.resolve(await sdk.revokeConsent(client, consent))
+    for (const each of late) t.equal(await each, 'CHART_NOT_PERMITTED', 'it ends during a read')
     t.equal(await ended, 'CHART_NOT_PERMITTED', 'the earlier watch ends too')
     t.notOk(await isWatching(rao), 'the carer watches her no more')
   },
