@@ -274,6 +274,13 @@ await t.test('a document can be read back', LONG, async (t) => {
   t.same([status, await statusAt(2, 'GET', nameOf(json))], [201, 404])
   t.match(await found(headers.get('location')), [/^Composition/, /^Observation/, /^Patient/])
   t.match(await ok('POST', `${nameOf(json)}/$validate`), { issue: [{ severity: 'information' }] })
+
+  const url = nameOf(await ok('POST', 'Binary', 'Hears well.', { 'content-type': 'text/plain' }))
+  const letter = { resourceType: 'DocumentReference', status: 'current', subject: who }
+  sent.entry.push({ resource: { ...letter, content: [{ attachment: { url } }] } })
+  const { entry } = await ok('POST', 'Bundle', sent)
+  const hers = entry[0].resource.subject.reference
+  t.same(await found(`Binary?patient=${hers}`), [url], 'an upload that it cites is in the chart')
 })
 
 await t.test('validation, and errors before any route', LONG, async (t) => {

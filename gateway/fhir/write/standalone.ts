@@ -19,6 +19,7 @@ export async function withCopies(
   context: GatewayContext,
   caller: Caller,
   writes: readonly Write[],
+  onlyType?: string,
 ): Promise<Write[]> {
   const [unfiled, siblings] = [context.service(Unfiled), new Siblings(writes, baseUrlOf(context))]
   const [all, seen] = [[...writes], new Set<string>()]
@@ -30,6 +31,7 @@ export async function withCopies(
         LITERAL.exec(siblings.relative(asText(target['reference']) ?? '')) ?? []
       const name = `${type}/${id}`
       if (id === undefined || seen.has(name) || siblings.find(name)) continue
+      if (onlyType !== undefined && type !== onlyType) continue
       seen.add(name)
       const entry = await unfiled.find(caller, type, id)
       const served = entry && (await unfiled.serve(caller, entry))

@@ -49,8 +49,8 @@ export async function transact(
   sent: readonly Write[],
   options: TransactOptions,
 ): Promise<ReadonlyMap<Write, Written>> {
-  // The ids in a document are its author's.
-  const writes = options.patient ? sent : await withCopies(context, caller, sent)
+  // The ids in a document are its author's, but only this gateway can have named an upload.
+  const writes = await withCopies(context, caller, sent, options.patient && 'Binary')
   const run = new Run(context, caller, writes, options)
   // Two requests must not give one alias to two resources.
   const named = writes.filter(({ id, type, isCopy }) => id && (!isCopy || type === 'Binary'))
