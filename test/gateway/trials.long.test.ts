@@ -48,7 +48,13 @@ async function startGateways(t) {
   for (const [at, { member, node, portal: url }] of institutions.entries()) {
     const { client: door } = await openDoor(t)
     const portal = { host: '127.0.0.1', port: ports[at], url }
-    const config = { dataDir: shortFolder(t), file: (path) => path, institutions, portal }
+    const config = {
+      dataDir: shortFolder(t),
+      file: (path) => path,
+      institutions,
+      portal,
+      clients: [],
+    }
     const institution = { member, client: network.institutions[at], door }
     const parts = { institution, rpc: node, masterKey: bytes32(url), logger }
     const start = async () => {
