@@ -6,6 +6,7 @@ import { resolveFiles, serverTlsSchema, trustedProxiesSchema } from '../../host/
 import { s3Schema } from '../../host/s3/config.ts'
 import { deepFreeze, parseYaml, readText } from '../../host/yaml.ts'
 import { configuredCommand } from '../../keystore/key-passphrase.ts'
+import { backupSchema, resolveBackup } from './backup.ts'
 
 const closed = { additionalProperties: false } as const
 const port = (description: string, value: number) => Type.Integer({ minimum: 0, maximum: 65535, default: value, description })
@@ -73,6 +74,7 @@ export const configSchema = Type.Object({
     driver: Type.Optional(Type.Enum(['disk', 's3'], { description: 'Where ciphertext is stored; without it, on the disk. Change it only after `stele vault move`. See [S3 storage](../operators/storage.md).' })),
     s3: Type.Optional(s3Schema),
   }, { ...closed, default: {} }),
+  backup: Type.Optional(backupSchema),
   log: Type.Object({
     level: Type.Enum(['debug', 'info', 'warn', 'error'], { default: 'info', description: 'Lowest level that is logged.' }),
   }, { ...closed, default: {} }),
@@ -103,6 +105,7 @@ function withAbsolutePaths(config: Config, base: string): Config {
     rpc: withTls(config.rpc), admin: withTls(config.admin),
     ...(config.statusTokenFile !== undefined && { statusTokenFile: absolute(config.statusTokenFile) }),
     ...(config.vault.s3?.credentialsFile !== undefined && { vault: { ...config.vault, s3: { ...config.vault.s3, credentialsFile: absolute(config.vault.s3.credentialsFile) } } }),
+    ...(config.backup && { backup: resolveBackup(config.backup, absolute) }),
     p2p: config.p2p.peers === undefined ? config.p2p : { ...config.p2p, peers: absolute(config.p2p.peers) },
     ...(config.passphraseFile === undefined ? {} : { passphraseFile: absolute(config.passphraseFile) }),
   }
