@@ -6,6 +6,8 @@ import { adminSchema } from '../host/admin-config.ts'
 import { clientTlsSchema, resolveFiles } from '../host/tls-config.ts'
 import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
 import { configuredCommand } from '../keystore/key-passphrase.ts'
+import { SteleError } from '../primitives/error.ts'
+import { listenSchema, remoteSchema } from './link-config.ts'
 import { checkSenders, sendersSchema } from './senders-config.ts'
 
 /**
@@ -28,6 +30,8 @@ export const custodianConfigSchema = Type.Object({
   keystore: Type.Optional(Type.String({ minLength: 1, description: 'Encrypted master key, created on the first start. Default: `dataDir` with `.key.json` appended.' })),
   socket: Type.Optional(Type.String({ minLength: 1, description: 'Unix socket for the institution\'s importers. Default: `custodian.sock` in `dataDir`.' })),
   socketAccess: Type.Enum(['owner', 'group'], { default: 'owner', description: 'Who may submit keys: the custodian\'s user, or also its group. For `group`, put `socket` outside `dataDir`, which only the owner can enter.' }),
+  listen: Type.Optional(listenSchema),
+  remote: Type.Optional(remoteSchema),
   waitMs: Type.Integer({ minimum: 100, maximum: 25_000, default: 20_000, description: 'Long-poll timeout for new permits, in ms. A low value polls more often; a high one detects a dead node later.' }),
   retryMs: Type.Integer({ minimum: 50, maximum: 60_000, default: 500, description: 'Delay before retrying a key release when too few members responded, in ms. A low value loads a struggling cluster; a high one delays readers.' }),
   senders: Type.Optional(sendersSchema),
@@ -51,6 +55,7 @@ export function loadCustodianConfig(path: string): CustodianConfig {
 export function parseCustodianConfig(text: string, path: string): CustodianConfig {
   const parsed = parseYaml<Parsed>(custodianConfigSchema, compiled, text, path)
   checkSenders(parsed.senders ?? [], path)
+  if (parsed.remote?.urls.some((url) => !URL.canParse(url))) throw new SteleError({ code: 'CONFIG_INVALID', message: 'remote.urls must have the form https://HOST:PORT', details: { path, key: 'remote.urls' } })
   for (const name of ['passphrase', 'masterPassphrase'] as const) {
     const command = parsed[`${name}Command`]
     if (command !== undefined) parsed[`${name}Command`] = configuredCommand(path, name, command, parsed[`${name}File`])
@@ -60,6 +65,8 @@ export function parseCustodianConfig(text: string, path: string): CustodianConfi
   return deepFreeze({
     ...parsed, dataDir, genesis: at(parsed.genesis), operator: at(parsed.operator),
     ...(parsed.rpcTls && { rpcTls: resolveFiles(parsed.rpcTls, at) }),
+    ...(parsed.listen && { listen: { ...parsed.listen, tls: resolveFiles(parsed.listen.tls, at) } }),
+    ...(parsed.remote && { remote: { ...parsed.remote, tls: resolveFiles(parsed.remote.tls, at) } }),
     ...(parsed.statusTokenFile !== undefined && { statusTokenFile: at(parsed.statusTokenFile) }),
     keystore: parsed.keystore === undefined ? `${dataDir}.key.json` : at(parsed.keystore),
     socket: parsed.socket === undefined ? resolve(dataDir, 'custodian.sock') : at(parsed.socket),

@@ -1,13 +1,13 @@
-import { Agent, request } from 'node:http'
 import { invariant } from '../primitives/assert.ts'
 import { fromHex } from '../primitives/bytes.ts'
 import { decode, encode } from '../primitives/codec.ts'
-import { errorCode, SteleError } from '../primitives/error.ts'
+import { SteleError } from '../primitives/error.ts'
 import type { RpcRecordVersion } from '../primitives/rpc-types.ts'
 import type { PackKeys } from '../client/packs/deal-keys.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
 import type { HeldAnswer, HeldRequest } from './held-messages.ts'
+import { CustodianLink, type LinkOptions } from './link.ts'
 import type { NameQuery } from './names/query.ts'
 import type { PackNotes } from './pack-key-store.ts'
 import type { SectionKeyStore } from '../client/actions/register-record.ts'
@@ -39,8 +39,6 @@ const UPDATE_TIMEOUT_MS = 300_000
 const SEARCH_TIMEOUT_MS = 60_000
 const FACT_TIMEOUT_MS = 90_000
 const CATCH_UP_TIMEOUT_MS = 3_000
-/** Backups and searches wait on their connections, and must leave some for writes. */
-const CONNECTIONS_MAX = 64
 
 /** A custodian of an earlier release cannot decode the requests that came later. */
 const isUnknownRequest = (error: unknown): boolean => error instanceof SteleError && error.code === 'CUSTODIAN_REFUSED' && String(error.details['code']).startsWith('CODEC_')
@@ -54,13 +52,14 @@ const withoutNotes = (claim: PatientIdentity): PatientIdentity => claim.notes ==
 /** The importer's side of the custodian's door. Give it to `registerRecord` as the key store. */
 export class CustodianDoorClient implements SectionKeyStore {
   readonly #socket: string
-  readonly #agent = new Agent({ keepAlive: true, maxSockets: CONNECTIONS_MAX })
+  readonly #link: CustodianLink
   readonly #respond: ((request: Uint8Array) => Promise<Uint8Array>) | undefined
 
   /** In the custodian's own process, `respond` takes the place of the socket. */
-  constructor(options: { readonly socket: string }, respond?: (request: Uint8Array) => Promise<Uint8Array>) {
+  constructor(options: LinkOptions, respond?: (request: Uint8Array) => Promise<Uint8Array>) {
     this.#respond = respond
-    this.#socket = options.socket
+    this.#socket = options.remote?.urls.join(' ') ?? options.socket
+    this.#link = new CustodianLink(options)
   }
 
   /** On the custodian's disk when this returns, with the time at which the source had last changed the content, if told. Throws `CUSTODIAN_UNREACHABLE` (retryable) or `CUSTODIAN_REFUSED`. */
@@ -281,7 +280,7 @@ export class CustodianDoorClient implements SectionKeyStore {
   }
 
   close(): void {
-    this.#agent.destroy()
+    this.#link.close()
   }
 
   /** Undefined from a custodian that keeps no label logs. */
@@ -296,22 +295,10 @@ export class CustodianDoorClient implements SectionKeyStore {
     const body = encode(doorRequest, asked)
     // Only labels can be this large. The custodian would cut such a request off.
     if (body.length > BODY_BYTES_MAX) throw new SteleError({ code: 'PATIENT_FILE_FULL', message: 'one import has too many resources for one account', details: { bytesMax: BODY_BYTES_MAX } })
-    // Every request may be repeated; a kept connection that the custodian has just closed looks like a dead custodian. The others may be closed too, so the second try opens a new one.
-    const answer = decode(doorAnswer, await this.#post(body, timeoutMs, this.#agent).catch(() => this.#post(body, timeoutMs, false)), { maxBytes: BODY_BYTES_MAX })
+    const answer = decode(doorAnswer, await (this.#respond?.(body) ?? this.#link.post(body, timeoutMs)), { maxBytes: BODY_BYTES_MAX })
     // To callers, a custodian that is still starting is the same as one that is not running yet.
     if (answer.kind === 'refused' && answer.value.code === 'CUSTODIAN_CATCHING_UP') throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: answer.value.message, details: { socket: this.#socket, reason: answer.value.code }, retryable: true })
     if (answer.kind === 'refused') throw new SteleError({ code: 'CUSTODIAN_REFUSED', message: 'the custodian refused', details: { code: answer.value.code, text: answer.value.message } })
     return answer
-  }
-
-  #post(body: Uint8Array, timeoutMs: number, agent: Agent | false): Promise<Uint8Array> {
-    return this.#respond?.(body) ?? new Promise((resolve, reject) => {
-      const fail = (cause: unknown): void => reject(new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'the custodian is not responding', details: { socket: this.#socket, reason: errorCode(cause) }, cause, retryable: true }))
-      const call = request({ socketPath: this.#socket, agent, method: 'POST', path: '/', timeout: timeoutMs, headers: { 'content-length': body.length } }, (response) => {
-        const pieces: Buffer[] = []
-        response.on('data', (piece: Buffer) => pieces.push(piece)).on('error', fail).on('end', () => resolve(new Uint8Array(Buffer.concat(pieces))))
-      })
-      call.on('timeout', () => call.destroy(new Error('timed out'))).on('error', fail).end(body)
-    })
   }
 }

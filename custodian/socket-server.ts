@@ -17,6 +17,7 @@ import type { Genomes } from './genomics/genomes.ts'
 import { countRequest, genomeCount, genomeStatus } from './genomics/requests.ts'
 import { heldAnswer, heldRequest, type HeldAnswer, type HeldRequest } from './held-messages.ts'
 import { addLabels, finishLabels, labelsAdded, labelsFinished, settleLabels, shareLabels } from './labels/messages.ts'
+import type { Listen } from './link-config.ts'
 import type { CustodianKeys } from './master-key.ts'
 import { foundAccounts, nameQuery } from './names/query.ts'
 import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
@@ -28,6 +29,7 @@ import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
 import { answerReviewRequest, reviewAnswer, reviewRequest } from './review-requests.ts'
 import type { Indexer } from './search/indexer.ts'
 import { indexCommand, indexStatus, NO_INDEX } from './search/status.ts'
+import { listenForGateways } from './tls-listener.ts'
 
 /** Bytes of one request or response at most: the labels of about a million resources. */
 export const BODY_BYTES_MAX = 512 * 1024 * 1024
@@ -106,7 +108,7 @@ interface DoorParts {
 
 /**
  * The door between an institution's importer and its custodian: HTTP on a Unix socket that only the operating system's same user can open (mode 0600 in a
- * folder of 0700) or, where configured, the socket's group too. Keys come in; none ever goes out. The tag key of a relation goes out again, as do patient files and how old an imported version was, because importing further records needs them. So do a study's rows, for patients whose consent allows the export.
+ * folder of 0700) or, where configured, the socket's group too; with `listen`, also mutual TLS. Keys come in; none ever goes out. The tag key of a relation goes out again, as do patient files and how old an imported version was, because importing further records needs them. So do a study's rows, for patients whose consent allows the export.
  */
 export class CustodianDoor {
   readonly #path: string
@@ -122,13 +124,15 @@ export class CustodianDoor {
   readonly #update: DoorParts['update']
   readonly #readFact: DoorParts['readFact']
   readonly #logger: Logger
-  #server: Server | undefined
+  readonly #listen: Listen | undefined
+  readonly #servers: Server[] = []
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group' }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, readHeld, update, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group'; readonly listen?: Listen | undefined }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, readHeld, update, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
     this.#path = options.socket
+    this.#listen = options.listen
     this.#mode = options.access === 'group' ? 0o660 : 0o600
     this.#keys = keys
     this.#isRegistered = isRegistered
@@ -145,7 +149,7 @@ export class CustodianDoor {
 
   /** Resolves when the socket takes requests. The lock on the data folder is held, so a socket left there is a dead one's. */
   async start(): Promise<void> {
-    if (this.#server !== undefined) return
+    if (this.#servers.length > 0) return
     await rm(this.#path, { force: true })
     const server = createServer((request, response) => void this.#serve(request, response))
     server.requestTimeout = 10_000
@@ -154,16 +158,12 @@ export class CustodianDoor {
       server.listen(this.#path, resolve)
     })
     await chmod(this.#path, this.#mode)
-    this.#server = server
+    this.#servers.push(server)
+    if (this.#listen !== undefined) this.#servers.push(await listenForGateways(this.#listen, (request, response) => void this.#serve(request, response), this.#logger))
   }
 
   async stop(): Promise<void> {
-    const server = this.#server
-    if (server === undefined) return
-    this.#server = undefined
-    const closed = new Promise<void>((resolve) => server.close(() => resolve()))
-    server.closeIdleConnections()
-    await closed
+    await Promise.all(this.#servers.splice(0).map((server) => new Promise((resolve) => server.close(resolve))))
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {

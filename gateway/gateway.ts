@@ -57,7 +57,7 @@ export async function startGateway(
     const custodian = loadCustodianConfig(config.file(config.custodian))
     const others = config.institutions.filter(({ member }) => member !== custodian.member)
     const nodes = others.map(({ node }) => node)
-    const institution = await openInstitution(custodian, passphrase, nodes)
+    const institution = await openInstitution(custodian, passphrase, nodes, { silenceMs: 6_000 })
     undo.push(() => institution.close())
     const masterKey = await gatewayKeyOf(config, passphrase)
     undo.push(await takeLock(join(config.file(config.dataDir), 'lock')))

@@ -5,6 +5,7 @@ import type { Client } from '../client/create-client.ts'
 import { fallback } from '../client/transports/fallback.ts'
 import { CustodianDoorClient } from '../custodian/socket-client.ts'
 import type { CustodianConfig } from '../custodian/config.ts'
+import type { LinkOptions } from '../custodian/link.ts'
 import { nodeTransports } from '../custodian/node-transports.ts'
 import { readGenesis } from '../host/genesis-file.ts'
 import type { Senders } from '../interop/senders.ts'
@@ -23,12 +24,12 @@ export interface Institution {
  * Opens an institution's side of things from the configuration file of its custodian. `others`: URLs of further nodes, which take its transactions
  * when its own node is down. Throws CONFIG_*, KEYSTORE_*, GENESIS_*.
  */
-export async function openInstitution(config: CustodianConfig, passphrase: string, others: readonly string[] = []): Promise<Institution> {
+export async function openInstitution(config: CustodianConfig, passphrase: string, others: readonly string[] = [], { silenceMs }: Pick<LinkOptions, 'silenceMs'> = {}): Promise<Institution> {
   const chain = chainFromGenesis(readGenesis(config.genesis))
   const operator = await readKeys(config.operator, 'operator', passphrase)
   const transport = fallback(nodeTransports([config.rpc, ...others.filter((url) => url !== config.rpc)], config))
   const client = createClient({ transport, chain, account: institutionAccount(chain.id, config.member, operator.sign, operator.seal) })
-  const door = new CustodianDoorClient({ socket: config.socket })
+  const door = new CustodianDoorClient({ socket: config.socket, remote: config.remote, silenceMs })
   return {
     member: config.member, client, door, senders: config.senders ?? [],
     async close() {
