@@ -165,6 +165,7 @@ export function keepsAddOnsApart(from: string, target: string, typeOnly: boolean
 /** Each row may import only the rows below it. */
 const GATEWAY_ROWS = [
   ['gateway.ts'],
+  ['failover'],
   ['portal-routes.ts', 'fhir-routes.ts', 'health.ts', 'metrics.ts'],
   Object.keys(ADD_ONS),
   ['apps', 'credentials', 'health-links', 'mllp'],
@@ -173,6 +174,7 @@ const GATEWAY_ROWS = [
   ['auth'],
   ['clients'],
   ['core'],
+  ['database'],
   ['config'],
 ]
 

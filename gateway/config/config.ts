@@ -8,6 +8,7 @@ import { deepFreeze, parseYaml, readText } from '../../host/yaml.ts'
 import { CLOSED } from '../../primitives/closed-object.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { clientsSchema, openIdSchema } from './auth.ts'
+import { databaseSchema, relaySchema } from './database.ts'
 import { beaconSchema } from './genomics.ts'
 import { mllpSchema } from './mllp.ts'
 
@@ -35,6 +36,8 @@ export const gatewayConfigSchema = Type.Object(
       default: 'gateway',
       description: 'Folder for encrypted working data. Only one process may use it.',
     }),
+    database: Type.Optional(databaseSchema),
+    relay: Type.Optional(relaySchema),
     tls: Type.Optional(serverTlsSchema),
     institutions: Type.Array(
       Type.Object(

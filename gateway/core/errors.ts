@@ -24,5 +24,7 @@ export const GATEWAY_ERRORS = {
     'The client cannot be saved, because its id or name is taken, it has changed meanwhile, or there are too many. Look at `stele client list`.',
   GATEWAY_STORE_TOO_NEW:
     "A newer release wrote a value in the gateway's `dataDir`. This release does not read, overwrite or delete it, even for an erasure. Run the newer release again.",
+  GATEWAY_DATABASE_UNAVAILABLE:
+    "The gateway cannot use PostgreSQL, and the message says why. Start the server, or correct `database` in the gateway's configuration.",
   GATEWAY_INTERNAL: "The gateway failed. Its log has the cause under the response's trace id.",
 } as const

@@ -1,0 +1,66 @@
+/** A gateway's data as it is stored, still encrypted, in its folder or in its database. */
+import { open, readdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { isMissing, namesIn } from '../../vault/disk/disk.ts'
+import type { GatewayConfig } from '../config/config.ts'
+import { openPool, settingsOf } from './connection.ts'
+import { DatabaseRows } from './database-rows.ts'
+
+export interface Row {
+  /** As in the folder: `key.json`, `STORE/check` or `STORE/files/XX/NAME`. */
+  readonly path: string
+  readonly bytes: Uint8Array
+}
+
+export interface Rows {
+  get(path: string): Promise<Uint8Array | undefined>
+  /** Without the stores in `leftOut`. Each row is whole; a database gives all as of one moment. */
+  list(leftOut?: ReadonlySet<string>): AsyncGenerator<Row>
+  close(): Promise<void>
+}
+
+/** Gateways may be running. */
+export const openRows = async (config: GatewayConfig): Promise<Rows> =>
+  config.database === undefined
+    ? folderRows(config.file(config.dataDir))
+    : new DatabaseRows(await openPool(settingsOf(config)))
+
+const unlessGone = (error: unknown): undefined => {
+  if (!isMissing(error)) throw error
+}
+
+export function folderRows(folder: string): Rows {
+  const get = (path: string) => readSettled(join(folder, path))
+  async function* list(leftOut?: ReadonlySet<string>): AsyncGenerator<Row> {
+    for await (const path of pathsIn(folder, leftOut)) {
+      const bytes = await get(path)
+      if (bytes !== undefined) yield { path, bytes }
+    }
+  }
+  return { get, list, close: async () => {} }
+}
+
+async function* pathsIn(folder: string, leftOut?: ReadonlySet<string>): AsyncGenerator<string> {
+  yield 'key.json'
+  for (const entry of (await readdir(folder, { withFileTypes: true }).catch(unlessGone)) ?? []) {
+    const store = entry.name
+    if (entry.isFile() || leftOut?.has(store) || !/^\w[\w.-]*$/.test(store)) continue
+    yield `${store}/check`
+    for (const bucket of await namesIn(join(folder, store, 'files')))
+      for (const name of await namesIn(join(folder, store, 'files', bucket)))
+        yield `${store}/files/${bucket}/${name}`
+  }
+}
+
+/** A store overwrites a replaced file with noise, so the name must still lead to what was read. */
+async function readSettled(path: string): Promise<Uint8Array | undefined> {
+  for (let file; (file = await open(path, 'r').catch(unlessGone));) {
+    try {
+      const [bytes, read] = await Promise.all([file.readFile(), file.stat({ bigint: true })])
+      if ((await stat(path, { bigint: true }).catch(unlessGone))?.ino === read.ino) return bytes
+    } finally {
+      await file.close()
+    }
+  }
+  return undefined
+}
