@@ -32,6 +32,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   dataset: "release anonymized data from several institutions, based on patient consent",
   deidentify: "remove HIPAA Safe Harbor identifiers from FHIR files or a table; needs no node",
   anonymize: "make a table k-anonymous, or check such a release; needs no node",
+  setup: "make an institution's keys, passphrases, certificate and service units",
   keygen: "generate the keys and configuration of an institution and its node",
   key: "change the passphrases of the institution's keys",
   init: "create the genesis file of a new network, or a complete trial network",

@@ -73,7 +73,8 @@ const ALLOWED: Record<string, string> = {
   'cli/devnet': 'host keystore node/config',
   'cli/support': OUTSIDE_CLI,
   'cli/demo': `${OUTSIDE_CLI} cli/support cli/devnet`,
-  'cli/commands': `${OUTSIDE_CLI} cli/support cli/devnet cli/demo`,
+  'cli/setup': `${OUTSIDE_CLI} cli/support cli/devnet`,
+  'cli/commands': `${OUTSIDE_CLI} cli/support cli/devnet cli/demo cli/setup`,
   cli: `${OUTSIDE_CLI} cli/*`,
 }
 

@@ -1,0 +1,64 @@
+/** `stele setup` and `stele setup renew`. */
+import { Option, type Command } from 'commander'
+import { ownPassphrase } from '../../keystore/key-passphrase.ts'
+import { readNewPassphrase } from '../../keystore/new-passphrase.ts'
+import type { SetupOptions } from '../setup/answers.ts'
+import { print, printJson, say, table } from '../support/output.ts'
+
+type Options = SetupOptions & {
+  readonly governancePassphraseFile?: string
+  readonly json?: boolean
+}
+
+const HELP = `
+Examples:
+  stele setup --dir /srv/stele
+  stele setup --dir /srv/stele --name city-hospital --host stele.city.example \\
+    --administrator "Ada Okafor" --certificate chain.pem --key key.pem --backups /mnt/backups
+
+On a terminal, it asks for what is missing. See docs/operators/installation.md.`
+
+const sharedOptions = (command: Command): Command =>
+  command
+    .option('--dir <dir>', "the institution's folder", '/srv/stele')
+    .option('--certificate <file>', "PEM chain for all host names, the server's certificate first")
+    .option('--key <file>', 'its PEM key, not encrypted')
+    .option('--ca <file>', 'its root certificate, if that is not a public one')
+    .option('--offline <dir>', 'folder of the governance key (default: offline in --dir)')
+    .option('--governance-passphrase-file <file>', 'default: STELE_PASSPHRASE, or a prompt')
+    .option('--json', 'print one line of JSON')
+    .addHelpText('after', HELP)
+
+export function register(program: Command): void {
+  const pilot = new Option('--private-authority', 'issue the certificate here, for a pilot')
+  const setup = program
+    .command('setup')
+    .description("make an institution's keys, passphrases, certificate and service units")
+    .option('--name <name>', 'short name of the institution, such as city-hospital')
+    .option('--host <name>', "this machine's name in DNS; with localhost, only loopback is used")
+    .option('--administrator <name>', 'the person who gets the first invitation to the portal')
+    .option('--backups <dir>', 'folder for scheduled backups (default: backups in --dir)')
+    .option('--port-base <port>', 'first of the ten ports that the institution uses', '8600')
+    .option('--portal-url <url>', 'address of the portal (default: the host and the first port)')
+    .option('--fhir-url <url>', 'address of the FHIR API (default: the host and the second port)')
+    .addOption(pilot.conflicts(['certificate', 'key', 'ca']))
+  sharedOptions(setup).action(create)
+}
+
+async function create(options: Options): Promise<void> {
+  const plan = await (await import('../setup/answers.ts')).planOf(options)
+  const { createSite } = await import('../setup/create.ts')
+  await createSite(plan, async () => {
+    say('making keys; the governance passphrase is the only one that you must keep')
+    const passphraseFile = options.governancePassphraseFile
+    return (await ownPassphrase('governance', { passphraseFile })) ?? readNewPassphrase(undefined)
+  })
+  const { dir, site } = plan
+  if (options.json === true) return printJson({ dir, ...site })
+  print(`${site.name} is set up in ${dir}
+
+${table([...Object.entries(site.urls), ['offline', site.offline]])}
+
+Next, with the same --dir: \`stele network found\`, or \`stele network join CODE\`.
+Then take the offline folder off this machine, and keep two copies. No backup opens without it.`)
+}

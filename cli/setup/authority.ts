@@ -1,0 +1,72 @@
+/** A private certificate authority that can certify only one institution's host names. */
+import 'reflect-metadata'
+import { createPrivateKey, KeyObject } from 'node:crypto'
+import * as x509 from '@peculiar/x509'
+import { DAY_MS } from '../../primitives/time.ts'
+import type { CertifiedKey } from './offline.ts'
+
+const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
+const AUTHORITY_DAYS = 7300
+const CERTIFICATE_DAYS = 397
+
+/** A DER value of less than 64 KiB. The library has no class for name constraints. */
+function der(tag: number, ...parts: Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const body = Buffer.concat(parts)
+  const size = body.length
+  const length = size < 128 ? [size] : size < 256 ? [0x81, size] : [0x82, size >> 8, size & 0xff]
+  return Uint8Array.of(tag, ...length, ...body)
+}
+
+/** RFC 5280, 4.2.1.10. A kind of name that is not listed is allowed, so all IPs are excluded. */
+function nameConstraints(names: readonly string[]): x509.Extension {
+  const permitted = names.map((name) => der(0x30, der(0x82, Buffer.from(name))))
+  const excluded = [8, 32].map((bytes) => der(0x30, der(0x87, new Uint8Array(bytes))))
+  const value = der(0x30, der(0xa0, ...permitted), der(0xa1, ...excluded))
+  return new x509.Extension('2.5.29.30', true, value)
+}
+
+async function certify(
+  subject: string,
+  days: number,
+  extensions: readonly x509.Extension[],
+  by?: { readonly certificate: x509.X509Certificate; readonly key: CryptoKey },
+): Promise<CertifiedKey> {
+  const { publicKey, privateKey } = await crypto.subtle.generateKey(ALGORITHM, true, ['sign'])
+  const made = await x509.X509CertificateGenerator.create({
+    subject,
+    issuer: by?.certificate.subjectName ?? subject,
+    // A caller's clock may be behind.
+    notBefore: new Date(Date.now() - DAY_MS),
+    notAfter: new Date(Date.now() + days * DAY_MS),
+    publicKey,
+    signingKey: by?.key ?? privateKey,
+    signingAlgorithm: ALGORITHM,
+    extensions: [
+      ...extensions,
+      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+      await x509.SubjectKeyIdentifierExtension.create(publicKey),
+      await x509.AuthorityKeyIdentifierExtension.create(by?.certificate.publicKey ?? publicKey),
+    ],
+  })
+  const key = KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' })
+  return { cert: `${made.toString('pem')}\n`, key: String(key) }
+}
+
+export const createAuthority = (institution: string, names: readonly string[]) =>
+  certify(`O=${institution}, CN=Stele private authority`, AUTHORITY_DAYS, [
+    new x509.BasicConstraintsExtension(true, 0, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
+    nameConstraints(names),
+  ])
+
+export async function issueCertificate(authority: CertifiedKey, names: readonly string[]) {
+  const pkcs8 = createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' })
+  const key = await crypto.subtle.importKey('pkcs8', pkcs8, ALGORITHM, false, ['sign'])
+  const extensions = [
+    new x509.BasicConstraintsExtension(false, undefined, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+    new x509.SubjectAlternativeNameExtension(names.map((value) => ({ type: 'dns', value }))),
+  ]
+  const certificate = new x509.X509Certificate(authority.cert)
+  return certify('CN=Stele services', CERTIFICATE_DAYS, extensions, { certificate, key })
+}

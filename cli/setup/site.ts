@@ -1,0 +1,104 @@
+/** The folder that `stele setup` makes for an institution: its files, addresses and ports. */
+import { chmod, chown, rename, stat } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+import { Type, type Static } from 'typebox'
+import { Compile } from 'typebox/compile'
+import { syncDirectory, writeWhole } from '../../host/durable-file.ts'
+import { exists } from '../../host/files.ts'
+import { parseYaml, readText } from '../../host/yaml.ts'
+import { utf8Bytes } from '../../primitives/bytes.ts'
+import { usage } from '../support/usage.ts'
+
+export const SITE_FILES = {
+  site: 'site.json',
+  genesis: 'genesis.json',
+  peers: 'peers.json',
+  config: 'config.yaml',
+  custodian: 'custodian.yaml',
+  gateway: 'gateway.yaml',
+  nodeKeys: 'node.json',
+  operatorKeys: 'operator.json',
+  nodeData: 'data',
+  custodianData: 'custodian/data',
+  socket: 'custodian/custodian.sock',
+  gatewayData: 'gateway',
+  nodePassphrase: 'secrets/node-passphrase',
+  operatorPassphrase: 'secrets/operator-passphrase',
+  masterPassphrase: 'secrets/master-passphrase',
+  backupPassphrase: 'secrets/backup-passphrase',
+  statusToken: 'secrets/status-token',
+  certificate: 'tls/chain.pem',
+  key: 'tls/key.pem',
+  /** Absent if a public authority issued the certificate. */
+  ca: 'tls/ca.pem',
+  /** The first administrator's name, until `stele run` has made the invitation. */
+  administrator: 'secrets/first-administrator',
+  invitation: 'secrets/first-invitation',
+  units: 'systemd',
+  logs: 'logs',
+} as const
+
+export type SitePaths = Readonly<Record<keyof typeof SITE_FILES, string>>
+
+export const sitePaths = (dir: string): SitePaths =>
+  Object.fromEntries(
+    Object.entries(SITE_FILES).map(([name, file]) => [name, resolve(dir, file)]),
+  ) as SitePaths
+
+const origin = Type.String({ pattern: '^https://[a-z0-9.-]+(:[0-9]{1,5})?$' })
+
+const siteSchema = Type.Object({
+  version: Type.Literal(1),
+  name: Type.String({ pattern: '^[a-z0-9][a-z0-9-]{0,63}$' }),
+  urls: Type.Object({ node: origin, portal: origin, fhir: origin }),
+  /** The multiaddress at which other nodes reach this one. */
+  address: Type.String(),
+  portBase: Type.Integer({ minimum: 1024, maximum: 65_526 }),
+  /** Where the offline folder was written. */
+  offline: Type.String(),
+  /** Absolute, or relative to the institution's folder. */
+  backups: Type.String(),
+})
+export type Site = Static<typeof siteSchema>
+
+/** Throws `USAGE_CHOICE` or `CONFIG_*`. */
+export function readSite(dir: string): Site {
+  const path = sitePaths(dir).site
+  if (!exists(path)) throw usage(`${path} is missing; run \`stele setup\` first, or correct --dir`)
+  return parseYaml<Site>(siteSchema, Compile(siteSchema), readText(path), path)
+}
+
+/** `portal` and `fhir` are defaults: those two listen on the ports of their URLs. */
+export const portsOf = ({ portBase }: Pick<Site, 'portBase'>) => ({
+  portal: portBase,
+  fhir: portBase + 1,
+  rpc: portBase + 2,
+  peers: portBase + 3,
+  pairing: portBase + 4,
+  nodeHealth: portBase + 6,
+  custodianHealth: portBase + 7,
+  gatewayHealth: portBase + 8,
+  backupHealth: portBase + 9,
+})
+
+export const portOf = (url: string): number => Number(new URL(url).port || 443)
+
+export const listenHost = (url: string): string =>
+  new URL(url).hostname === 'localhost' ? '127.0.0.1' : '0.0.0.0'
+
+export const hostNames = ({ urls }: Site): string[] => [
+  ...new Set(Object.values(urls).map((url) => new URL(url).hostname)),
+]
+
+/** Atomic. A new file is private. A replaced one keeps its owner and mode, for its service. */
+export async function writeSiteFile(path: string, text: string): Promise<void> {
+  const next = `${path}.next`
+  await writeWhole(next, utf8Bytes(text))
+  if (exists(path)) {
+    const { uid, gid, mode } = await stat(path)
+    await chown(next, uid, gid)
+    await chmod(next, mode)
+  }
+  await rename(next, path)
+  await syncDirectory(dirname(path))
+}
