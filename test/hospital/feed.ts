@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { startNode } from '../../cli/devnet/dev-network.ts'
-import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { allReady } from '../../cli/devnet/ready.ts'
 import { callPortalSigned } from '../../client/gateway/call.ts'
 import { SeededRandom } from '../helpers/raft-random.ts'
@@ -28,7 +27,7 @@ const CRASHES = Object.entries({
   'other node': (net, random) => crashNode(net, random.pick([2, 3, 4])),
 })
 
-async function crashInTurn({ net, counts }, { seed, kills }) {
+async function crashInTurn({ net, counts }, { seed = 1, kills = 0 }) {
   const random = new SeededRandom(seed)
   for (let n = 0; n < kills; n++) {
     const moment = (counts.messages * (n + random.next())) / (kills + 1)
@@ -39,7 +38,7 @@ async function crashInTurn({ net, counts }, { seed, kills }) {
   }
 }
 
-async function sendAll({ stories, counts, fault }, connections) {
+export async function sendAll({ stories, counts, fault }, connections) {
   const longestFirst = stories.toSorted((a, b) => b.messages.length - a.messages.length)
   await inLanes(connections, longestFirst, async (story, connection) => {
     for (const message of story.messages) {
@@ -55,7 +54,7 @@ async function sendAll({ stories, counts, fault }, connections) {
 }
 
 /** Ends when all is sent and the queue is empty. It discards what should not have been held. */
-async function review({ net, stories, counts, fault }) {
+export async function review({ net, stories, counts, fault }) {
   const { client } = await net.person('adler')
   const call = (method, params) => callPortalSigned(client, net.gateway(HOSPITAL), method, params)
   const sent = new Map(
@@ -101,12 +100,11 @@ async function review({ net, stories, counts, fault }) {
     if (decision !== undefined && !seen.has(id)) fault(story, `${id} never reached the clerk`)
 }
 
+/** `options.port` is the hospital's MLLP port. Only a sample network can take `kills`. */
 export async function feed(run, options) {
-  const [port] = await freePorts(1)
-  await run.net.restartGateway(HOSPITAL, { mllp: { port, client: 'development' } })
   const connections = Array.from(
     { length: options.connections },
-    () => new Connection(run.net, port),
+    () => new Connection(run.net, options.port),
   )
   try {
     await Promise.all([sendAll(run, connections), crashInTurn(run, options), review(run)])

@@ -1,12 +1,14 @@
 // One run of the simulated hospital, on a network of its own.
+import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { startOwnNetwork } from '../helpers/sample-network.ts'
 import { compare } from './compare.ts'
+import { HOSPITAL } from './engine.ts'
 import { feed } from './feed.ts'
 
 const PROGRESS_MS = 10_000
 
-/** `faults` lists the differences by story. */
-export async function runHospital(stories, options, say) {
+/** What `feed` and `compare` work on. `faults` lists the differences by story. */
+export function newRun(net, stories, say = () => {}) {
   const messages = stories.reduce((sum, story) => sum + story.messages.length, 0)
   const counts = {
     messages,
@@ -23,6 +25,12 @@ export async function runHospital(stories, options, say) {
     if (faults[number] === undefined) say(`story ${number}: ${text}`)
     faults[number] = [...(faults[number] ?? []), text]
   }
+  return { net, stories, counts, faults, fault }
+}
+
+export async function runHospital(stories, options, say) {
+  const { counts, faults, fault } = newRun(undefined, stories, say)
+  const { messages } = counts
   // Unlike the processes of a test, those of a long run gain from V8's best compiler.
   if (messages > 2000)
     process.env['STELE_NODE_FLAGS'] = process.env['STELE_NODE_FLAGS'].replace('--max-opt=2', '')
@@ -43,7 +51,11 @@ export async function runHospital(stories, options, say) {
     const net = await startOwnNetwork({ teardown: (work) => (stop = work) }, options.folder)
     await Promise.all([3, 4].map((member) => net.gateway(member).child.stop()))
     const run = { net, stories, counts, fault }
-    if (options.compare === undefined) await feed(run, options)
+    if (options.compare === undefined) {
+      const [port] = await freePorts(1)
+      await net.restartGateway(HOSPITAL, { mllp: { port, client: 'development' } })
+      await feed(run, { ...options, port })
+    }
     await compare(run)
     return { seed: options.seed, ...counts, seconds: seconds(), faults }
   } finally {
