@@ -24,12 +24,14 @@ import type { CustodianConfig } from './config.ts'
 import { CustodianCursor } from './cursor.ts'
 import { DueErasures } from './due-erasures.ts'
 import { ErasureFollower } from './erasure-follower.ts'
+import { PATIENTS_LOST } from './errors.ts'
 import { readHeld } from './held-messages.ts'
 import { ForeignDealings } from './foreign-dealings.ts'
 import { Genomes } from './genomics/genomes.ts'
 import { checkNode, PROBE_MS } from './health/checks.ts'
 import type { HealthCheck } from './health/checks.ts'
 import { KeyCheck } from './health/key-check.ts'
+import { PatientGuard } from './health/lost-patients.ts'
 import { createCustodianMetrics } from './health/metrics.ts'
 import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
@@ -83,6 +85,7 @@ export class Custodian {
   readonly #transport: Transport
   readonly #client: Client
   readonly #keyCheck: KeyCheck
+  readonly #patients: PatientGuard
   readonly #show: ReturnType<typeof createCustodianMetrics>
   #unlock: (() => Promise<void>) | undefined
 
@@ -96,17 +99,19 @@ export class Custodian {
     this.#transport = transport
     this.#keys = new CustodianKeys({ directory: config.dataDir }, masterKey)
     this.#client = client
-    this.#keyCheck = new KeyCheck({ client, packs: this.#keys.packs, logger })
+    this.#keyCheck = new KeyCheck({ directory: config.dataDir, client, packs: this.#keys.packs, logger })
+    this.#patients = new PatientGuard({ directory: config.dataDir, member: config.member, client, packs: this.#keys.packs }, logger)
     this.#show = createCustodianMetrics(metrics)
     const backups = this.#backups = new Backups({ member: config.member }, { client, keys: this.#keys, logger })
     const genomes = this.#genomes = new Genomes({ member: config.member }, { client, packs: this.#keys.packs, logger })
     this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject) } })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
+    const mayAnswer = async (): Promise<void> => void await Promise.all([erasuresApplied(), this.#patients.requireAll(ERASURE_WAIT_MS)])
     const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
     this.#dueErasures = new DueErasures({ member: config.member }, { client, logger, onUndone: () => { backups.rescan(); indexer.rescan(); this.#keys.patients.labels.unsettle() } })
     const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./studies/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member, genomes }, asked)
     const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
-    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied, backups, genomes, indexer, studyRows, readFact, update: (subject, request) => this.#updates.run(subject, request), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied: mayAnswer, backups, genomes, indexer, studyRows, readFact, update: (subject, request) => this.#updates.run(subject, request), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
     const door = new CustodianDoorClient({ socket: config.socket }, async (request) => {
       this.#updates.requireRunning()
       return this.#door.respond(request)
@@ -136,6 +141,7 @@ export class Custodian {
       await this.#keys.start()
       await this.#indexer.open()
       await this.#erasures.start()
+      this.#patients.start()
       this.#updates.start()
       await this.#door.start()
       await this.#follower.start()
@@ -160,12 +166,13 @@ export class Custodian {
     const node = await checkNode(this.#client)
     // Just after a start, both are about to complete.
     const waitMs = node.ok ? PROBE_MS : 0
-    const [isApplied] = await Promise.all([this.#erasures.applied(waitMs).then(() => true, () => false), Promise.race([compared, sleep(waitMs, undefined, { ref: false })])])
+    const [isLacking, isApplied] = await Promise.all([this.#patients.isLacking(waitMs), this.#erasures.applied(waitMs).then(() => true, () => false), Promise.race([compared, sleep(waitMs, undefined, { ref: false })])])
     const hasFolder = existsSync(join(this.#settings.config.dataDir, 'keys', 'check'))
-    this.#show({ counts: this.#follower.counts, foreignCompactions: this.#compactor.foreign, keysMissing: !hasFolder || this.#keyCheck.isMissing === true })
+    this.#show({ counts: this.#follower.counts, foreignCompactions: this.#compactor.foreign, keysMissing: isLacking === true || this.#keyCheck.isMissing === true })
     return [
       node,
       { name: 'erasures', ok: isApplied, text: isApplied ? 'applied' : 'not applied yet; no key is released until they are' },
+      { name: 'patients', ok: isLacking === false, text: isLacking === undefined ? 'not compared with the ledger yet' : isLacking ? PATIENTS_LOST : 'none found missing' },
       hasFolder ? this.#keyCheck.result : { name: 'keys', ok: false, text: 'CUSTODIAN_KEYS_GONE: `dataDir` has lost its key store; mount its volume and restart, or run stele custody recover' },
     ]
   }
@@ -174,6 +181,7 @@ export class Custodian {
     this.#updates.stop()
     this.#genomes.stop()
     await this.#keyCheck.stop()
+    await this.#patients.stop()
     await this.#erasures.stop()
     await Promise.all([this.#dueErasures.stop(), this.#backups.stop(), this.#repair.stop(), this.#foreignDealings.stop(), this.#compactor.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
     await this.#door.stop()

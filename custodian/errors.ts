@@ -3,10 +3,10 @@ export const CUSTODIAN_ERRORS = {
   CUSTODIAN_NOT_OPERATOR: 'The ledger does not list this operator key for this member, so the custodian cannot read permits. Check `member` and `operator` in the configuration. After joining or rotating keys, wait for your node to catch up; the custodian retries automatically.',
   CUSTODIAN_SOCKET_LONG: 'The socket path is longer than the system allows. Set `socket` to a shorter path.',
   CUSTODIAN_CANNOT_LISTEN: 'The address in `listen` is taken, or does not belong to this machine. Correct `listen.host` or `listen.port`.',
-  CUSTODIAN_UNREACHABLE: 'Nothing responds on the custodian\'s socket, or at `remote.urls`. Start `stele custodian` with the same configuration file. The reason `SILENT` means that it is frozen or cut off. Over TLS, its log says whether it refused the certificate.',
+  CUSTODIAN_UNREACHABLE: 'Nothing responds on the custodian\'s socket, or at `remote.urls`. Start `stele custodian` with the same configuration file. With the reason `CUSTODIAN_KEYS_MISSING` it runs, but must be recovered first. The reason `SILENT` means that it is frozen or cut off. Over TLS, its log says whether it refused the certificate.',
   CUSTODIAN_REFUSED: 'The custodian did not store the keys. The details give its error code; see its log for more.',
   CUSTODIAN_KEYS_GONE: 'The master key file exists, but `dataDir` has no key store. Mount its volume and start again. If the folder is permanently lost, run `stele custody recover` with the governance key (docs/operators/keys.md#key-shares-recovery-and-succession). Before the upgrade to charts nothing can be recovered: move the key file away, and the custodian starts empty.',
-  CUSTODIAN_KEYS_MISSING: 'The ledger lists packs of this institution whose keys are not in `dataDir`: the folder is new or an old copy, or the institution succeeds a departed member. The custodian runs but is not ready. Mount the right volume and restart it, or run `stele custody recover` with the governance key (docs/operators/keys.md#key-shares-recovery-and-succession).',
+  CUSTODIAN_KEYS_MISSING: 'The ledger lists packs of this institution whose keys are not in `dataDir`: the folder is new or an old copy, or the institution succeeds a departed member. The custodian runs but is not ready, and refuses lookups and enrolment if it lacks patients. Mount the right volume and restart it, or run `stele custody recover` with the governance key (docs/operators/keys.md#key-shares-recovery-and-succession).',
   CUSTODIAN_KEYS_UNREADABLE: 'The command decrypts records, so it needs the custodian\'s master key file, its passphrase and `dataDir`; the socket gives no key out. Run it on the custodian\'s machine, as the user that runs the custodian.',
   CUSTODIAN_NOT_A_PERMIT: 'The node sent something that is not a valid permit. Do not trust that node.',
   CUSTODIAN_HEADS_INVALID: 'The node reports that the permit is still valid, but the signed chain heads it sent do not prove that. Do not trust that node.',
@@ -30,3 +30,6 @@ export const CUSTODIAN_ERRORS = {
   PATIENT_FILE_FULL: 'The names and labels of one import for one account exceed 512 MiB, so nothing was stored for it. Split the import.',
 } as const
 export type CustodianErrorCode = keyof typeof CUSTODIAN_ERRORS
+
+/** Clients recognize this refusal by its text, because its code must be one that earlier releases retry. */
+export const PATIENTS_LOST = 'the custodian lacks patients that the ledger lists, and answers nothing until `stele custody recover` has finished'

@@ -73,6 +73,14 @@ export class PackKeyStore {
     })
   }
 
+  /** A damaged object counts as present. */
+  has(pack: Uint8Array): Promise<boolean> {
+    return this.get(pack).then(Boolean, (error: unknown) => {
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      return true
+    })
+  }
+
   /** Destroys the keys of all slots but `kept`, and the object with its last key. */
   keepOnly(pack: Uint8Array, kept: ReadonlySet<number>): Promise<void> {
     return this.#locks.run(toHex(pack), async () => {

@@ -4,6 +4,7 @@ import { decode, encode } from '../primitives/codec.ts'
 import { SteleError } from '../primitives/error.ts'
 import type { RpcRecordVersion } from '../primitives/rpc-types.ts'
 import type { PackKeys } from '../client/packs/deal-keys.ts'
+import { PATIENTS_LOST } from './errors.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
 import type { HeldAnswer, HeldRequest } from './held-messages.ts'
@@ -297,7 +298,7 @@ export class CustodianDoorClient implements SectionKeyStore {
     if (body.length > BODY_BYTES_MAX) throw new SteleError({ code: 'PATIENT_FILE_FULL', message: 'one import has too many resources for one account', details: { bytesMax: BODY_BYTES_MAX } })
     const answer = decode(doorAnswer, await (this.#respond?.(body) ?? this.#link.post(body, timeoutMs)), { maxBytes: BODY_BYTES_MAX })
     // To callers, a custodian that is still starting is the same as one that is not running yet.
-    if (answer.kind === 'refused' && answer.value.code === 'CUSTODIAN_CATCHING_UP') throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: answer.value.message, details: { socket: this.#socket, reason: answer.value.code }, retryable: true })
+    if (answer.kind === 'refused' && answer.value.code === 'CUSTODIAN_CATCHING_UP') throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: answer.value.message, details: { socket: this.#socket, reason: answer.value.message === PATIENTS_LOST ? 'CUSTODIAN_KEYS_MISSING' : answer.value.code }, retryable: true })
     if (answer.kind === 'refused') throw new SteleError({ code: 'CUSTODIAN_REFUSED', message: 'the custodian refused', details: { code: answer.value.code, text: answer.value.message } })
     return answer
   }

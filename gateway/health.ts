@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkNode, PROBE_MS, type HealthCheck } from '../custodian/health/checks.ts'
 import type { Institution } from '../institution/institution.ts'
+import { awaitsRecovery } from '../institution/retry.ts'
 import { errorCode } from '../primitives/error.ts'
 
 export function gatewayHealth(institution: Institution): Promise<HealthCheck[]> {
@@ -12,7 +13,8 @@ async function checkCustodian({ door }: Institution): Promise<HealthCheck> {
   // No account has this id, so the custodian gives nothing out.
   const asked = door.tagKey(new Uint8Array(32)).then(
     () => undefined,
-    (error: unknown) => errorCode(error) ?? 'unknown',
+    (error: unknown) =>
+      awaitsRecovery(error) ? 'CUSTODIAN_KEYS_MISSING' : (errorCode(error) ?? 'unknown'),
   )
   const code = await Promise.race([asked, sleep(PROBE_MS, 'CUSTODIAN_UNREACHABLE', { ref: false })])
   const text = code === undefined ? 'responds' : `${code}: start the custodian, or see its /readyz`

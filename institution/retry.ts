@@ -2,6 +2,7 @@
 import { COMMIT_WAIT_MS } from '../client/actions/commit-transaction.ts'
 import type { Client } from '../client/create-client.ts'
 import { isRetryable } from '../client/errors.ts'
+import { SteleError } from '../primitives/error.ts'
 import { retry as retryStep } from '../primitives/retry.ts'
 
 /** Times in ms. */
@@ -12,12 +13,17 @@ export const IMPORT_DEFAULTS = {
   pauseMs: 250,
 } as const
 
+/** A recovery needs people, so no request waits for one. */
+export const awaitsRecovery = (error: unknown): boolean =>
+  error instanceof SteleError && error.details['reason'] === 'CUSTODIAN_KEYS_MISSING'
+
 /** Repeats `attempt` while it fails with a retryable error, until the deadline. */
 export function retry<T>(
   client: Client,
   attempt: () => Promise<T>,
   deadline: number = client.nowMs() + IMPORT_DEFAULTS.patienceMs,
 ): Promise<T> {
-  const when = (error: unknown): boolean => isRetryable(error) && client.nowMs() < deadline
+  const when = (error: unknown): boolean =>
+    isRetryable(error) && !awaitsRecovery(error) && client.nowMs() < deadline
   return retryStep(attempt, { when, pauseMs: IMPORT_DEFAULTS.pauseMs })
 }

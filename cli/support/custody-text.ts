@@ -92,7 +92,7 @@ export function formatRestored(report: RestoreReport): string {
     failed.length === 0
       ? good('the recovery has ended; start the custodian')
       : bad(
-          'the recovery stays open; fix the cause and run this again, or run stele custody cancel',
+          'the recovery stays open; fix the cause and run this again, or give these up with stele custody accept-loss and stele custody cancel',
         ),
   ].join('\n')
 }

@@ -5,26 +5,29 @@
 import type { Client } from '../../client/create-client.ts'
 import { bytesOf } from '../../client/hex.ts'
 import { KeptSlots, packAt } from '../../contracts/charts/kept-packs.ts'
-import { heads } from '../../contracts/charts/tables.ts'
+import { heads, rows } from '../../contracts/charts/tables.ts'
 import { progress } from '../../contracts/charts/volumes/tables.ts'
-import { remoteState } from '../../datasets/remote-state.ts'
+import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
 import { repeat } from '../../host/repeat.ts'
+import type { PackChange } from '../../primitives/calls/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { unlessBeforeUpgrade } from '../before-upgrade.ts'
 import type { PackKeyStore } from '../pack-key-store.ts'
 import type { HealthCheck } from './checks.ts'
+import { readMark } from './recovery-mark.ts'
 
 /** Charts compared at each end of the list: a new folder lacks the oldest, an old copy the newest. */
-const SAMPLE = 3
+export const SAMPLE = 3
 /** Erased charts have no keys to compare. At most this many charts are read at each end. */
-const READ_MAX = 100
+export const READ_MAX = 100
 /** Of a long log, this many rows are compared at each end. */
 const ROWS = 32
 const SCHEDULE = { firstMs: 0, intervalMs: 600_000, retryMs: 1_000 }
 const CALL_MS = 10_000
 
 export interface KeyCheckParts {
+  readonly directory: string
   readonly client: Client
   readonly packs: Pick<PackKeyStore, 'getIntact'>
   readonly logger: Logger
@@ -88,29 +91,39 @@ export class KeyCheck {
     return { oldest: items, newest: last.toReversed() }
   }
 
-  #packsAtEnds(subject: Uint8Array): Promise<Uint8Array[]> {
-    const state = remoteState(this.#parts.client, 'rising', this.#call)
-    // Without its progress, a chart's whole log would be fetched.
-    const expected = [progress.keyOf(subject)]
-    return state.read((reader) => {
-      const head = reader.get(heads, subject)
-      const count = (head?.revision ?? 0) + (head?.pending?.packs.length ?? 0)
-      const length = Math.min(count, 2 * ROWS)
-      const kept = new KeptSlots(reader, subject)
-      return Array.from({ length }, (_, i) => (i < ROWS ? i : count - length + i))
-        .filter((position) => kept.logged(position).length > 0)
-        .map((position) => packAt(reader, subject, position)!.pack)
-    }, expected)
-  }
-
   async #lacksKeys(subjects: readonly string[]): Promise<boolean> {
-    const { packs } = this.#parts
+    const { client, directory, packs } = this.#parts
+    const mark = await readMark(directory)
+    if (mark === 'unfinished') return true
     let compared = 0
     for (const each of subjects.slice(0, READ_MAX)) {
-      const kept = await this.#packsAtEnds(bytesOf('items', each, 32))
-      for (const pack of kept) if ((await packs.getIntact(pack)) === undefined) return true
+      const state = remoteState(client, 'rising', this.#call)
+      const kept = await packsAtEnds(state, bytesOf('items', each, 32))
+      for (const { pack, height } of kept)
+        if (height > mark && (await packs.getIntact(pack)) === undefined) return true
       if (kept.length > 0 && ++compared === SAMPLE) break
     }
     return false
   }
+}
+
+/** The packs at both ends of a chart's log whose keys must still be kept. */
+export function packsAtEnds(
+  state: RemoteState,
+  subject: Uint8Array,
+): Promise<(PackChange & { readonly height: bigint })[]> {
+  // Without its progress, a chart's whole log would be fetched.
+  const expected = [progress.keyOf(subject)]
+  return state.read((reader) => {
+    const head = reader.get(heads, subject)
+    const count = (head?.revision ?? 0) + (head?.pending?.packs.length ?? 0)
+    const length = Math.min(count, 2 * ROWS)
+    const kept = new KeptSlots(reader, subject)
+    return Array.from({ length }, (_, i) => (i < ROWS ? i : count - length + i))
+      .filter((at) => kept.logged(at).length > 0)
+      .map((at) => ({
+        ...packAt(reader, subject, at)!,
+        height: reader.get(rows, subject, at)!.height,
+      }))
+  }, expected)
 }

@@ -1,5 +1,6 @@
 /** Errors whose message is meant for the caller, and what a caller is told of any other error. */
 import { randomBytes } from 'node:crypto'
+import { awaitsRecovery } from '../../institution/retry.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 
@@ -56,6 +57,10 @@ export function refusalOf(error: unknown, logger: Logger): Refusal {
   if (statusCode === 415)
     return new Refusal(415, 'GATEWAY_BAD_REQUEST', 'this content type is not supported')
   if (statusCode >= 400 && statusCode < 500) return badRequest('the request is malformed')
+  if (awaitsRecovery(error)) {
+    const message = "the institution's patients are being restored; try again later"
+    return new Refusal(503, 'GATEWAY_UNAVAILABLE', message, { reason: 'CUSTODIAN_KEYS_MISSING' })
+  }
   const trace = randomBytes(8).toString('hex')
   if (error instanceof SteleError && error.retryable) {
     logger.warn({ trace, code }, 'a request found the network or the custodian unavailable')

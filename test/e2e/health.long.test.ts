@@ -112,13 +112,22 @@ t.test('a custodian without folder and key file is not ready until recovery', SL
   const missing = /^503 [^]*keys CUSTODIAN_KEYS_MISSING.* stele custody recover/
   await probed(custodianPort, missing)
   t.match(await get(custodianPort, '/metrics'), /^stele_custodian_keys_missing 1$/m)
-  await storeFirstPack(hospital)
+  const refused = { retryable: true, details: { reason: 'CUSTODIAN_KEYS_MISSING' } }
+  await probed(custodianPort, /patients the custodian lacks patients/)
+  await t.rejects(hospital.door.searchPatients('Silva'), refused)
+  await t.rejects(storeFirstPack(hospital), refused)
   await stop()
 
-  // Neither a restart nor a patient who was enrolled meanwhile hides the loss.
+  // A restart does not hide the loss. Only the operator can accept it.
   running.push((custodian = await startCustodian(folder)))
   t.equal(custodian.ready.ready, false)
   await probed(custodianPort, missing)
+  await custodian.stop()
+  const accept = ['custody', 'accept-loss', '--config', path]
+  t.match((await shell.run(...accept)).stderr, /second account; add --yes/)
+  t.equal((await shell.run(...accept, '--yes')).code, 0)
+  await startOwnCustodian()
+  await storeFirstPack(hospital)
   await custodian.stop()
 
   const recovered = await shell.run('custody', 'recover', ...governing(own))

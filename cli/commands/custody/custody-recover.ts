@@ -4,15 +4,17 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
 import type { CustodianConfig } from '../../../custodian/config.ts'
+import { writeMark } from '../../../custodian/health/recovery-mark.ts'
 import type { CustodianKeys } from '../../../custodian/master-key.ts'
 import { endRecovery, openRecovery } from '../../../custodian/recovery.ts'
+import { mustOwnData } from '../../../host/files.ts'
 import { takeLock } from '../../../host/lock.ts'
 import type { Institution } from '../../../institution/institution.ts'
 import { openInstitution } from '../../../institution/institution.ts'
 import { readGovernanceKey } from '../../../keystore/governance-key.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { createSigner } from '../../../primitives/signature.ts'
-import { institutionOptions, operatorPassphrase } from '../../support/command-options.ts'
+import { institutionOptions, openDesk, operatorPassphrase } from '../../support/command-options.ts'
 import { formatRestored } from '../../support/custody-text.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
@@ -79,6 +81,37 @@ and one run does both. If a run is interrupted, repeat it within 7 days.
 Every patient whose keys are restored sees that in the audit trail.`,
     )
     .action(recover)
+  institutionOptions(custody.command('accept-loss'))
+    .description('let the custodian work without the patients and keys that cannot be recovered')
+    .option('--yes', 'accept that each lost patient gets a second account')
+    .addHelpText(
+      'after',
+      `
+Examples:
+  stele custody accept-loss --config city-hospital/custodian.yaml --yes
+
+Run it as the custodian's user, and then restart the custodian. It deletes nothing, so a later
+recovery can still bring the keys back.`,
+    )
+    .action(acceptLoss)
+}
+
+const heightNow = async ({ client }: Institution): Promise<bigint> =>
+  BigInt((await client.callSigned('custody_status', { consistency: 'linearizable' })).asOf.height)
+
+async function acceptLoss(options: CustodyOptions & { readonly yes?: boolean }): Promise<void> {
+  const message =
+    'each patient who is still missing would get a second account; add --yes to accept that'
+  if (options.yes !== true) throw new SteleError({ code: 'USAGE_NOT_CONFIRMED', message })
+  const { loadCustodianConfig } = await import('../../../custodian/config.ts')
+  const { dataDir } = loadCustodianConfig(options.config)
+  mustOwnData(dataDir)
+  const desk = await openDesk(options)
+  const height = await heightNow(desk).finally(() => desk.close())
+  await mkdir(dataDir, { recursive: true, mode: 0o700 })
+  await writeMark(dataDir, height)
+  if (options.json === true) printJson({ height: Number(height) })
+  else print(`keys that are missing up to block ${height} count as lost; restart the custodian`)
 }
 
 async function recover(options: GovernanceOptions): Promise<void> {
@@ -103,9 +136,17 @@ async function recover(options: GovernanceOptions): Promise<void> {
       return
     }
     const { restoreCustodian } = await import('../../../custodian/restore-custodian.ts')
+    const { lacksPatients } = await import('../../../custodian/health/lost-patients.ts')
+    const directory = config.dataDir
     const report = await withKeys(config, masterKey, async (keys) => {
       await sleep(Math.max(0, from + CLOCK_MARGIN_MS - Date.now()))
-      return restoreCustodian({ client, member, keys, recoveryKeys }, progress())
+      // The custodian compares only a sample, which a folder that is half restored could pass.
+      if (await lacksPatients({ directory, member, client, packs: keys.packs }))
+        await writeMark(directory, 'unfinished')
+      const height = await heightNow(desk)
+      const restored = await restoreCustodian({ client, member, keys, recoveryKeys }, progress())
+      if (restored.failed.length === 0) await writeMark(directory, height)
+      return restored
     })
     const isComplete = report.failed.length === 0
     if (isComplete) await endRecovery(client, number)

@@ -1,0 +1,108 @@
+/**
+ * Keeps a custodian from answering while its folder lacks patients. It would call them unknown, and
+ * each would be enrolled a second time.
+ */
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Client } from '../../client/create-client.ts'
+import type { RequestOptions } from '../../client/transports/transport.ts'
+import { subjectCounts, subjects } from '../../contracts/charts/tables.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { exists } from '../../host/files.ts'
+import { repeat } from '../../host/repeat.ts'
+import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { unlessBeforeUpgrade } from '../before-upgrade.ts'
+import { PATIENTS_LOST } from '../errors.ts'
+import type { PackKeyStore } from '../pack-key-store.ts'
+import { packsAtEnds, READ_MAX, SAMPLE } from './key-check.ts'
+import { readMark } from './recovery-mark.ts'
+
+const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 500 }
+
+export interface Folder {
+  readonly directory: string
+  readonly member: number
+  readonly client: Client
+  readonly packs: Pick<PackKeyStore, 'has'>
+}
+
+/**
+ * Looks for patient files and held messages, whose keys only this custodian can have kept. A damaged
+ * file, a pack that a program stored by itself, and a predecessor's chart do not count.
+ */
+export async function lacksPatients(folder: Folder, call: RequestOptions = {}): Promise<boolean> {
+  const { directory, member, client, packs } = folder
+  const mark = await readMark(directory)
+  if (mark === 'unfinished') return true
+  const listed = await client
+    .callSigned('custody_subjects', { consistency: 'linearizable' }, call)
+    .catch(unlessBeforeUpgrade)
+  if (listed === undefined || listed.total === 0) return false
+  const state = remoteState(client, 'linearizable', call)
+  const count = await state.read((reader) => reader.get(subjectCounts, member) ?? 0)
+  const keptIn = async (subject: Uint8Array): Promise<boolean[]> => {
+    const all = await packsAtEnds(remoteState(client, 'rising', call), subject)
+    const internal = all.filter(({ labels }) => labels.flags.some(isInternal))
+    return Promise.all(internal.map(async ({ pack, height }) => height <= mark || packs.has(pack)))
+  }
+  const keptFrom = async (first: number, step: number): Promise<boolean[]> => {
+    const found: boolean[][] = []
+    for (let i = 0; i < Math.min(count, READ_MAX) && found.length < SAMPLE; i++) {
+      const subject = await state.read((reader) => reader.get(subjects, member, first + i * step))
+      const kept = await keptIn(subject!)
+      if (kept.length > 0) found.push(kept)
+    }
+    return found.flat()
+  }
+  const samples = [keptFrom(0, 1), keptFrom(count - 1, -1), keptIn(client.signer().id)]
+  return (await Promise.all(samples)).flat().includes(false)
+}
+
+/** Compares from the start until the folder is whole. Later, nothing on the ledger closes it again. */
+export class PatientGuard {
+  #isLacking: boolean | undefined
+  readonly #folder: Folder
+  readonly #logger: Logger
+  readonly #stop = new AbortController()
+  readonly #compared = Promise.withResolvers<void>()
+  #running: Promise<void> | undefined
+
+  constructor(folder: Folder, logger: Logger) {
+    this.#folder = folder
+    this.#logger = logger
+  }
+
+  start(): void {
+    const { signal } = this.#stop
+    const failure = 'the patients could not be compared with the ledger'
+    this.#running ??= repeat(SCHEDULE, { signal, logger: this.#logger, failure }, async () => {
+      const isLacking = await lacksPatients(this.#folder, { timeoutMs: 10_000, retries: 0, signal })
+      if (isLacking && !this.#isLacking) this.#logger.error({}, PATIENTS_LOST)
+      this.#isLacking = isLacking
+      this.#compared.resolve()
+      if (!isLacking) this.#stop.abort()
+    })
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  /** Undefined if the first comparison has not ended within `waitMs`. */
+  async isLacking(waitMs: number): Promise<boolean | undefined> {
+    if (this.#isLacking === undefined)
+      await Promise.race([this.#compared.promise, sleep(waitMs, undefined, { ref: false })])
+    return !exists(join(this.#folder.directory, 'keys', 'check')) || this.#isLacking
+  }
+
+  /** Throws `CUSTODIAN_CATCHING_UP`, after which clients of every release try again. */
+  async requireAll(waitMs: number): Promise<void> {
+    const isLacking = await this.isLacking(waitMs)
+    if (isLacking === false) return
+    const message = isLacking ? PATIENTS_LOST : 'the custodian is still checking its folder'
+    throw new SteleError({ code: 'CUSTODIAN_CATCHING_UP', message, retryable: true })
+  }
+}
