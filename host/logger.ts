@@ -1,18 +1,19 @@
 import pino from 'pino'
 import type { Logger } from '../primitives/ports.ts'
+import { LogOutput } from './log-output.ts'
 
 /** Names of fields that are never written, wherever they stand: keys, secrets and record contents. */
 const REDACTED = ['seed', 'secret', 'secretKey', 'privateKey', 'passphrase', 'tagKey', 'dataKey', 'plaintext', 'auth', 'transaction', 'sealed']
 
 /** JSON logs on stderr, one event a line; data commands keep stdout. Text from peers never goes above debug. */
 export function createLogger(level: 'debug' | 'info' | 'warn' | 'error', bindings: object = {}): Logger {
-  const logger = pino({
+  const logger: pino.Logger = pino({
     level,
     base: { ...bindings },
     timestamp: pino.stdTimeFunctions.isoTime,
     redact: { paths: REDACTED.flatMap((name) => [name, `*.${name}`]), censor: '[redacted]' },
     serializers: { error: (error: unknown) => describeError(error) },
-  }, pino.destination({ fd: 2, sync: true }))
+  }, new LogOutput((lines) => logger.error({ event: 'log-dropped', lines }, 'lines were dropped while the log could not be written')))
   return {
     debug: (fields, phrase) => logger.debug(fields, phrase),
     info: (fields, phrase) => logger.info(fields, phrase),
