@@ -20,6 +20,7 @@ import { createListener, listen } from './core/listener.ts'
 import { createGatewayMetrics } from './metrics.ts'
 import { serveMllp } from './mllp/listener.ts'
 import { servePortal } from './portal-routes.ts'
+import { StaffRenewals } from './portal/staff-renewals.ts'
 
 export interface Gateway {
   readonly context: GatewayContext
@@ -68,6 +69,7 @@ export async function startGateway(
     // A broken list must stop the start. Without lists, the labeller loads on first use.
     if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)
 
+    context.service(StaffRenewals).watch(metrics)
     undo.push(await watchFeed(context, metrics))
     const services = [
       ['portal', config.portal, servePortal],

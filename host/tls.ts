@@ -2,6 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContextOptions, type Server } from 'node:tls'
 import { errorCode, SteleError } from '../primitives/error.ts'
+import { noteCertificates } from './certificate-expiry.ts'
 import { onReload } from './reload.ts'
 import { readTextFile } from './text.ts'
 
@@ -63,6 +64,7 @@ export function readKeyPair(certificatePath: string, keyPath: string): Pem {
     throw invalidTls('the certificate is not valid yet; check the clock', { path, validFrom })
   }
   attempt('OpenSSL refuses the certificate', path, () => createSecureContext(pair))
+  noteCertificates(path, pair.cert.match(CERTIFICATE)!)
   return pair
 }
 
@@ -73,8 +75,8 @@ export function describe({ cert }: Pem): { readonly serial: string; readonly val
 }
 
 function readServerTls({ certificate, key, clientCa }: ServerTlsFiles): Pem {
-  const pair = readKeyPair(certificate, key)
-  return clientCa === undefined ? pair : { ...pair, ca: readCertificates(clientCa) }
+  const authority = clientCa !== undefined && { ca: readCertificates(clientCa) }
+  return { ...readKeyPair(certificate, key), ...authority }
 }
 
 /** One listener's certificate. A reload affects new connections only. */

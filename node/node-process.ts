@@ -10,6 +10,7 @@ import { SteleError, errorCode } from '../primitives/error.ts'
 import { createSigner } from '../primitives/signature.ts'
 import type { Clock, Logger } from '../primitives/ports.ts'
 import { takeLock } from '../host/lock.ts'
+import { watchCertificates } from '../host/certificate-expiry.ts'
 import { ServerTls } from '../host/tls.ts'
 import { tokenCheck, type TokenCheck } from '../host/token.ts'
 import type { Config } from './config/config.ts'
@@ -77,6 +78,7 @@ export class NodeProcess {
     this.#hasToken = tokenCheck(config.statusTokenFile)
     const adminTls = config.admin.tls && new ServerTls('admin', config.admin.tls)
     this.#register = new PrometheusRegister({ processMetrics: true })
+    watchCertificates(logger, this.#register)
     this.#createNode = (reason) => new SteleNode(settings, {
       logger, metrics: this.#register, clock, fatal, outdated: fatal, join: reason, rejoin: (wanted) => this.#begin(fatal, wanted),
       damaged: (error) => this.#damaged(error, fatal),

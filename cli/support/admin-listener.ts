@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import { resolveFiles } from '../../host/tls-config.ts'
 import type { AdminConfig } from '../../host/admin-config.ts'
+import { watchCertificates } from '../../host/certificate-expiry.ts'
 import { ServerTls } from '../../host/tls.ts'
 import { tokenCheck } from '../../host/token.ts'
 import { STELE_VERSION } from '../../host/version.ts'
@@ -33,6 +34,7 @@ export async function startMonitored<S extends Service>(
   start: (metrics: MetricsRegister) => Promise<S>,
 ): Promise<{ readonly service: S; readonly metrics?: string } & Running> {
   if (admin === undefined) {
+    watchCertificates(logger, noMetrics)
     const alone = await start(noMetrics)
     return { service: alone, stop: () => alone.stop() }
   }
@@ -41,6 +43,7 @@ export async function startMonitored<S extends Service>(
     import('../../rpc/metrics-register.ts'),
   ])
   const register = new PrometheusRegister({ processMetrics: 'basic' })
+  watchCertificates(logger, register)
   const show = createServiceMetrics(register)
   let service: S | undefined
   let running: Promise<readonly Check[]> | undefined

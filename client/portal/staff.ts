@@ -28,6 +28,8 @@ export interface StaffMember extends Partial<Readonly<Record<StaffAttribute, Cer
   readonly signIn: PersonRow['signIn']
   /** The linked accounts whose consents also hold for this one. */
   readonly usesConsentsOf: readonly string[]
+  /** Set if a certification ends within 30 days, and only an administrator can renew it. */
+  readonly renewByMs?: number
 }
 
 /** Everybody. The gateway proves each entry, so use `searchStaff` at a large institution. */
@@ -41,7 +43,7 @@ export interface StaffPage {
   readonly total: number
 }
 
-/** The people whose name contains `search`, ignoring case. */
+/** The people whose name contains `search`, ignoring case. An empty one puts due renewals first. */
 export function searchStaff(client: Client, at: PortalAddress, search: string): Promise<StaffPage> {
   return callPortalSigned<StaffPage>(client, at, 'listStaff', { search })
 }

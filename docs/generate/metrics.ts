@@ -40,6 +40,9 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_custodian_keys_missing: '1: page ([runbook](../operators/runbooks.md#stelecustodiankeysmissing)).',
   stele_service_check_ok: '0 for 2 min: page ([probes](../operators/runbooks.md#probes)).',
   stele_gateway_requests_total: 'Over 5 % with status `5xx` for 5 min: warn.',
+  stele_tls_certificate_renewal_due: '1: warn ([runbook](../operators/runbooks.md#stelecertificateexpiring)).',
+  stele_tls_certificate_end_timestamp_seconds: 'Less than a day away: page.',
+  stele_gateway_staff_renewals_due: 'Above 0: warn ([runbook](../operators/runbooks.md#stelestaffrenewalsdue)).',
   stele_gateway_sender_silent: '1: warn ([runbook](../operators/runbooks.md#stelesendersilent)).',
   stele_gateway_held_oldest_seconds: 'Above 3,600: warn ([runbook](../operators/runbooks.md#stelemessagesheld)).',
   stele_erasures_waiting: 'Above 0: page. Undo the erasures that your institution did not ask for ([runbook](../operators/runbooks.md#steleerasurewaiting)).',
@@ -102,7 +105,7 @@ export async function renderMetrics(): Promise<string> {
 
 The node, the custodian and the gateway serve Prometheus metrics at \`GET /metrics\` on their
 \`admin.port\`. [Monitoring](../operators/monitoring.md) covers probes, alert rules and dashboards. The custodian
-serves \`stele_custodian_*\`, the gateway \`stele_gateway_*\`, both \`stele_service_*\`, and the node the rest.
+serves \`stele_custodian_*\`, the gateway \`stele_gateway_*\`, both \`stele_service_*\`, all three \`stele_tls_*\`, and the node the rest.
 
 Names follow etcd for consensus, and CometBFT for the chain, mempool and peers. No label contains a
 person, an account, a record or text from a peer.

@@ -56,7 +56,7 @@ export function planCertifications(
   nowMs: number,
 ): Plan {
   const isOwn = (fact: Fact, { value, untilMs }: Certification): boolean =>
-    untilMs === marked(key, fact, value, untilMs) ||
+    isMarked(key, fact, { value, untilMs }) ||
     (untilMs === history.unmarked.untilMs && value === history.unmarked.values[fact])
   const hasEnded = (fact: Fact): boolean => {
     const row = held[fact]
@@ -91,6 +91,9 @@ export function planCertifications(
   }
   return { changes, granted: FACTS.filter((fact) => granted.has(fact)) }
 }
+
+export const isMarked = (key: Uint8Array, fact: Fact, { value, untilMs }: Certification): boolean =>
+  untilMs === marked(key, fact, value, untilMs)
 
 /** The one marked time in the range that holds `timeMs`. */
 function marked(key: Uint8Array, fact: Fact, value: number, timeMs: number): number {

@@ -1,19 +1,12 @@
 /** Lets an administrator list the institution's staff, and certify or withdraw their attributes. */
 import { Type } from 'typebox'
 import { certifyAttribute, decertifyAttribute } from '../../client/actions/identity.ts'
-import {
-  STAFF_ATTRIBUTES,
-  type StaffAttribute,
-  type StaffMember,
-} from '../../client/portal/staff.ts'
-import { provenMembers, provenValues } from '../../client/proven-rows.ts'
+import { STAFF_ATTRIBUTES, type StaffMember } from '../../client/portal/staff.ts'
+import { provenMembers } from '../../client/proven-rows.ts'
 import { fetchDirectory } from '../../client/staff/fetch-directory.ts'
 import { provenPeople, sharesConsents, withLinked } from '../../client/staff/people.ts'
-import type { Institution } from '../../institution/institution.ts'
-import { attributeKey, roleRow } from '../../primitives/audit-rows.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { attributeValues } from '../../primitives/calls/attributes.ts'
-import { decode } from '../../primitives/codec.ts'
 import { isStaffOf } from '../../primitives/staff-directory.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -23,6 +16,7 @@ import { addToLog } from '../core/request-log.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'
 import { methodsFor } from '../core/staff-methods.ts'
 import { colleagueOf } from './staff-people.ts'
+import { readCertified, StaffRenewals } from './staff-renewals.ts'
 
 const CERTIFIED_MS_MAX = 3650 * DAY_MS
 const MATCHES_MAX = 100
@@ -47,6 +41,7 @@ const change = Type.Object(
 export function serveStaff(api: PortalApi, context: GatewayContext): void {
   const { client, member } = context.institution
   const define = methodsFor(['administrator'], api)
+  const renewals = context.service(StaffRenewals)
 
   define('listStaff', listing, async ({ search, account: only }) => {
     const { operatorKey } = (await provenMembers(client, [member], {})).get(member)!
@@ -56,6 +51,8 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
       .filter(({ name }) => name.toLowerCase().includes(wanted))
       .filter(({ account }) => only === undefined || toHex(account) === only)
       .sort((a, b) => a.name.localeCompare(b.name))
+    const isDue = (account: Uint8Array): number => Number(renewals.due.has(toHex(account)))
+    if (search === '') matches.sort((a, b) => isDue(b.account) - isDue(a.account))
     // Each entry costs five proofs.
     const entries = search === undefined ? matches : matches.slice(0, MATCHES_MAX)
     const shown = entries.map(({ account }) => account)
@@ -75,7 +72,10 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
       const accounts = linked.map(toHex)
       const usesConsentsOf = linked.filter((lender) => sharesConsents(lender, own)).map(toHex)
       const links = { signIn, accounts, usesConsentsOf }
-      return [{ account: id, name, kind, left, suspended, ...links, ...certifiedOf(account) }]
+      const certified = certifiedOf(account)
+      const renewByMs = renewals.renewByMs(id, certified)
+      const ending = renewByMs !== undefined && { renewByMs }
+      return [{ account: id, name, kind, left, suspended, ...links, ...certified, ...ending }]
     })
     return { staff, total: matches.length + ids.length - shown.length }
   })
@@ -102,23 +102,4 @@ export function serveStaff(api: PortalApi, context: GatewayContext): void {
     )
     return {}
   })
-}
-
-/** Only what this institution has certified, whether or not it has expired. */
-async function readCertified(
-  { client, member }: Institution,
-  ids: readonly Uint8Array[],
-): Promise<(account: Uint8Array) => Pick<StaffMember, StaffAttribute>> {
-  const keys = ids.flatMap((id) => STAFF_ATTRIBUTES.map((name) => attributeKey(id, name, member)))
-  const valueAt = await provenValues(client, keys, {})
-  return (account) =>
-    Object.fromEntries(
-      STAFF_ATTRIBUTES.flatMap((name) => {
-        const bytes = valueAt(attributeKey(account, name, member))
-        if (bytes === undefined) return []
-        const { value: number, until } = decode(roleRow, bytes)
-        const word = Object.entries(attributeValues(name)!).find(([, each]) => each === number)?.[0]
-        return [[name, { value: word ?? String(number), untilMs: Number(until) }]]
-      }),
-    )
 }

@@ -48,6 +48,8 @@ function badgeOf(own: readonly StaffMember[], isSelf: boolean): JSX.Element | un
   if (person.signIn === 'unmatched') return <Badge tone="warning">{text.unmatched}</Badge>
   if (STAFF_ATTRIBUTES.some((each) => (person[each]?.untilMs ?? Infinity) <= Date.now()))
     return <Badge tone="warning">{text.expired}</Badge>
+  if (own.some(({ renewByMs }) => renewByMs !== undefined))
+    return <Badge tone="warning">{text.ending}</Badge>
   return isSelf ? <Badge>{text.you}</Badge> : undefined
 }
 

@@ -11,6 +11,7 @@ export const text = {
   left: 'Has left',
   suspended: 'Suspended',
   expired: 'Needs renewal',
+  ending: 'Renew soon',
   nothing: 'Nothing certified',
   personTab: 'Member of staff',
   own: 'Another administrator must change your own role, specialty and licence.',

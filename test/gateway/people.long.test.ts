@@ -15,6 +15,7 @@ import { decode } from '../../primitives/codec.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { person, ruleOf } from '../helpers/consent-world.ts'
+import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { spawnStele } from '../helpers/stele.ts'
 
@@ -308,3 +309,25 @@ t.test(
     })
   },
 )
+
+t.test('the administrator is warned before a certification ends', LONG, async (t) => {
+  const [ending, renewed] = [
+    await newStaff('Zoe Zorn', 'nurse'),
+    await newStaff('Abe Abel', 'nurse'),
+  ]
+  const untilMs = Date.now() + 40 * DAY_MS
+  for (const [attribute, value] of Object.entries({ role: 'nurse', licence: 'active' }))
+    await stele.certifyAttribute(operator, { account: renewed.account, attribute, value, untilMs })
+  const automatic = await newSignIn('Ada Auto')
+  await net.restartGateway(MEMBER)
+  const listed = async () => (await portal.searchStaff(admin.client, at, '')).staff
+  await eventually(async () => {
+    const ids = (await listed()).map(({ account }) => account)
+    return ids.indexOf(ending.id) < ids.indexOf(renewed.id)
+  }, Boolean)
+  const rowOf = async ({ id }) => (await portal.getStaffPerson(admin.client, at, id))[0]
+  const { renewByMs, role } = await rowOf(ending)
+  t.equal(renewByMs, role.untilMs)
+  t.equal((await rowOf(renewed)).renewByMs, undefined)
+  t.equal((await rowOf(automatic)).renewByMs, undefined, 'the gateway renews its own')
+})

@@ -1,0 +1,50 @@
+/** Warns before a certificate expires. It watches what the process has loaded, not the files. */
+import { X509Certificate } from 'node:crypto'
+import type { Logger, MetricsRegister } from '../primitives/ports.ts'
+import { DAY_MS } from '../primitives/time.ts'
+
+const WARNING_MS = 30 * DAY_MS
+
+/** By the path of the certificate's file. */
+const inUse = new Map<string, { readonly endMs: number; readonly warnFromMs: number }>()
+let onChange: (() => void) | undefined
+let timer: NodeJS.Timeout | undefined
+
+/** A chain is as good as its first certificate to end. */
+export function noteCertificates(path: string, chain: readonly string[]): void {
+  const spans = chain.map((pem) => {
+    const { validFromDate, validToDate } = new X509Certificate(pem)
+    const endMs = validToDate.getTime()
+    // Automatic renewal is due with a third of the lifetime left, and must not raise an alarm.
+    const warningMs = Math.min(WARNING_MS, (endMs - validFromDate.getTime()) / 4)
+    return { endMs, warnFromMs: endMs - warningMs }
+  })
+  inUse.set(path, spans.sort((a, b) => a.endMs - b.endMs)[0]!)
+  onChange?.()
+}
+
+/** Checks after each reload and every hour. A process has one watcher: the last. */
+export function watchCertificates(logger: Logger, metrics: MetricsRegister): void {
+  const ends = metrics.gauge(
+    'stele_tls_certificate_end_timestamp_seconds',
+    'When a certificate chain that this process presents expires',
+    ['file'],
+  )
+  const due = metrics.gauge(
+    'stele_tls_certificate_renewal_due',
+    '1 in the last 30 days of a certificate, or in the last quarter of a short lifetime',
+    ['file'],
+  )
+  onChange = () => {
+    for (const [file, { endMs, warnFromMs }] of inUse) {
+      const isDue = Date.now() >= warnFromMs
+      ends.set(endMs / 1000, { file })
+      due.set(Number(isDue), { file })
+      const fields = { event: 'tls-expiry', file, validTo: new Date(endMs).toISOString() }
+      if (isDue) logger.warn(fields, 'renew this certificate, then send SIGHUP')
+    }
+  }
+  onChange()
+  clearInterval(timer)
+  timer = setInterval(onChange, DAY_MS / 24).unref()
+}
