@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { SampleNetwork } from '../cli/demo/sample-network.ts'
+import { SampleNetwork, type SampleOptions } from '../cli/demo/sample-network.ts'
 import * as stele from '../client/index.ts'
 import { loadCustodianConfig } from '../custodian/config.ts'
 import { openInstitution } from '../institution/institution.ts'
@@ -12,6 +12,8 @@ import type { Cleanup } from './cleanup.ts'
 
 export interface GatewayNetwork {
   readonly network: SampleNetwork
+  /** Member 1. */
+  readonly hospital: stele.Client
   /** Throws unless the response is a success. */
   fhir(member: number, path: string, body?: string): Promise<string>
   /** Claims an account, and lets member 2 read it. */
@@ -20,22 +22,29 @@ export interface GatewayNetwork {
 
 const read = (path: string): string => readFileSync(path, 'utf8').trim()
 
-export async function startSampleNetwork(cleanup: Cleanup): Promise<SampleNetwork> {
+export async function startSampleNetwork(
+  cleanup: Cleanup,
+  configure?: SampleOptions['configure'],
+): Promise<SampleNetwork> {
   const network = new SampleNetwork(undefined)
   cleanup.add(() => network.stop().then(() => network.removeFolder()))
   const { signal } = new AbortController()
-  await network.start({ signal, onProgress: () => {}, onWarning: console.error })
+  await network.start({ signal, configure, onProgress: () => {}, onWarning: console.error })
   return network
 }
 
-export async function startGatewayNetwork(cleanup: Cleanup): Promise<GatewayNetwork> {
-  const network = await startSampleNetwork(cleanup)
+export async function startGatewayNetwork(
+  cleanup: Cleanup,
+  configure?: SampleOptions['configure'],
+): Promise<GatewayNetwork> {
+  const network = await startSampleNetwork(cleanup, configure)
   const config = loadCustodianConfig(join(network.nodes[0]!.folder, 'custodian.yaml'))
   const hospital = await openInstitution(config, read(config.passphraseFile!))
   cleanup.add(() => hospital.close())
   const { chain, transport } = hospital.client
   return {
     network,
+    hospital: hospital.client,
     async fhir(member, path, body) {
       const { fhir, token } = network.gateways[member - 1]!
       const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/fhir+json' }

@@ -29,6 +29,7 @@ import { formatMarkdown, formatTable, isMet, ratioOf, replaceFigures } from './r
 import type { Report, Row } from './report.ts'
 import { measureSearch } from './search.ts'
 import { openInstitutions } from './transactions.ts'
+import { measureWideArea } from './wide-area.ts'
 
 const PAGE = join(import.meta.dirname, '../docs/reference/performance.md')
 const RAW = join(import.meta.dirname, 'last-run.json')
@@ -68,6 +69,10 @@ async function run({ figures, quick, sizes, fhir, etcd: wanted }: Options, clean
     rows.push(...await measureFeed(sizes, cleanup, say))
     await cleanup.run()
   }
+  if (figures.includes('wide-area')) {
+    rows.push(...await measureWideArea(sizes, cleanup, say))
+    await cleanup.run()
+  }
   if (figures.includes('fhir')) {
     rows.push(...await measureFhir({ sizes, fhir }, cleanup, say))
     await cleanup.run()
@@ -84,7 +89,7 @@ async function run({ figures, quick, sizes, fhir, etcd: wanted }: Options, clean
     say('recall')
     rows.push(...measureRecall(sizes))
   }
-  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'feed' && name !== 'fhir' && name !== 'capacity' && name !== 'recall' && name !== 'presentation')
+  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'feed' && name !== 'wide-area' && name !== 'fhir' && name !== 'capacity' && name !== 'recall' && name !== 'presentation')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
   const version = wanted ? etcdVersion() : undefined
   let etcd: EtcdFigures | undefined

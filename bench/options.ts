@@ -2,11 +2,11 @@ import { parseArgs } from 'node:util'
 import type { Endpoint } from './fhir-server.ts'
 
 /** Names that `--only` takes, in the order in which they run. `chart` and the others in `ONLY_WHEN_NAMED` are not in the default run. */
-export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'coin', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'fhir', 'capacity', 'recall', 'presentation'] as const
-const ONLY_WHEN_NAMED: readonly string[] = ['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'fhir', 'capacity', 'recall', 'presentation']
+export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'coin', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation'] as const
+const ONLY_WHEN_NAMED: readonly string[] = ['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation']
 export type FigureName = typeof FIGURES[number]
 /** The figures that share three nodes. The ceiling, anonymization, the chart, the search, the gateway and capacity are taken while nothing else runs. */
-export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway' | 'feed' | 'fhir' | 'capacity' | 'recall' | 'presentation'>
+export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway' | 'feed' | 'wide-area' | 'fhir' | 'capacity' | 'recall' | 'presentation'>
 
 /** The jobs of `fhir` that `--jobs` takes. The import always runs first. */
 const FHIR_GROUPS = ['read', 'across', 'write', 'long', 'large'] as const

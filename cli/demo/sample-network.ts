@@ -31,6 +31,8 @@ export interface SampleOptions {
   readonly portBase?: number | undefined
   /** The nodes' heartbeat and election settings, if not the defaults. */
   readonly consensus?: { readonly tickMs: number; readonly electionTicks: number }
+  /** May change the members' configuration files before anything starts. */
+  readonly configure?: ((folders: readonly string[]) => Promise<void>) | undefined
   readonly signal: AbortSignal
   readonly onProgress: (text: string) => void
   readonly onWarning: (text: string) => void
@@ -61,6 +63,7 @@ export class SampleNetwork {
   async start({
     portBase,
     consensus,
+    configure,
     signal,
     onProgress,
     onWarning,
@@ -85,6 +88,7 @@ export class SampleNetwork {
         await configureGateways(folders, isNew ? portBase : undefined)
         for (const folder of consensus === undefined ? [] : folders)
           await setYamlValue(join(folder, 'config.yaml'), ['consensus'], consensus)
+        await configure?.(folders)
       },
       ...(isNew && portBase !== undefined && { portBase }),
     })
