@@ -1,6 +1,7 @@
 /** Writes small files so that a crash or power failure never leaves half of one. */
 import { randomUUID } from 'node:crypto'
-import { link, open, rename, rm } from 'node:fs/promises'
+import { statSync } from 'node:fs'
+import { chmod, chown, link, open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { errorCode } from '../primitives/error.ts'
 
@@ -41,6 +42,23 @@ export async function replaceFile(
   content: Uint8Array,
 ): Promise<void> {
   await writeWhole(path, content, temporary)
+  await syncDirectory(dirname(path))
+}
+
+/** When root replaces `path` with `next`, the service that could read it still can. */
+export async function keepAccess(path: string, next: string): Promise<void> {
+  const old = statSync(path, { throwIfNoEntry: false })
+  if (old === undefined || process.getuid?.() !== 0 || (old.uid === 0 && old.gid === 0)) return
+  await chown(next, old.uid, old.gid)
+  await chmod(next, old.mode & 0o640)
+}
+
+/** Creates or replaces a private file that a service reads, perhaps as another user. */
+export async function replaceSetting(path: string, text: string): Promise<void> {
+  const next = `${path}.next`
+  await writeWhole(next, Buffer.from(text))
+  await keepAccess(path, next)
+  await rename(next, path)
   await syncDirectory(dirname(path))
 }
 

@@ -1,8 +1,7 @@
 /** Changes and writes YAML files. */
 import { existsSync } from 'node:fs'
 import { Document, parse, parseDocument, stringify } from 'yaml'
-import { utf8Bytes } from '../primitives/bytes.ts'
-import { replaceFile } from './durable-file.ts'
+import { replaceSetting } from './durable-file.ts'
 import { readText } from './yaml.ts'
 
 /** A file that has been checked already, as plain values without defaults or shared parts. */
@@ -27,5 +26,5 @@ export async function setYamlValue(
 ): Promise<void> {
   const document: Document = existsSync(path) ? parseDocument(readText(path)) : new Document({})
   document.setIn(keys, document.createNode(value, { aliasDuplicateObjects: false }))
-  await replaceFile(path, `${path}.new`, utf8Bytes(String(document)))
+  await replaceSetting(path, String(document))
 }

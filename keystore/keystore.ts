@@ -7,6 +7,7 @@ import { argon2id } from './argon2.ts'
 import type { KeystoreErrorCode } from './errors.ts'
 import { associatedData, parseKeystore } from './format.ts'
 import type { KdfParameters, PublicData } from './format.ts'
+import { keepAccess } from '../host/durable-file.ts'
 import { decodeText } from '../host/text.ts'
 
 const SALT_BYTES = 16
@@ -69,6 +70,7 @@ export async function writeKeystore(path: string, text: string, options: { reado
     } finally {
       await file.close()
     }
+    if (options.replace === true) await keepAccess(path, temporary)
     // A hard link fails when the name is taken, which a rename would not.
     if (options.replace === true) await rename(temporary, path)
     else await link(temporary, path)
@@ -86,7 +88,10 @@ export async function writeKeystore(path: string, text: string, options: { reado
   }
 }
 
-/** Text of a keystore file. `KEYSTORE_NOT_FOUND`; `KEYSTORE_MODE` when group or others have any right to it. */
+/** As in PostgreSQL, root may let a group of services read a key file. Any other must be private. */
+export const forbiddenModeOf = ({ uid, gid }: { readonly uid: number; readonly gid: number }): number => (uid === 0 && gid !== 0 ? 0o037 : 0o077)
+
+/** Text of a keystore file. `KEYSTORE_NOT_FOUND`; `KEYSTORE_MODE` when it has a right that `forbiddenModeOf` lists. */
 export async function readKeystore(path: string): Promise<string> {
   const file = await open(path, 'r').catch((error: unknown) => {
     if (errorCode(error) === 'ENOENT') throw fail('KEYSTORE_NOT_FOUND', 'there is no keystore file', { path }, error)
@@ -97,7 +102,7 @@ export async function readKeystore(path: string): Promise<string> {
     const found = await file.stat()
     const { mode, size } = found
     if (!found.isFile()) throw fail('KEYSTORE_MALFORMED', 'a folder or a device is no keystore', { path })
-    if (process.platform !== 'win32' && (mode & 0o077) !== 0) throw fail('KEYSTORE_MODE', 'others may read or write the keystore file', { path, mode: (mode & 0o777).toString(8) })
+    if (process.platform !== 'win32' && (mode & forbiddenModeOf(found)) !== 0) throw fail('KEYSTORE_MODE', 'others may read or write the keystore file', { path, mode: (mode & 0o777).toString(8) })
     checkSize(path, size)
     return decodeText(await file.readFile())
   } finally {

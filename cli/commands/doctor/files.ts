@@ -4,6 +4,7 @@ import { closeSync, existsSync, fdatasyncSync, openSync, rmSync } from 'node:fs'
 import { statfsSync, statSync, writeSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { readCertificates, readKeyPair } from '../../../host/tls.ts'
+import { forbiddenModeOf } from '../../../keystore/keystore.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { DEFAULT_HEALTH_OPTIONS } from '../../../rpc/options.ts'
@@ -115,12 +116,14 @@ export function checkPermissions(site: Site): Finding[] {
     }
     const stat = statSync(path)
     const isShared = secrets.includes(path)
-    if ((stat.mode & (isShared ? 0o007 : 0o077)) === 0) return []
+    if ((stat.mode & (isShared ? 0o007 : forbiddenModeOf(stat))) === 0) return []
     const text = `other users have access to ${path} (mode ${(stat.mode & 0o777).toString(8)})`
     const next = `chmod ${isShared ? 'o' : 'go'}-rwx ${path}`
     return (stat.isDirectory() ? found.warn : found.fail)(text, next)
   })
-  const beside = Object.values(paths).map((path) => join(dirname(path), 'governance.json'))
+  const beside = Object.values(paths).flatMap((path) =>
+    ['.', 'offline'].map((folder) => join(dirname(path), folder, 'governance.json')),
+  )
   for (const path of unique(beside))
     if (genesis?.kind === 'production' && existsSync(path))
       findings.push(found.warn(`${path} is on this machine`, 'Keep the governance key offline.'))
