@@ -1,9 +1,10 @@
-/** `stele setup` and `stele setup renew`. */
+/** `stele setup`, and the upkeep of what it made. */
 import { Option, type Command } from 'commander'
 import { ownPassphrase } from '../../keystore/key-passphrase.ts'
 import { readNewPassphrase } from '../../keystore/new-passphrase.ts'
 import type { SetupOptions } from '../setup/answers.ts'
 import { print, printJson, say, table } from '../support/output.ts'
+import { usage } from '../support/usage.ts'
 
 type Options = SetupOptions & {
   readonly governancePassphraseFile?: string
@@ -15,15 +16,21 @@ Examples:
   stele setup --dir /srv/stele
   stele setup --dir /srv/stele --name city-hospital --host stele.city.example \\
     --administrator "Ada Okafor" --certificate chain.pem --key key.pem --backups /mnt/backups
+  stele setup renew --certificate chain.pem --key key.pem
+  stele setup renew --offline /media/key/offline
+  stele setup save --offline /media/key/offline
 
 On a terminal, it asks for what is missing. See docs/operators/installation.md.`
+
+const tlsOptions = (command: Command): Command =>
+  command
+    .option('--certificate <file>', "PEM chain for all host names, the server's certificate first")
+    .option('--key <file>', 'its PEM key, not encrypted')
+    .option('--ca <file>', 'its root certificate, if that is not a public one')
 
 const sharedOptions = (command: Command): Command =>
   command
     .option('--dir <dir>', "the institution's folder", '/srv/stele')
-    .option('--certificate <file>', "PEM chain for all host names, the server's certificate first")
-    .option('--key <file>', 'its PEM key, not encrypted')
-    .option('--ca <file>', 'its root certificate, if that is not a public one')
     .option('--offline <dir>', 'folder of the governance key (default: offline in --dir)')
     .option('--governance-passphrase-file <file>', 'default: STELE_PASSPHRASE, or a prompt')
     .option('--json', 'print one line of JSON')
@@ -42,7 +49,32 @@ export function register(program: Command): void {
     .option('--portal-url <url>', 'address of the portal (default: the host and the first port)')
     .option('--fhir-url <url>', 'address of the FHIR API (default: the host and the second port)')
     .addOption(pilot.conflicts(['certificate', 'key', 'ca']))
-  sharedOptions(setup).action(create)
+  sharedOptions(tlsOptions(setup)).action(create)
+  setup.hook('preSubcommand', (_, command) => {
+    if (Object.keys(setup.opts()).some((name) => setup.getOptionValueSource(name) === 'cli'))
+      throw usage(`put the options after \`${command.name()}\``)
+  })
+  sharedOptions(tlsOptions(setup.command('renew')))
+    .description('install a new certificate, or issue one from the private authority')
+    .action(renew)
+  sharedOptions(setup.command('save'))
+    .description("store the services' passphrases in the offline folder, after you changed one")
+    .action(save)
+}
+
+async function renew(options: Options): Promise<void> {
+  const renewed = await (await import('../setup/upkeep.ts')).renewCertificate(options)
+  if (options.json === true) return printJson(renewed)
+  const next = renewed.authorityChanged
+    ? 'Its authority is another one, so stop the services and repeat `stele run`.'
+    : "Load it with `systemctl reload 'stele-*'`, or send SIGHUP to `stele run`."
+  print(`The new certificate is valid until ${renewed.validTo.slice(0, 10)}.\n${next}`)
+}
+
+async function save(options: Options): Promise<void> {
+  const offline = await (await import('../setup/upkeep.ts')).savePassphrases(options)
+  if (options.json === true) return printJson({ offline })
+  print(`${offline} is current. Keep an older copy for as long as you keep older backups.`)
 }
 
 async function create(options: Options): Promise<void> {

@@ -94,7 +94,8 @@ export async function planOf(options: SetupOptions): Promise<SitePlan> {
     address: `${host === 'localhost' ? '/ip4/127.0.0.1' : `/dns4/${host}`}/tcp/${ports.peers}`,
     portBase,
     offline: resolve(options.offline ?? `${dir}/offline`),
-    backups: backups === '' ? 'backups' : resolve(backups),
+    // A folder of its own, because the backup's user comes to own it.
+    backups: backups === '' ? 'backups' : resolve(backups, `stele-${name}`),
   }
   return { dir, site, administrator, tls: await tlsOf(options) }
 }

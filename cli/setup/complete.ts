@@ -43,6 +43,11 @@ function configsOf(site: Site, { member, nodeId, peers }: Membership, hasCa: boo
       p2p: { listen: listenAddresses([site.address]), peers: peers && FILES.peers },
       rpc: { ...listener(urls.node), tls, allowedOrigins: [urls.portal] },
       admin: { port: ports.nodeHealth },
+      backup: {
+        to: site.backups,
+        passphraseFile: FILES.backupPassphrase,
+        stateDir: FILES.backupState,
+      },
     },
     custodian: {
       ...shared,

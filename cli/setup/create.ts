@@ -1,4 +1,5 @@
 /** Makes a new institution's keys, its offline folder and its own folder. */
+import { readdirSync } from 'node:fs'
 import { mkdir, rm } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { SOCKET_PATH_MAX } from '../../custodian/socket-server.ts'
@@ -34,6 +35,14 @@ function requireUnused({ dir, site }: SitePlan): void {
   throw new SteleError({ code: 'OUTPUT_EXISTS', message, details: { path } })
 }
 
+/** The folder will be closed to other users, so it cannot be /srv or a home. */
+function requireOwnFolder(dir: string): void {
+  if (!exists(dir) || exists(resolve(dir, UNFINISHED))) return
+  for (const entry of readdirSync(dir, { withFileTypes: true }))
+    if (entry.isDirectory() && !['lost+found', 'offline', 'backups'].includes(entry.name))
+      throw usage(`${dir} holds the folder ${entry.name}; give the institution a --dir of its own`)
+}
+
 /** Checks everything before it asks for the passphrase or writes. Safe to repeat after a crash. */
 export async function createSite(plan: SitePlan, ask: () => Promise<string>): Promise<void> {
   const { dir, site, tls } = plan
@@ -42,6 +51,7 @@ export async function createSite(plan: SitePlan, ask: () => Promise<string>): Pr
   if (excess > 0) throw usage(`--dir is ${excess} bytes too long for the custodian's socket`)
   if (resolve(dir) === site.offline) throw usage('--offline must be a folder of its own')
   requireUnused(plan)
+  requireOwnFolder(dir)
   if (tls !== undefined) await certificateFor({ site }, tls)
   const passphrase = await ask()
 

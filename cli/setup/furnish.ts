@@ -6,6 +6,7 @@ import { writeDurably } from '../../host/durable-file.ts'
 import { certificateFor, writeCertificate, type GivenTls } from './certificates.ts'
 import { SERVICE_KEYS, type Recovery } from './offline.ts'
 import { sitePaths, writeSiteFile } from './site.ts'
+import { writeUnits } from './units.ts'
 
 export const newSecret = (): string => randomBytes(32).toString('hex')
 
@@ -24,5 +25,6 @@ export async function furnishSite(
     await writeSiteFile(paths[`${key}Passphrase`], `${recovery.passphrases[key]}\n`)
   await writeDurably(paths.statusToken, `${newSecret()}\n`)
   await writeCertificate(dir, pem)
+  await writeUnits(dir, site)
   await writeSiteFile(paths.site, `${JSON.stringify(site, null, 2)}\n`)
 }

@@ -1,12 +1,10 @@
 /** The folder that `stele setup` makes for an institution: its files, addresses and ports. */
-import { chmod, chown, rename, stat } from 'node:fs/promises'
-import { dirname, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { Type, type Static } from 'typebox'
 import { Compile } from 'typebox/compile'
-import { syncDirectory, writeWhole } from '../../host/durable-file.ts'
+import { replaceSetting } from '../../host/durable-file.ts'
 import { exists } from '../../host/files.ts'
 import { parseYaml, readText } from '../../host/yaml.ts'
-import { utf8Bytes } from '../../primitives/bytes.ts'
 import { usage } from '../support/usage.ts'
 
 export const SITE_FILES = {
@@ -22,6 +20,7 @@ export const SITE_FILES = {
   custodianData: 'custodian/data',
   socket: 'custodian/custodian.sock',
   gatewayData: 'gateway',
+  backupState: 'backup-state',
   nodePassphrase: 'secrets/node-passphrase',
   operatorPassphrase: 'secrets/operator-passphrase',
   masterPassphrase: 'secrets/master-passphrase',
@@ -74,11 +73,9 @@ export const portsOf = ({ portBase }: Pick<Site, 'portBase'>) => ({
   fhir: portBase + 1,
   rpc: portBase + 2,
   peers: portBase + 3,
-  pairing: portBase + 4,
   nodeHealth: portBase + 6,
   custodianHealth: portBase + 7,
   gatewayHealth: portBase + 8,
-  backupHealth: portBase + 9,
 })
 
 export const portOf = (url: string): number => Number(new URL(url).port || 443)
@@ -91,14 +88,4 @@ export const hostNames = ({ urls }: Site): string[] => [
 ]
 
 /** Atomic. A new file is private. A replaced one keeps its owner and mode, for its service. */
-export async function writeSiteFile(path: string, text: string): Promise<void> {
-  const next = `${path}.next`
-  await writeWhole(next, utf8Bytes(text))
-  if (exists(path)) {
-    const { uid, gid, mode } = await stat(path)
-    await chown(next, uid, gid)
-    await chmod(next, mode)
-  }
-  await rename(next, path)
-  await syncDirectory(dirname(path))
-}
+export const writeSiteFile = replaceSetting

@@ -170,6 +170,11 @@ export async function openDesk(options: { readonly config: string; readonly rpc:
   const config = loadCustodianConfig(options.config)
   const passphrase = institutionPassphrases.get(options) ?? await operatorPassphrase(config)
   institutionPassphrases.set(options, passphrase)
+  if (config.rpcTls?.ca !== undefined) {
+    // Calls to the institution's own portal use the default `fetch`.
+    const [tls, { readCertificates }] = await Promise.all([import('node:tls'), import('../../host/tls.ts')])
+    tls.setDefaultCACertificates([...tls.getCACertificates(), ...readCertificates(config.rpcTls.ca).match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g)!])
+  }
   return openInstitution(config, passphrase, options.rpc)
 }
 

@@ -2,11 +2,13 @@
 import { dirname, join, resolve } from 'node:path'
 import { Argument, type Command } from 'commander'
 import { exists } from '../../../host/files.ts'
+import { readTextFile } from '../../../host/text.ts'
 import { changePassphrase, type KeyFile } from '../../../keystore/change-passphrase.ts'
 import { keyPassphrase, ownMasterPassphrase } from '../../../keystore/key-passphrase.ts'
 import { readNewPassphrase } from '../../../keystore/new-passphrase.ts'
 import { readPassphrase } from '../../../keystore/passphrase.ts'
 import { SteleError } from '../../../primitives/error.ts'
+import { offlinePaths, RECOVERY_KIND } from '../../setup/offline.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 
 const KEYS = ['governance', 'node', 'operator', 'master'] as const
@@ -76,7 +78,12 @@ async function change(key: Key, path: string, options: Options): Promise<void> {
 
 async function targetOf(key: Key, path: string, options: Options): Promise<Target> {
   if (key === 'governance') {
-    return { files: [{ path, kind: 'stele-governance' }], current: () => keyPassphrase(key, {}) }
+    const files = [{ path, kind: 'stele-governance' }]
+    const { recovery } = offlinePaths(dirname(path))
+    // `stele recovery` may have left a statement of the same name.
+    if (exists(recovery) && readTextFile(recovery).includes('"stele-keystore"'))
+      files.push({ path: recovery, kind: RECOVERY_KIND })
+    return { files, current: () => keyPassphrase(key, {}) }
   }
   if (key === 'node') {
     const config = (await import('../../../node/config/config.ts')).loadConfig(path)

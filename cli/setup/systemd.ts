@@ -1,0 +1,102 @@
+/** Installs an institution's units, and gives each service's user its own files only. */
+import { spawnSync } from 'node:child_process'
+import { chmodSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { exists } from '../../host/files.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { LAUNCHER } from '../devnet/children.ts'
+import { say } from '../support/output.ts'
+import { usage } from '../support/usage.ts'
+import { servicesOf, type Configs } from './services.ts'
+import { sitePaths, type Site } from './site.ts'
+import { accountOf, foldersOf, groupOf, unitOf, writeUnits } from './units.ts'
+
+function system(call: string, ...args: string[]): void {
+  const { status, stderr, error } = spawnSync(call, args, { encoding: 'utf8' })
+  if (status === 0) return
+  const details = { call, reason: error?.message ?? stderr.trim() }
+  throw new SteleError({ code: 'SYSTEM_REFUSED', message: 'a system command failed', details })
+}
+
+/** Refuses a place that the sandbox hides, or that the services' users cannot get to. */
+export function requireReachable(path: string): void {
+  const real = exists(path) ? realpathSync(path) : path
+  if (/^\/(home|root|tmp|var\/tmp|run\/user)(\/|$)/.test(real))
+    throw usage(`the services cannot see ${real}: use a folder outside /home, /root and /tmp`)
+  for (let above = dirname(real); above !== '/'; above = dirname(above))
+    if (exists(above) && (statSync(above).mode & 0o001) === 0)
+      throw usage(`the services' users cannot enter ${above}; allow it with chmod o+x`)
+}
+
+function assignFiles(dir: string, site: Site, configs: Configs, root: string): void {
+  const idOf = (list: string, name: string): string =>
+    new RegExp(`^${name}:[^:]*:(\\d+)`, 'm').exec(
+      readFileSync(join(root, 'etc', list), 'utf8'),
+    )?.[1] ?? name
+  const give = (user: string, group: string, mode: number, paths: string[], ...flags: string[]) => {
+    for (const path of paths.filter(exists)) {
+      const owner = `${idOf('passwd', user)}:${idOf('group', group)}`
+      system('chown', ...flags, owner, realpathSync(path))
+      chmodSync(path, mode)
+    }
+  }
+  const at = sitePaths(dir)
+  const all = accountOf(site, 'all')
+  give('root', all, 0o750, [dir, dirname(at.statusToken), dirname(at.key)])
+  give('root', all, 0o640, [at.site, at.genesis, at.peers, at.config, at.custodian, at.gateway])
+  const shared = [at.statusToken, at.certificate, at.key, at.ca]
+  give('root', all, 0o640, shared)
+  give('root', accountOf(site, 'import'), 0o640, [at.operatorKeys, at.operatorPassphrase])
+  const { node, custodian, gateway } = configs
+  // Other programs may use a path that the operator has configured elsewhere.
+  const isOurs = (path: string): boolean => path.startsWith(`${dir}/`) || path === site.backups
+  const files = {
+    node: [node.keystore, at.nodePassphrase, node.vault.s3?.credentialsFile],
+    custodian: [at.masterPassphrase, ...Object.values(custodian.listen?.tls ?? {})],
+    gateway: [gateway.database?.passwordFile],
+    backup: [at.backupPassphrase],
+  }
+  for (const service of servicesOf(configs)) {
+    const owner = [accountOf(site, service), groupOf(site, service)] as const
+    const named = files[service].flatMap((file) => (file ? resolve(dir, file) : []))
+    give(
+      ...owner,
+      0o600,
+      named.filter((path) => isOurs(path) && !shared.includes(path)),
+    )
+    for (const folder of foldersOf(dir, site, configs)[service]) {
+      if (exists(folder) && !isOurs(folder)) {
+        say(`note: ${folder} keeps its owner; ${owner[0]} must be able to write there`)
+        continue
+      }
+      mkdirSync(folder, { recursive: true })
+      // The gateway uses the socket, and the node reads when the last backup was made.
+      const isShared = folder === dirname(at.socket) || folder === at.backupState
+      give(...owner, isShared ? 0o750 : 0o700, [folder], '-R')
+    }
+  }
+}
+
+/** With `root`, users and units go into that tree, and nothing starts. Safe to repeat. */
+export async function installUnits(dir: string, site: Site, configs: Configs, root?: string) {
+  if (process.getuid?.() !== 0) throw usage('--systemd creates users, so run it as root')
+  if (root === undefined) {
+    if (!exists('/run/systemd/system')) throw usage('systemd does not run here; omit --systemd')
+    const folders = Object.values(foldersOf(dir, site, configs)).flat()
+    const outside = folders.filter((folder) => !folder.startsWith(`${dir}/`))
+    for (const path of [LAUNCHER, dir, ...outside]) requireReachable(path)
+  }
+  const tree = resolve(root ?? '/')
+  const within = root === undefined ? [] : [`--root=${tree}`]
+  for (const [name, text] of await writeUnits(dir, site, configs)) {
+    const folder = join(tree, name.endsWith('.conf') ? 'etc/sysusers.d' : 'etc/systemd/system')
+    mkdirSync(folder, { recursive: true })
+    writeFileSync(join(folder, name), text, { mode: 0o644 })
+  }
+  system('systemd-sysusers', ...within, `stele-${site.name}.conf`)
+  assignFiles(dir, site, configs, tree)
+  const units = servicesOf(configs).map((service) => unitOf(site, service))
+  system('systemctl', ...within, 'enable', ...units)
+  if (root === undefined) system('systemctl', 'start', ...units)
+  return units
+}
