@@ -33,6 +33,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   deidentify: "remove HIPAA Safe Harbor identifiers from FHIR files or a table; needs no node",
   anonymize: "make a table k-anonymous, or check such a release; needs no node",
   setup: "make an institution's keys, passphrases, certificate and service units",
+  network: "found a network, invite an institution, or join with a code",
   run: "start an institution's node, custodian, gateway and scheduled backups",
   keygen: "generate the keys and configuration of an institution and its node",
   key: "change the passphrases of the institution's keys",

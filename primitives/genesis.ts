@@ -51,7 +51,7 @@ const genesisNode = struct({
   certification: fixedBytes(64),
 })
 
-const genesisMember = struct({
+export const genesisMember = struct({
   member: u32, name: text({ max: 64, pattern: /^[a-z0-9][a-z0-9-]*$/ }),
   /** Offline key that certifies the others and signs recovery. */
   governanceKey: fixedBytes(32),

@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
 import { equalBytes, maybeFromHex, toHex } from '../../primitives/bytes.ts'
@@ -60,6 +61,8 @@ export function personOptions(command: Command): Command {
 export function institutionOptions(command: Command): Command {
   return contextOptions(command, { actor: 'institution', nodes: 'all' })
     .option('--config <file>', 'the institution\'s custodian configuration, custodian.yaml (default: from the context)')
+    .addOption(new Option('--dir <folder>', 'the folder from `stele setup`, instead of --config').conflicts('as'))
+    .on('option:dir', (dir: string) => command.setOptionValueWithSource('config', command.getOptionValue('config') ?? join(dir, 'custodian.yaml'), 'cli'))
     .option('--rpc <url...>', 'fallback node URLs, used when the institution\'s own node is down', [])
     .option('--json', 'print JSON')
 }

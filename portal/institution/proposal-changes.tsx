@@ -81,6 +81,11 @@ function OfMembership(proposal: ProposedChange): JSX.Element {
   return (
     <>
       {node && <Facts items={[[text.addresses, node.addresses.join(' ')]]} />}
+      {kind === 'add' && (
+        <Facts
+          items={[[text.newcomer, proposal.fingerprint.match(/.{4}/g)!.slice(0, 6).join('-')]]}
+        />
+      )}
       {differences.length > 0 && (
         <Table label={text.whatChanges} columns={text.settingColumns} rows={differences} />
       )}

@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { Option } from 'commander'
 import type { Command } from 'commander'
@@ -18,7 +18,8 @@ import { hexBytes, institutionOptions, integer, openDesk, passphraseOf } from '.
 import { keyPassphraseOptions, keyPassphrases, type KeyPassphraseFiles } from '../../support/key-options.ts'
 import { shareWarnings } from '../../support/custody-text.ts'
 import type { Institution } from '../../../institution/institution.ts'
-import { changeOfCard, mustHold, preflight } from '../../support/membership-change.ts'
+import { mustMatch, shortFingerprint, typedFingerprint } from '../../support/fingerprint.ts'
+import { cardHash, changeOfCard, mustHold, preflight } from '../../support/membership-change.ts'
 import type { Preflight } from '../../support/membership-change.ts'
 import { mustBeGovernanceKey, mustBePossible, mustBeVotable, mustBeWithdrawable } from '../../support/membership-checks.ts'
 import { describeChange, describeProposal, formatMembership, formatPreflight } from './membership-text.ts'
@@ -27,7 +28,7 @@ import { connect, withRpcOption } from '../../support/rpc-connection.ts'
 import { registerUpgrade } from './member-upgrade.ts'
 import { memberNumber, proposalId } from '../../support/references.ts'
 
-interface DeskOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean; readonly governance?: string; readonly governancePassphraseFile?: string }
+interface DeskOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean; readonly dir?: string; readonly offline?: string; readonly governance?: string; readonly governancePassphraseFile?: string }
 interface ChangeOptions extends DeskOptions { readonly card?: string; readonly member?: number; readonly parameters?: string; readonly contract?: string; readonly version?: number; readonly height?: number; readonly days: number }
 /** `signer`: the governance key, if it is open already. */
 interface ProposalOptions extends DeskOptions { readonly days: number; readonly signer?: ReturnType<typeof createSigner> }
@@ -45,6 +46,7 @@ type Kind = (typeof KINDS)[number]
 
 function governanceOption(command: Command): Command {
   return command.option('--governance <file>', 'this member\'s governance key file, to sign its vote; with propose or remove, also votes yes').option('--governance-passphrase-file <file>', 'file containing the governance key\'s passphrase (default: the institution\'s passphrase)')
+    .addOption(new Option('--offline <folder>', 'the offline folder from `stele setup`, instead of --governance').conflicts('governance'))
 }
 
 function changeOptions(command: Command): Command {
@@ -83,6 +85,7 @@ Examples:
     .addHelpText('after', EXAMPLES)
     .action(propose)
   governanceOption(institutionOptions(member.command('vote').description('vote on a proposal with the governance key').argument('<proposal>', 'proposal id or its prefix', proposalId)))
+    .option('--fingerprint <digits>', 'vote only if the proposal adds a member with this fingerprint', typedFingerprint)
     .option('--against', 'vote no')
     .addOption(new Option('--reason <word>', 'reason to record with the vote').choices(VOTE_REASONS).default('agreed'))
     .option('--text-hash <hex>', 'SHA-256 hash of an explanation that is stored off the ledger', hexBytes(32))
@@ -300,11 +303,11 @@ function mustBeSafe({ safe, reasons, down }: Preflight): void {
   if (!safe) throw new SteleError({ code: 'PREFLIGHT_UNSAFE', message: 'the change is not safe now', details: { reasons, down } })
 }
 
-async function proposeSafely(desk: Institution, change: MembershipChange, options: ProposalOptions): Promise<{ readonly proposal: Uint8Array; readonly state: string }> {
+export async function proposeSafely(desk: Institution, change: MembershipChange, options: ProposalOptions): Promise<{ readonly proposal: Uint8Array; readonly state: string }> {
   const { report, membership } = await check(change, desk)
   mustBeSafe(report)
   // The vote needs its key; better to fail before anything stands on the ledger.
-  const governance = options.signer ?? (options.governance === undefined ? undefined : await governanceSigner(options))
+  const governance = options.signer ?? ((options.governance ?? options.offline) === undefined ? undefined : await governanceSigner(options))
   if (governance !== undefined) mustBeGovernanceKey(governance.publicKey, desk.member, membership)
   say(`proposing: ${describeChange(change, membership)}`)
   const { id } = await sendAndWait(desk.client, { contract: 'membership', call: 'propose', args: { change, until: BigInt(Date.now() + options.days * DAY_MS - CLOCKS_DIFFER_MS) } })
@@ -316,7 +319,11 @@ async function stateOf(desk: Institution, id: Uint8Array): Promise<string> {
   return (await desk.client.call('cluster_membership', {})).proposals.find(({ proposal }) => proposal === toHex(id))?.state ?? 'unknown'
 }
 
-export async function governanceSigner({ config, governance, governancePassphraseFile }: DeskOptions): Promise<ReturnType<typeof createSigner>> {
+export async function governanceSigner({ config, dir, offline, governance, governancePassphraseFile }: DeskOptions): Promise<ReturnType<typeof createSigner>> {
+  if (governance === undefined && (dir ?? offline) !== undefined) {
+    const { offlineGovernanceKey } = await import('./offline-key.ts')
+    return createSigner(await offlineGovernanceKey({ dir: dirname(config), offline, governancePassphraseFile }))
+  }
   if (governance === undefined) throw new SteleError({ code: 'USAGE_MEMBERSHIP', message: 'a vote needs --governance, the governance key file', details: {} })
   const [{ readGovernanceKey }, { loadCustodianConfig }] = await Promise.all([import('../../../keystore/governance-key.ts'), import('../../../custodian/config.ts')])
   return createSigner(await readGovernanceKey(governance, governancePassphraseFile, loadCustodianConfig(config)))
@@ -326,12 +333,16 @@ async function castVote({ client }: Institution, signer: ReturnType<typeof creat
   await sendAndWait(client, { contract: 'membership', call: 'vote', args: { ballot, signature: signer.sign(ballotBytes(client.chain.id, ballot)) } })
 }
 
-async function vote(proposal: Uint8Array, { against, reason, textHash, ...options }: DeskOptions & { readonly against?: boolean; readonly reason: VoteReason; readonly textHash?: Uint8Array }): Promise<void> {
+async function vote(proposal: Uint8Array, { fingerprint, against, reason, textHash, ...options }: DeskOptions & { readonly fingerprint?: string; readonly against?: boolean; readonly reason: VoteReason; readonly textHash?: Uint8Array }): Promise<void> {
   const signer = await governanceSigner(options)
   const desk = await openDesk(options)
   try {
     const { found, membership } = await proposalAt(desk, proposal)
     mustBeVotable(found, desk.member)
+    if (fingerprint !== undefined) {
+      const { kind, value } = fromJson(membershipChange, found.change)
+      mustMatch(fingerprint, kind === 'add' ? shortFingerprint(cardHash(value)) : 'no new member')
+    }
     mustBeGovernanceKey(signer.publicKey, desk.member, membership)
     if (against !== true) {
       await checkActivation(desk, found.change)

@@ -5,6 +5,7 @@ import { fromJson, toJson } from '../../../primitives/codec.ts'
 import { chainParameters } from '../../../primitives/genesis.ts'
 import { PROTOCOL_CONTRACT } from '../../../primitives/protocol.ts'
 import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
+import { shortFingerprint } from '../../support/fingerprint.ts'
 import { cardHash } from '../../support/membership-change.ts'
 import type { Preflight } from '../../support/membership-change.ts'
 import { bad, good, table } from '../../support/output.ts'
@@ -38,6 +39,7 @@ function formatProposal(found: RpcProposal, membership: RpcMembership): string[]
 export function describeProposal({ change, state, member: proposer }: RpcProposal, membership: RpcMembership): string {
   const known = fromJson(membershipChange, change as never)
   if (known.kind === 'parameters' && state !== 'open') return 'change parameters'
+  if (known.kind === 'add') return `${describeChange(known, membership)}, fingerprint ${shortFingerprint(cardHash(known.value))}`
   const owner = known.kind === 'rotateMember' ? known.value.member : known.kind === 'rotateNode' ? membership.nodes.find(({ node }) => node === known.value.node)?.member : proposer
   return `${describeChange(known, membership)}${owner === proposer ? '' : `, PROPOSED BY MEMBER ${proposer}, not by member ${owner ?? 'unknown'} itself: check with that member before you vote yes`}`
 }

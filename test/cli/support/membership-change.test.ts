@@ -109,7 +109,7 @@ t.test('a proposal is told in words: whom it removes, where a node is, which par
   const said = (change: MembershipChange, state: RpcProposal['state'] = 'open', member = 1): string => describeProposal({ proposal: 'ab', member, state, until: 0, height: 5, change: toJson(membershipChange, change), ballots: [] }, membership)
   t.equal(said(remove(2)), `remove member 2 (${name})`)
   const newcomer = { ...keys, member: 5, name: 'east-clinic', node: { ...node!, node: 5 } }
-  t.equal(said({ kind: 'add', value: newcomer }), `add member 5 (east-clinic) with node 5 at ${node!.addresses.join(' ')}, card ${cardHash(newcomer)}`)
+  t.equal(said({ kind: 'add', value: newcomer }), `add member 5 (east-clinic) with node 5 at ${node!.addresses.join(' ')}, card ${cardHash(newcomer)}, fingerprint ${cardHash(newcomer).match(/.{4}/g)!.slice(0, 6).join('-')}`)
   t.match(said({ kind: 'replace', value: { member: 2, old: 2, node: { ...node!, node: 5 } } }), `replace node 2 of member 2 (${name}) by node 5 at `)
   t.match(said({ kind: 'rotateNode', value: { ...node!, addresses: [] } }), `of node 2 of member 2 (${name}) without an address`)
   const card = genesis.members[1]!

@@ -1,0 +1,55 @@
+/** The folder from `stele setup`, as a founder or a newcomer needs it. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { loadCustodianConfig } from '../../../custodian/config.ts'
+import { readGenesis } from '../../../host/genesis-file.ts'
+import { cardOf } from '../../../keystore/member-card.ts'
+import { loadConfig } from '../../../node/config/config.ts'
+import { peersFileText } from '../../../node/membership/roster.ts'
+import { chainIdOf, type GenesisMember } from '../../../primitives/genesis.ts'
+import { createSigner, type Signer } from '../../../primitives/signature.ts'
+import { completeSite, siteKeys } from '../../setup/complete.ts'
+import { readSite, sitePaths } from '../../setup/site.ts'
+import { offlineGovernanceKey, type OfflineOptions } from '../member/offline-key.ts'
+import type { Numbers, Offer } from './messages.ts'
+import type { ReviewOptions } from './review.ts'
+
+export type PartyOptions = ReviewOptions & OfflineOptions
+
+export interface Party {
+  readonly address: string
+  readonly signer: Signer
+  readonly progressPath: string
+  /** The chain whose genesis file the folder holds already. */
+  readonly chain: Uint8Array | undefined
+  /** Set if the folder is complete. */
+  readonly numbers: Numbers | undefined
+  card(numbers: Numbers): GenesisMember
+  complete(offer: Offer, numbers: Numbers): Promise<void>
+}
+
+export async function openParty(options: PartyOptions): Promise<Party> {
+  const { dir } = options
+  const { name, address } = readSite(dir)
+  const paths = sitePaths(dir)
+  const governance = await offlineGovernanceKey(options)
+  const keys = await siteKeys(dir)
+  return {
+    address,
+    signer: createSigner(keys.operator.sign),
+    progressPath: join(dir, 'joining.json'),
+    chain: existsSync(paths.genesis) ? chainIdOf(readGenesis(paths.genesis)) : undefined,
+    numbers: existsSync(paths.config)
+      ? { member: loadCustodianConfig(paths.custodian).member, node: loadConfig(paths.config).node }
+      : undefined,
+    card: (numbers) =>
+      cardOf({ ...numbers, name, addresses: [address] }, { governance }, keys.operator, keys.node),
+    complete: ({ genesis, roster }, { member, node }) =>
+      completeSite(dir, {
+        genesis,
+        member,
+        nodeId: node,
+        ...(roster && { peers: peersFileText(roster) }),
+      }),
+  }
+}
