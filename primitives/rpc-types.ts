@@ -1264,6 +1264,8 @@ export interface RpcStorageReceipts {
 
 export interface RpcVisitRows {
   readonly values: ReadonlyArray<string | null>
+  /** of the state that was read */
+  readonly height: number
 }
 
 export interface RpcVisitState {
@@ -1454,6 +1456,8 @@ export interface SignedMethods {
       readonly purpose?: 'BIORCH' | 'BTG' | 'CAREMGT' | 'CLINTRCH' | 'CLINTRCHNPC' | 'CLINTRCHPC' | 'CLINTRL' | 'CLMATTCH' | 'COC' | 'COVAUTH' | 'COVERAGE' | 'DISASTER' | 'DONAT' | 'DSRCH' | 'ELIGDTRM' | 'ELIGVER' | 'ENROLLM' | 'ERTREAT' | 'ETREAT' | 'FAMRQT' | 'FRAUD' | 'GOV' | 'HACCRED' | 'HCOMPL' | 'HDECD' | 'HDIRECT' | 'HDM' | 'HLEGAL' | 'HMARKT' | 'HOPERAT' | 'HOUTCOMS' | 'HPAYMT' | 'HPRGRP' | 'HQUALIMP' | 'HRESCH' | 'HSYSADMIN' | 'HTEST' | 'LABELING' | 'MEMADMIN' | 'METAMGT' | 'MILCDM' | 'MILDCRG' | 'PATADMIN' | 'PATRQT' | 'PATSFTY' | 'PERFMSR' | 'POARCH' | 'POPHLTH' | 'PRECLINTRCH' | 'PUBHLTH' | 'PWATRNY' | 'RECORDMGT' | 'REMITADV' | 'SUPNWK' | 'SYSDEV' | 'THREAT' | 'TRAIN' | 'TRANSRCH' | 'TREAT'
       /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
       readonly consistency?: 'local' | 'linearizable'
+      /** the `height` of a recent `visit_rows`; a node that has reached it answers without asking a quorum */
+      readonly minHeight?: number
     }
     readonly result: RpcMergedAccounts
   }
@@ -1897,6 +1901,8 @@ export interface SignedMethods {
       readonly purpose: 'BIORCH' | 'BTG' | 'CAREMGT' | 'CLINTRCH' | 'CLINTRCHNPC' | 'CLINTRCHPC' | 'CLINTRL' | 'CLMATTCH' | 'COC' | 'COVAUTH' | 'COVERAGE' | 'DISASTER' | 'DONAT' | 'DSRCH' | 'ELIGDTRM' | 'ELIGVER' | 'ENROLLM' | 'ERTREAT' | 'ETREAT' | 'FAMRQT' | 'FRAUD' | 'GOV' | 'HACCRED' | 'HCOMPL' | 'HDECD' | 'HDIRECT' | 'HDM' | 'HLEGAL' | 'HMARKT' | 'HOPERAT' | 'HOUTCOMS' | 'HPAYMT' | 'HPRGRP' | 'HQUALIMP' | 'HRESCH' | 'HSYSADMIN' | 'HTEST' | 'LABELING' | 'MEMADMIN' | 'METAMGT' | 'MILCDM' | 'MILDCRG' | 'PATADMIN' | 'PATRQT' | 'PATSFTY' | 'PERFMSR' | 'POARCH' | 'POPHLTH' | 'PRECLINTRCH' | 'PUBHLTH' | 'PWATRNY' | 'RECORDMGT' | 'REMITADV' | 'SUPNWK' | 'SYSDEV' | 'THREAT' | 'TRAIN' | 'TRANSRCH' | 'TREAT'
       /** the `visit` of the last `visit_check` */
       readonly visit?: string
+      /** the `height` of a recent `visit_rows`; a node that has reached it answers without asking a quorum */
+      readonly minHeight?: number
       /** the last `count` */
       readonly seen?: number
       /** list the permitted format 1 records */

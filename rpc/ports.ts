@@ -38,8 +38,8 @@ export interface RequestVerifier {
 
 /** Lets a read see everything that was committed before it was asked for. */
 export interface ReadBarrier {
-  /** Resolves when a quorum has confirmed what is committed and this node's state holds all of it. Throws `NO_LEADER` when nobody confirms in time, `NODE_STOPPING`. */
-  linearizable(signal: AbortSignal): Promise<void>
+  /** Resolves when a quorum has confirmed what is committed and this node's state holds all of it. Throws `NO_LEADER` when nobody confirms in time, `NODE_STOPPING`. A state that has reached `minHeight` needs no quorum. */
+  linearizable(signal: AbortSignal, minHeight?: number): Promise<void>
 }
 
 /** A slice of an ordered list. `atHeight`: without what came after that block, which the answer then names; null on the first page. Lists that are read from the present state keep their length in `after` instead. */

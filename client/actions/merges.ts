@@ -32,9 +32,13 @@ function ignoreOldNode(error: unknown): undefined {
 export async function mergedAccounts(
   client: Client,
   account: Uint8Array,
-  options: SignedOptions & { readonly purpose?: Purpose | undefined } = {},
+  options: SignedOptions & {
+    readonly purpose?: Purpose | undefined
+    readonly minHeight?: number
+  } = {},
 ): Promise<MergedAccounts> {
-  const params = { subject: toHex(account), purpose: options.purpose ?? 'TREAT', ...FRESH }
+  const { purpose = 'TREAT', minHeight } = options
+  const params = { subject: toHex(account), purpose, ...FRESH, ...(minHeight && { minHeight }) }
   const answer = await client
     .callSigned('merge_accounts', params, signedOf(options))
     .catch(ignoreOldNode)

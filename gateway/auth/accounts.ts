@@ -20,6 +20,8 @@ import { readStanding, writeFact } from './standing.ts'
 export type { Profile }
 
 export interface Admitted {
+  /** If set, this height includes every block that was committed before the call. */
+  readonly height: number | undefined
   /** Signs as the caller's own account. */
   readonly client: Client
   /** With the name, role and read-back that hold, which may not be those that were asked for. */
@@ -75,14 +77,18 @@ export class CallerAccounts {
     }
     const known = this.#known.get(stated.id) ?? (await this.#open(stated))
     if ((stated.issuedAtS ?? Infinity) >= (known.newest.issuedAtS ?? 0)) known.newest = stated
-    const checked = await this.#check(known)
+    const approving = stated.readBack
+      ? this.#context.service(ReadBackApprovals).require(known.client.signer().id)
+      : undefined
+    // Asked together to save round trips. A missing approval is thrown below, after the name is published.
+    const [checked] = await Promise.all([this.#check(known), Promise.allSettled([approving])])
     // Before the account gets a role, so that it never reads without its colleagues' refusals.
     if (stated.kind === 'clinician' && !stated.isStandIn && !known.isMarked)
       await this.#markSignIn(known)
     if (hasNewName(known)) await this.#publishName(known)
-    if (stated.readBack)
-      await this.#context.service(ReadBackApprovals).require(known.client.signer().id)
-    const held = isCurrent(known, checked.plan) ? checked.held : await this.#certify(known)
+    await approving
+    const isUnchanged = isCurrent(known, checked.plan)
+    const held = isUnchanged ? checked.held : await this.#certify(known)
     if (stated.kind === 'clinician') await this.#followName(known)
     const nowMs = Date.now()
     // An administrator alone can replace this client's keys, so its account must not read back.
@@ -95,7 +101,7 @@ export class CallerAccounts {
       role: (Object.keys(ROLES) as Role[]).find((role) => ROLES[role] === roleValue),
       readBack: stated.readBack && nowMs < (held.readBack?.untilMs ?? 0),
     }
-    return { client: known.client, profile }
+    return { client: known.client, profile, height: isUnchanged ? checked.height : undefined }
   }
 
   #open(profile: Profile): Promise<Known> {
@@ -112,9 +118,12 @@ export class CallerAccounts {
     })
   }
 
-  async #check({ enrolled, newest }: Known): Promise<{ held: Held; plan: Plan }> {
+  async #check({
+    enrolled,
+    newest,
+  }: Known): Promise<{ held: Held; plan: Plan; height: number | undefined }> {
     const { account } = enrolled
-    const { suspended, held } = await readStanding(this.#context, fromHex(account))
+    const { suspended, held, height } = await readStanding(this.#context, fromHex(account))
     if (suspended) throw barred('suspended', `the account ${account} is suspended`)
     const key = this.#context.secret(`certifications ${account}`)
     const wanted = wantedFor(newest.role, newest.readBack)
@@ -123,7 +132,7 @@ export class CallerAccounts {
       const message = `the ${plan.ended} of the account ${account} has ended; only an administrator can certify it again`
       throw barred(plan.ended, message)
     }
-    return { held, plan }
+    return { held, plan, height }
   }
 
   #markSignIn(known: Known): Promise<void> {

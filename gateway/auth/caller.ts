@@ -32,6 +32,10 @@ export interface Caller {
   readonly grant: Grant
   /** For work that outlasts its request. Throws once an administrator has shut the caller out. */
   readonly recheck: () => Promise<void>
+  /** A height that includes every block committed before the admission began. */
+  readonly admittedAt?: number | undefined
+  /** Lets the first reads of a request share the admission's confirmation by a quorum (ADR 0089). */
+  readonly freshness?: (use: 'read' | 'write') => { readonly minHeight?: number }
   /** Signs as the caller's own account. Every read must use it, never the institution's. */
   readonly client: Client
   /** For an application they allow nothing, except in the caller of `openReading`. */
@@ -54,10 +58,11 @@ export async function callerOf(
     throw badRequest('X-Purpose-Of-Use must be an HL7 purpose of use, such as TREAT')
   if (grant.purpose !== undefined && purpose !== grant.purpose)
     throw forbidden(`the token is for the purpose ${grant.purpose}`)
-  const { client, profile } = await context.service(CallerAccounts).admit(grant.profile)
+  const { client, profile, height } = await context.service(CallerAccounts).admit(grant.profile)
   return {
     grant: { ...grant, profile, purpose },
     client,
+    admittedAt: height,
     recheck: async () => void (await callerOf(context, grant, purpose)),
     scopes: new Scopes(grant.connection === undefined ? grant.scope : ''),
     charts: grant.isForAnyPatient ? undefined : grant.charts,

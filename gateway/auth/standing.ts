@@ -18,6 +18,8 @@ export interface Standing {
   readonly suspended: boolean
   /** Only what this institution has certified, whether or not it has expired. */
   readonly held: Held
+  /** The own node's height, if it confirmed the standing. */
+  readonly height?: number | undefined
 }
 
 const READ_BACK_ID = groupId(groupReference(READ_BACK_GROUP))
@@ -62,19 +64,19 @@ export function readStanding(context: GatewayContext, account: Uint8Array): Prom
 /** The rows are proven again only if they have changed. */
 function roundsOf(context: GatewayContext, account: Uint8Array): Rounds<null, Standing> {
   const keys = keysOf(account, context.institution.member).map((key) => toHex(key))
-  const stillHolds = async ({ values }: Proven): Promise<boolean> => {
+  const confirmedAt = async ({ values }: Proven): Promise<number | undefined> => {
     const now = await context
       .service(OwnNode)
       .ask((node, options) => node.callSigned('visit_rows', { keys }, options))
-    return values.every((value, at) => value === now?.values[at])
+    return values.every((value, at) => value === now?.values[at]) ? now?.height : undefined
   }
   let last: Proven | undefined
-  return new Rounds(SHARING, async (callers) => {
+  return new Rounds<null, Standing>(SHARING, async (callers) => {
     const known = last
-    const proven =
-      known && (await stillHolds(known)) ? known : await proveStanding(context, account)
+    const height = known && (await confirmedAt(known))
+    const proven = known && height !== undefined ? known : await proveStanding(context, account)
     last = proven
-    return callers.map(() => proven.standing)
+    return callers.map(() => ({ ...proven.standing, height }))
   })
 }
 

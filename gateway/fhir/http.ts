@@ -49,8 +49,17 @@ export async function authenticate(
   const earlier = admissions.get(request)
   if (earlier && performance.now() - earlier.atMs < ADMISSION_AGE_MS_MAX) return earlier.caller
   const grant = earlier?.grant ?? (await context.service(Tokens).verify(authorization))
-  const caller = await callerOf(context, grant, purpose?.toString())
-  admissions.set(request, { grant, caller, atMs: performance.now() })
+  const admitted = await callerOf(context, grant, purpose?.toString())
+  const [atMs, minHeight] = [performance.now(), admitted.admittedAt]
+  // A search inside a write must also see what was stored while it waited for its lock.
+  const ownUse = request.method === 'GET' ? 'read' : 'write'
+  const isRecent = (): boolean => performance.now() - atMs < ADMISSION_AGE_MS_MAX
+  const caller: Caller = {
+    ...admitted,
+    freshness: (use) =>
+      use === ownUse && minHeight !== undefined && isRecent() ? { minHeight } : {},
+  }
+  admissions.set(request, { grant, caller, atMs })
   return caller
 }
 

@@ -44,9 +44,16 @@ export async function readableCharts(
 }
 
 /** Every account of the patient in hex, the survivor first. Some may be withheld from the caller. */
-export async function allAccountsOf(context: GatewayContext, account: string): Promise<string[]> {
+export async function allAccountsOf(
+  context: GatewayContext,
+  account: string,
+  freshness: { readonly minHeight?: number } = {},
+): Promise<string[]> {
   const { institution, signal } = context
-  const { accounts } = await mergedAccounts(institution.client, fromHex(account), { signal })
+  const { accounts } = await mergedAccounts(institution.client, fromHex(account), {
+    signal,
+    ...freshness,
+  })
   return accounts.map((each) => toHex(each))
 }
 

@@ -218,9 +218,11 @@ export class NodeChart implements ChartPort {
     await requireInForce(this.#node.parts, permit)
     const served: string[] = []
     let bytes = 0
-    for (const { pack, slots } of permit.opened.packs.slice(from)) {
-      const stored = await this.#service.packs.load(pack, this.#reader.get(packs, pack)!)
-      const part = stored.serve(slots, partOf(permit.decision))
+    const opened = permit.opened.packs.slice(from)
+    const wanted = opened.map(({ pack }) => ({ ...this.#reader.get(packs, pack)!, pack }))
+    const { member } = readAccount(this.#reader, permit.decision.subject)!
+    for await (const stored of this.#service.packs.loadAll(wanted, member)) {
+      const part = stored.serve(opened[served.length]!.slots, partOf(permit.decision))
       bytes += part.length
       if (served.length > 0 && bytes > SERVED_BYTES_MAX) break
       served.push(encoding === 'base64' ? toBase64(part) : toHex(part))

@@ -12,8 +12,9 @@ export class NodeReads implements ReadBarrier {
     this.#node = node
   }
 
-  async linearizable(signal: AbortSignal): Promise<void> {
+  async linearizable(signal: AbortSignal, minHeight = Infinity): Promise<void> {
     const { driver, applier, config, world } = this.#node.parts
+    if (world.height >= minHeight) return
     const index = await driver.readIndex()
     if (world.appliedIndex >= index) return
     // A follower that learns of the index may still be cut off before it gets the entries.

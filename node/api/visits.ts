@@ -111,9 +111,10 @@ export class NodeVisits implements VisitPort {
 
   async rows(keys: readonly string[], caller: Caller): Promise<VisitRows> {
     this.#requireOwnInstitution(caller)
-    const view = this.#node.parts.world.view()
+    const { world } = this.#node.parts
+    const view = world.view()
     const values = keys.map((key) => view.get(fromHex(key)))
-    return { values: values.map((value) => (value ? toHex(value) : null)) }
+    return { values: values.map((value) => (value ? toHex(value) : null)), height: world.height }
   }
 
   #current(name: string): VisitWatch | undefined {

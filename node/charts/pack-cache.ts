@@ -11,17 +11,38 @@ import type { BlobRepair } from '../records/repair-blobs.ts'
 const CACHE_BYTES = 64 * 1024 * 1024
 /** The tree and the entry list of a loaded pack, at most. */
 const OVERHEAD_BYTES = 256 * 1024
+const AT_ONCE = { packs: 32, bytes: 4n * 1024n * 1024n } as const
 
 export class PackCache {
-  readonly #blobs: Pick<BlobRepair, 'chunk'>
+  readonly #blobs: Pick<BlobRepair, 'chunk' | 'small'>
   readonly #loaded = new LRUCache<string, StoredPack>({ maxSize: CACHE_BYTES })
 
-  constructor(blobs: Pick<BlobRepair, 'chunk'>) {
+  constructor(blobs: Pick<BlobRepair, 'chunk' | 'small'>) {
     this.#blobs = blobs
   }
 
-  /** Throws VAULT_*, or `PACK_DAMAGED` if the custodian registered something that is not a pack. */
-  async load(pack: Uint8Array, { blob, size }: BlobRef): Promise<StoredPack> {
+  /**
+   * Yields the packs in order, and loads several at once, because each that another member keeps
+   * costs a round trip. `keeper` is asked first. Throws VAULT_*, or `PACK_DAMAGED` if the custodian
+   * registered something that is not a pack.
+   */
+  async *loadAll(
+    wanted: readonly (BlobRef & { readonly pack: Uint8Array })[],
+    keeper: number,
+  ): AsyncGenerator<StoredPack> {
+    for (let next = 0; next < wanted.length;) {
+      const loading: Promise<StoredPack>[] = []
+      let bytes = 0n
+      while (next < wanted.length && loading.length < AT_ONCE.packs && bytes < AT_ONCE.bytes) {
+        const each = wanted[next++]!
+        bytes += each.size
+        loading.push(this.load(each.pack, each, keeper))
+      }
+      yield* await Promise.all(loading)
+    }
+  }
+
+  async load(pack: Uint8Array, { blob, size }: BlobRef, keeper: number): Promise<StoredPack> {
     const name = toHex(concatBytes(pack, blob))
     const known = this.#loaded.get(name)
     if (known !== undefined) return known
@@ -33,7 +54,10 @@ export class PackCache {
       })
     }
     const indexes = Array.from({ length: chunkCount(size) }, (_, index) => index)
-    const chunks = await Promise.all(indexes.map((index) => this.#blobs.chunk(blob, index)))
+    const chunks =
+      indexes.length === 1
+        ? [await this.#blobs.small(blob, keeper)]
+        : await Promise.all(indexes.map((index) => this.#blobs.chunk(blob, index)))
     const loaded = loadPack(pack, concatBytes(...chunks))
     this.#loaded.set(name, loaded, { size: Number(size) + OVERHEAD_BYTES })
     return loaded

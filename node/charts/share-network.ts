@@ -87,32 +87,42 @@ export class ShareNetwork {
   async keys(): Promise<Gathered<ValueOf<'key'>>> {
     const voters = this.#parts.rules.members.voters.map(({ node }) => node)
     const quorum = releaseQuorum(voters.length)
-    const askAll = async (): Promise<Gathered<ValueOf<'key'>>> => {
-      const codes = new Map<number, string>()
-      const keys = await this.stragglers.gather<ValueOf<'key'>>(voters, quorum, async (node) => {
-        const got = await this.#request(node, { kind: 'key', value: [] })
-        if (typeof got === 'string') return got
-        if (got.kind === 'refused') codes.set(node, got.value)
-        return got.kind === 'key' ? got.value : 'failed'
-      })
-      return {
-        answers: [...keys].map(([node, value]) => ({ node, value })),
-        refusals: voters
-          .filter((node) => !keys.has(node))
-          .map((node) => ({ node, code: codes.get(node) ?? 'UNREACHABLE' })),
-      }
+    const questions = new Map<number, Question>(
+      voters.map((node) => [node, { kind: 'key', value: [] }]),
+    )
+    const first = await this.#fromQuorum('key', questions)
+    return first.answers.length >= quorum ? first : this.#fromQuorum('key', questions)
+  }
+
+  /** Once a quorum has answered, it waits only briefly for the others. */
+  async #fromQuorum<K extends 'key' | 'deliver'>(
+    kind: K,
+    questions: ReadonlyMap<number, Question>,
+  ): Promise<Gathered<ValueOf<K>>> {
+    const nodes = [...questions.keys()]
+    const quorum = releaseQuorum(this.#parts.rules.members.voters.length)
+    const codes = new Map<number, string>()
+    const answers = await this.stragglers.gather<Answer>(nodes, quorum, async (node) => {
+      const got = await this.#request(node, questions.get(node)!)
+      if (typeof got === 'string') return got
+      if (got.kind === 'refused') codes.set(node, got.value)
+      return got.kind === kind ? got : 'failed'
+    })
+    return {
+      answers: [...answers].map(([node, { value }]) => ({ node, value: value as ValueOf<K> })),
+      refusals: nodes
+        .filter((node) => !answers.has(node))
+        .map((node) => ({ node, code: codes.get(node) ?? 'UNREACHABLE' })),
     }
-    const first = await askAll()
-    return first.answers.length >= quorum ? first : askAll()
   }
 
   /** Hands each holder its shares, and returns their receipts. */
   deliver(
     deliveries: readonly (Delivery & { readonly node: number })[],
   ): Promise<Gathered<Uint8Array>> {
-    return this.#gather(
+    return this.#fromQuorum(
       'deliver',
-      deliveries.map(({ node, ...value }) => [node, { kind: 'deliver', value }]),
+      new Map(deliveries.map(({ node, ...value }) => [node, { kind: 'deliver', value }])),
     )
   }
 

@@ -74,6 +74,11 @@ export class BlobRepair {
     return this.#pastDamage(blob, () => this.#store.getChunk(blob, index), () => this.#reader.chunk(blob, index, this.#stop.signal))
   }
 
+  /** A blob of one chunk. `keeper` is the member most likely to have it. Codes as `chunk`. */
+  async small(blob: Uint8Array, keeper: number): Promise<Uint8Array> {
+    return this.#pastDamage(blob, () => this.#store.getChunk(blob, 0), () => this.#reader.smallElsewhere(blob, keeper, this.#stop.signal))
+  }
+
   /** Size and chunk hashes of a blob. Codes as `chunk`. */
   async hashes(blob: Uint8Array): Promise<{ readonly ref: BlobRef; readonly hashes: readonly Uint8Array[] }> {
     return this.#pastDamage(blob, async () => {

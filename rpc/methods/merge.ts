@@ -1,7 +1,7 @@
 /** Methods that tell which accounts an institution has merged. */
 import { Type } from 'typebox'
 import { PURPOSES, type Purpose } from '../../primitives/calls/purposes.ts'
-import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
+import { consistency, fresh, FRESHNESS_ERRORS, minHeight } from '../consistency.ts'
 import type { Caller, ReadBarrier } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'
@@ -28,14 +28,20 @@ const accounts = defineMethod({
   summary: 'Lists the accounts that are merged with a patient account.',
   description:
     'A reader gets only those that it may open for `purpose` (default `TREAT`). To anyone else, every account is alone.',
-  params: { subject: accountId, auth, purpose: Type.Optional(oneOf(PURPOSES)), consistency },
+  params: {
+    subject: accountId,
+    auth,
+    purpose: Type.Optional(oneOf(PURPOSES)),
+    consistency,
+    minHeight,
+  },
   result: mergedAccounts,
   errors: ['RPC_UNAUTHENTICATED', ...FRESHNESS_ERRORS],
   examples: [{ name: 'merged', params: sample, result: { merged: [SAMPLE.hash, SAMPLE.patient] } }],
   access: 'signed',
   rateClass: 'read',
   handle: async (ports, params, context) => {
-    await fresh(ports, params.consistency, context)
+    await fresh(ports, params.consistency, context, params.minHeight)
     return ports.merge.accounts(params.subject, params.purpose ?? 'TREAT', callerOf(context))
   },
 })

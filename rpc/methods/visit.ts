@@ -2,7 +2,7 @@
 import { Type } from 'typebox'
 import { PURPOSES } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
-import { fresh, FRESHNESS_ERRORS } from '../consistency.ts'
+import { fresh, FRESHNESS_ERRORS, minHeight } from '../consistency.ts'
 import type { Caller, ReadBarrier } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'
@@ -40,13 +40,14 @@ const check = defineMethod({
   name: 'visit_check',
   summary: "Tells whether a reader's rights to a chart are unchanged, and which records changed.",
   description:
-    "For the node's own institution; always linearizable. If the answer names another visit than the call, or none, discard everything that was kept. `changed` has the records that the reader may open now, and those of `visit_add` that have closed.",
+    "For the node's own institution; linearizable, unless `minHeight` is reached. If the answer names another visit than the call, or none, discard everything that was kept. `changed` has the records that the reader may open now, and those of `visit_add` that have closed.",
   params: {
     reader: accountId,
     subject: accountId,
     purpose: oneOf(PURPOSES),
     auth,
     visit,
+    minHeight,
     seen: Type.Optional(Type.Integer({ minimum: 0, description: 'the last `count`' })),
     older: Type.Optional(Type.Boolean({ description: 'list the permitted format 1 records' })),
   },
@@ -69,7 +70,7 @@ const check = defineMethod({
   access: 'signed',
   rateClass: 'read',
   handle: async (ports, params, context) => {
-    await fresh(ports, 'linearizable', context)
+    await fresh(ports, 'linearizable', context, params.minHeight)
     return ports.visit.check(params, callerOf(context))
   },
 })
@@ -110,7 +111,7 @@ const rows = defineMethod({
     {
       name: 'an absent row',
       params: { keys: [SAMPLE.hash], auth: SAMPLE.auth },
-      result: { values: [null] },
+      result: { values: [null], height: 12 },
     },
   ],
   access: 'signed',

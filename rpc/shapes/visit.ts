@@ -23,5 +23,6 @@ export type VisitVersions = Static<typeof visitVersions>
 
 export const visitRows = record({
   values: Type.Array(nullable(Type.String({ description: 'hex; null if there is no row' }))),
+  height: Type.Integer({ minimum: 0, description: 'of the state that was read' }),
 })
 export type VisitRows = Static<typeof visitRows>

@@ -116,7 +116,7 @@ async function decryptedBy(members, part) {
   const { pack } = kept
   const slots = kept.entries.map(({ slot }) => slot)
   const { parts, charts } = nodes[0]
-  const stored = await charts.packs.load(pack, readerOf(parts.world.view()).get(packs, pack))
+  const stored = await charts.packs.load(pack, readerOf(parts.world.view()).get(packs, pack), 1)
   const served = verifyServedPack(
     { pack, root: stored.root, slots },
     part,

@@ -44,6 +44,12 @@ export class BlobReader {
     return this.#client.anyNode('VAULT_NOT_FOUND', blob, (node, limits) => this.#client.read(node, blob, index, hash, limits), signal)
   }
 
+  /** A blob of one chunk from another member, in one round trip if `keeper` has it. `VAULT_NOT_FOUND`. */
+  smallElsewhere(blob: Uint8Array, keeper: number, signal?: AbortSignal): Promise<Uint8Array> {
+    this.#client.prefer(keeper)
+    return this.#client.anyNode('VAULT_NOT_FOUND', blob, (node, limits) => this.#client.readSmall(node, blob, limits), signal)
+  }
+
   async #remoteHashes(blob: Uint8Array, signal: AbortSignal | undefined): Promise<RemoteBlob> {
     const name = toHex(blob)
     const cached = this.#remote.get(name)

@@ -1,6 +1,6 @@
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { BLOB_LIMITS, blobIdOfHashes, chunkCount, chunkHash } from '../../privacy/blob.ts'
+import { BLOB_LIMITS, blobId, blobIdOfHashes, chunkCount, chunkHash } from '../../privacy/blob.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 import { decodeAnswer, encodeRequest } from './messages.ts'
 import type { VaultAnswer, VaultRequest } from './messages.ts'
@@ -50,6 +50,18 @@ export class VaultPeerClient {
     const { bytes } = await this.ask(node, { kind: 'read', value: { blob, index } }, 'chunk', signal)
     if (bytes.length > BLOB_LIMITS.chunkBytes || !equalBytes(chunkHash(bytes), expectedHash)) throw mismatch(node, 'read')
     return bytes
+  }
+
+  /** A blob of one chunk, proved by its id, so that its hashes need no request. */
+  async readSmall(node: number, blob: Uint8Array, signal?: AbortSignal): Promise<Uint8Array> {
+    const { bytes } = await this.ask(node, { kind: 'read', value: { blob, index: 0 } }, 'chunk', signal)
+    if (!equalBytes(blobId(chunkHash(bytes), BigInt(bytes.length)), blob)) throw mismatch(node, 'read')
+    return bytes
+  }
+
+  /** `anyNode` asks this member first from now on, unless it was late last time. */
+  prefer(wanted: number): void {
+    for (const { node, member } of this.nodes()) if (member === wanted && (this.#turns.get(node) ?? 0) <= 0) this.#turns.set(node, -++this.#turn)
   }
 
   async collect(node: number, { request, section, kind }: MailboxAddress, signal?: AbortSignal): Promise<Answer<'entry'>> {

@@ -31,7 +31,8 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
     const params = new URLSearchParams([...url.searchParams, ...posted])
     const isLenient = /\bhandling\s*=\s*"?lenient\b/i.test(prefer)
     const asked = await parseExportRequest(caller, params, { isLenient, baseUrl })
-    const job = await jobs.start(caller, url.href, asked)
+    // The export's time is later than the admission, so its reads must be too.
+    const job = await jobs.start({ ...caller, freshness: () => ({}) }, url.href, asked)
     return reply.code(202).header('content-location', urlOf(job)).send()
   }
   for (const level of ['', '/Patient', '/Group/all']) {

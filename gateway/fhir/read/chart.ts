@@ -210,9 +210,9 @@ export class Chart {
   async #check(older: boolean): Promise<Checked> {
     if (this.#options.isClosed)
       return { visit: undefined, isDivided: false, older: [], accounts: [this.hex] }
-    const { client, purpose } = this.#caller
+    const { client, purpose, freshness } = this.#caller
     const asked = { reader: toHex(client.signer().id), subject: this.hex, purpose, older }
-    const params = { ...asked, ...this.#visits?.position(this.#name) }
+    const params = { ...asked, ...this.#visits?.position(this.#name), ...freshness?.('read') }
     const state = await this.#context
       .service(OwnNode)
       .ask((node, options) => node.callSigned('visit_check', params, options))

@@ -91,7 +91,9 @@ export class Lookups {
 
   /** The merged accounts of a patient, the survivor first. */
   accounts(account: string): Promise<string[]> {
-    return this.#once(`accounts ${account}`, () => allAccountsOf(this.#context, account))
+    return this.#once(`accounts ${account}`, () =>
+      allAccountsOf(this.#context, account, this.#caller.freshness?.('write')),
+    )
   }
 
   /** To look names up. It is not under the chart's lock. */
