@@ -2,6 +2,7 @@
 import { createLocalJWKSet, errors, jwtVerify } from 'jose'
 import type { JSONWebKeySet, JWTPayload, JWTVerifyGetKey, JWTVerifyOptions } from 'jose'
 import { readText } from '../../host/yaml.ts'
+import { errorCode } from '../../primitives/error.ts'
 import { invalidConfig } from '../config/config.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { isLoopback } from '../core/listener.ts'
@@ -28,7 +29,23 @@ export function keySetOf(
       logger.warn({ key, cause }, 'a key set could not be fetched'),
     )
   }
-  const text = readText(config.file(source))
+  let text = readText(config.file(source))
+  let keys = parseKeySet(key, text)
+  // The file is read for each token, so that a removed key stops working at once.
+  return (header, token) => {
+    try {
+      const now = readText(config.file(source))
+      if (now !== text) [keys, text] = [parseKeySet(key, now), now]
+    } catch (error) {
+      const message = 'the key file is unreadable, or is not a JWK Set'
+      logger.warn({ key, cause: errorCode(error) }, message)
+      throw new Refusal(503, 'GATEWAY_KEYS_UNAVAILABLE', `${key}: ${message}`)
+    }
+    return keys(header, token)
+  }
+}
+
+function parseKeySet(key: string, text: string): JWTVerifyGetKey {
   try {
     return createLocalJWKSet(JSON.parse(text) as JSONWebKeySet)
   } catch {

@@ -19,7 +19,7 @@ export const GATEWAY_ERRORS = {
   GATEWAY_QUEUE_FULL:
     'A message must be held, but the review queue has no room. Decide on held messages in the portal, or upgrade from protocol 2, and send it again.',
   GATEWAY_KEYS_UNAVAILABLE:
-    'The gateway could not fetch the public keys of a client or of the identity provider. The message and the log name the cause, such as a certificate that is not trusted.',
+    'The gateway could not read or fetch the public keys of a client or of the identity provider. The message and the log name the cause, such as a certificate that is not trusted.',
   GATEWAY_CLIENT_CONFLICT:
     'The client cannot be saved, because its id or name is taken, it has changed meanwhile, or there are too many. Look at `stele client list`.',
   GATEWAY_STORE_TOO_NEW:

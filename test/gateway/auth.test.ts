@@ -1,6 +1,6 @@
 // Tokens for systems and staff, against the real routes. No ledger is needed.
 import { once as onceEmitted } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import { join } from 'node:path'
@@ -362,4 +362,25 @@ t.test('narrowing gives exactly what both lists of scopes allow', async (t) => {
     )
   }
   t.doesNotThrow(() => fc.assert(fc.property(scopes, scopes, holds), { seed: 26, numRuns: 1000 }))
+})
+
+t.test('a key file is followed without a restart, and a broken one admits nobody', async (t) => {
+  const folder = testDirectory(t)
+  const { ask, verify } = await gatewayIn(t, folder)
+  const file = join(folder, 'lab.json')
+  const signIn = async (key) => (await ask(await assertion({}, key))).error ?? 'admitted'
+  const replaced = JSON.stringify({ keys: [await exportJWK(stranger.publicKey)] })
+  t.equal(await signIn(lab), 'admitted')
+  writeFileSync(file, replaced)
+  t.same([await signIn(lab), await signIn(stranger)], ['invalid_client', 'admitted'])
+  for (const broken of ['', replaced.slice(0, 40), '{}', 'null']) {
+    writeFileSync(file, broken)
+    t.equal(await signIn(stranger), 'temporarily_unavailable')
+  }
+  rmSync(file)
+  t.equal(await signIn(stranger), 'temporarily_unavailable')
+  writeFileSync(file, replaced)
+  t.equal(await signIn(stranger), 'admitted')
+  writeFileSync(join(folder, 'provider.json'), '{"keys":[]}')
+  await t.rejects(verify(await staffToken()), { code: 'GATEWAY_UNAUTHENTICATED' })
 })
