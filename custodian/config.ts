@@ -55,7 +55,9 @@ export function loadCustodianConfig(path: string): CustodianConfig {
 export function parseCustodianConfig(text: string, path: string): CustodianConfig {
   const parsed = parseYaml<Parsed>(custodianConfigSchema, compiled, text, path)
   checkSenders(parsed.senders ?? [], path)
-  if (parsed.remote?.urls.some((url) => !URL.canParse(url))) throw new SteleError({ code: 'CONFIG_INVALID', message: 'remote.urls must have the form https://HOST:PORT', details: { path, key: 'remote.urls' } })
+  for (const side of ['listen', 'remote'] as const) {
+    if (parsed[side]?.urls?.some((url) => !URL.canParse(url))) throw new SteleError({ code: 'CONFIG_INVALID', message: `${side}.urls must have the form https://HOST:PORT`, details: { path, key: `${side}.urls` } })
+  }
   for (const name of ['passphrase', 'masterPassphrase'] as const) {
     const command = parsed[`${name}Command`]
     if (command !== undefined) parsed[`${name}Command`] = configuredCommand(path, name, command, parsed[`${name}File`])

@@ -1,6 +1,7 @@
 /** A private certificate authority that can certify only one institution's host names. */
 import 'reflect-metadata'
 import { createPrivateKey, KeyObject } from 'node:crypto'
+import { isIP } from 'node:net'
 import * as x509 from '@peculiar/x509'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { CertifiedKey } from './offline.ts'
@@ -43,7 +44,6 @@ async function certify(
     signingAlgorithm: ALGORITHM,
     extensions: [
       ...extensions,
-      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
       await x509.SubjectKeyIdentifierExtension.create(publicKey),
       await x509.AuthorityKeyIdentifierExtension.create(by?.certificate.publicKey ?? publicKey),
     ],
@@ -56,16 +56,34 @@ export const createAuthority = (institution: string, names: readonly string[]) =
   certify(`O=${institution}, CN=Stele private authority`, AUTHORITY_DAYS, [
     new x509.BasicConstraintsExtension(true, 0, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
     nameConstraints(names),
   ])
 
-export async function issueCertificate(authority: CertifiedKey, names: readonly string[]) {
+/** Only a custodian and its gateways trust this one, so it needs no name constraints. */
+export const createLinkAuthority = (member: number) =>
+  certify(`CN=Stele custodian of member ${member}`, AUTHORITY_DAYS, [
+    new x509.BasicConstraintsExtension(true, 0, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
+  ])
+
+export async function issueCertificate(
+  authority: CertifiedKey,
+  names: readonly string[],
+  use: 'serverAuth' | 'clientAuth' = 'serverAuth',
+) {
   const pkcs8 = createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' })
   const key = await crypto.subtle.importKey('pkcs8', pkcs8, ALGORITHM, false, ['sign'])
   const extensions = [
     new x509.BasicConstraintsExtension(false, undefined, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-    new x509.SubjectAlternativeNameExtension(names.map((value) => ({ type: 'dns', value }))),
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage[use]]),
+    new x509.SubjectAlternativeNameExtension(
+      names.map((value) => ({
+        type: use === 'serverAuth' && isIP(value) ? x509.IP : x509.DNS,
+        value,
+      })),
+    ),
   ]
   const certificate = new x509.X509Certificate(authority.cert)
   return certify('CN=Stele services', CERTIFICATE_DAYS, extensions, { certificate, key })

@@ -8,6 +8,7 @@ import { createSigner } from '../../../primitives/signature.ts'
 import { institutionOptions, openDesk } from '../../support/command-options.ts'
 import { formatCustody, isSound, ownGroups } from '../../support/custody-text.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
+import { registerAddGateway } from './add-gateway.ts'
 import { registerCompactions } from './compactions.ts'
 import { governanceOptions, readGovernance, registerRecover } from './custody-recover.ts'
 import type { CustodyOptions, GovernanceOptions } from './custody-recover.ts'
@@ -40,6 +41,7 @@ Exits with 3 if a pack cannot be opened or is waiting for repair.`,
     )
     .action(status)
   registerRecover(custody)
+  registerAddGateway(custody)
   institutionOptions(
     custody.command('cancel').description("cancel the institution's open key recovery"),
   )
