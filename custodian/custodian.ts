@@ -42,6 +42,7 @@ import { PackRepair } from './pack-repair.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
 import { Indexer } from './search/indexer.ts'
+import { requireNoOther } from './standby.ts'
 import { TagKeyGiver } from './tag-key-giver.ts'
 import { provenVerdict } from './permit-proof.ts'
 import { CustodianKeys } from './master-key.ts'
@@ -132,9 +133,14 @@ export class Custodian {
     })
   }
 
+  get client(): Client {
+    return this.#client
+  }
+
   /** Resolves when the door is open and permits are followed; the node need not be up yet. `LEDGER_LOCKED` when another process uses the folder. */
   async start(): Promise<{ readonly socket: string }> {
     const { config } = this.#settings
+    if (this.#unlock === undefined) await requireNoOther(config)
     await mkdir(config.dataDir, { recursive: true, mode: 0o700 })
     this.#unlock ??= await takeLock(join(config.dataDir, 'lock'))
     try {

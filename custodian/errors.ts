@@ -2,6 +2,7 @@
 export const CUSTODIAN_ERRORS = {
   CUSTODIAN_NOT_OPERATOR: 'The ledger does not list this operator key for this member, so the custodian cannot read permits. Check `member` and `operator` in the configuration. After joining or rotating keys, wait for your node to catch up; the custodian retries automatically.',
   CUSTODIAN_SOCKET_LONG: 'The socket path is longer than the system allows. Set `socket` to a shorter path.',
+  CUSTODIAN_OTHER_ACTIVE: 'Something accepts connections at an address in `listen.urls`, and only one custodian may run. Stop the other one, or start this one with `--standby`. Do not list a load balancer there.',
   CUSTODIAN_CANNOT_LISTEN: 'The address in `listen` is taken, or does not belong to this machine. Correct `listen.host` or `listen.port`.',
   CUSTODIAN_UNREACHABLE: 'Nothing responds on the custodian\'s socket, or at `remote.urls`. Start `stele custodian` with the same configuration file. With the reason `CUSTODIAN_KEYS_MISSING` it runs, but must be recovered first. The reason `SILENT` means that it is frozen or cut off. Over TLS, its log says whether it refused the certificate.',
   CUSTODIAN_REFUSED: 'The custodian did not store the keys. The details give its error code; see its log for more.',

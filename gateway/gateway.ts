@@ -5,6 +5,7 @@ import type { FastifyInstance } from 'fastify'
 import { loadCustodianConfig } from '../custodian/config.ts'
 import type { HealthCheck } from '../custodian/health/checks.ts'
 import { openMasterKey } from '../custodian/master-key.ts'
+import { followOperatorKey } from '../custodian/operator-rotation.ts'
 import { takeLock } from '../host/lock.ts'
 import { openInstitution } from '../institution/institution.ts'
 import type { KdfParameters } from '../keystore/format.ts'
@@ -65,6 +66,8 @@ export async function startGateway(
     const parts = { institution, rpc: custodian.rpc, masterKey, logger }
     const context = new GatewayContext(config, parts)
     undo.push(() => context.stop())
+    const own = { client: institution.client, logger, signal: context.signal }
+    context.spawn('operator key', () => followOperatorKey({ config: custodian, passphrase }, own))
     await context.service(Clients).load()
     // A broken list must stop the start. Without lists, the labeller loads on first use.
     if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)

@@ -7,7 +7,7 @@ import type { ENROLLED_KINDS } from '../primitives/calls/identity.ts'
 import { decode } from '../primitives/codec.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import { sha256 } from '../primitives/hash.ts'
-import { keyIdToPublicKey, verify } from '../primitives/signature.ts'
+import { ed25519KeyId, keyIdToPublicKey, verify } from '../primitives/signature.ts'
 import { decodeTransaction } from '../primitives/transaction.ts'
 import type { Transaction } from '../primitives/transaction.ts'
 import { cardBytes } from './card-file.ts'
@@ -136,7 +136,9 @@ async function finish(client: Client, transaction: Transaction, kind: EnrolledKi
   try {
     return { ...await send(client, transaction), isNew: true }
   } catch (error) {
-    if (!OVER.has(errorCode(error))) throw error
+    // The read above has shown that the present operator key is in force, so another one has ended.
+    const isOfOldKey = errorCode(error) === 'SIGNER_NOT_ACTIVE' && !equalBytes(transaction.body.signers[0]!, ed25519KeyId(client.signer().signer.publicKey))
+    if (!OVER.has(errorCode(error)) && !isOfOldKey) throw error
     return undefined
   }
 }

@@ -1,14 +1,17 @@
 import type { Command } from 'commander'
 import { print, printJson } from '../support/output.ts'
+import { usage } from '../support/usage.ts'
 
 export function register(program: Command): void {
   program.command('custodian')
     .description('run the service that stores the institution\'s record keys and releases them to permitted readers')
     .requiredOption('--config <file>', 'custodian configuration file (custodian.yaml)')
+    .option('--standby', 'wait until the data folder is mounted and no other custodian runs, then take over')
     .option('--json', 'print one line of JSON when the custodian has started')
     .addHelpText('after', `
 Examples:
   stele custodian --config hospital-a/custodian.yaml
+  stele custodian --config hospital-a/custodian.yaml --standby
 
 The custodian runs in the foreground, next to the institution's node. While it is stopped, nobody
 can read records whose keys only this institution has.
@@ -16,27 +19,36 @@ can read records whose keys only this institution has.
 The file sets member, genesis, rpc (the institution's own node), operator (key file), dataDir and
 optionally passphraseFile. In production, give the master key its own passphrase
 (masterPassphraseFile), because staff who import records know the operator's passphrase.`)
-    .action(async ({ config: path, json }: { config: string; json?: boolean }) => {
+    .action(async ({ config: path, json, standby }: { config: string; json?: boolean; standby?: boolean }) => {
       const [{ loadCustodianConfig }, { createLogger }, { readGenesis }, { readKeys }, { keyPassphrase }, { Custodian }, { masterKeyOf }, { createFatal, reloadOnHangup, stopOnSignal }] = await Promise.all([
         import('../../custodian/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/key-passphrase.ts'), import('../../custodian/custodian.ts'), import('../../custodian/master-key.ts'), import('../support/lifecycle.ts'),
       ])
       const config = loadCustodianConfig(path)
+      if (config.remote !== undefined && config.listen === undefined) throw usage('this file has `remote`, so it is a gateway\'s; start the custodian with its own file')
       const logger = createLogger(config.log.level, { custodian: config.member })
       reloadOnHangup(logger)
       const genesis = readGenesis(config.genesis)
       const passphrase = await keyPassphrase('operator', config)
       const operator = await readKeys(config.operator, 'operator', passphrase)
-      const masterKey = await masterKeyOf(config, passphrase)
+      const [{ onReload }, { standBy }, { followOperatorKey }] = await Promise.all([import('../../host/reload.ts'), import('../../custodian/standby.ts'), import('../../custodian/operator-rotation.ts')])
+      const listen = config.listen && { ...config.listen }
+      if (listen !== undefined) onReload('listen.gateways', () => ({ gateways: listen.gateways = loadCustodianConfig(path).listen?.gateways ?? [] }))
       const fatal = createFatal(logger)
       process.on('unhandledRejection', fatal)
       process.on('uncaughtException', fatal)
       const { startMonitored } = await import('../support/admin-listener.ts')
       const { member, rpc, socket, admin, statusTokenFile } = config
       const running = await startMonitored({ name: 'custodian', admin, path, statusTokenFile, logger }, async (metrics) => {
-        const custodian = new Custodian({ config, genesis, operator, masterKey }, { logger, metrics, serveUpdate: async (...asked) => (await import('../../institution/updates/serve.ts')).serveUpdate(...asked) })
-        await custodian.start()
-        return custodian
+        let custodian: InstanceType<typeof Custodian> | undefined
+        const start = async (): Promise<InstanceType<typeof Custodian>> => {
+          custodian ??= new Custodian({ config: { ...config, ...(listen && { listen }) }, genesis, operator, masterKey: await masterKeyOf(config, passphrase) }, { logger, metrics, serveUpdate: async (...asked) => (await import('../../institution/updates/serve.ts')).serveUpdate(...asked) })
+          await custodian.start()
+          return custodian
+        }
+        return standby === true ? standBy(config, logger, start) : start()
       })
+      // It ends with the process.
+      void followOperatorKey({ config, passphrase }, { client: running.service.client, logger, signal: new AbortController().signal })
       stopOnSignal(running, logger)
       const { metrics } = running
       const problems = (await running.service.health()).flatMap(({ ok, name, text }) => (ok ? [] : `${name}: ${text}`))

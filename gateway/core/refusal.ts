@@ -39,6 +39,16 @@ export const notFound = (message = 'not found'): Refusal =>
   new Refusal(404, 'GATEWAY_NOT_FOUND', message)
 export const tooLarge = (message: string): Refusal => new Refusal(413, 'GATEWAY_TOO_LARGE', message)
 
+const KEY_REFUSED =
+  "the ledger refuses the institution's signature; if the operator key was rotated, install the new operator.json at the custodian and every gateway"
+/** What fails between the steps of a rotation of the operator key. */
+const ROTATION: ReadonlyMap<unknown, string> = new Map([
+  ['RPC_UNAUTHENTICATED', KEY_REFUSED],
+  ['SIGNER_NOT_ACTIVE', KEY_REFUSED],
+  ['CUSTODIAN_NOT_OPERATOR', KEY_REFUSED],
+  ['DIRECTORY_KEY_CHANGED', 'the operator key was rotated; run `stele staff publish`'],
+])
+
 /** Other errors may name accounts and records, so the caller gets only their kind. */
 export function refusalOf(error: unknown, logger: Logger): Refusal {
   if (error instanceof Refusal) return error
@@ -62,6 +72,12 @@ export function refusalOf(error: unknown, logger: Logger): Refusal {
     return new Refusal(503, 'GATEWAY_UNAVAILABLE', message, { reason: 'CUSTODIAN_KEYS_MISSING' })
   }
   const trace = randomBytes(8).toString('hex')
+  const inner = error instanceof SteleError ? Object.values(error.details) : []
+  const cause = [code, ...inner].find((each) => ROTATION.has(each))
+  if (cause !== undefined) {
+    logger.warn({ trace, code: cause }, 'a request found a key out of date')
+    return new Refusal(503, 'GATEWAY_UNAVAILABLE', ROTATION.get(cause)!, { trace })
+  }
   if (error instanceof SteleError && error.retryable) {
     logger.warn({ trace, code }, 'a request found the network or the custodian unavailable')
     const message = `the network or the custodian is not available (${code}); try again`
