@@ -1,9 +1,7 @@
 /** `stele network found`: collects the founders' cards on the peer port, and makes the genesis file. */
-import { toHex, utf8Bytes } from '../../../primitives/bytes.ts'
-import { sha256 } from '../../../primitives/hash.ts'
+import { toHex } from '../../../primitives/bytes.ts'
 import { composeGenesis } from '../../support/member-file.ts'
 import { say } from '../../support/output.ts'
-import { readPolicyFile } from '../../support/policy-file.ts'
 import { listen } from './channel.ts'
 import { joinError } from './errors.ts'
 import { Inviter, type InviterOptions, type Plan } from './inviter.ts'
@@ -12,18 +10,15 @@ import { openProgress } from './progress.ts'
 import { report } from './review.ts'
 
 export type FoundOptions = PartyOptions &
-  InviterOptions & { readonly network: string; readonly members: number; readonly policy?: string }
+  InviterOptions & { readonly network: string; readonly members: number }
 
 const FIRST = { member: 1, node: 1 }
 
 export async function found(options: FoundOptions): Promise<void> {
   const { network, members } = options
-  const policy =
-    options.policy === undefined ? undefined : (await readPolicyFile(options.policy)).policy
   const party = await openParty(options)
   await using progress = await openProgress(party.progressPath, options.startOver)
-  const rules = policy === undefined ? 'default' : toHex(sha256(utf8Bytes(JSON.stringify(policy))))
-  const terms = `found ${network} with ${members} members and policy ${rules}`
+  const terms = `found ${network} with ${members} members`
   if (party.chain !== undefined && progress.now.terms !== terms)
     throw joinError('JOIN_CONFLICT', 'this folder already belongs to a network')
   const [, , host, , port] = party.address.split('/')
@@ -43,7 +38,7 @@ export async function found(options: FoundOptions): Promise<void> {
       if (new Set(all.map(({ nodes }) => nodes[0]!.addresses[0])).size < all.length)
         throw joinError('JOIN_REFUSED', 'another founder has the same address')
       return {
-        genesis: composeGenesis(network, 'production', Date.now(), all, policy).genesis,
+        genesis: composeGenesis(network, 'production', Date.now(), all).genesis,
         roster: null,
       }
     },

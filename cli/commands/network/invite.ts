@@ -25,7 +25,6 @@ import { cardFingerprint, report } from './review.ts'
 export type InviteOptions = InviterOptions & {
   readonly config: string
   readonly rpc: readonly string[]
-  readonly days: number
 }
 
 async function keepDialing(
@@ -91,7 +90,8 @@ export async function invite(place: Place, options: InviteOptions): Promise<void
       if (earlier === undefined && !isDeepStrictEqual(await plan.nextNumbers(), numbersOf(card!)))
         throw joinError('JOIN_CONFLICT', 'the membership has changed meanwhile; add --start-over')
       const proposal =
-        earlier?.proposal ?? toHex((await proposeSafely(desk, change, options)).proposal)
+        earlier?.proposal ??
+        toHex((await proposeSafely(desk, change, { ...options, days: 7 })).proposal)
       const vote = `stele member vote ${proposal.slice(0, 12)} --fingerprint ${cardFingerprint(card!)} --dir .`
       report(options, 'done', {
         ...numbersOf(card!),

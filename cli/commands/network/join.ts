@@ -39,14 +39,14 @@ export function checkOffer(
   checkGenesis(genesis)
   if (isFounding !== (roster === null)) throw refuse('the offer does not fit the code')
   if (!isFounding) return
-  const { network, timeMs, members, policy } = genesis
+  const { network, timeMs, members } = genesis
   if (!members.some((each) => isSameCard(each, card)))
     throw refuse("the genesis file lacks this institution's keys, name or address")
   if (timeMs > Date.now() + CLOCKS_DIFFER_MS)
     throw refuse('the genesis file is dated in the future; check both clocks')
   if (
     !equalBytes(
-      composeGenesis(network, 'production', Number(timeMs), members, policy).chain,
+      composeGenesis(network, 'production', Number(timeMs), members).chain,
       chainIdOf(genesis),
     )
   )

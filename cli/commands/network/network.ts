@@ -13,8 +13,7 @@ function networkName(value: string): string {
 }
 
 function peerAddress(value: string): Place {
-  const form = value.startsWith('/') ? /^\/\w+\/(.+)\/tcp\/(\d+)$/ : /^([^:]+)(?::(\d+))?$/
-  const [, host = '', port = '8603'] = form.exec(value.toLowerCase()) ?? []
+  const [, host = '', port = '8603'] = /^([^:]+)(?::(\d+))?$/.exec(value.toLowerCase()) ?? []
   if (HOST.test(host)) return { isFounding: false, host, port: integer(1, 65_535)(port) }
   throw new InvalidArgumentError("Expected the newcomer's host and peer port, as HOST:PORT.")
 }
@@ -62,7 +61,6 @@ export function register(program: Command): void {
     .description('print a code for the other founders, and create the network with them')
     .requiredOption('--network <name>', 'name of the network', networkName)
     .option('--members <n>', 'number of founders, including you', integer(2, 16), 4)
-    .option('--policy <file>', 'Cedar policy to start with (default: a policy by purpose and role)')
     .option(...hours)
     .addHelpText('after', help(FOUND))
     .action(async (options: FoundOptions) => (await import('./found.ts')).found(options))
@@ -74,7 +72,6 @@ export function register(program: Command): void {
       peerAddress,
     )
     .option(...hours)
-    .option('--days <n>', 'number of days the proposal stays open', integer(1, 30), 7)
     .addHelpText('after', help(INVITE))
     .action(async (place: Place, options: InviteOptions) =>
       (await import('./invite.ts')).invite(place, options),

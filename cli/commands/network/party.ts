@@ -6,8 +6,8 @@ import { readGenesis } from '../../../host/genesis-file.ts'
 import { cardOf } from '../../../keystore/member-card.ts'
 import { loadConfig } from '../../../node/config/config.ts'
 import { peersFileText } from '../../../node/membership/roster.ts'
-import { chainIdOf, type GenesisMember } from '../../../primitives/genesis.ts'
-import { createSigner, type Signer } from '../../../primitives/signature.ts'
+import { chainIdOf } from '../../../primitives/genesis.ts'
+import { createSigner } from '../../../primitives/signature.ts'
 import { completeSite, siteKeys } from '../../setup/complete.ts'
 import { readSite, sitePaths } from '../../setup/site.ts'
 import { offlineGovernanceKey, type OfflineOptions } from '../member/offline-key.ts'
@@ -15,20 +15,9 @@ import type { Numbers, Offer } from './messages.ts'
 import type { ReviewOptions } from './review.ts'
 
 export type PartyOptions = ReviewOptions & OfflineOptions
+export type Party = Awaited<ReturnType<typeof openParty>>
 
-export interface Party {
-  readonly address: string
-  readonly signer: Signer
-  readonly progressPath: string
-  /** The chain whose genesis file the folder holds already. */
-  readonly chain: Uint8Array | undefined
-  /** Set if the folder is complete. */
-  readonly numbers: Numbers | undefined
-  card(numbers: Numbers): GenesisMember
-  complete(offer: Offer, numbers: Numbers): Promise<void>
-}
-
-export async function openParty(options: PartyOptions): Promise<Party> {
+export async function openParty(options: PartyOptions) {
   const { dir } = options
   const { name, address } = readSite(dir)
   const paths = sitePaths(dir)
@@ -38,13 +27,14 @@ export async function openParty(options: PartyOptions): Promise<Party> {
     address,
     signer: createSigner(keys.operator.sign),
     progressPath: join(dir, 'joining.json'),
+    // These two are set if an earlier command has written the folder.
     chain: existsSync(paths.genesis) ? chainIdOf(readGenesis(paths.genesis)) : undefined,
     numbers: existsSync(paths.config)
       ? { member: loadCustodianConfig(paths.custodian).member, node: loadConfig(paths.config).node }
       : undefined,
-    card: (numbers) =>
+    card: (numbers: Numbers) =>
       cardOf({ ...numbers, name, addresses: [address] }, { governance }, keys.operator, keys.node),
-    complete: ({ genesis, roster }, { member, node }) =>
+    complete: ({ genesis, roster }: Offer, { member, node }: Numbers) =>
       completeSite(dir, {
         genesis,
         member,

@@ -30,6 +30,7 @@ const schema = struct({
   done: array(u32, { max: 64 }),
   offer: optional(offerSchema),
 })
+export type Progress = Awaited<ReturnType<typeof openProgress>>
 type Saved = Infer<typeof schema>
 export const FRESH: Saved = {
   code: null,
@@ -38,11 +39,6 @@ export const FRESH: Saved = {
   guests: [],
   done: [],
   offer: null,
-}
-
-export interface Progress extends AsyncDisposable {
-  readonly now: Saved
-  save(change: Partial<Saved>): Promise<void>
 }
 
 function read(path: string): Saved {
@@ -54,7 +50,7 @@ function read(path: string): Saved {
   }
 }
 
-export async function openProgress(path: string, startOver = false): Promise<Progress> {
+export async function openProgress(path: string, startOver = false) {
   const unlock = await takeLock(`${path}.lock`).catch((error: unknown) => {
     if (errorCode(error) !== 'LEDGER_LOCKED') throw error
     throw joinError('JOIN_CONFLICT', 'another `stele network` command is running on this folder')
@@ -70,7 +66,7 @@ export async function openProgress(path: string, startOver = false): Promise<Pro
     get now() {
       return now
     },
-    save: (change) => (writing = writing.then(() => write(change))),
+    save: (change: Partial<Saved>) => (writing = writing.then(() => write(change))),
     [Symbol.asyncDispose]: unlock,
   }
 }

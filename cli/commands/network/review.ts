@@ -66,9 +66,7 @@ export async function review(
   const fingerprint = roster === null ? foundingFingerprint(chain) : cardFingerprint(card)
   const network =
     roster === null ? genesis.network : `${genesis.network} ${shortFingerprint(toHex(chain))}`
-  const policy = roster === null ? genesis.policy : undefined
-  if (options.json === true)
-    printJson({ event: 'fingerprint', network, fingerprint, members, policy })
+  if (options.json === true) printJson({ event: 'fingerprint', network, fingerprint, members })
   else {
     const rows = members.map(({ member, name, addresses }) => [
       String(member),
@@ -76,10 +74,6 @@ export async function review(
       addresses.join(' '),
     ])
     print(`\n${table([['MEMBER', 'NAME', 'ADDRESS'], ...rows])}\n`)
-    if (policy !== undefined)
-      print(
-        `Access policy (without consent: ${policy.implicit}):\n${policy.text.split('\n').map(plain).join('\n')}\n`,
-      )
     report(options, 'fingerprint', { network, fingerprint })
   }
   if (members.length < 4)

@@ -1,13 +1,23 @@
 // Founding and inviting with real commands, mistakes and interruptions.
+import assert from 'node:assert'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import t from 'tap'
 import { formatCode, parseCode } from '../../../cli/commands/network/code.ts'
 import { freePorts } from '../../../cli/devnet/free-ports.ts'
-import { poll, sleep } from '../../../primitives/retry.ts'
+import { portsOf } from '../../../cli/setup/site.ts'
+import { poll, retry, sleep } from '../../../primitives/retry.ts'
 import '../../helpers/home.ts'
 
 t.setTimeout(600_000)
@@ -112,4 +122,72 @@ await t.test('four institutions end with one genesis file', async (t) => {
   for (const party of [found(), joins('lake', code)]) t.match(await party.ended, SUCCESS)
   for (const party of [found(' --start-over'), joins('lake', `${abandoned} --start-over`)])
     t.match(await party.ended, { code: 1, output: /already belongs to a network/ })
+})
+
+await t.test('a fifth is invited, becomes a voter, and gets key shares', async (t) => {
+  const succeeds = async (name: string, line: string): Promise<string> => {
+    const { code, output } = await stele(name, line).ended
+    if (code !== 0) throw new Error(`${name}: ${line}\n${output}`)
+    return output
+  }
+  for (const name of FOUNDERS) renameSync(join(root, name, 'offline'), join(root, `${name}-safe`))
+  await Promise.all(
+    FOUNDERS.map((name) => stele(name, 'start --config config.yaml --json').says(/"rpc":/)),
+  )
+  await stele('city', 'custodian --config custodian.yaml --json').says(/"socket":/)
+  const health = `http://127.0.0.1:${portsOf({ portBase: bases.get('city')! }).custodianHealth}/readyz`
+  await retry(async () => assert((await fetch(health)).ok), {
+    attempts: 240,
+    pauseMs: 500,
+    when: () => true,
+  })
+  copyFileSync(resolve(STELE, '../../examples/patient.json'), join(root, 'patient.json'))
+  await succeeds('city', 'wallet new --wallet ana --member 1 --genesis genesis.json --card card')
+  const enrol = stele('city', 'identity enrol --dir . --kind patient --card card')
+  const ana = await enrol.says(/^[0-9a-f]{64}$/m)
+  await succeeds('city', `record put --dir . --subject ${ana} --fhir ../patient.json`)
+
+  const { peers } = portsOf({ portBase: bases.get('east')! })
+  const invite = () => stele('lake', `network invite localhost:${peers} --dir .`)
+  let lake = invite()
+  const code = await lake.says(CODE)
+  const east = joins('east', `${code} --yes`)
+  const fingerprint = await east.says(FINGERPRINT)
+  t.equal(await lake.says(FINGERPRINT), fingerprint)
+  await east.says(/waiting for the inviter to confirm/)
+  await east.stop('SIGKILL')
+  lake.type('yes')
+  const VOTE = /^vote +stele (.+)\n/m
+  const first = await lake.says(VOTE)
+  await lake.stop('SIGKILL')
+  lake = invite()
+  for (const party of [joins('east', `${code} --fingerprint ${fingerprint}`), lake])
+    t.match(await party.ended, SUCCESS)
+  t.equal(await lake.says(VOTE), first, 'a repeated command proposes nothing new')
+
+  await succeeds('lake', `member withdraw ${first.split(' ')[2]} --dir .`)
+  lake = invite()
+  lake.type('yes')
+  await succeeds(
+    'east',
+    `network join ${await lake.says(CODE)} --dir . --fingerprint ${fingerprint}`,
+  )
+  const vote = await lake.says(VOTE)
+  t.not(vote, first, 'a newcomer can be invited again')
+
+  const running = stele('east', 'run --dir .')
+  await running.says(/node started/)
+  t.match(await stele('west', vote).ended, { code: 2, output: /name it with --offline/ })
+  const wrong = `${vote.replace(fingerprint, '0'.repeat(24))} --offline ../west-safe`
+  t.match(await stele('west', wrong).ended, { code: 1, output: /the fingerprints differ/ })
+  for (const name of ['lake', 'north', 'west'])
+    t.match(await succeeds(name, `${vote} --offline ../${name}-safe`), `fingerprint ${fingerprint}`)
+  await running.says(/east is ready/)
+  const HELD = /1 2 3 4 5 +1 2 3 4 5 +ok/
+  const shares = await poll(() => stele('city', 'custody status --dir .').ended, {
+    until: ({ code: exit, output }) => exit === 0 && HELD.test(output),
+    attempts: 40,
+    pauseMs: 2000,
+  })
+  t.match(shares, { code: 0, output: HELD })
 })
