@@ -1,4 +1,4 @@
-import { SteleError, type SteleErrorInit } from '../primitives/error.ts'
+import { errorCode, SteleError, type SteleErrorInit } from '../primitives/error.ts'
 
 /** Codes of client/: what each means; what to do next. */
 export const CLIENT_ERRORS = {
@@ -82,7 +82,11 @@ export class BaseError extends SteleError {
 
 /** A `BaseError` with one of the client's own codes and its text from the table. */
 export function clientError(code: ClientErrorCode, init: Omit<BaseErrorInit, 'code' | 'message'> = {}): BaseError {
-  return new BaseError({ code, message: CLIENT_ERRORS[code], ...init })
+  // Programs match on `CLIENT_UNREACHABLE` and try another node, so a bad certificate keeps that code.
+  const system = code === 'CLIENT_UNREACHABLE' && init.cause instanceof Error ? errorCode(init.cause.cause) : undefined
+  const isCertificate = /^(?!ERR_SSL).*(CERT|UNABLE_TO_|INVALID_(CA|PURPOSE)$|PATH_LENGTH|UNSPECIFIED)/.test(system ?? '')
+  const message = isCertificate ? `the server's TLS certificate cannot be verified (${system})` : CLIENT_ERRORS[code]
+  return new BaseError({ code, message, ...init, details: { ...init.details, ...(system && { system }), ...(isCertificate && { certificate: system }) } })
 }
 
 /** Anything a node or library threw, as a `BaseError` that keeps its code; an abort stays what it is. */

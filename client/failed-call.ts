@@ -13,3 +13,13 @@ export function causeOf(error: unknown): string | undefined
 export function causeOf(error: unknown): string | undefined {
   return resultOf(error) ?? errorCode(error)
 }
+
+/** What a log may say of a failed request: its code, and for a connection where and why it failed. */
+export function failureOf(error: unknown): Record<string, string | undefined> {
+  // Another member's server can choose all of these, so they are cut short.
+  const code = errorCode(error)?.slice(0, 40)
+  if (!(error instanceof SteleError) || code !== 'CLIENT_UNREACHABLE') return { code }
+  const known = ['node', 'portal', 'system', 'certificate'].filter((key) => error.details[key])
+  const fields = known.map((key) => [key, String(error.details[key]).slice(0, 100)])
+  return { code, ...Object.fromEntries(fields) }
+}

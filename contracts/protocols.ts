@@ -23,8 +23,9 @@ import { guardiansV2 } from './guardians/version-2.ts'
 import { adoptConfirmedAccounts } from './identity/read-back-upgrade.ts'
 import { identityV2 } from './identity/version-2.ts'
 import { identityV3 } from './identity/version-3.ts'
+import { announce, ANNOUNCE_CODES } from './membership/announce.ts'
 import { membership } from './membership/contract.ts'
-import { parameters } from './membership/tables.ts'
+import { addresses, parameters, rosterTable } from './membership/tables.ts'
 import { policy } from './policy/contract.ts'
 import { recordsV2 } from './records/version-2.ts'
 import type { Contract, ProofRight } from './runtime/contract.ts'
@@ -78,7 +79,13 @@ export const PROTOCOLS: readonly Contract[] = [
   {
     ...membership,
     version: 3,
-    proofRights,
+    codes: ANNOUNCE_CODES,
+    calls: { ...membership.calls, announce },
+    proofRights: [
+      ...proofRights,
+      { table: rosterTable, allows: 'anyAccount' },
+      { table: addresses, allows: 'anyAccount' },
+    ],
     brings: over(SECOND, THIRD),
     begin: adoptConfirmedAccounts,
   },

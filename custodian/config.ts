@@ -8,6 +8,7 @@ import { deepFreeze, parseYaml, readText } from '../host/yaml.ts'
 import { configuredCommand } from '../keystore/key-passphrase.ts'
 import { SteleError } from '../primitives/error.ts'
 import { listenSchema, remoteSchema } from './link-config.ts'
+import { announceSchema, checkAnnounce } from './addresses/config.ts'
 import { checkSenders, sendersSchema } from './senders-config.ts'
 
 /**
@@ -20,6 +21,7 @@ export const custodianConfigSchema = Type.Object({
   genesis: Type.String({ minLength: 1, description: 'Path of the genesis file, the custodian\'s only trust anchor.' }),
   rpc: Type.String({ pattern: '^https?://', description: 'URL of the institution\'s own node. That node evaluates permits, so never use another institution\'s.' }),
   rpcTls: Type.Optional(clientTlsSchema),
+  announce: Type.Optional(announceSchema),
   statusTokenFile: Type.Optional(Type.String({ minLength: 1, description: 'The node\'s status token, if it has one. The gateway and commands send it to `rpc`.' })),
   operator: Type.String({ minLength: 1, description: 'Encrypted operator keys, mode 0600.' }),
   passphraseFile: Type.Optional(Type.String({ minLength: 1, description: 'One-line file with the operator key\'s passphrase. [Keys](../operators/keys.md#where-a-passphrase-comes-from) lists the other sources.' })),
@@ -66,6 +68,7 @@ export function parseCustodianConfig(text: string, path: string): CustodianConfi
   const dataDir = at(parsed.dataDir)
   return deepFreeze({
     ...parsed, dataDir, genesis: at(parsed.genesis), operator: at(parsed.operator),
+    ...(parsed.announce && { announce: checkAnnounce(parsed.announce, path, at) }),
     ...(parsed.rpcTls && { rpcTls: resolveFiles(parsed.rpcTls, at) }),
     ...(parsed.listen && { listen: { ...parsed.listen, tls: resolveFiles(parsed.listen.tls, at) } }),
     ...(parsed.remote && { remote: { ...parsed.remote, tls: resolveFiles(parsed.remote.tls, at) } }),

@@ -18,6 +18,7 @@ import type { Transport } from '../client/transports/transport.ts'
 import type { Genesis } from '../primitives/genesis.ts'
 import { sectionStateKey } from '../primitives/state-key.ts'
 import { takeLock } from '../host/lock.ts'
+import { Announcer } from './addresses/announcer.ts'
 import { Backups } from './backups.ts'
 import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from './config.ts'
@@ -80,6 +81,7 @@ export class Custodian {
   readonly #foreignDealings: ForeignDealings
   readonly #compactor: Compactor
   readonly #tagKeys: TagKeyGiver
+  readonly #announcer: Announcer
   readonly #updates: Updates
   readonly #door: CustodianDoor
   readonly #follower: CustodianFollower
@@ -121,6 +123,7 @@ export class Custodian {
     this.#repair = new PackRepair({ client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#foreignDealings = new ForeignDealings({ directory: config.dataDir, member: config.member }, { client, repair: this.#repair, logger })
     this.#compactor = new Compactor({ directory: config.dataDir, member: config.member, masterKey }, { client, packs: this.#keys.packs, erasuresApplied, logger })
+    this.#announcer = new Announcer(config, { client, logger })
     this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, keys: this.#keys, erasuresApplied, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {
       chain, logger, followMembers: () => followMembers(client), cursor: new CustodianCursor(join(config.dataDir, 'cursor')),
@@ -158,6 +161,7 @@ export class Custodian {
       this.#compactor.start()
       this.#indexer.start()
       this.#tagKeys.start()
+      this.#announcer.start()
     } catch (error) {
       await this.stop() // An open door would keep the process alive, which then looks sound and releases nothing.
       throw error
@@ -186,6 +190,7 @@ export class Custodian {
   async stop(): Promise<void> {
     this.#updates.stop()
     this.#genomes.stop()
+    await this.#announcer.stop()
     await this.#keyCheck.stop()
     await this.#patients.stop()
     await this.#erasures.stop()

@@ -12,6 +12,7 @@ import type { KdfParameters } from '../keystore/format.ts'
 import { noMetrics, type Logger, type MetricsRegister } from '../primitives/ports.ts'
 import { Clients } from './clients/clients.ts'
 import type { GatewayConfig } from './config/config.ts'
+import { followAddresses } from './core/addresses.ts'
 import { GatewayContext } from './core/context.ts'
 import { watchFeed } from './feed/statistics.ts'
 import { serveFhir } from './fhir-routes.ts'
@@ -68,6 +69,7 @@ export async function startGateway(
     undo.push(() => context.stop())
     const own = { client: institution.client, logger, signal: context.signal }
     context.spawn('operator key', () => followOperatorKey({ config: custodian, passphrase }, own))
+    await followAddresses(context)
     await context.service(Clients).load()
     // A broken list must stop the start. Without lists, the labeller loads on first use.
     if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)

@@ -7,6 +7,8 @@ import { readToken } from './token.ts'
 /** Paths of files. */
 export interface NodeAccess {
   readonly ca?: string | undefined
+  /** Further authorities, as PEM texts instead of paths. */
+  readonly authorities?: readonly string[]
   readonly certificate?: string | undefined
   readonly key?: string | undefined
   readonly statusTokenFile?: string | undefined
@@ -71,13 +73,20 @@ interface LoadedTls {
   readonly fields: object
 }
 
-function tlsFor({ ca, certificate, key }: NodeAccess): () => LoadedTls | undefined {
+function tlsFor({
+  ca,
+  authorities = [],
+  certificate,
+  key,
+}: NodeAccess): () => LoadedTls | undefined {
   if ((certificate === undefined) !== (key === undefined))
     throw invalidTls('a client certificate and its key must both be given', { certificate, key })
-  if (ca === undefined && certificate === undefined) return () => undefined
+  if (ca === undefined && certificate === undefined && authorities.length === 0)
+    return () => undefined
   const load = (): LoadedTls => {
     const pair = certificate === undefined ? undefined : readKeyPair(certificate, key!)
-    const trust = ca !== undefined && { ca: [...trustedByDefault(), readCertificates(ca)] }
+    const own = ca === undefined ? authorities : [readCertificates(ca), ...authorities]
+    const trust = own.length > 0 && { ca: [...trustedByDefault(), ...own] }
     const secureContext = nodeTls.createSecureContext({ ...pair, ...trust })
     return {
       secureContext,

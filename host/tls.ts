@@ -47,6 +47,11 @@ export function readCertificates(path: string): string {
   return text
 }
 
+export const parseCertificates = (path: string): X509Certificate[] =>
+  readCertificates(path)
+    .match(CERTIFICATE)!
+    .map((block) => new X509Certificate(block))
+
 /** Throws `TLS_INVALID` unless the two belong together and the certificate is valid now. */
 export function readKeyPair(certificatePath: string, keyPath: string): Pem {
   const pair = { cert: readCertificates(certificatePath), key: read(keyPath) }

@@ -3,10 +3,11 @@ import { chainFromGenesis } from '../client/chain.ts'
 import { createClient } from '../client/create-client.ts'
 import type { Client } from '../client/create-client.ts'
 import { fallback } from '../client/transports/fallback.ts'
+import { AddressBook } from '../custodian/addresses/address-book.ts'
 import { CustodianDoorClient } from '../custodian/socket-client.ts'
 import type { CustodianConfig } from '../custodian/config.ts'
 import type { LinkOptions } from '../custodian/link.ts'
-import { nodeTransports } from '../custodian/node-transports.ts'
+import { nodeTransports, tlsFromEnvironment } from '../custodian/node-transports.ts'
 import { readGenesis } from '../host/genesis-file.ts'
 import type { Senders } from '../interop/senders.ts'
 import { readKeys } from '../keystore/keys.ts'
@@ -17,6 +18,8 @@ export interface Institution {
   readonly client: Client
   readonly door: CustodianDoorClient
   readonly senders: Senders
+  /** Once it is loaded or refreshed, `client` also falls back to the nodes that members have announced. */
+  readonly addresses?: AddressBook
   close(): Promise<void>
 }
 
@@ -27,11 +30,12 @@ export interface Institution {
 export async function openInstitution(config: CustodianConfig, passphrase: string, others: readonly string[] = [], { silenceMs }: Pick<LinkOptions, 'silenceMs'> = {}): Promise<Institution> {
   const chain = chainFromGenesis(readGenesis(config.genesis))
   const operator = await readKeys(config.operator, 'operator', passphrase)
-  const transport = fallback(nodeTransports([config.rpc, ...others.filter((url) => url !== config.rpc)], config))
+  const addresses = new AddressBook({ chain: chain.id, ca: (config.rpcTls ?? tlsFromEnvironment()).ca, own: config.member, announce: config.announce })
+  const transport = addresses.transport(nodeTransports([config.rpc, ...others.filter((url) => url !== config.rpc)], config), fallback)
   const client = createClient({ transport, chain, account: institutionAccount(chain.id, config.member, operator.sign, operator.seal) })
   const door = new CustodianDoorClient({ socket: config.socket, remote: config.remote, silenceMs })
   return {
-    member: config.member, client, door, senders: config.senders ?? [],
+    member: config.member, client, door, addresses, senders: config.senders ?? [],
     async close() {
       door.close()
       await transport.close()

@@ -25,6 +25,8 @@ import { createRpcPorts } from './api/index.ts'
 import { ChartService } from './charts/chart-service.ts'
 import { MAIN, PARTS } from './directory/directory-formats.ts'
 import { DirectoryService } from './directory/directory-service.ts'
+import { readerOf } from '../contracts/index.ts'
+import { isMemberPortal } from '../contracts/membership/announce.ts'
 import type { Directories } from './directory/directory-service.ts'
 import { PackMonitor } from './charts/pack-monitor.ts'
 import { lateBoundPorts } from './api/late-bound.ts'
@@ -131,7 +133,8 @@ export class NodeProcess {
   async #listen(served: () => RpcPorts | undefined): Promise<string> {
     const pem = this.#tls?.options
     const tls = pem && { key: pem.key, certificate: pem.cert, ...(pem.ca !== undefined && { clientAuthority: pem.ca }) }
-    const rpc = new RpcServer({ ...listenerOptions(this.#settings.config.rpc), ...(tls && { tls }) }, { hasToken: this.#hasToken, ports: lateBoundPorts(served, () => this.#node, this.#settings), logger: this.#logger, metrics: this.#register, clock: systemClock, version: STELE_VERSION })
+    const isPortal = (origin: string): boolean => served() !== undefined && isMemberPortal(readerOf(this.#node.parts.world.view()), origin)
+    const rpc = new RpcServer({ ...listenerOptions(this.#settings.config.rpc), ...(tls && { tls }) }, { hasToken: this.#hasToken, isMemberPortal: isPortal, ports: lateBoundPorts(served, () => this.#node, this.#settings), logger: this.#logger, metrics: this.#register, clock: systemClock, version: STELE_VERSION })
     this.#tls?.attach(rpc.app.server, TLS_SETTINGS)
     this.#rpc = rpc
     return rpc.start()

@@ -106,6 +106,7 @@ const contracts: Rows = {
   'membership.propose': ['member'],
   'membership.vote': ['governance'],
   'membership.withdraw': ['institution', '(the proposer)'],
+  'membership.announce': ['member'],
   'policy.propose': ['member'],
   'policy.vote': ['governance'],
   'policy.withdraw': ['institution', '(the proposer)'],

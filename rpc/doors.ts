@@ -28,7 +28,7 @@ function isCertified(socket: TLSSocket): boolean {
  * Checks who may knock: the host name that was asked for (DNS rebinding), the web origin, the client's certificate.
  * Returns the origin to be named in CORS headers, if any. Throws RPC_HEADERS_INVALID, RPC_HOST_REFUSED, RPC_ORIGIN_REFUSED or RPC_CLIENT_CERTIFICATE_REQUIRED.
  */
-export function checkDoor(options: RpcOptions, request: FastifyRequest): string | undefined {
+export function checkDoor(options: RpcOptions, request: FastifyRequest, isMemberPortal?: (origin: string) => boolean): string | undefined {
   const { headers } = request
   // RFC 9112 §3.2: a request of HTTP/1.1 without Host is malformed.
   if (headers.host === undefined && request.raw.httpVersion === '1.1') throw rpcError('RPC_HEADERS_INVALID', 'the header host is missing')
@@ -41,7 +41,7 @@ export function checkDoor(options: RpcOptions, request: FastifyRequest): string 
   }
   const { origin } = headers
   if (origin === undefined) return undefined
-  if (options.allowedOrigins.includes(origin)) return origin
+  if (options.allowedOrigins.includes(origin) || isMemberPortal?.(origin) === true) return origin
   // A page that this listener itself served is of the same origin.
   if (origin === `${options.tls === undefined ? 'http' : 'https'}://${host}`) return undefined
   throw rpcError('RPC_ORIGIN_REFUSED', 'this web origin may not call the node')

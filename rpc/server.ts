@@ -43,6 +43,8 @@ export interface RpcCollaborators {
   readonly version: string
   /** Whether an `Authorization` header holds the status token. Without it, no token is needed. */
   readonly hasToken?: (authorization: string | undefined) => boolean
+  /** Whether a member has announced this origin as its portal. */
+  readonly isMemberPortal?: (origin: string) => boolean
 }
 
 export const TLS_SETTINGS = { minVersion: 'TLSv1.3' } as const
@@ -64,7 +66,7 @@ export class RpcServer {
   #stopped: Promise<void> | undefined
 
   /** Throws `RPC_BIND_REFUSED` when the options would open the node beyond this machine unprotected, and `RPC_TLS_INVALID`. */
-  constructor(options: Partial<RpcOptions>, { ports, logger, metrics, clock, version, hasToken = () => true }: RpcCollaborators) {
+  constructor(options: Partial<RpcOptions>, { ports, logger, metrics, clock, version, hasToken = () => true, isMemberPortal }: RpcCollaborators) {
     this.#options = { ...defaultsFor(options.host ?? DEFAULT_RPC_OPTIONS.host), ...options }
     this.#logger = logger
     const { host, tls, allowInsecure } = this.#options
@@ -82,7 +84,7 @@ export class RpcServer {
     const guard = new ConnectionGuard(this.#options, { metrics: rpcMetrics })
     this.#app = createApp(this.#options, guard)
     guard.watch(this.#app.server)
-    this.#addHooks()
+    this.#addHooks(isMemberPortal)
     // Routes wait for the plugins: a limit that is registered later than a route does not cover it.
     void this.#app.register(rateLimit, {
       global: true, max: this.#options.requestsPerSecond, timeWindow: 1000, cache: 10_000, keyGenerator: (request) => remoteOf(request.ip),
@@ -148,11 +150,11 @@ export class RpcServer {
     }
   }
 
-  #addHooks(): void {
+  #addHooks(isMemberPortal: RpcCollaborators['isMemberPortal']): void {
     this.#app.addHook('onRequest', (request, reply, done) => {
       try {
         if (this.#stopping) throw rpcError('RPC_STOPPING', 'the node is shutting down')
-        const origin = checkDoor(this.#options, request)
+        const origin = checkDoor(this.#options, request, isMemberPortal)
         if (origin !== undefined) void reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' })
         if (origin !== undefined && request.method === 'OPTIONS') {
           void reply.code(204).headers({ 'access-control-allow-methods': 'POST, PUT, GET', 'access-control-allow-headers': 'content-type, stele-auth, traceparent', 'access-control-max-age': '600' }).send()

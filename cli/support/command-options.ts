@@ -6,7 +6,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { checkAccount } from '../../client/actions/check-account.ts'
 import { chainFromGenesis, fetchChain } from '../../client/chain.ts'
 import type { Chain } from '../../client/chain.ts'
-import { createClient } from '../../client/create-client.ts'
+import { createClient, withTransport } from '../../client/create-client.ts'
 import type { Client } from '../../client/create-client.ts'
 import { fallback } from '../../client/transports/fallback.ts'
 import { nodeTransports } from '../../custodian/node-transports.ts'
@@ -15,6 +15,7 @@ import type { TagMeaning } from '../../privacy/tags.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { openInstitution } from '../../institution/institution.ts'
 import type { Institution } from '../../institution/institution.ts'
+import { fillAddressBook, newAddressBook } from './announced.ts'
 import { contextOptions } from './context-options.ts'
 import type { ContextNeeds } from './context-options.ts'
 import { say } from './output.ts'
@@ -28,7 +29,7 @@ export const DEFAULT_RPC = 'http://127.0.0.1:8545'
 /** Options of every command that talks to nodes. */
 export interface NodeOptions { readonly rpc: readonly string[]; readonly genesis?: string; readonly json?: boolean }
 /** Options of a command that a person gives. */
-export interface PersonOptions extends NodeOptions { readonly wallet: string; readonly passphraseFile?: string; readonly relation: number }
+export interface PersonOptions extends NodeOptions { readonly wallet: string; readonly passphraseFile?: string; readonly relation: number; readonly addsAnnounced?: boolean; readonly anonymous?: boolean }
 
 export function nodeOptions(command: Command, needs: Omit<ContextNeeds, 'nodes'> = {}): Command {
   return contextOptions(command, { ...needs, nodes: 'all' })
@@ -149,7 +150,9 @@ export async function openPerson(options: PersonOptions): Promise<Person> {
   const nodes = await openNodes(options)
   const { wallet, passphrase } = await unlockWallet(options)
   const { relation = 0 } = options
-  const client = signingAs(nodes, wallet, relation)
+  const book = newAddressBook(nodes)
+  const client = signingAs(withTransport(nodes, book.transport(nodes.transport.nodes(), fallback)), wallet, relation)
+  if (options.addsAnnounced === true) await fillAddressBook(book, client, options)
   if (wallet.relations[relation]?.accountChecked !== true) {
     await proveAccount(client, wallet, relation)
     const { id } = wallet.account(relation)
@@ -167,7 +170,7 @@ export async function openPerson(options: PersonOptions): Promise<Person> {
 }
 
 /** Opens an institution's side: operator keys and the door to its custodian. */
-export async function openDesk(options: { readonly config: string; readonly rpc: readonly string[] }): Promise<Institution> {
+export async function openDesk(options: { readonly config: string; readonly rpc: readonly string[]; readonly addsAnnounced?: boolean }): Promise<Institution> {
   // Only here: checking a configuration loads some seven hundred modules.
   const { loadCustodianConfig } = await import('../../custodian/config.ts')
   const config = loadCustodianConfig(options.config)
@@ -175,10 +178,12 @@ export async function openDesk(options: { readonly config: string; readonly rpc:
   institutionPassphrases.set(options, passphrase)
   if (config.rpcTls?.ca !== undefined) {
     // Calls to the institution's own portal use the default `fetch`.
-    const [tls, { readCertificates }] = await Promise.all([import('node:tls'), import('../../host/tls.ts')])
-    tls.setDefaultCACertificates([...tls.getCACertificates(), ...readCertificates(config.rpcTls.ca).match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g)!])
+    const [tls, { parseCertificates }] = await Promise.all([import('node:tls'), import('../../host/tls.ts')])
+    tls.setDefaultCACertificates([...tls.getCACertificates(), ...parseCertificates(config.rpcTls.ca).map(String)])
   }
-  return openInstitution(config, passphrase, options.rpc)
+  const institution = await openInstitution(config, passphrase, options.rpc)
+  if (options.addsAnnounced === true) await fillAddressBook(institution.addresses!, institution.client)
+  return institution
 }
 
 /** The passphrase with which `openDesk` opened the operator key for these options. */

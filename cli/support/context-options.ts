@@ -36,6 +36,8 @@ export interface Target {
   readonly context?: string
   readonly as?: string
   readonly rpc?: string | readonly string[]
+  /** Set with a context's `rpc`. Nodes that `--rpc` names stay the only ones. */
+  readonly addsAnnounced?: boolean
   readonly genesis?: string
   readonly wallet?: string
   readonly config?: string
@@ -175,7 +177,7 @@ function valuesFrom(
   actor: 'person' | 'institution' | undefined,
 ): Target {
   if (nodes === 'one') return given.rpc === undefined ? { rpc: context.rpc[0]! } : {}
-  const rpc = given.rpc === undefined ? { rpc: context.rpc } : {}
+  const rpc = given.rpc === undefined ? { rpc: context.rpc, addsAnnounced: true } : {}
   if (actor === 'institution') {
     if (given.config !== undefined) return {}
     const found = actorOf(context.institutions, given.as ?? context.institution, context, actor)

@@ -7,6 +7,7 @@ import { clientError } from '../../client/errors.ts'
 import { callPortalSigned, type PortalAddress } from '../../client/gateway/call.ts'
 import type { PortalSettings } from '../../client/gateway/settings.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { fillAddressBook, newAddressBook } from './announced.ts'
 import {
   openPerson,
   personOptions,
@@ -38,7 +39,7 @@ const SETTINGS_WAIT_MS = 15_000
 export const portalOptions = (command: Command): Command =>
   personOptions(command).option(
     '--portal <url>',
-    "address of your institution's portal (default: from the context of `stele up`)",
+    "address of your institution's portal (default: the announced one, or that of `stele up`)",
     urlOf,
   )
 
@@ -54,22 +55,33 @@ export async function fetchSettings(portal: string): Promise<PortalSettings> {
   }
 }
 
-/** The portals of all members, as `--portal` or a gateway of the context lists them. */
+/** The portals of all members, as `--portal` or a gateway of the context lists them, or as announced. */
 export async function portalsOf(
-  { chain }: Client,
+  client: Client,
   options: PortalOptions,
 ): Promise<readonly PortalAddress[]> {
+  const { chain } = client
+  const book = newAddressBook(client)
+  await fillAddressBook(book, client, options)
   if (options.portal !== undefined) {
     const settings = await fetchSettings(options.portal)
-    if (settings.chain === toHex(chain.id)) return settings.institutions
-    throw usage('--portal belongs to another network than the wallet')
+    if (settings.chain !== toHex(chain.id))
+      throw usage('--portal belongs to another network than the wallet')
+    // A record brings the member's authority.
+    const announced = (at: PortalAddress): PortalAddress | undefined =>
+      book.list().find(({ member, portal }) => member === at.member && portal === at.portal)
+    return settings.institutions.map((at) => announced(at) ?? at)
   }
   const context = selectedContext(options)
   const file = (context && equalBytes(context.chain, chain.id) ? context.institutions : [])
     .map(({ config }) => join(dirname(config), 'gateway.yaml'))
     .find((path) => existsSync(path))
-  if (file === undefined) throw usage("give the address of your hospital's portal with --portal")
-  return (await import('../../gateway/config/config.ts')).loadGatewayConfig(file).institutions
+  if (file !== undefined) {
+    const { loadGatewayConfig } = await import('../../gateway/config/config.ts')
+    book.configured = loadGatewayConfig(file).institutions
+  }
+  if (book.list().length > 0) return book.list()
+  throw usage("give the address of your hospital's portal with --portal")
 }
 
 /** The caller must `close` the result. */

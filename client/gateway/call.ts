@@ -4,7 +4,10 @@ import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import type { PortalInstitution } from './settings.ts'
 
-export type PortalAddress = Pick<PortalInstitution, 'member' | 'portal'>
+export type PortalAddress = Pick<PortalInstitution, 'member' | 'portal'> & {
+  /** Another `fetch`, for a portal with a private authority. */
+  readonly fetch?: typeof fetch
+}
 
 const TIMEOUT_MS = 120_000
 
@@ -38,7 +41,7 @@ export function callPortalSigned<T>(
 }
 
 export async function postToPortal<T>(
-  { member, portal }: PortalAddress,
+  { member, portal, fetch: send = fetch }: PortalAddress,
   method: string,
   request: RequestInit,
 ): Promise<T> {
@@ -47,7 +50,7 @@ export async function postToPortal<T>(
   if (portal === undefined) throw unreachable()
   let answer: T & { readonly error?: ConstructorParameters<typeof SteleError>[0] }
   try {
-    const response = await fetch(`${portal}/api/${method}`, { ...request, method: 'POST' })
+    const response = await send(`${portal}/api/${method}`, { ...request, method: 'POST' })
     answer = (await response.json()) as typeof answer
   } catch (error) {
     throw error instanceof Error && error.name === 'AbortError' ? error : unreachable(error)

@@ -1,5 +1,5 @@
 import type { Random } from '../../primitives/ports.ts'
-import { clientError } from '../errors.ts'
+import { BaseError, clientError } from '../errors.ts'
 import { webRandom } from '../platform.ts'
 import { bounded, DEFAULT_RETRY, withRetries, type RetryPolicy } from './attempts.ts'
 import { http } from './http.ts'
@@ -35,12 +35,15 @@ class WebSocketTransport implements Transport {
   readonly name: string
   readonly #options: Required<Omit<WebSocketOptions, 'fetch'>>
   readonly #http: Transport
+  /** Whether HTTP trusts what the socket trusts, and tells why it failed, which a browser does not. */
+  readonly #mayDiagnose: boolean
   #connection: SocketConnection | undefined
   #closed = new AbortController()
 
   constructor(url: string, options: WebSocketOptions) {
     this.name = url
     this.#options = { ...DEFAULTS, retry: DEFAULT_RETRY, WebSocket: globalThis.WebSocket, random: webRandom, ...options }
+    this.#mayDiagnose = 'process' in globalThis && url.startsWith('wss') && !options.WebSocket === !options.fetch
     this.#http = http(url.replace(/^ws/, 'http').replace(/\/ws\/?$/, ''), { random: this.#options.random, ...(options.fetch && { fetch: options.fetch }) })
   }
 
@@ -88,6 +91,12 @@ class WebSocketTransport implements Transport {
 
   #bounded<T>(method: string, timeoutMs: number | undefined, signal: AbortSignal | undefined, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
     if (this.#options.WebSocket === undefined) throw clientError('CLIENT_NO_SUBSCRIPTIONS')
-    return bounded(work, timeoutMs ?? this.#options.timeoutMs, signal, { node: this.name, metaMessages: [`Method: ${method}`, `Node: ${this.name}`] })
+    // A WebSocket never says why it failed, so one HTTP request looks for a bad certificate.
+    const diagnosed = (inner: AbortSignal): Promise<T> => work(inner).catch(async (error: unknown) => {
+      const isLost = this.#mayDiagnose && error instanceof BaseError && error.details['closeCode'] === 1006
+      const found = isLost && await this.#http.request('node_info', {}, { retries: 0, signal: inner }).catch((cause: unknown) => cause)
+      throw found instanceof BaseError && found.details['certificate'] ? found : error
+    })
+    return bounded(diagnosed, timeoutMs ?? this.#options.timeoutMs, signal, { node: this.name, metaMessages: [`Method: ${method}`, `Node: ${this.name}`] })
   }
 }

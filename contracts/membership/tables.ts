@@ -1,6 +1,6 @@
 import { array, boolean, fixedBytes, oneOf, optional, struct, text, u32, u64 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
-import { memberRow, membershipChange, PROPOSAL_STATES, VOTE_REASONS } from '../../primitives/calls/membership.ts'
+import { addressRecord, memberRow, membershipChange, PROPOSAL_STATES, VOTE_REASONS } from '../../primitives/calls/membership.ts'
 import { chainParameters } from '../../primitives/genesis.ts'
 import { memberSetSchema } from '../../primitives/member-set.ts'
 import { defineTable, idPart, u32Part } from '../runtime/table.ts'
@@ -60,3 +60,5 @@ export const memberSets = defineTable({ contract: 'membership', name: 'memberSet
 export const activations = defineTable({ contract: 'membership', name: 'activations', number: 10, key: [], value: array(struct({ contract: text({ max: 32 }), version: u32, height: u64 }), { max: 256 }) })
 /** member → until when its last proposal that came to nothing is remembered, and whether it may make none till then. */
 export const pauses = defineTable({ contract: 'membership', name: 'pauses', number: 11, key: [u32Part], value: pause })
+/** member → the addresses that it announced last. */
+export const addresses = defineTable({ contract: 'membership', name: 'addresses', number: 12, key: [u32Part], value: struct({ record: optional(addressRecord) }) })

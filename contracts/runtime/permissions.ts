@@ -124,7 +124,7 @@ export const PERMISSIONS = {
   },
   membership: {
     'membership.members': 'write', 'membership.nodes': 'write', 'membership.roster': 'write', 'membership.parameters': 'write', 'membership.governance': 'write',
-    'membership.proposals': 'write', 'membership.proposalList': 'write', 'membership.ballots': 'write', 'membership.activations': 'write', 'membership.pauses': 'write', 'identity.accounts': 'write',
+    'membership.proposals': 'write', 'membership.proposalList': 'write', 'membership.ballots': 'write', 'membership.activations': 'write', 'membership.pauses': 'write', 'membership.addresses': 'write', 'identity.accounts': 'write',
   },
 } as const satisfies Record<string, Record<string, 'read' | 'write'>>
 

@@ -48,7 +48,11 @@ export const gatewayConfigSchema = Type.Object(
         },
         CLOSED,
       ),
-      { maxItems: 64, default: [], description: 'All members, this one included.' },
+      {
+        maxItems: 64,
+        default: [],
+        description: 'Members that announce no addresses. An entry overrides the announced ones.',
+      },
     ),
     portal: Type.Optional(
       Type.Object(

@@ -3,6 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { Static, TSchema } from 'typebox'
 import { Value } from 'typebox/value'
 import { signedMethod } from '../../client/gateway/call.ts'
+import { institutionsOf } from './addresses.ts'
 import type { GatewayContext } from './context.ts'
 import { badRequest } from './refusal.ts'
 import { RequestLog } from './request-log.ts'
@@ -25,9 +26,10 @@ export class PortalApi {
     this.#context = context
     this.#log = new RequestLog(app, context.logger)
     // A person with accounts at several institutions uses one portal for all. There are no cookies.
-    const origins = new Set(context.config.institutions.map(({ portal }) => portal))
+    const isPortal = (origin: string): boolean =>
+      institutionsOf(context).some(({ portal }) => portal === origin)
     app.addHook('onRequest', async ({ url, headers: { origin } }, reply) => {
-      if (url.startsWith('/api/') && origin !== undefined && origins.has(origin))
+      if (url.startsWith('/api/') && origin !== undefined && isPortal(origin))
         reply.headers({ 'access-control-allow-origin': origin, vary: 'origin' })
     })
     app.options('/api/*', (_request, reply) =>

@@ -3,8 +3,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { extname, join, relative } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import type { FastifyInstance } from 'fastify'
+import type { MemberAddress } from '../../custodian/addresses/address-book.ts'
 import { PORTAL_FOLDER } from '../../host/portal-build.ts'
-import { invalidConfig, type GatewayConfig } from '../config/config.ts'
+import { invalidConfig } from '../config/config.ts'
+import { institutionsOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { viewerPolicy } from './viewer-policy.ts'
 import { pageLanguage } from './language.ts'
@@ -20,7 +22,7 @@ const TYPES: Readonly<Record<string, string>> = {
 }
 
 /** Scripts and styles come from this origin alone. Only members' nodes and portals can be called. */
-export function contentPolicy({ institutions }: GatewayConfig): string {
+export function contentPolicy(institutions: readonly MemberAddress[]): string {
   const others = institutions.flatMap(({ node, portal }) => [
     node,
     node.replace(/^http/, 'ws'),
@@ -48,10 +50,10 @@ function translationsOf(page: string): Map<string, Buffer> {
   )
 }
 
-export function servePages(app: FastifyInstance, { config }: GatewayContext): void {
+export function servePages(app: FastifyInstance, context: GatewayContext): void {
+  const { config } = context
   if (!existsSync(join(PORTAL_FOLDER, 'index.html')))
     throw invalidConfig('portal', 'needs the built portal; run `npm run build`')
-  const policy = contentPolicy(config)
   for (const entry of readdirSync(PORTAL_FOLDER, { recursive: true, withFileTypes: true })) {
     const type = TYPES[extname(entry.name)]
     if (type === undefined) continue
@@ -65,7 +67,10 @@ export function servePages(app: FastifyInstance, { config }: GatewayContext): vo
         // A browser refuses a sandboxed page that has an opener policy.
         ...(name === 'viewer.html'
           ? { 'content-security-policy': viewerPolicy(config.portal!.url) }
-          : { 'content-security-policy': policy, 'cross-origin-opener-policy': 'same-origin' }),
+          : {
+              'content-security-policy': contentPolicy(institutionsOf(context)),
+              'cross-origin-opener-policy': 'same-origin',
+            }),
         // To the sandboxed viewer, its own scripts are of another origin.
         ...(name.startsWith('assets/') && { 'access-control-allow-origin': '*' }),
         // The names of assets hold a hash of their content.

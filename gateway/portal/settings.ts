@@ -4,6 +4,7 @@ import { getDirectories } from '../../client/actions/get-directories.ts'
 import type { PortalSettings } from '../../client/gateway/settings.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { invalidConfig } from '../config/config.ts'
+import { institutionsOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'
 
 const NAMES_PAUSE_MS = 60_000
@@ -11,8 +12,11 @@ const NAMES_PAUSE_MS = 60_000
 export function serveSettings(app: FastifyInstance, context: GatewayContext): void {
   const { config, institution, signal } = context
   const { client, member: own } = institution
-  if (!config.institutions.some(({ member }) => member === own))
-    throw invalidConfig('institutions', 'must list this member, and should list all')
+  if (!institutionsOf(context).some(({ member }) => member === own))
+    throw invalidConfig(
+      'institutions',
+      'must list this member, unless the custodian has `announce`',
+    )
   const names = new Map(client.chain.genesis.members.map(({ member, name }) => [member, name]))
   context.every('reading the names of institutions', NAMES_PAUSE_MS, async () => {
     for (const { member, name } of await getDirectories(client, { accounts: [], signal }))
@@ -21,9 +25,11 @@ export function serveSettings(app: FastifyInstance, context: GatewayContext): vo
   app.get('/settings.json', async (): Promise<PortalSettings> => ({
     chain: toHex(client.chain.id),
     member: own,
-    institutions: config.institutions.map((each) => ({
-      ...each,
-      name: names.get(each.member) ?? `Member ${each.member}`,
+    institutions: institutionsOf(context).map(({ member, node, portal }) => ({
+      member,
+      node,
+      ...(portal !== undefined && { portal }),
+      name: names.get(member) ?? `Member ${member}`,
     })),
     hasSamples: config.portal?.samples !== undefined,
   }))

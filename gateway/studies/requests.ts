@@ -9,6 +9,7 @@ import { studyError } from '../../datasets/studies/errors.ts'
 import { demandLevelFits } from '../../datasets/studies/level.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { institutionsOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { labellerOf } from '../core/labeller.ts'
 import type { Signer } from '../core/signatures.ts'
@@ -82,8 +83,10 @@ async function demandPresented(context: GatewayContext, { account }: Signer, id:
     throw studyError('STUDY_NAME_TAKEN', 'an anonymous study cannot change; give it a new name')
 }
 
-function demandReachable({ config }: GatewayContext, { sites }: Study): void {
-  const known = config.institutions.filter(({ portal }) => portal).map(({ member }) => member)
+function demandReachable(context: GatewayContext, { sites }: Study): void {
+  const known = institutionsOf(context)
+    .filter(({ portal }) => portal)
+    .map(({ member }) => member)
   const other = sites.find((site) => !known.includes(site))
   if (other === undefined) return
   const message = `sites names ${other}, but only these members take part in studies: ${known.join(', ')}`

@@ -8,6 +8,7 @@ import { selectionFile } from '../../datasets/federated/selection.ts'
 import { NO_MEASUREMENT } from '../../datasets/studies/columns.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { institutionsOf } from '../core/addresses.ts'
 import { unpack } from './files.ts'
 import { awaitLedger } from './ledger.ts'
 import { demandRewardAllowed, lockReward, settleReward } from './rewards.ts'
@@ -66,9 +67,7 @@ export async function makeTable(run: Run, requested: Requested): Promise<StudyTa
 async function haveAttested(run: Run, study: string, claimed: Results['claim']): Promise<Release> {
   const { context, signal } = run
   const { sites } = run.study
-  const members = context.config.institutions.flatMap(({ member, portal }) =>
-    portal ? [member] : [],
-  )
+  const members = institutionsOf(context).flatMap(({ member, portal }) => (portal ? [member] : []))
   const read = (): Promise<Release> =>
     awaitLedger(context, (reader) => reader.get(releases, fromHex(claimed.release)))
 

@@ -7,6 +7,7 @@ import type { Offer } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DAY_MS } from '../../primitives/time.ts'
+import { portalOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { STEP_BYTES_MAX, STEP_METHOD, type ParamsOf, type Results, type Step } from './steps.ts'
 
@@ -155,14 +156,13 @@ export class Run {
   }
 
   #post<T>(member: number, step: Step, body: Buffer, signal: AbortSignal): Promise<{ value?: T }> {
-    const { config, institution } = this.context
+    const { institution } = this.context
     const params = {
       step,
       size: body.length,
       sha256: createHash('sha256').update(body).digest('hex'),
     }
-    const at = config.institutions.find((each) => each.member === member) ?? { member }
-    return postToPortal(at, STEP_METHOD, {
+    return postToPortal(portalOf(this.context, member), STEP_METHOD, {
       headers: {
         ...institution.client.signedHeaders(signedMethod(member, STEP_METHOD), params),
         'stele-params': encodeURIComponent(JSON.stringify(params)),

@@ -36,7 +36,7 @@ export const configSchema = Type.Object({
     trustedProxies: Type.Optional(trustedProxiesSchema),
     allowInsecure: Type.Boolean({ default: false, description: 'Allow plain HTTP beyond loopback. Use it only behind a TLS proxy.' }),
     allowedHosts: Type.Array(Type.String({ pattern: '^([^/:]+|\\[[^/]+\\])$' }), { maxItems: 64, default: [], description: 'Host names, without port, accepted in the `Host` header besides loopback names. If the list is empty, a listener beyond loopback accepts any name.' }),
-    allowedOrigins: Type.Array(Type.String({ pattern: '^https?://[^/]+$' }), { maxItems: 64, default: [], description: 'Web origins, such as `https://app.example.org`, that may call this node from a browser.' }),
+    allowedOrigins: Type.Array(Type.String({ pattern: '^https?://[^/]+$' }), { maxItems: 64, default: [], description: 'Web origins, such as `https://app.example.org`, that may call this node from a browser, besides the portals that members have announced.' }),
     specificationExamples: Type.Boolean({ default: false, description: 'Serve the example methods of the JSON-RPC specification, for conformance tests.' }),
     requestsPerMinute: Type.Optional(Type.Integer({ minimum: 1, maximum: 100_000_000, description: 'Requests per minute for each address and signing account. Default: 1,200,000 on loopback without `trustedProxies`, 60,000 otherwise. A low value refuses bursts; a high one lets one caller crowd out others. Behind a proxy, set `trustedProxies`.' })),
     connectionsPerAddress: Type.Optional(Type.Integer({ minimum: 1, maximum: 2_048, description: 'Open connections per address, out of 2,048 in total. Default: 2,048 on loopback, 256 otherwise. A low value limits a proxy; a high one lets one caller take them all.' })),

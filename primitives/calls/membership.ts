@@ -1,4 +1,4 @@
-import { array, encode, fixedBytes, oneOf, optional, struct, text, u32, u64, variant } from '../codec.ts'
+import { array, bytes, encode, fixedBytes, oneOf, optional, struct, text, u32, u64, variant } from '../codec.ts'
 import type { Infer } from '../codec.ts'
 import { chainParameters } from '../genesis.ts'
 import { domainBytes } from '../hash.ts'
@@ -50,11 +50,20 @@ export function ballotBytes(chain: Uint8Array, content: BallotContent): Uint8Arr
   return domainBytes('ballot', chain, encode(ballotContent, content))
 }
 
+export const AUTHORITY_LIMITS = { count: 4, bytes: 3072 } as const
+const origin = text({ max: 256, pattern: /^https:[a-z0-9/.:[\]-]+$/ })
+
+/** Where a member is reached. `authorities`: DER certificates to trust for these two origins alone. */
+export const addressRecord = struct({ v: u32, node: origin, portal: optional(origin), authorities: array(bytes({ max: AUTHORITY_LIMITS.bytes }), { max: AUTHORITY_LIMITS.count }) })
+export type AddressRecord = Infer<typeof addressRecord>
+
 /** Arguments of the `membership` calls; all are sent by institutions' own accounts. The id of a proposal is that of the transaction that made it. */
 export const membershipCalls = {
   propose: struct({ change: membershipChange, until: u64 }),
   vote: struct({ ballot: ballotContent, signature: signature64 }),
   withdraw: struct({ proposal: transactionId }),
+  /** Null withdraws the record. */
+  announce: struct({ record: optional(addressRecord) }),
 } as const
 
 export const PROPOSAL_STATES = ['open', 'passed', 'rejected', 'withdrawn', 'expired'] as const
@@ -63,4 +72,5 @@ export const membershipEvents = {
   proposed: struct({ proposal: transactionId, member: memberId }),
   voted: struct({ proposal: transactionId, member: memberId, vote: oneOf('yes', 'no'), reason: oneOf(...VOTE_REASONS) }),
   decided: struct({ proposal: transactionId, state: oneOf(...PROPOSAL_STATES) }),
+  announced: struct({ member: memberId }),
 } as const

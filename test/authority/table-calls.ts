@@ -396,6 +396,8 @@ function* votes(world) {
   const proposal = yield ['membership.propose', { change, until }]
   yield ['membership.vote', (caller) => world.ballot(proposal, keyOf(caller))]
   yield ['membership.withdraw', { proposal }]
+  const record = { v: 1, node: 'https://node.example', portal: null, authorities: [] }
+  yield ['membership.announce', { record }]
   const off = { revision: 2, on: false, settings: { kind: 'claims', value: { payers: [4] } } }
   const ballot = yesBallot(world.chain, changeId(off))
   yield ['features.vote', (caller) => ({ change: off, signature: keyOf(caller).sign(ballot) })]

@@ -9,6 +9,7 @@ import { builtInRegistry } from '../../contracts/index.ts'
 const VARIABLE_BYTES: Readonly<Record<string, { readonly max: number, readonly why: string }>> = {
   'records.register.sections[].capsule': { max: 0, why: 'the key capsule of threshold release; empty until that exists, so it carries nothing' },
   'credentials.present.proof': { max: 1280, why: 'a zero-knowledge proof, whose exact layout is checked' },
+  'membership.announce.record.authorities[]': { max: 3072, why: "the DER certificate of a member's own TLS authority" },
   'credentials.open.proof': { max: 256, why: "a member's proof that it used its share, after a vote" },
 }
 
@@ -16,6 +17,7 @@ const VARIABLE_BYTES: Readonly<Record<string, { readonly max: number, readonly w
 const MACHINE_TEXT: ReadonlySet<string> = new Set([
   'membership.propose.change|add.name', 'membership.propose.change|add.node.addresses[]', 'membership.propose.change|replace.node.addresses[]', 'membership.propose.change|rotateNode.addresses[]',
   'membership.propose.change|parameters.policy[].purpose', 'membership.propose.change|parameters.policy[].roles[]', 'membership.propose.change|activate.contract', 'membership.propose.change|deactivate.contract',
+  'membership.announce.record.node', 'membership.announce.record.portal',
   'features.vote.change.settings|drugs.manufacturers[].prefixes[]',
   'features.vote.change.settings|drugs.wholesalers[].prefixes[]', 'features.vote.change.settings|drugs.pharmacies[].prefixes[]',
   'policy.propose.policy.attributes[].name', 'policy.propose.policy.attributes[].values[]',

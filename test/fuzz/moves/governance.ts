@@ -130,6 +130,11 @@ export const membership = {
     const { id, by } = d.pick(s.all('proposal').slice(-1))
     return { by, args: { proposal: id } }
   },
+  'membership.announce': often(0.3, (s, d) => {
+    const node = d.of('https://a.example', 'https://b.example:8545', 'https://b.example:0')
+    const record = d.of(null, { v: 1, node, portal: d.of(null, node), authorities: [] })
+    return { by: institution(s, d), args: { record } }
+  }),
   'the members decide a change': (s, d) => decide(s, institution(s, d), changeOf(s, d)),
 }
 

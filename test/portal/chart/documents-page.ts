@@ -54,8 +54,7 @@ export async function openDocuments(t) {
   const strays = []
   const server = createServer(({ url }, reply) => {
     if (!files.has(url)) strays.push(url)
-    if (url !== '/bare')
-      reply.setHeader('content-security-policy', contentPolicy({ institutions: [] }))
+    if (url !== '/bare') reply.setHeader('content-security-policy', contentPolicy([]))
     const type = { js: 'javascript', css: 'css' }[url.split('.').at(-1)] ?? 'html'
     reply.setHeader('content-type', `text/${type}`).end(files.get(url))
   })

@@ -1,0 +1,164 @@
+/** Where the members are reached: their proven address records, kept current by `refresh`. */
+import { getStateProofs } from '../../client/actions/get-state-proofs.ts'
+import type { Client, SignedOptions } from '../../client/create-client.ts'
+import { http } from '../../client/transports/http.ts'
+import type { Transport } from '../../client/transports/transport.ts'
+import { addresses, rosterTable } from '../../contracts/membership/tables.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { addressRecord, type AddressRecord } from '../../primitives/calls/membership.ts'
+import { array, decode, encode, fixedBytes, struct, u32, u64 } from '../../primitives/codec.ts'
+import type { Infer } from '../../primitives/codec.ts'
+import { memberFetch } from './member-fetch.ts'
+
+export interface MemberAddress {
+  readonly member: number
+  readonly node: string
+  readonly portal?: string
+  /** For the calls to an announced portal. */
+  readonly fetch?: typeof fetch
+}
+
+export interface AddressBookOptions {
+  readonly chain: Uint8Array
+  /** File of the authorities that are trusted for every member. */
+  readonly ca?: string | undefined
+  /** The member whose node the caller reaches by its own settings. */
+  readonly own?: number
+  /** What that member announces. It counts at once, whatever the ledger still says. */
+  readonly announce?: Omit<MemberAddress, 'member'> | undefined
+}
+
+interface Entry {
+  readonly address: MemberAddress
+  readonly transport: Transport
+}
+
+const item = struct({ member: u32, record: addressRecord })
+const snapshot = struct({
+  chain: fixedBytes(32),
+  epoch: u32,
+  height: u64,
+  items: array(item, { max: 64 }),
+})
+type Snapshot = Infer<typeof snapshot>
+type Place = Pick<Snapshot, 'epoch' | 'height'>
+
+const isBefore = (a: Place, b: Place): boolean =>
+  a.epoch === b.epoch ? a.height < b.height : a.epoch < b.epoch
+
+/** The ledger admits a few hosts that are no URL, such as `999.1.1.1`. One would stop the portal. */
+const isUsable = ({ node, portal }: AddressRecord): boolean =>
+  [node, portal ?? node].every((text) => URL.canParse(text) && new URL(text).origin === text)
+
+export class AddressBook {
+  /** These members' records are ignored. */
+  configured: readonly MemberAddress[] = []
+  readonly #options: AddressBookOptions
+  #snapshot: Snapshot
+  /** By the bytes of member and record, so that an unchanged one keeps its connections. */
+  #entries = new Map<string, Entry>()
+
+  constructor(options: AddressBookOptions) {
+    this.#options = options
+    this.#snapshot = { chain: options.chain, epoch: 0, height: 0n, items: [] }
+    this.#take(this.#snapshot)
+  }
+
+  list(): MemberAddress[] {
+    return [...this.configured, ...this.#announced().map(({ address }) => address)]
+  }
+
+  /** Returns whether the records changed. Any node may answer, but none can bring old ones back. */
+  async refresh(client: Client, options: SignedOptions = {}): Promise<boolean> {
+    const places: Place[] = []
+    const prove = async (keys: Uint8Array[]): Promise<(Uint8Array | undefined)[]> => {
+      const values = new Map<string, Uint8Array | undefined>()
+      const keep = (key: Uint8Array, value: Uint8Array | undefined, place: Place): void => {
+        values.set(toHex(key), value)
+        places.push(place)
+      }
+      await getStateProofs(client, keys, keep, options)
+      return keys.map((key) => values.get(toHex(key)))
+    }
+    const [roster] = await prove([rosterTable.keyOf()])
+    const { members } = decode(rosterTable.value, roster!)
+    const rows = await prove(members.map((member) => addresses.keyOf(member)))
+    const items = rows.flatMap((row, at) => {
+      const record = row && decode(addresses.value, row).record
+      return record ? [{ member: members[at]!, record }] : []
+    })
+    if (places.some((place) => isBefore(place, this.#snapshot))) return false
+    const { epoch, height } = places.reduce((a, b) => (isBefore(a, b) ? b : a))
+    return this.#take({ chain: client.chain.id, epoch, height, items })
+  }
+
+  /** For `load` at the next start, when the own node may be down. */
+  save(): string {
+    return toHex(encode(snapshot, this.#snapshot))
+  }
+
+  load(saved: string): void {
+    const found = decode(snapshot, fromHex(saved))
+    if (equalBytes(found.chain, this.#options.chain)) this.#take(found)
+  }
+
+  /** The `given` nodes and then the announced ones, which `combine` joins anew after a change. */
+  transport(given: readonly Transport[], combine: (all: Transport[]) => Transport): Transport {
+    let built: { readonly from: object; readonly transport: Transport } | undefined
+    const current = (): Transport => {
+      if (built?.from === this.#entries) return built.transport
+      const further = this.#announced()
+        .filter(({ address }) => address.member !== this.#options.own)
+        .map(({ transport }) => transport)
+        .filter(({ name }) => given.every((each) => each.name !== name))
+      built = { from: this.#entries, transport: combine([...given, ...further]) }
+      return built.transport
+    }
+    return {
+      get name() {
+        return current().name
+      },
+      request: (...args) => current().request(...args),
+      bytes: (...args) => current().bytes(...args),
+      nodes: () => current().nodes(),
+      close: () => current().close(),
+    }
+  }
+
+  #announced(): Entry[] {
+    return [...this.#entries.values()].filter(({ address }) =>
+      this.configured.every(({ member }) => member !== address.member),
+    )
+  }
+
+  #take(next: Snapshot): boolean {
+    this.#snapshot = next
+    const entries = new Map<string, Entry>()
+    for (const each of this.#withOwn(next.items).filter(({ record }) => isUsable(record))) {
+      const key = toHex(encode(item, each))
+      entries.set(key, this.#entries.get(key) ?? this.#entryOf(each.member, each.record))
+    }
+    if (String([...entries.keys()]) === String([...this.#entries.keys()])) return false
+    this.#entries = entries
+    return true
+  }
+
+  #withOwn(items: Snapshot['items']): Snapshot['items'] {
+    const { own, announce } = this.#options
+    if (own === undefined || announce === undefined) return items
+    const authorities = items.find(({ member }) => member === own)?.record.authorities ?? []
+    const record = { v: 1, node: announce.node, portal: announce.portal ?? null, authorities }
+    const others = items.filter(({ member }) => member !== own)
+    return [...others, { member: own, record }].toSorted((a, b) => a.member - b.member)
+  }
+
+  #entryOf(member: number, { node, portal, authorities }: AddressRecord): Entry {
+    const { chain, ca } = this.#options
+    const to = (kind: 'node' | 'portal', origin: string): typeof fetch =>
+      memberFetch({ kind, origin, chain: toHex(chain), member, authorities }, ca)
+    return {
+      address: { member, node, ...(portal !== null && { portal, fetch: to('portal', portal) }) },
+      transport: http(node, { fetch: to('node', node) }),
+    }
+  }
+}

@@ -1,0 +1,42 @@
+/** The members' addresses as this gateway uses them: configured, or else announced. */
+import type { MemberAddress } from '../../custodian/addresses/address-book.ts'
+import { repeat } from '../../host/repeat.ts'
+import { failureOf } from '../../client/failed-call.ts'
+import type { GatewayContext } from './context.ts'
+
+const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 5_000 }
+const SAVED_BYTES_MAX = 2 * 1024 * 1024
+
+export const institutionsOf = ({ config, institution }: GatewayContext): readonly MemberAddress[] =>
+  institution.addresses?.list() ?? config.institutions
+
+/** For a call to the member's portal, which fails as unreachable if there is none. */
+export const portalOf = (context: GatewayContext, member: number): Omit<MemberAddress, 'node'> =>
+  institutionsOf(context).find((each) => each.member === member) ?? { member }
+
+/** Starts from the stored records, so that it finds the other nodes while its own is down. */
+export async function followAddresses(context: GatewayContext): Promise<void> {
+  const { config, institution, signal, logger } = context
+  const book = institution.addresses!
+  book.configured = config.institutions
+  const store = await context.store<string>('addresses', SAVED_BYTES_MAX)
+  try {
+    const saved = await store.get('records')
+    if (saved !== undefined) book.load(saved)
+  } catch (error) {
+    logger.warn(failureOf(error), 'the stored addresses do not open; reading them from the ledger')
+  }
+  let isSaved = true
+  const failure = "the members' addresses could not be updated"
+  context.spawn('following addresses', () =>
+    repeat(SCHEDULE, { signal, logger, failure, fieldsOf: failureOf }, async () => {
+      if (await book.refresh(institution.client, { signal, retries: 0 })) {
+        isSaved = false
+        const members = book.list().map(({ member, node, portal }) => ({ member, node, portal }))
+        logger.info({ members }, "the members' addresses changed")
+      }
+      if (!isSaved) await store.put('records', book.save())
+      isSaved = true
+    }),
+  )
+}
