@@ -1,6 +1,7 @@
 import type { RpcAuditEntry } from '../primitives/rpc-types.ts'
 import { withTransport, type Client, type SignedOptions } from './create-client.ts'
 import { collectPages } from './pages.ts'
+import { unlessSilent } from './transports/silence.ts'
 
 /** What one node lists of a subject's audit trail, by request, and the height at which it does. */
 export interface AuditList {
@@ -22,7 +23,7 @@ export async function fetchAuditLists(client: Client, part: AuditPart, options: 
   const nodes = client.transport.nodes().map((node) => withTransport(client, node))
   if (nodes.length > 1) {
     const signal = AbortSignal.any([AbortSignal.timeout(Math.max(LIST_MS, options.timeoutMs ?? 0)), ...(options.signal ? [options.signal] : [])])
-    const answers = await Promise.allSettled(nodes.map((node) => fetchList(node, part, { retries: 2, ...options, signal })))
+    const answers = await Promise.allSettled(nodes.map((node) => unlessSilent(client.transport, node.transport, fetchList(node, part, { retries: 2, ...options, signal }))))
     options.signal?.throwIfAborted()
     const lists = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
     if (lists.length > 0) return { lists, silent: nodes.filter((_, i) => answers[i]!.status === 'rejected').map(({ transport }) => transport.name) }

@@ -5,6 +5,7 @@ import type { SectionCommitment } from '../privacy/section-format.ts'
 import { withTransport, type Client, type SignedOptions } from './create-client.ts'
 import { clientError, isRetryable } from './errors.ts'
 import { bytesOf } from './hex.ts'
+import { unlessSilent } from './transports/silence.ts'
 import type { Transport } from './transports/transport.ts'
 
 /** A section as the ledger names it. */
@@ -59,7 +60,8 @@ async function fromSomeNode<T>(client: Client, nodes: Transport[], details: Read
     const away: Transport[] = []
     for (const transport of left) {
       try {
-        const answer = await ask(withTransport(client, transport), { ...signed, ...patience })
+        const asked = ask(withTransport(client, transport), { ...signed, ...patience })
+        const answer = await (patience.retries === 0 ? unlessSilent(client.transport, transport, asked) : asked)
         nodes.unshift(...nodes.splice(nodes.indexOf(transport), 1))
         return answer
       } catch (error) {

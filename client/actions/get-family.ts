@@ -31,6 +31,7 @@ import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { fingerprintOf } from '../family/fingerprint.ts'
 import { bytesOf } from '../hex.ts'
+import { unlessSilent } from '../transports/silence.ts'
 import { getStateProof } from './get-state-proof.ts'
 
 /** Time for each node after the first to list its petitions. */
@@ -92,7 +93,11 @@ export async function getFamily(
     return items.slice(0, openMax + closedMax).map((id) => [id, asked])
   }
   const askOther = (asked: Client): ReturnType<typeof ask> =>
-    ask(asked, { timeoutMs: OTHER_NODE_MS, retries: 0 })
+    unlessSilent(
+      client.transport,
+      asked.transport,
+      ask(asked, { timeoutMs: OTHER_NODE_MS, retries: 0 }),
+    )
   const others = client.transport.nodes().slice(1)
   const [first, further] = await Promise.all([
     ask(client),

@@ -15,6 +15,7 @@ import { noticeSentence, peopleOf } from '../notices/sentence.ts'
 import { allOf, pageOf, silenceOf, sourcesOf } from '../notices/sources.ts'
 import type { ReaderOptions, SilentNode, Source } from '../notices/sources.ts'
 import { sleep } from '../platform.ts'
+import { unlessSilent } from '../transports/silence.ts'
 import type { Subscription } from '../transports/transport.ts'
 
 export interface NoticeOptions extends ReaderOptions {
@@ -68,7 +69,11 @@ export async function listNotices(
   const read = async (sources: readonly Source[]): ReturnType<typeof allOf> => {
     const answers = await Promise.all(
       sources.map((source) =>
-        allOf(source, sinceMs, signal).catch((error: unknown) => {
+        unlessSilent(
+          client.transport,
+          source.client.transport,
+          allOf(source, sinceMs, signal),
+        ).catch((error: unknown) => {
           signal?.throwIfAborted()
           silent.push(silenceOf(source, error))
         }),

@@ -5,10 +5,11 @@ import { errorCode } from '../../primitives/error.ts'
 import type { RpcParams, RpcStorageReceipts } from '../../primitives/rpc-types.ts'
 import type { SectionKey } from '../../privacy/section-format.ts'
 import { memorySpool, type CipherSpool } from '../cipher-spool.ts'
-import { withTransport, type Client, type SignedOptions } from '../create-client.ts'
-import { clientError, isRetryable } from '../errors.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
+import { atOwnNode } from '../packs/own-node.ts'
 import { sleep } from '../platform.ts'
 import { prepareRecord, type PreparedRecord, type RecordInput } from '../record-input.ts'
 import type { SendOptions } from './send-transaction.ts'
@@ -48,17 +49,7 @@ export async function registerRecord(client: Client, input: RecordInput, keyStor
  * sent twice. Only the institution's own nodes take its ciphertext, so a node that forbids it is passed over, as is one that fails.
  */
 export async function uploadRecord(client: Client, prepared: Upload, spool: CipherSpool, options: RegisterOptions = {}): Promise<RegisterArgs['receipts']> {
-  let failure: unknown
-  for (const transport of client.transport.nodes()) {
-    try {
-      return await uploadTo(withTransport(client, transport), prepared, spool, options)
-    } catch (error) {
-      if (options.signal?.aborted === true || !(isRetryable(error) || errorCode(error) === 'RPC_FORBIDDEN')) throw error
-      // That the own node is away says more than that the others forbid.
-      if (failure === undefined || isRetryable(error)) failure = error
-    }
-  }
-  throw failure
+  return atOwnNode(client, (node) => uploadTo(node, prepared, spool, options))
 }
 
 async function uploadTo(node: Client, { register, chunkRoots }: Upload, spool: CipherSpool, options: RegisterOptions): Promise<RegisterArgs['receipts']> {

@@ -12,6 +12,7 @@ import type { SignedDirectory, StaffDirectory } from '../../primitives/staff-dir
 import { withTransport } from '../create-client.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'
+import { unlessSilent } from '../transports/silence.ts'
 import { fetchParts, headsFor, joinParts } from './fetch-parts.ts'
 import type { PartHeads } from './fetch-parts.ts'
 
@@ -122,7 +123,13 @@ export async function fetchDirectory(
   const settled = await Promise.allSettled(
     client.transport
       .nodes()
-      .map((node) => ask(withTransport(client, node), { retries: 0, timeoutMs: NODE_MS })),
+      .map((node) =>
+        unlessSilent(
+          client.transport,
+          node,
+          ask(withTransport(client, node), { retries: 0, timeoutMs: NODE_MS }),
+        ),
+      ),
   )
   const answers = settled.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []))
   if (answers.length === 0) answers.push(await ask(client))

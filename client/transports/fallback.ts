@@ -1,19 +1,25 @@
+import type { SteleError } from '../../primitives/error.ts'
 import type { Random } from '../../primitives/ports.ts'
+import type { RpcResult } from '../../primitives/rpc-types.ts'
 import { isRetryable } from '../errors.ts'
 import { webRandom } from '../platform.ts'
 import { DEFAULT_RETRY, withRetries, type RetryPolicy } from './attempts.ts'
 import { renewed } from './renewal.ts'
+import { ping, SILENCE_MS, unlessSilent } from './silence.ts'
 import type { BytesRequest, ParamsSource, RequestOptions, Subscription, SubscriptionHandlers, Transport } from './transport.ts'
 
 /**
  * Several nodes as one: a request goes to the node that answered last, and to the next ones in turn when it fails in a way another node may not (no answer, no
  * leader, too busy). When all fail so, another round follows after a pause: an election takes a second or two, and the default policy outlasts it. A refusal for a
- * reason of the request itself is final: asking around would only hide it.
+ * reason of the request itself is final: asking around would only hide it. A silent node is passed over without waiting for its timeout, and requests return to the first node once it is ready again.
  */
 export function fallback(transports: readonly Transport[], options: { readonly retry?: RetryPolicy; readonly random?: Pick<Random, 'jitter'> } = {}): Transport {
   if (transports.length === 0) throw new TypeError('fallback needs at least one transport')
   return new FallbackTransport(transports, options.retry ?? DEFAULT_RETRY, options.random ?? webRandom)
 }
+
+/** How often the first node is checked while another one serves. */
+const RETURN_MS = 5_000
 
 const canPush = ({ subscribe }: Transport): boolean => subscribe !== undefined
 
@@ -24,6 +30,7 @@ class FallbackTransport implements Transport {
   readonly #retry: RetryPolicy
   readonly #random: Pick<Random, 'jitter'>
   #preferred = 0
+  #checkedMs = 0
   #closed = new AbortController()
 
   constructor(transports: readonly Transport[], retry: RetryPolicy, random: Pick<Random, 'jitter'>) {
@@ -50,22 +57,40 @@ class FallbackTransport implements Transport {
     await Promise.all(this.#transports.map((transport) => transport.close()))
   }
 
-  #rounds<T>({ signal, retries }: RequestOptions, ask: (transport: Transport) => Promise<T>): Promise<T> {
+  #rounds<T>({ signal, retries, timeoutMs = Infinity }: RequestOptions, ask: (transport: Transport) => Promise<T>): Promise<T> {
     const policy = retries === undefined ? this.#retry : { ...this.#retry, retries }
-    return withRetries(policy, this.#random, signal, () => this.#round(ask, signal))
+    this.#checkFirst()
+    return withRetries(policy, this.#random, signal, () => this.#round(ask, signal, timeoutMs > SILENCE_MS))
   }
 
-  /** Each node gets one attempt; the last one's failure is told. */
-  async #round<T>(ask: (transport: Transport) => Promise<T>, signal: AbortSignal | undefined, able: (transport: Transport) => boolean = () => true): Promise<T> {
-    let failure: unknown
-    for (const transport of this.#inOrder().filter(able)) {
+  /** In the background, so that no request waits for a node that is still down. */
+  #checkFirst(): void {
+    if (this.#preferred === 0 || Math.abs(Date.now() - this.#checkedMs) < RETURN_MS) return
+    this.#checkedMs = Date.now()
+    ping(this.#transports[0]!).then((info) => {
+      const { leader, unready } = info as RpcResult<'node_info'>
+      if (leader && !unready?.length) this.#preferred = 0
+    }).catch(() => undefined) // It is not back yet.
+  }
+
+  /** Each node gets one attempt. The last failure is thrown, unless a certificate was at fault. */
+  async #round<T>(ask: (transport: Transport) => Promise<T>, signal: AbortSignal | undefined, isWatched: boolean, transports = this.#inOrder()): Promise<T> {
+    let failure: SteleError | undefined
+    // A node that only seemed silent, as behind a slow link, may still answer first.
+    let onAnswer: (answer: T) => void
+    for (const transport of transports) {
       try {
-        const answer = await ask(transport)
-        this.#preferred = this.#transports.indexOf(transport)
-        return answer
+        return await new Promise<T>((resolve, reject) => {
+          onAnswer = resolve
+          const asked = ask(transport).then((answer) => {
+            if (failure) [this.#preferred, this.#checkedMs] = [this.#transports.indexOf(transport), Date.now()]
+            onAnswer(answer)
+          })
+          void (isWatched ? unlessSilent(this, transport, asked) : asked).catch(reject)
+        })
       } catch (error) {
         if (signal?.aborted === true || !isRetryable(error)) throw error
-        failure = error
+        if (!failure?.details['certificate']) failure = error as SteleError
       }
     }
     throw failure
@@ -74,14 +99,30 @@ class FallbackTransport implements Transport {
   /** The nodes do not renew it themselves. A loss is followed by a round that begins with the next one, since the node may be gone for good; a cursor means the same on all of them. */
   #subscribe(params: (after: string | undefined) => object, handlers: SubscriptionHandlers, options: RequestOptions = {}): Promise<Subscription> {
     const { signal, retries = Infinity } = options
-    const begin = (after: string | undefined, { onEvent, onError }: SubscriptionHandlers): Promise<Subscription> => this.#round((transport) => {
+    const signals = [this.#closed.signal, ...(signal ? [signal] : [])]
+    const begin = (after: string | undefined, { onEvent, onError }: SubscriptionHandlers): Promise<Subscription> => this.#round(async (transport) => {
+      const stop = new AbortController()
+      const ended = AbortSignal.any([stop.signal, ...signals])
       const onLoss = (loss: unknown): void => {
+        if (stop.signal.aborted) return
         if (this.#transports[this.#preferred] === transport) this.#preferred = (this.#preferred + 1) % this.#transports.length
+        void close()
         onError(loss)
       }
-      return transport.subscribe!((own) => params(own ?? after), { onEvent, onError: onLoss }, { ...options, retries: 0 })
-    }, signal, canPush)
-    return renewed(begin, handlers, { retry: { ...this.#retry, retries }, random: this.#random, signals: [this.#closed.signal, signal] })
+      const opening = transport.subscribe!((own) => params(own ?? after), { onEvent: (event) => stop.signal.aborted || onEvent(event), onError: onLoss }, { ...options, retries: 0 })
+      const close = (): Promise<void> => {
+        stop.abort()
+        return opening.then((opened) => opened.close(), () => undefined) // A failed opening is thrown below.
+      }
+      await unlessSilent(this, transport, opening).catch((error: unknown) => {
+        void close()
+        throw error
+      })
+      // A frozen node keeps the connection open, and sends nothing.
+      if (!ended.aborted) unlessSilent(this, transport, new Promise((resolve) => ended.addEventListener('abort', resolve))).catch(onLoss)
+      return { close }
+    }, signal, false, this.#inOrder().filter(canPush))
+    return renewed(begin, handlers, { retry: { ...this.#retry, retries }, random: this.#random, signals })
   }
 
   #inOrder(): readonly Transport[] {

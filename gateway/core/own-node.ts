@@ -1,5 +1,6 @@
 /** Asks the institution's own node, for answers that have no proof and so must come from no other. */
 import { withTransport, type Client, type SignedOptions } from '../../client/create-client.ts'
+import { unlessSilent } from '../../client/transports/silence.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'
 
@@ -9,7 +10,7 @@ const PAUSE_MS = 5_000
 
 export class OwnNode {
   readonly #context: GatewayContext
-  readonly #client: Client | undefined
+  readonly client: Client | undefined
   #pausedUntilMs = 0
 
   constructor(context: GatewayContext) {
@@ -17,18 +18,19 @@ export class OwnNode {
     const url = context.rpc.replace(/\/+$/, '')
     const own = client.transport.nodes().find(({ name }) => name === url)
     this.#context = context
-    this.#client = own && withTransport(client, own)
+    this.client = own && withTransport(client, own)
   }
 
   /** Undefined if the node is down or too old. The caller must then get proofs or decisions. */
   async ask<T>(call: (node: Client, options: SignedOptions) => Promise<T>): Promise<T | undefined> {
-    if (this.#client === undefined || performance.now() < this.#pausedUntilMs) return undefined
-    const { signal, logger } = this.#context
+    if (this.client === undefined || performance.now() < this.#pausedUntilMs) return undefined
+    const { institution, signal, logger } = this.#context
     // After a pause, one call tries the node, and the others do not wait for its timeout.
     if (this.#pausedUntilMs > 0) this.#pausedUntilMs = Infinity
     let pausedUntilMs = 0
     try {
-      return await call(this.#client, { signal, timeoutMs: TIMEOUT_MS, retries: 1 })
+      const asked = call(this.client, { signal, timeoutMs: TIMEOUT_MS, retries: 1 })
+      return await unlessSilent(institution.client.transport, this.client.transport, asked)
     } catch (error) {
       if (signal.aborted || !(error instanceof SteleError)) throw error
       const { code, retryable } = error
