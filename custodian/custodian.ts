@@ -19,6 +19,7 @@ import type { Genesis } from '../primitives/genesis.ts'
 import { sectionStateKey } from '../primitives/state-key.ts'
 import { takeLock } from '../host/lock.ts'
 import { Announcer } from './addresses/announcer.ts'
+import { freeBytesOf } from '../vault/disk/disk-space.ts'
 import { Backups } from './backups.ts'
 import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from './config.ts'
@@ -29,7 +30,7 @@ import { PATIENTS_LOST } from './errors.ts'
 import { readHeld } from './held-messages.ts'
 import { ForeignDealings } from './foreign-dealings.ts'
 import { Genomes } from './genomics/genomes.ts'
-import { checkNode, PROBE_MS } from './health/checks.ts'
+import { checkNode, checkStorage, PROBE_MS } from './health/checks.ts'
 import type { HealthCheck } from './health/checks.ts'
 import { KeyCheck } from './health/key-check.ts'
 import { PatientGuard } from './health/lost-patients.ts'
@@ -114,7 +115,8 @@ export class Custodian {
     this.#dueErasures = new DueErasures({ member: config.member }, { client, logger, onUndone: () => { backups.rescan(); indexer.rescan(); this.#keys.patients.labels.unsettle() } })
     const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./studies/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member, genomes }, asked)
     const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
-    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied: mayAnswer, backups, genomes, indexer, studyRows, readFact, update: (subject, request) => this.#updates.run(subject, request), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
+    const health = { freeBytes: () => freeBytesOf(config.dataDir), reachesNode: async () => (await checkNode(client)).ok }
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied: mayAnswer, health, backups, genomes, indexer, studyRows, readFact, update: (subject, request) => this.#updates.run(subject, request), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
     const door = new CustodianDoorClient({ socket: config.socket }, async (request) => {
       this.#updates.requireRunning()
       return this.#door.respond(request)
@@ -181,6 +183,7 @@ export class Custodian {
     this.#show({ counts: this.#follower.counts, foreignCompactions: this.#compactor.foreign, keysMissing: isLacking === true || this.#keyCheck.isMissing === true })
     return [
       node,
+      await checkStorage(this.#settings.config.dataDir),
       { name: 'erasures', ok: isApplied, text: isApplied ? 'applied' : 'not applied yet; no key is released until they are' },
       { name: 'patients', ok: isLacking === false, text: isLacking === undefined ? 'not compared with the ledger yet' : isLacking ? PATIENTS_LOST : 'none found missing' },
       hasFolder ? this.#keyCheck.result : { name: 'keys', ok: false, text: 'CUSTODIAN_KEYS_GONE: `dataDir` has lost its key store; mount its volume and restart, or run stele custody recover' },

@@ -1,3 +1,4 @@
+import { DISK_FULL_CODES } from '../host/disk-full.ts'
 import { invariant } from '../primitives/assert.ts'
 import { fromHex } from '../primitives/bytes.ts'
 import { decode, encode } from '../primitives/codec.ts'
@@ -106,6 +107,18 @@ export class CustodianDoorClient implements SectionKeyStore {
   async tagKey(subject: Uint8Array): Promise<Uint8Array | undefined> {
     const answer = await this.#ask({ kind: 'relation', value: { subject } })
     return answer.kind === 'relation' ? answer.value.tagKey ?? undefined : undefined
+  }
+
+  /** On the custodian's disk. Undefined from a custodian of an earlier release. */
+  async freeBytes(): Promise<bigint | undefined> {
+    const answer = await this.#askIfKnown({ kind: 'freeBytes', value: {} }, CATCH_UP_TIMEOUT_MS)
+    return answer?.kind === 'freeBytes' ? answer.value ?? undefined : undefined
+  }
+
+  /** True from a custodian of an earlier release. */
+  async reachesNode(): Promise<boolean> {
+    const answer = await this.#askIfKnown({ kind: 'reachesNode', value: {} }, TIMEOUT_MS)
+    return answer?.kind !== 'reachesNode' || answer.value
   }
 
   /** The accounts that a patient's identifiers lead to. More than one means that the patient is ambiguous. */
@@ -299,7 +312,7 @@ export class CustodianDoorClient implements SectionKeyStore {
     const answer = decode(doorAnswer, await (this.#respond?.(body) ?? this.#link.post(body, timeoutMs)), { maxBytes: BODY_BYTES_MAX })
     // To callers, a custodian that is still starting is the same as one that is not running yet.
     if (answer.kind === 'refused' && answer.value.code === 'CUSTODIAN_CATCHING_UP') throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: answer.value.message, details: { socket: this.#socket, reason: answer.value.message === PATIENTS_LOST ? 'CUSTODIAN_KEYS_MISSING' : answer.value.code }, retryable: true })
-    if (answer.kind === 'refused') throw new SteleError({ code: 'CUSTODIAN_REFUSED', message: 'the custodian refused', details: { code: answer.value.code, text: answer.value.message } })
+    if (answer.kind === 'refused') throw new SteleError({ code: 'CUSTODIAN_REFUSED', message: 'the custodian refused', details: { code: answer.value.code, text: answer.value.message }, retryable: DISK_FULL_CODES.includes(answer.value.code) })
     return answer
   }
 }

@@ -70,6 +70,8 @@ export const doorRequest = variant({
   genomeStatus: struct({ subject: fixedBytes(32) }),
   findByName: nameQuery,
   findInSystem: struct({ system: searchText }),
+  freeBytes: struct({}),
+  reachesNode: struct({}),
 })
 export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
@@ -86,6 +88,8 @@ export const doorAnswer = variant({
   index: indexStatus,
   genomeCount, genomeStatus,
   foundAccounts,
+  freeBytes: optional(u64),
+  reachesNode: boolean,
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
 
@@ -103,6 +107,7 @@ interface DoorParts {
   readonly readHeld?: (asked: HeldRequest) => Promise<HeldAnswer>
   readonly update?: (subject: Uint8Array, request: Uint8Array) => Promise<Uint8Array>
   readonly readFact?: (asked: FactRequest) => Promise<FactAnswer>
+  readonly health?: { freeBytes(): Promise<bigint>; reachesNode(): Promise<boolean> }
   readonly logger: Logger
 }
 
@@ -123,11 +128,12 @@ export class CustodianDoor {
   readonly #readHeld: DoorParts['readHeld']
   readonly #update: DoorParts['update']
   readonly #readFact: DoorParts['readFact']
+  readonly #health: DoorParts['health']
   readonly #logger: Logger
   readonly #listen: Listen | undefined
   readonly #servers: Server[] = []
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group'; readonly listen?: Listen | undefined }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, readHeld, update, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group'; readonly listen?: Listen | undefined }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, readHeld, update, health, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -144,6 +150,7 @@ export class CustodianDoor {
     this.#readFact = readFact
     this.#readHeld = readHeld
     this.#update = update
+    this.#health = health
     this.#logger = logger
   }
 
@@ -185,6 +192,8 @@ export class CustodianDoor {
 
   async #answer(request: Uint8Array | Promise<Uint8Array>): Promise<DoorAnswer> {
     const asked = decode(doorRequest, await request, { maxBytes: BODY_BYTES_MAX })
+    if (asked.kind === 'freeBytes') return { kind: 'freeBytes', value: (await this.#health?.freeBytes()) ?? null }
+    if (asked.kind === 'reachesNode') return { kind: 'reachesNode', value: (await this.#health?.reachesNode()) ?? true }
     // The indexer waits for erasures itself, and a status must not hold up the backups.
     if (asked.kind === 'index') return { kind: 'index', value: (await this.#indexer?.carryOut(asked.value.command)) ?? NO_INDEX }
     if (!ONLY_STORING.has(asked.kind)) await this.#erasuresApplied?.()
@@ -213,7 +222,7 @@ export class CustodianDoor {
     }
   }
 
-  async #carryOut(asked: Exclude<DoorRequest, { kind: 'index' }>): Promise<DoorAnswer> {
+  async #carryOut(asked: Exclude<DoorRequest, { kind: 'index' | 'freeBytes' | 'reachesNode' }>): Promise<DoorAnswer> {
     switch (asked.kind) {
       case 'backUp':
         return this.#backUp(asked.value.subject)

@@ -13,6 +13,7 @@ import { noMetrics, type Logger, type MetricsRegister } from '../primitives/port
 import { Clients } from './clients/clients.ts'
 import type { GatewayConfig } from './config/config.ts'
 import { followAddresses } from './core/addresses.ts'
+import { Availability } from './core/availability.ts'
 import { GatewayContext } from './core/context.ts'
 import { watchFeed } from './feed/statistics.ts'
 import { serveFhir } from './fhir-routes.ts'
@@ -74,6 +75,7 @@ export async function startGateway(
     // A broken list must stop the start. Without lists, the labeller loads on first use.
     if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)
 
+    context.service(Availability).start(config.file(config.dataDir))
     context.service(StaffRenewals).watch(metrics)
     undo.push(await watchFeed(context, metrics))
     const services = [
@@ -94,7 +96,7 @@ export async function startGateway(
       await listen(app, listener)
     }
     if (config.mllp !== undefined) undo.push(await serveMllp(context, config.mllp))
-    return { context, health: () => gatewayHealth(institution), stop }
+    return { context, health: () => gatewayHealth(context), stop }
   } catch (error) {
     await stop()
     throw error

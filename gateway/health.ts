@@ -1,12 +1,16 @@
-/** The gateway's readiness: it needs a node of the network, and its institution's custodian. */
+/** The gateway's readiness: a node of the network, its custodian, and what only writes need. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkNode, PROBE_MS, type HealthCheck } from '../custodian/health/checks.ts'
 import type { Institution } from '../institution/institution.ts'
 import { awaitsRecovery } from '../institution/retry.ts'
 import { errorCode } from '../primitives/error.ts'
+import { Availability } from './core/availability.ts'
+import type { GatewayContext } from './core/context.ts'
 
-export function gatewayHealth(institution: Institution): Promise<HealthCheck[]> {
-  return Promise.all([checkNode(institution.client), checkCustodian(institution)])
+export function gatewayHealth(context: GatewayContext): Promise<HealthCheck[]> {
+  const { institution } = context
+  const writes = context.service(Availability).check()
+  return Promise.all([checkNode(institution.client), checkCustodian(institution), writes])
 }
 
 async function checkCustodian({ door }: Institution): Promise<HealthCheck> {

@@ -2,6 +2,7 @@
 import { COMMIT_WAIT_MS } from '../client/actions/commit-transaction.ts'
 import type { Client } from '../client/create-client.ts'
 import { isRetryable } from '../client/errors.ts'
+import { isDiskFull } from '../host/disk-full.ts'
 import { SteleError } from '../primitives/error.ts'
 import { retry as retryStep } from '../primitives/retry.ts'
 
@@ -24,6 +25,6 @@ export function retry<T>(
   deadline: number = client.nowMs() + IMPORT_DEFAULTS.patienceMs,
 ): Promise<T> {
   const when = (error: unknown): boolean =>
-    isRetryable(error) && !awaitsRecovery(error) && client.nowMs() < deadline
+    isRetryable(error) && !isDiskFull(error) && !awaitsRecovery(error) && client.nowMs() < deadline
   return retryStep(attempt, { when, pauseMs: IMPORT_DEFAULTS.pauseMs })
 }

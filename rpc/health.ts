@@ -98,7 +98,9 @@ function probeOf(subject: HealthSubject, register: PrometheusRegister, options: 
   return { checks: () => readinessChecks(readings.read(), options), refresh: () => show(readings.read()) }
 }
 
-function answer(reply: FastifyReply, checks: readonly Check[], query: unknown): FastifyReply {
+function answer(reply: FastifyReply, all: readonly Check[], query: unknown): FastifyReply {
+  const excluded = [(query as { exclude?: unknown } | undefined)?.exclude].flat()
+  const checks = all.filter(({ name }) => !excluded.includes(name))
   const ok = checks.every((check) => check.ok)
   const verbose = typeof query === 'object' && query !== null && 'verbose' in query
   const lines = checks.filter((check) => verbose || !check.ok).map(({ ok: holds, name, text }) => (holds ? `[+]${name} ok (${text})` : `[-]${name} ${text}`))

@@ -53,7 +53,7 @@ export const healthOptions = Type.Object({
   allowInsecure: Type.Boolean({ default: false, description: 'listen beyond loopback; metrics show traffic volumes' }),
   lagMax: positive('entries committed but not applied before the node is not ready', 100),
   finalityLagMsMax: positive('age of the oldest block without certificate before the node is not ready', 30_000),
-  freeBytesMin: positive('free disk space below which the node is not ready', 256 * 1024 * 1024),
+  freeBytesMin: positive('free disk space below which the node is not ready; just above the 512 MiB that the vault leaves free', 528 * 1024 * 1024),
 }, { additionalProperties: false })
 export type HealthOptions = Static<typeof healthOptions>
 
@@ -77,7 +77,7 @@ export function defaultsFor(host: string): RpcOptions {
   return isLoopback(host) ? DEFAULT_RPC_OPTIONS : { ...DEFAULT_RPC_OPTIONS, ...BEYOND_LOOPBACK, rates: ratesOf(BEYOND_LOOPBACK.requestsPerSecond) }
 }
 
-export const DEFAULT_HEALTH_OPTIONS: HealthOptions = { host: '127.0.0.1', port: 8546, allowInsecure: false, lagMax: 100, finalityLagMsMax: 30_000, freeBytesMin: 256 * 1024 * 1024 }
+export const DEFAULT_HEALTH_OPTIONS: HealthOptions = { host: '127.0.0.1', port: 8546, allowInsecure: false, lagMax: 100, finalityLagMsMax: 30_000, freeBytesMin: 528 * 1024 * 1024 }
 
 /** True of addresses that only this machine can reach. */
 export function isLoopback(host: string): boolean {

@@ -67,3 +67,4 @@ export {
 export * from '../studies/studies.ts'
 export type * from '../studies/study-types.ts'
 export * from '../drugs/index.ts'
+export { watchNetwork, type NetworkState } from './network-watch.ts'

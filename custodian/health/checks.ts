@@ -1,6 +1,7 @@
 /** Readiness checks that the custodian and the gateway share. */
 import type { Client } from '../../client/create-client.ts'
-import { errorCode } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import { freeBytesOf } from '../../vault/disk/disk-space.ts'
 
 /** `text` never holds personal data: probes need no token. */
 export interface HealthCheck {
@@ -31,6 +32,33 @@ export async function checkNode(client: Client): Promise<HealthCheck> {
   } catch (error) {
     const code = signal.aborted ? 'CLIENT_TIMED_OUT' : (errorCode(error) ?? 'unknown')
     if (code === 'RPC_METHOD_UNKNOWN') return { name: 'node', ok: true, text: 'runs release 0.1.0' }
-    return { name: 'node', ok: false, text: `${code}: ${PROBLEMS[code] ?? 'a read failed'}` }
+    return {
+      name: 'node',
+      ok: false,
+      text: `${code}: ${certificateProblem(error) ?? PROBLEMS[code] ?? 'a read failed'}`,
+    }
   }
 }
+
+export function certificateProblem(error: unknown): string | undefined {
+  const isOurs = error instanceof SteleError && error.code === 'CLIENT_UNREACHABLE'
+  const code = isOurs ? error.details['certificate'] : undefined
+  if (typeof code !== 'string') return undefined
+  return `the node's TLS certificate cannot be verified (${code}); check \`rpcTls.ca\``
+}
+
+/** Leaves room for the writes that are under way, and for erasures. */
+const FREE_MIB_MIN = 64
+
+export function judgeStorage(freeBytes: bigint): HealthCheck {
+  const free = freeBytes >> 20n
+  const ok = free >= FREE_MIB_MIN
+  return { name: 'storage', ok, text: `${ok ? '' : 'only '}${free} MiB free` }
+}
+
+export const checkStorage = (folder: string): Promise<HealthCheck> =>
+  freeBytesOf(folder).then(judgeStorage, (error: unknown) => ({
+    name: 'storage',
+    ok: false,
+    text: `${errorCode(error)}: \`dataDir\` cannot be measured`,
+  }))

@@ -1,5 +1,6 @@
 /** Errors whose message is meant for the caller, and what a caller is told of any other error. */
 import { randomBytes } from 'node:crypto'
+import { isDiskFull } from '../../host/disk-full.ts'
 import { awaitsRecovery } from '../../institution/retry.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
@@ -77,6 +78,10 @@ export function refusalOf(error: unknown, logger: Logger): Refusal {
   if (cause !== undefined) {
     logger.warn({ trace, code: cause }, 'a request found a key out of date')
     return new Refusal(503, 'GATEWAY_UNAVAILABLE', ROTATION.get(cause)!, { trace })
+  }
+  if (isDiskFull(error)) {
+    logger.error({ trace, code }, 'a request found a disk full')
+    return new Refusal(503, 'GATEWAY_UNAVAILABLE', 'a disk is full; try again later', { trace })
   }
   if (error instanceof SteleError && error.retryable) {
     logger.warn({ trace, code }, 'a request found the network or the custodian unavailable')

@@ -12,6 +12,7 @@ import {
 import { ed25519KeyId, keyIdToPublicKey, verify } from '../../primitives/signature.ts'
 import { provenStanding } from '../../client/portal/standing.ts'
 import { catchUp } from '../../client/proven-rows.ts'
+import { Availability } from './availability.ts'
 import type { GatewayContext } from './context.ts'
 import { barred, forbidden, Refusal, unauthenticated } from './refusal.ts'
 
@@ -67,7 +68,8 @@ export class Signatures {
         isOwn: true,
       }
     }
-    if (!worksWithoutQuorum) await catchUp(client, {})
+    if (!worksWithoutQuorum)
+      await this.#context.service(Availability).during('reads', () => catchUp(client, {}))
     const found = await provenStanding(client, auth.account)
     const hasKey = found?.signKeys.some(({ key }) => toHex(key) === toHex(auth.signer))
     if (found === undefined || hasKey !== true)

@@ -3,6 +3,7 @@ import { STATUS_CODES } from 'node:http'
 import type { FastifyReply, FastifyRequest, FastifyServerOptions } from 'fastify'
 import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
 import { Tokens } from '../auth/tokens.ts'
+import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { forbidden, Refusal } from '../core/refusal.ts'
 
@@ -49,7 +50,9 @@ export async function authenticate(
   const earlier = admissions.get(request)
   if (earlier && performance.now() - earlier.atMs < ADMISSION_AGE_MS_MAX) return earlier.caller
   const grant = earlier?.grant ?? (await context.service(Tokens).verify(authorization))
-  const admitted = await callerOf(context, grant, purpose?.toString())
+  const admitted = await context
+    .service(Availability)
+    .during('reads', () => callerOf(context, grant, purpose?.toString()))
   const [atMs, minHeight] = [performance.now(), admitted.admittedAt]
   // A search inside a write must also see what was stored while it waited for its lock.
   const ownUse = request.method === 'GET' ? 'read' : 'write'

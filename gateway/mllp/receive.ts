@@ -3,6 +3,7 @@ import { readHeader } from '../../interop/hl7v2/ack.ts'
 import { splitMessages } from '../../interop/hl7v2/split.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { callerOf, type Grant } from '../auth/caller.ts'
+import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { refusalOf } from '../core/refusal.ts'
 import type { Incoming, Outcome } from '../feed/pipeline.ts'
@@ -36,7 +37,11 @@ export async function* receive(
   for (const bytes of messages) {
     // Answering an acknowledgement could start an endless exchange.
     if (readHeader(bytes)?.type === 'ACK') continue
-    yield* await store(context, grant, originOf(context, grant, bytes)).then(
+    // A message that is sent again is stored once, so its sender need not wait for an outage to end.
+    const storing = context
+      .service(Availability)
+      .during('writes', () => store(context, grant, originOf(context, grant, bytes)))
+    yield* await storing.then(
       (warning) => answer(bytes, undefined, warning),
       (error: unknown) => answer(bytes, failureOf(context, error)),
     )

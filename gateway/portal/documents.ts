@@ -11,6 +11,7 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { LICENCES } from '../../primitives/calls/attributes.ts'
 import { readStanding } from '../auth/standing.ts'
 import type { PortalApi } from '../core/api.ts'
+import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { closedAmong } from '../core/ledger.ts'
 import { barred, forbidden, tooLarge } from '../core/refusal.ts'
@@ -68,6 +69,7 @@ async function add(
 ): Promise<object> {
   const params = signedParamsOf(request, addParams)
   const signer = await api.signerOf(request, 'document_add', params)
+  await context.service(Availability).require('writes')
   await kindsOf(context, signer)
   const { size, sha256 } = params
   if (size > DOCUMENT_LIMITS.bytesMax + LINE_BYTES_MAX)

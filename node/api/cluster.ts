@@ -3,8 +3,10 @@ import { encode } from '../../primitives/codec.ts'
 import { evidenceSchema } from '../../primitives/evidence.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { believedHeight, certificateQuorum, commitQuorum } from '../../primitives/member-set.ts'
+import { DEFAULT_HEALTH_OPTIONS } from '../../rpc/options.ts'
 import type { Caller, NodeReadings, ReadingsPort } from '../../rpc/ports.ts'
 import type { ClusterPort } from '../../rpc/methods/cluster.ts'
+import { readinessChecks } from '../../rpc/readiness.ts'
 import type { ReleaseCheck as ReleaseCheckJson } from '../../rpc/shapes/access.ts'
 import { membershipOf } from './membership.ts'
 import type { ClusterStatus, EvidenceList, Membership, NodeInfo } from '../../rpc/shapes/cluster.ts'
@@ -96,6 +98,7 @@ export class NodeCluster implements ClusterPort, ReleaseChecker, ReadingsPort {
       node: config.node, member, name, chain: toHex(rules.chain), role: this.#role(), mode: this.#node.mode === 'starting' ? 'normal' : this.#node.mode,
       leader: leader === 0 ? null : leader, term, versions: VERSIONS, startedAt: this.#node.startedAtMs, peers: network.raft.reachable().length, mempool: mempool.size,
       peer: network.host.peerId, listen: network.host.addresses(), firstHeight: this.#node.parts.store.floor, snapshotHeight: this.#node.parts.maker.newestHeight, modeReason: this.#node.repairReason?.slice(0, 256) ?? null, contracts: [...this.#node.parts.registry.newest()], protocol: this.#protocol(), asOf: this.#head.asOf,
+      unready: readinessChecks(this.read(), DEFAULT_HEALTH_OPTIONS).flatMap(({ ok, name }) => (ok ? [] : name)),
     }
   }
 

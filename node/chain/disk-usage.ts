@@ -1,14 +1,14 @@
+import { existsSync } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { DEFAULT_HEALTH_OPTIONS } from '../../rpc/options.ts'
 import { freeBytesOf } from '../../vault/disk/disk-space.ts'
 
 /** How often the sizes are read again, in ms. */
 const READ_MS = 10_000
-/** What stays free when something large is written that a node can do without, in bytes; with less it is not ready either. */
-const RESERVE_BYTES = DEFAULT_HEALTH_OPTIONS.freeBytesMin
+/** What stays free when something large is written that a node can do without, in bytes. */
+const RESERVE_BYTES = 256 * 1024 * 1024
 
 /** Whether the disk of a folder takes `bytes` more without becoming full. */
 export async function hasRoom(folder: string, bytes: number): Promise<boolean> {
@@ -36,7 +36,9 @@ export class DiskReadings {
   get ledgerBytes(): number { return this.#ledgerBytes }
 
   async read(): Promise<void> {
-    this.#freeBytes = Number(await freeBytesOf(this.#dataDir))
+    // The vault may have a disk of its own.
+    const folders = [this.#dataDir, ...[join(this.#dataDir, 'vault')].filter((folder) => existsSync(folder))]
+    this.#freeBytes = Math.min(...(await Promise.all(folders.map(freeBytesOf))).map(Number))
     this.#databaseBytes = await folderBytes(join(this.#dataDir, 'state'))
     this.#ledgerBytes = await folderBytes(join(this.#dataDir, 'ledger'))
   }

@@ -38,6 +38,7 @@ export const nodeInfo = record({
   peer: text, listen: Type.Array(text, { maxItems: 16 }),
   firstHeight: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: 'lowest block the node keeps' }), snapshotHeight: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER, description: 'its newest certified snapshot; 0 when it has none' }),
   modeReason: described(nullable(text), 'what the node is repairing, or its progress with a snapshot; null in other modes'), contracts: Type.Array(record({ name: text, version: count }), { maxItems: 64, description: 'the newest version of each contract that this node holds, in force or not' }), protocol, asOf,
+  unready: Type.Optional(Type.Array(text, { maxItems: 32, description: 'the names of the checks of /readyz that fail' })),
 })
 export type NodeInfo = Static<typeof nodeInfo>
 

@@ -1,6 +1,7 @@
 /** The HTTP routes of the reading interactions. */
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
+import { Availability } from '../../core/availability.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import { authenticate, sendFhir } from '../http.ts'
@@ -62,7 +63,9 @@ export function serveReads(app: FastifyInstance, context: GatewayContext): void 
         const posted = request.method === 'POST' ? postedBy(request, post) : undefined
         const prefer = request.headers['prefer']?.toString()
         const url = request.url.replace(/^.*?\/fhir\//, '')
-        const { resource, served } = await answer(context, caller, url, posted, prefer)
+        const { resource, served } = await context
+          .service(Availability)
+          .during('reads', () => answer(context, caller, url, posted, prefer))
         if (served !== undefined) {
           const timeMs = updatedMs(served)
           reply.header('etag', etagOf(served))

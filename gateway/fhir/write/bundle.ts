@@ -4,6 +4,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify'
 import { asList, asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { loadValidator, type Issue } from '../../../interop/validation/validate.ts'
 import type { Caller } from '../../auth/caller.ts'
+import { Availability } from '../../core/availability.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate, baseUrlOf, outcomeOfRefusal, sendFhir } from '../http.ts'
@@ -42,6 +43,9 @@ export async function writeBundle(
 ): Promise<FastifyReply> {
   const caller = await authenticate(context, request)
   const { json: bundle, plain } = parseBody(request.body as Uint8Array | undefined)
+  const methods = valuesAt(plain, 'entry.request.method')
+  if (isDocument(plain) || methods.some((each) => each !== 'GET' && each !== 'HEAD'))
+    await context.service(Availability).require('writes')
   if (isDocument(plain))
     return sendFhir(
       reply,

@@ -1,5 +1,6 @@
 /** The HTTP routes of the writing interactions. Their modules load on first use. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { Availability } from '../../core/availability.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate, refuseApplications } from '../http.ts'
@@ -82,6 +83,8 @@ export async function serveWrites(
       // A batch may only read.
       if (url !== '') refuseApplications(caller)
       checkHeaders(request, accepted)
+      if (url !== '' && !url.endsWith('$validate'))
+        await context.service(Availability).require('writes')
       // An import's body goes to disk.
       load.requireRoom(accepted === NDJSON ? 0 : Number(request.headers['content-length'] ?? 0))
     }

@@ -1,0 +1,64 @@
+/** Tells a network that is down from one that holds an election. The portal and the gateway use it. */
+import { errorCode } from '../../primitives/error.ts'
+import type { RpcResult } from '../../primitives/rpc-types.ts'
+import { SILENCE_MS } from '../transports/silence.ts'
+import type { Transport } from '../transports/transport.ts'
+
+/** Longer than a restart, or several elections in a row. */
+export const OUTAGE_MS = 10_000
+/** Without a quorum no election can succeed, but a dropped connection may come back. */
+const NO_QUORUM_MS = 1_000
+
+/** The checks that a node fails. Throws if it does not respond. A busy node's refusal is no fault. */
+export async function failedChecks(
+  node: Transport,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  try {
+    const info = await node.request('node_info', {}, { retries: 0, timeoutMs: SILENCE_MS, signal })
+    const { unready, leader } = info as RpcResult<'node_info'>
+    if (Array.isArray(unready)) return unready
+    return leader === null ? ['leader'] : []
+  } catch (error) {
+    if (errorCode(error) !== 'RPC_RATE_LIMITED') throw error
+    return []
+  }
+}
+
+const lacksQuorum = (failed: readonly string[]): boolean =>
+  failed.includes('quorum-writes') || failed.includes('quorum-finality')
+export const isCutOff = (failed: readonly string[]): boolean =>
+  lacksQuorum(failed) || failed.includes('leader')
+
+/** `unreachable`: no node responds, so the fault may be on this side. */
+export type NetworkState = 'up' | 'down' | 'unreachable'
+
+/** Returns a function to call every few seconds. One working node is enough for `up`. */
+export function watchNetwork(
+  transport: Transport,
+  signal: AbortSignal,
+  nowMs = (): number => performance.now(),
+): () => Promise<NetworkState> {
+  let sinceMs: number | undefined
+  return async () => {
+    const startMs = nowMs()
+    const reports: (readonly string[])[] = []
+    const ask = async (node: Transport): Promise<void> => {
+      const failed = await failedChecks(node, signal)
+      reports.push(failed)
+      if (isCutOff(failed)) throw new Error('cut off')
+    }
+    const [first, ...others] = transport.nodes()
+    sinceMs = await ask(first!)
+      .catch(() => Promise.any(others.map(ask)))
+      .then(
+        () => undefined,
+        () => sinceMs ?? startMs,
+      )
+    // One round proves nothing: this process may have been paused.
+    if (sinceMs === undefined || sinceMs === startMs) return 'up'
+    const isCertain = reports.length > 0 && reports.every(lacksQuorum)
+    if (nowMs() - sinceMs < (isCertain ? NO_QUORUM_MS : OUTAGE_MS)) return 'up'
+    return reports.length > 0 ? 'down' : 'unreachable'
+  }
+}

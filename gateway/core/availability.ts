@@ -1,0 +1,159 @@
+/** Watches what requests depend on, so that in an outage they get 503 with its cause at once. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import {
+  failedChecks,
+  isCutOff,
+  OUTAGE_MS,
+  watchNetwork,
+} from '../../client/portal/network-watch.ts'
+import {
+  certificateProblem,
+  checkStorage,
+  judgeStorage,
+  type HealthCheck,
+} from '../../custodian/health/checks.ts'
+import { repeat } from '../../host/repeat.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { GatewayContext } from './context.ts'
+import { OwnNode } from './own-node.ts'
+import { Refusal } from './refusal.ts'
+
+const SCHEDULE = { firstMs: 0, intervalMs: 2_000, retryMs: 2_000 }
+/** How long a request, and a probe, wait for a fresh look. */
+const RECHECK_MS = 500
+const PROBE_WAIT_MS = 5_000
+const RETRY_AFTER_MS = 5_000
+
+const NETWORK_DOWN =
+  'the network is down: too few nodes are connected; follow the downtime procedure'
+
+interface Fault {
+  readonly text: string
+  /** It may be a restart or an election, which requests wait for. */
+  readonly mayPass?: boolean
+}
+
+/** One thing that requests depend on. */
+class Watch {
+  fault: Fault | undefined
+  /** The fault's text, once requests are refused for it. */
+  outage: string | undefined
+  readonly waiting = new Set<(outage: string) => void>()
+  readonly #find: () => Promise<Fault | undefined>
+  #sinceMs: number | undefined
+  #looking: Promise<void> | undefined
+
+  constructor(find: () => Promise<Fault | undefined>) {
+    this.#find = find
+  }
+
+  look(): Promise<void> {
+    return (this.#looking ??= this.#look().finally(() => (this.#looking = undefined)))
+  }
+
+  async #look(): Promise<void> {
+    const fault = (this.fault = await this.#find())
+    this.#sinceMs = fault && (this.#sinceMs ?? performance.now())
+    const isEarly = fault?.mayPass && performance.now() - this.#sinceMs! < OUTAGE_MS
+    this.outage = isEarly ? undefined : fault?.text
+    if (this.outage !== undefined) for (const refuse of this.waiting) refuse(this.outage)
+  }
+}
+
+const lookAgain = (watches: readonly Watch[], waitMs: number): Promise<unknown> =>
+  Promise.race([Promise.all(watches.map((each) => each.look())), sleep(waitMs, 0, { ref: false })])
+
+const unavailable = (outage: string): Refusal =>
+  new Refusal(503, 'GATEWAY_UNAVAILABLE', outage, { retryAfterMs: RETRY_AFTER_MS })
+
+export class Availability {
+  readonly #context: GatewayContext
+  readonly #needs: Record<'reads' | 'writes', Watch[]> = { reads: [], writes: [] }
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Every gateway watches for itself. `folder` is where it writes, if it has one. */
+  start(folder: string | undefined): void {
+    const context = this.#context
+    const { institution, signal, logger } = context
+    const state = watchNetwork(institution.client.transport, signal)
+    const node = new Watch(() => nodeFault(context))
+    const network = new Watch(async () => {
+      const found = await state()
+      if (found === 'up') return undefined
+      return found === 'down'
+        ? { text: NETWORK_DOWN }
+        : node.fault && { text: `${node.fault.text}, and no other node can be reached` }
+    })
+    const disk = new Watch(async () =>
+      folder === undefined ? undefined : diskFault('gateway', await checkStorage(folder)),
+    )
+    this.#needs.reads = [network]
+    this.#needs.writes = [network, node, disk, new Watch(() => custodianFault(context))]
+    const failure = 'availability could not be checked'
+    for (const watch of this.#needs.writes)
+      context.spawn('availability', () =>
+        repeat(SCHEDULE, { signal, logger, failure }, () => watch.look()),
+      )
+  }
+
+  /** Throws in an outage. It looks again first, so that work resumes as soon as it can. */
+  async require(kind: 'reads' | 'writes'): Promise<void> {
+    const failing = this.#needs[kind].filter(({ outage }) => outage !== undefined)
+    if (failing.length > 0) await lookAgain(failing, RECHECK_MS)
+    for (const { outage } of failing) if (outage !== undefined) throw unavailable(outage)
+  }
+
+  /** Also throws if an outage begins meanwhile. `work` then goes on, so it must be safe to repeat. */
+  async during<T>(kind: 'reads' | 'writes', work: () => Promise<T>): Promise<T> {
+    await this.require(kind)
+    const { promise, reject } = Promise.withResolvers<never>()
+    const refuse = (outage: string): void => reject(unavailable(outage))
+    for (const { waiting } of this.#needs[kind]) waiting.add(refuse)
+    try {
+      return await Promise.race([work(), promise])
+    } finally {
+      for (const { waiting } of this.#needs[kind]) waiting.delete(refuse)
+    }
+  }
+
+  async check(): Promise<HealthCheck> {
+    // It costs a signed read, and stops only updates, so only probes ask.
+    const link = new Watch(async () => {
+      const isLinked = await this.#context.institution.door.reachesNode().catch(unlessCustodianDown)
+      return isLinked === false ? { text: 'the custodian cannot read from its node' } : undefined
+    })
+    const watches = [...this.#needs.writes, link]
+    await lookAgain(watches, PROBE_WAIT_MS)
+    const faults = watches.flatMap(({ fault }) => fault?.text ?? [])
+    return { name: 'writes', ok: faults.length === 0, text: faults.join('; ') || 'possible' }
+  }
+}
+
+const diskFault = (whose: string, { ok, text }: HealthCheck): Fault | undefined =>
+  ok ? undefined : { text: `the ${whose}'s disk is full (${text})` }
+
+/** Only the institution's own node takes its records. */
+async function nodeFault(context: GatewayContext): Promise<Fault | undefined> {
+  try {
+    const failed = await failedChecks(context.service(OwnNode).client!.transport, context.signal)
+    if (failed.includes('storage')) return { text: "the node's disk is full" }
+    const text = "the institution's node has no leader or no quorum"
+    return isCutOff(failed) ? { text, mayPass: true } : undefined
+  } catch (error) {
+    const text = `the institution's node does not respond (${errorCode(error)})`
+    return { text: certificateProblem(error) ?? text, mayPass: true }
+  }
+}
+
+/** The check `custodian` reports this. Writes wait, because a standby may take over. */
+function unlessCustodianDown(error: unknown): undefined {
+  if (!errorCode(error)?.startsWith('CUSTODIAN_')) throw error
+}
+
+async function custodianFault({ institution }: GatewayContext): Promise<Fault | undefined> {
+  const freeBytes = await institution.door.freeBytes().catch(unlessCustodianDown)
+  return freeBytes === undefined ? undefined : diskFault('custodian', judgeStorage(freeBytes))
+}
