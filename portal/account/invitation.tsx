@@ -75,7 +75,7 @@ export function Identify({ link, onKnown, children }: IdentifyProps): JSX.Elemen
   const at = useNetwork().institution(member)
   const first = useLoad(() => previewInvitation(at, { token }).catch(explainRefusal), [token])
   const [birthDate, setBirthDate] = useState('')
-  const checking = useChange()
+  const checking = useChange('read')
   const submit = (isPatient: boolean): Promise<boolean> =>
     checking.run(async () => {
       const secret = { token, ...(isPatient && { birthDate }) }

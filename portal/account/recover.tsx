@@ -16,7 +16,7 @@ export default function Recover(): JSX.Element {
   const at = network.institution(network.settings.member)
   const [typed, setTyped] = useState('')
   const [copy, setCopy] = useState<WalletCopy>()
-  const finding = useChange()
+  const finding = useChange('read')
   const find = (): Promise<boolean> =>
     finding.run(async () => {
       const code = parseRecoveryCode(typed)

@@ -19,7 +19,7 @@ const REMEMBERED = 'sample'
 export function Samples(): JSX.Element {
   const { network, signIn } = usePortal()
   const people = useLoad(() => fetchJson<SamplePerson[]>('samples'), [])
-  const signingIn = useChange()
+  const signingIn = useChange('read')
   const choose = ({ name, fullName }: SamplePerson): Promise<boolean> =>
     signingIn.run(async () => {
       const wallet = importWallet(await fetchJson(`samples/${name}`))

@@ -28,7 +28,7 @@ export function Unlock(props: {
   const { locks, title, lead, onOpen, children } = props
   const { chain } = useNetwork().settings
   const [passphrase, setPassphrase] = useState('')
-  const unlocking = useChange()
+  const unlocking = useChange('read')
   const unlock = (keyOf: (present: Locks) => Promise<Uint8Array>): Promise<boolean> =>
     unlocking.run(async () => {
       // Another tab may have changed the passphrase, and later the wallet.

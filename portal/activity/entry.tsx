@@ -138,7 +138,7 @@ function Explanation({ request: { client, decision, key } }: RequestProps): JSX.
 }
 
 function Proof({ request: { client, decision, bundle } }: RequestProps): JSX.Element {
-  const saving = useChange()
+  const saving = useChange('read')
   const save = (): Promise<boolean> =>
     saving.run(async () => {
       const proof = await getProof(client, { transaction: decision.request })

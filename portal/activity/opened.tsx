@@ -49,7 +49,7 @@ export function OpenedRecords({
 }): JSX.Element {
   const { client, decision, records, count } = entry
   const { details } = useSession()
-  const reading = useChange()
+  const reading = useChange('read')
   const [titles, setTitles] = useState<ReadonlyMap<string, Descriptor>>()
   const readTitles = (): Promise<boolean> =>
     reading.run(async () => {

@@ -1,8 +1,10 @@
 /** What surrounds every screen: banners, the header and the navigation. */
 import type { ComponentChildren, JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
 import { text } from '../text/common.ts'
 import { Icon } from '../ui/icon.tsx'
 import { useOnline } from '../ui/load.tsx'
+import { useNetworkDown, watchOutages } from '../ui/outage.ts'
 import { LanguageButtons } from './language.tsx'
 import { href } from './router.ts'
 import { BAR_ITEMS, menuOf } from './screens.ts'
@@ -16,6 +18,8 @@ interface Props {
 export function Frame({ path, children }: Props): JSX.Element {
   const { network, session, signOut } = usePortal()
   const isOnline = useOnline()
+  const isDown = useNetworkDown()
+  useEffect(() => watchOutages(network.client), [network])
   return (
     <div class={session ? 'frame with-menu' : 'frame'}>
       <header class="header">
@@ -41,7 +45,10 @@ export function Frame({ path, children }: Props): JSX.Element {
             </button>
           )}
         </div>
-        <div role="status">{!isOnline && <p class="strip offline">{text.offline}</p>}</div>
+        <div role="status">
+          {!isOnline && <p class="strip offline">{text.offline}</p>}
+          {isDown && <p class="strip offline">{text.problems.networkDown}</p>}
+        </div>
       </header>
       {session && <Menu session={session} path={path} />}
       <main class="main">{children}</main>

@@ -35,7 +35,7 @@ export default function BreakGlass(): JSX.Element {
   const identifier = useIdentifier()
   const [reason, setReason] = useState('')
   const [found, setFound] = useState<Found>()
-  const finding = useChange()
+  const finding = useChange('read')
 
   async function find(): Promise<Found> {
     if (!/[\p{L}\p{N}]/u.test(reason)) throw new UserError(text.whyNeeded)
@@ -104,7 +104,7 @@ function Confirm(props: {
 }): JSX.Element {
   const { found, reason, onClose } = props
   const session = useSession()
-  const opening = useChange()
+  const opening = useChange('read')
   async function open(): Promise<void> {
     await openEmergency(session, { target: found, reason }, 'summary')
     navigate('/break-glass/chart')

@@ -47,7 +47,7 @@ function Patient({ target }: { readonly target: Target }): JSX.Element {
 function Purpose({ target, use: given, back, error }: Props): JSX.Element {
   const session = useSession()
   const [use, setUse] = useState<Use>(given ?? { purpose: 'TREAT', reason: '' })
-  const opening = useChange()
+  const opening = useChange('read')
   return (
     <Page title={text.openTitle} lead={text.openLead} back={back}>
       <Card>
@@ -68,7 +68,7 @@ function Purpose({ target, use: given, back, error }: Props): JSX.Element {
 function Opened(props: Props): JSX.Element {
   const { target, chart, use, ended = [], isChanged, isUnfollowed, back } = props
   const session = useSession()
-  const refreshing = useChange()
+  const refreshing = useChange('read')
   const actions = (
     <>
       <Button

@@ -29,7 +29,7 @@ export default function Find(): JSX.Element {
   const { staff, details } = useSession()
   const identifier = useIdentifier()
   const [reason, setReason] = useState('')
-  const looking = useChange()
+  const looking = useChange('read')
   const found = lastLookup.use()
   async function find(): Promise<void> {
     lastLookup.set(undefined)

@@ -53,7 +53,7 @@ export function SearchResults(props: {
     () => byPatient({ ...last, hits: withPlaceNames(network, last.hits) }),
     [last],
   )
-  const paging = useChange()
+  const paging = useChange('read')
   const top = useRef<HTMLDivElement>(null)
   useEffect(() => {
     if (isNew) top.current?.focus()

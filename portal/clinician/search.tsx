@@ -56,7 +56,7 @@ export default function Search(): JSX.Element {
   const [use, setUse] = useState<Use>(
     last?.use ?? { purpose: isClinician(session) ? 'TREAT' : 'HRESCH', reason: '' },
   )
-  const searching = useChange()
+  const searching = useChange('read')
   const set = (change: Partial<Terms>): void => setTerms({ ...terms, ...change })
   return (
     <Page title={text.search} lead={text.searchLead}>

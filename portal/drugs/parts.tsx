@@ -35,7 +35,7 @@ export function CodeForm(props: {
 }): JSX.Element {
   const [code, setCode] = useState('')
   const [answer, setAnswer] = useState<{ code: string; view: JSX.Element }>()
-  const change = useChange()
+  const change = useChange('read')
   const submit = (): Promise<boolean> =>
     change.run(async () => {
       setAnswer(undefined)

@@ -28,7 +28,7 @@ export function ReadForm(props: {
   const network = useNetwork()
   const session = useSession()
   const [reason, setReason] = useState('')
-  const reading = useChange()
+  const reading = useChange('read')
   const read = (): Promise<boolean> =>
     reading.run(async () => {
       const { resources, missing, failed, added } = await readMergedChart(clientOf(session), {

@@ -59,7 +59,7 @@ function Opening({ given }: { readonly given: string }): JSX.Element {
   const [passcode, setPasscode] = useState('')
   const [copy, setCopy] = useState<File>()
   const [opened, setOpened] = useState<Opened>()
-  const opening = useChange()
+  const opening = useChange('read')
   const { link, problem } = read(written)
   async function open(payload: HealthLinkPayload): Promise<void> {
     try {

@@ -24,7 +24,7 @@ export default function Merges(): JSX.Element {
   const [into, setInto] = useState('')
   const [shown, show] = useState<ComparedPatients>()
   const [done, setDone] = useState<ComparedPatients>()
-  const comparing = useChange()
+  const comparing = useChange('read')
   const list = useLoad(() => listPatientMerges(client, at), [client, done])
   const compare = (): Promise<boolean> =>
     comparing.run(() => comparePatients(client, at, { from, into }).then(show, explain))
@@ -90,7 +90,7 @@ function Picker(props: {
   const { client, at } = useStaff()
   const [typed, setTyped] = useState('')
   const [found, setFound] = useState<readonly OwnPatient[]>([])
-  const searching = useChange()
+  const searching = useChange('read')
   async function search(): Promise<void> {
     onChange('')
     const patients = await findOwnPatients(client, at, typed)

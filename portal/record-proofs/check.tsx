@@ -24,7 +24,7 @@ export default function CheckProof(): JSX.Element {
   const [proof, setProof] = useState('')
   const [request, setRequest] = useState('')
   const [report, setReport] = useState<RecordProofReport>()
-  const checking = useChange()
+  const checking = useChange('read')
   const check = (shown: string | Promise<string>): Promise<boolean> =>
     checking.run(() =>
       plainly(async () => {
@@ -69,7 +69,7 @@ export default function CheckProof(): JSX.Element {
 function Ask({ onMade }: { readonly onMade: (link: string) => void }): JSX.Element {
   const [draft, setDraft] = useState(FIRST_DRAFT)
   const [link, setLink] = useState('')
-  const asking = useChange()
+  const asking = useChange('read')
   const ask = (): void => {
     const made = challengeLink(location.origin, newChallenge(statementOf(draft)))
     setLink(made)

@@ -20,7 +20,7 @@ import { forgetChart, forgetRecord, ownChart, useFirstPart } from './own-chart.t
 export default function Records(): JSX.Element {
   const [network, session] = [useNetwork(), useSession()]
   const load = useLoad(() => ownChart(network, session), [session])
-  const refreshing = useChange()
+  const refreshing = useChange('read')
   const [doomed, setDoomed] = useState<Item>()
   const [erasedText, setErasedText] = useState<string>()
   const part = useFirstPart(session)

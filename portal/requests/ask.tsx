@@ -44,7 +44,7 @@ export default function Ask(): JSX.Element {
     const error: unknown = answers.find((each) => each.status === 'rejected')?.reason
     if (error !== undefined) {
       const isLimit = errorCode(error) === 'GATEWAY_RATE_LIMITED'
-      const why = isLimit ? text.tooMany(LIMITS.perClinicianMax) : problemText(error)
+      const why = isLimit ? text.tooMany(LIMITS.perClinicianMax) : problemText(error, true)
       throw new UserError(`${text.notSent(places(membersWith('rejected')))} ${why}`)
     }
     setValue('')

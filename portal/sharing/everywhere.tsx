@@ -53,7 +53,7 @@ export function EverywhereStatus(props: {
   const done = of.outcomes.filter(({ error }) => error === undefined)
   const reasons = failed.map(({ error }) => {
     if (error!.details['field'] === 'tags') return text.noTagKey
-    return error!.code.startsWith('NOTE_') ? text.noteMissing : problemText(error)
+    return error!.code.startsWith('NOTE_') ? text.noteMissing : problemText(error, true)
   })
   return (
     <>

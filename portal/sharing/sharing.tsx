@@ -112,7 +112,7 @@ function Terms(
   const sharer = useSharer()
   const places = usePlaces()
   const extending = useEverywhere()
-  const learning = useChange()
+  const learning = useChange('read')
   const isUnnamed = terms.rules.some(({ conditions }) =>
     conditions.some(({ meanings }) => meanings.some(({ kind }) => kind === 'unknown')),
   )

@@ -29,6 +29,9 @@ export const text = {
   problems: {
     offline: 'You are offline. Connect to the internet, and try again.',
     unreachable: 'We cannot reach the service. Check your connection, and try again.',
+    networkDown:
+      'The hospitals’ network is down. Records cannot be opened or changed right now. If it is urgent, call the hospital.',
+    noAnswer: 'The service did not answer in time. Try again.',
     unknownOutcome: 'We could not confirm this. Check whether it went through, and try again.',
     denied: 'You do not have permission to do this.',
     unauthenticated: 'We could not confirm who you are. Check the date and time on this device.',

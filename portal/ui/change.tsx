@@ -7,6 +7,7 @@ import { Loading, Problem } from './states.tsx'
 
 export interface Change {
   readonly state: 'idle' | 'pending' | 'final' | 'failed'
+  readonly kind: 'change' | 'read'
   readonly isPending: boolean
   readonly error: unknown
   /** Resolves with whether `work` succeeded. A second call while it runs does nothing. */
@@ -14,7 +15,7 @@ export interface Change {
   reset(): void
 }
 
-export function useChange(): Change {
+export function useChange(kind: Change['kind'] = 'change'): Change {
   const [{ state, error }, set] = useState<Partial<Change> & Pick<Change, 'state'>>({
     state: 'idle',
   })
@@ -34,7 +35,14 @@ export function useChange(): Change {
       isRunning.current = false
     }
   }
-  return { state, error, isPending: state === 'pending', run, reset: () => set({ state: 'idle' }) }
+  return {
+    kind,
+    state,
+    error,
+    isPending: state === 'pending',
+    run,
+    reset: () => set({ state: 'idle' }),
+  }
 }
 
 export function ChangeStatus(props: {
@@ -50,7 +58,9 @@ export function ChangeStatus(props: {
       <div role="status" class="status">
         {change.state === 'final' && children && <Note tone="good">{children}</Note>}
       </div>
-      {change.state === 'failed' && <Problem error={change.error} />}
+      {change.state === 'failed' && (
+        <Problem error={change.error} isChange={change.kind === 'change'} />
+      )}
     </>
   )
 }

@@ -4,13 +4,14 @@ import { errorCode } from 'stele/portal'
 import { text } from '../text/common.ts'
 import { Button } from './button.tsx'
 import { Icon, type IconName } from './icon.tsx'
+import { isNetworkDown, useNetworkDown } from './outage.ts'
 import { Note } from './page.tsx'
 
 /** An error whose message is from the catalogue, and is shown as it is. */
 export class UserError extends Error {}
 
 const PROBLEMS: Readonly<Record<string, keyof typeof text.problems>> = {
-  CLIENT_TIMED_OUT: 'unknownOutcome',
+  CLIENT_TIMED_OUT: 'noAnswer',
   CLIENT_ACCESS_DENIED: 'denied',
   RPC_FORBIDDEN: 'denied',
   GATEWAY_FORBIDDEN: 'denied',
@@ -21,23 +22,27 @@ const PROBLEMS: Readonly<Record<string, keyof typeof text.problems>> = {
   GATEWAY_RATE_LIMITED: 'busy',
 }
 
-export function problemText(error: unknown): string {
+/** Only a change can have gone through although it timed out. */
+export function problemText(error: unknown, isChange = false): string {
   if (error instanceof UserError) return error.message
   if (!navigator.onLine) return text.problems.offline
   const isPassing = (error as { retryable?: boolean } | undefined)?.retryable === true
+  if (isChange && errorCode(error) === 'CLIENT_TIMED_OUT') return text.problems.unknownOutcome
+  if (isPassing && isNetworkDown()) return text.problems.networkDown
   return text.problems[PROBLEMS[errorCode(error) ?? ''] ?? (isPassing ? 'unreachable' : 'other')]
 }
 
 export function Problem(props: {
   readonly error: unknown
+  readonly isChange?: boolean
   readonly onRetry?: () => void
 }): JSX.Element {
-  const { error, onRetry } = props
+  const { error, isChange, onRetry } = props
   const code = errorCode(error)
   return (
     <div role="alert">
       <Note tone="danger">
-        <p>{problemText(error)}</p>
+        <p>{problemText(error, isChange)}</p>
         {code !== undefined && (
           <details>
             <summary>{text.details}</summary>
@@ -55,10 +60,11 @@ export function Loading({
 }: {
   readonly label?: string | undefined
 }): JSX.Element {
+  const isDown = useNetworkDown()
   return (
     <p class="loading" role="status">
       <span class="spinner" />
-      {label}
+      {isDown ? `${label} ${text.problems.networkDown}` : label}
     </p>
   )
 }

@@ -92,7 +92,7 @@ function Patients(props: {
 }
 
 function Finder({ onChoose }: { readonly onChoose: Choose }): JSX.Element {
-  const [session, finding] = [useSession(), useChange()]
+  const [session, finding] = [useSession(), useChange('read')]
   const at = useNetwork().institution(session.staff!.member)
   const [[words, setWords], [birthDate, setBirthDate]] = [useState(''), useState('')]
   const [found, setFound] = useState<readonly NamedPatient[]>([])

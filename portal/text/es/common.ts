@@ -37,6 +37,9 @@ export const text: typeof en.text = {
   problems: {
     offline: 'No tiene conexión. Conéctese a internet e inténtelo de nuevo.',
     unreachable: 'El servicio no responde. Revise su conexión e inténtelo de nuevo.',
+    networkDown:
+      'La red de los hospitales no funciona. Ahora no se pueden abrir ni cambiar los registros. Si es urgente, llame al hospital.',
+    noAnswer: 'El servicio no respondió a tiempo. Inténtelo de nuevo.',
     unknownOutcome: 'No pudimos confirmarlo. Revise si se hizo y, si no, inténtelo de nuevo.',
     denied: 'No tiene permiso para hacer esto.',
     unauthenticated:
