@@ -1,0 +1,79 @@
+// The command `npm run sim:outages`.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { CASES } from './cases.ts'
+import { enterNamespace, whyNoNamespace } from './namespace.ts'
+
+const HELP = `Kills, freezes and cuts off each process of four production institutions in turn, under the simulated
+hospital's feed. It also fills disks, and takes the network down.
+
+Usage: npm run sim:outages -- [options] [PATTERN...]
+
+  PATTERN       A regular expression for the cases to play, in the order given. Default: all.
+  --list        Print the chosen cases, and start nothing.
+  --seed N      Fixes the patients and messages, but not the timing. Default: 1.
+  --messages N  Messages of the feed in each case. Default: 20.
+
+Examples:
+  npm run sim:outages -- kill-node-1 freeze-node-2
+  npm run sim:outages -- '^cut' disk
+
+Exit code: 0 all held, 1 something did not, 2 wrong options or a missing tool.`
+
+function readOptions() {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: {
+      seed: { type: 'string', default: '1' },
+      messages: { type: 'string', default: '20' },
+      list: { type: 'boolean' },
+      help: { type: 'boolean', short: 'h' },
+    },
+  })
+  for (const name of ['seed', 'messages'])
+    if (!/^[1-9]\d{0,8}$/.test(values[name]))
+      throw new Error(`--${name} needs a positive whole number`)
+  const outages = (positionals.length > 0 ? positionals : ['']).flatMap((pattern) => {
+    const found = CASES.filter(({ name }) => new RegExp(pattern).test(name))
+    if (found.length === 0) throw new Error(`no case matches "${pattern}"`)
+    return found
+  })
+  return { ...values, outages, seed: Number(values.seed), share: Number(values.messages) }
+}
+
+function exit(code, text) {
+  console[code === 0 ? 'log' : 'error'](text)
+  process.exit(code)
+}
+
+let options
+try {
+  options = readOptions()
+} catch (error) {
+  exit(2, `${error.message}\nSee npm run sim:outages -- --help.`)
+}
+const { outages, help, list } = options
+if (help || list) exit(0, help ? HELP : outages.map(({ name }) => name).join('\n'))
+const special = outages.find(({ needsNamespace }) => needsNamespace)
+if (special) {
+  const reason = whyNoNamespace()
+  if (reason) exit(2, `${special.name} ${reason}`)
+  enterNamespace()
+}
+
+const { runOutages } = await import('./run.ts')
+const folder = mkdtempSync(join(tmpdir(), 'stele-outages-'))
+const steps = []
+const stop = () => Promise.all(steps.map((step) => step()))
+// A frozen process would not notice that this one has ended.
+for (const event of ['uncaughtException', 'SIGINT', 'SIGTERM'])
+  process.on(event, (cause) => stop().finally(() => exit(1, cause)))
+console.error(`Starting four hospitals in ${folder}, where a failed run leaves its logs`)
+const t = { teardown: (step) => steps.push(step) }
+const { sent, charts } = await runOutages(t, { ...options, folder }, console.error)
+await stop()
+rmSync(folder, { recursive: true })
+const seconds = Math.round(process.uptime())
+exit(0, `${outages.length} outages, ${sent} messages and ${charts} true charts in ${seconds} s.`)

@@ -1,0 +1,31 @@
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import t from 'tap'
+import { bySize } from '../helpers/size.ts'
+import { CASES } from './cases.ts'
+import { whyNoNamespace } from './namespace.ts'
+
+const { names, messages } = bySize({
+  usual: {
+    names: ['kill-node-1', 'freeze-node-2', 'cut-custodian-2', 'disk-custodian', 'network-kill'],
+    messages: 6,
+  },
+  full: { names: CASES.map(({ name }) => name), messages: 20 },
+})
+
+t.setTimeout(0)
+const skip = whyNoNamespace()
+if (skip) t.test('dropped packets and full disks', { skip })
+const chosen = names.filter(
+  (name) => !skip || !CASES.find((each) => each.name === name).needsNamespace,
+)
+const { NODE_OPTIONS: _preloads, ...env } = process.env
+const { error, stdout, stderr } = await new Promise((resolve) => {
+  const command = [join(import.meta.dirname, 'main.ts'), `--messages=${messages}`, ...chosen]
+  execFile(process.execPath, command, { env }, (error, stdout, stderr) =>
+    resolve({ error, stdout, stderr }),
+  )
+})
+t.comment(stderr)
+t.error(error)
+t.match(stdout, new RegExp(`^${chosen.length} outages, \\d+ messages and [1-9]\\d* true charts`))

@@ -1,0 +1,148 @@
+// Plays outages one after another on one production network, under the simulated hospital's feed.
+import assert from 'node:assert/strict'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { eventually } from '../helpers/dev.ts'
+import { newClerk } from '../helpers/feed.ts'
+import { MEMBERS, ROLES, startProduction } from '../helpers/production.ts'
+import { compare } from '../hospital/compare.ts'
+import { Connection, HOSPITAL, PATIENCE_MS } from '../hospital/engine.ts'
+import { review, sendAll } from '../hospital/feed.ts'
+import { simulate } from '../hospital/model/hospital.ts'
+import { newRun } from '../hospital/run.ts'
+import { SmallDisk } from '../nemesis/disk.ts'
+import { DISK_MIB } from './cases.ts'
+import { isInside, startInGroups } from './namespace.ts'
+import { Ward } from './ward.ts'
+
+const CONNECTIONS = 4
+const FOLDERS = { node: 'data', custodian: 'custodian', gateway: 'gateway' }
+
+/** Holds the feed back, so that each outage gets its share of the messages. */
+function startFeed(run) {
+  const begun = new Set()
+  let allowed = 0
+  const lanes = Array.from({ length: CONNECTIONS }, () => {
+    const connection = new Connection(run.net, run.net.site(HOSPITAL).ports.mllp)
+    return {
+      async send(message) {
+        const mustWait = () => !begun.has(message) && run.counts.sent >= allowed
+        while (mustWait()) await sleep(50)
+        begun.add(message)
+        return connection.send(message)
+      },
+    }
+  })
+  return {
+    done: Promise.all([sendAll(run, lanes), review(run)]),
+    /** Resolves once so many more are acknowledged. Others are then still under way. */
+    send(count) {
+      allowed = Math.min(run.counts.sent + count, run.counts.messages)
+      return eventually(
+        async () => run.counts,
+        ({ sent }) => sent >= allowed,
+        PATIENCE_MS,
+      )
+    },
+  }
+}
+
+function checkProbes(net, { affected = [], probes } = {}) {
+  const check = (member, role) => {
+    const expected = (affected.includes(member) && probes[role]) || /^200 /
+    const ask = async () => ({ member, role, ...(await net.probe(member, role, 7_000)) })
+    return eventually(ask, ({ status, text }) => expected.test(`${status} ${text}`))
+  }
+  const rolesOf = (member) => ROLES.filter((role) => net.child(member, role))
+  return Promise.all(
+    MEMBERS.flatMap((member) => rolesOf(member).map((role) => check(member, role))),
+  )
+}
+
+async function checkRefusal({ net, member }, refusal, ...request) {
+  const { status, text, headers } = await net.fhir(member, ...request)
+  assert.match(text, refusal)
+  assert.equal(status, 503)
+  assert.ok(headers.has('retry-after'))
+}
+
+async function play({ net, wards, feed, share }, outage, say) {
+  const { affected, refusal, reads } = outage
+  await feed.send(1)
+  const cure = await outage.begin(net)
+  const startMs = performance.now()
+  const tell = (what) => say(`  ${((performance.now() - startMs) / 1000).toFixed(1)} s: ${what}`)
+  const fed = feed.send(share).then(() => tell('the feed has sent its share'))
+  const probed = checkProbes(net, outage).then(() => tell('every probe is true'))
+  const delayed = [fed]
+
+  async function goOn(ward) {
+    await ward.write((text) => assert.doesNotMatch(text, /network is down/))
+    await ward.verify()
+    tell(`hospital ${ward.member} has written and read`)
+  }
+  async function suffer(ward) {
+    // Until a full disk is noticed, a write may still fit.
+    if (outage.name.startsWith('disk')) await probed
+    let last = ''
+    delayed.push(ward.write((text) => (last = text)))
+    if (refusal === undefined) return
+    await eventually(
+      async () => last,
+      (text) => refusal.test(text),
+    )
+    tell(`hospital ${ward.member} refuses writes with the cause`)
+    await checkRefusal(ward, refusal, 'POST', 'Patient', { resourceType: 'Patient' })
+    if (reads === 503) return checkRefusal(ward, refusal, 'GET', 'Patient?identifier=1')
+    assert.ok((await ward.read()).length > 0)
+    tell(`hospital ${ward.member} has read`)
+  }
+  await Promise.all([
+    probed,
+    affected.includes(HOSPITAL) || fed,
+    ...wards.map((ward) => (affected.includes(ward.member) ? suffer(ward) : goOn(ward))),
+  ])
+  await cure()
+  tell('the fault ends')
+  await Promise.all([...delayed, checkProbes(net)])
+  tell('all is ready')
+}
+
+/** Throws if a promise is broken. `t` needs only `teardown`. */
+export async function runOutages(t, { outages, folder, seed, share }, say) {
+  // The second hospital reads the charts at the end.
+  const serving = [...new Set([HOSPITAL, 2, ...outages.flatMap((each) => each.serving)])]
+  function configure(net) {
+    if (!isInside()) return
+    startInGroups(net)
+    net.disks = {}
+    for (const role of ROLES.filter((each) =>
+      outages.some(({ name }) => name === `disk-${each}`),
+    )) {
+      net.disks[role] = new SmallDisk(join(net.folderOf(HOSPITAL), FOLDERS[role]), DISK_MIB)
+      t.teardown(() => net.disks[role].unmount())
+    }
+  }
+  const net = await startProduction(t, folder, { serving, configure })
+  const clerk = await newClerk(net.institution(HOSPITAL))
+  net.person = async () => ({ client: clerk })
+  const wards = serving.map((member) => new Ward(net, member))
+  await Promise.all(wards.map((ward) => ward.write().then(() => ward.verify())))
+
+  let wanted = outages.length * (share + 2 * CONNECTIONS)
+  const stories = simulate(seed, wanted).filter(
+    ({ messages }) => (wanted -= messages.length) > -messages.length,
+  )
+  const run = newRun(net, stories, say)
+  const feed = startFeed(run)
+  for (const [at, outage] of outages.entries()) {
+    say(`${outage.name} (${at + 1} of ${outages.length}), at ${Math.round(process.uptime())} s`)
+    assert.ok(run.counts.sent < run.counts.messages, 'the feed has messages left')
+    await play({ net, wards, feed, share }, outage, say)
+  }
+  say('Comparing the charts with the truth')
+  await Promise.all([feed.send(Infinity), feed.done])
+  await Promise.all([compare(run), ...wards.map((ward) => ward.verify())])
+  assert.deepEqual(run.faults, {})
+  return run.counts
+}
