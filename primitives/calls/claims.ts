@@ -17,7 +17,7 @@ export const claimIdOf = (provider: number, seed: Uint8Array): Uint8Array =>
 const reason = oneOf(...DISPUTE_REASONS)
 
 /** Amounts are cents. `document` and `decision` are salted hashes. */
-export const insuranceClaimRow = struct({
+export const insuranceClaimRow = /* @__PURE__ */ struct({
   provider: memberId,
   payer: memberId,
   document: hash32,

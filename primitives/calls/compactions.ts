@@ -14,7 +14,7 @@ export const perEntry = array(u32, { min: 2, max: PACK_LIMITS.slots })
 /** Readers get the new pack while it is `active` or `final`. Only `final` gives up the old ones. */
 export const compactionState = oneOf('planned', 'active', 'final', 'undone')
 
-export const compactionRow = struct({
+export const compactionRow = /* @__PURE__ */ struct({
   subject: accountId,
   state: compactionState,
   /** `dealing` is the hash of the first dealing. The old packs stay at least until `dueMs`. */

@@ -107,7 +107,7 @@ export const directiveTerms = struct({
 export type DirectiveTerms = Infer<typeof directiveTerms>
 
 /** One version of a directive, as the state holds it. `author` is the account that signed it. */
-export const directiveRow = struct({
+export const directiveRow = /* @__PURE__ */ struct({
   patient: accountId,
   author: accountId,
   state: oneOf('live', 'revoked'),

@@ -21,7 +21,7 @@ export type ReviewOutcome = (typeof REVIEW_OUTCOMES)[number]
 const outcome = oneOf(...REVIEW_OUTCOMES)
 
 /** Its id is that of the transaction that declared it. Times are block times; `until` is exclusive. */
-export const emergencyRow = struct({
+export const emergencyRow = /* @__PURE__ */ struct({
   subject: accountId,
   clinician: accountId,
   sinceMs: u64,

@@ -64,7 +64,7 @@ export const PETITIONERS = ['guardians', 'officers', 'representative'] as const
 export type Petitioners = (typeof PETITIONERS)[number]
 
 /** Its id is that of the transaction that started it. */
-export const petitionRow = struct({
+export const petitionRow = /* @__PURE__ */ struct({
   subject: accountId,
   aim: petitionAim,
   by: oneOf(...PETITIONERS),
@@ -91,7 +91,7 @@ const representative = struct({
 export type Representative = Infer<typeof representative>
 
 /** Everything about who may act for one patient. */
-export const familyRow = struct({
+export const familyRow = /* @__PURE__ */ struct({
   /** Raised by a veto, a change of guardians and a change of keys. That voids all petitions. */
   epoch: u32,
   circle: optional(circle),
