@@ -623,6 +623,8 @@ export interface RpcNodeInfo {
   readonly protocol?: number
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
+  /** the names of the checks of /readyz that fail */
+  readonly unready?: readonly string[]
 }
 
 export type NodeRole = 'leader' | 'follower' | 'candidate' | 'learner'
