@@ -38,19 +38,22 @@ export const TAG_SYSTEMS = {
 } as const
 
 /** The URIs of FHIR STU3, and the OIDs. */
-const OLDER_NAMES: ReadonlyMap<string, string> = new Map([
-  ['http://hl7.org/fhir/v3/ActCode', SYSTEMS.actCode],
-  ['urn:oid:2.16.840.1.113883.5.4', SYSTEMS.actCode],
-  ['http://hl7.org/fhir/consentaction', SYSTEMS.action],
-  ['http://hl7.org/fhir/v3/Confidentiality', SYSTEMS.confidentiality],
-  ['urn:oid:2.16.840.1.113883.5.25', SYSTEMS.confidentiality],
-  ['http://hl7.org/fhir/v3/ParticipationType', SYSTEMS.participation],
-  ['urn:oid:2.16.840.1.113883.5.90', SYSTEMS.participation],
-  ['http://hl7.org/fhir/v3/ActReason', SYSTEMS.purpose],
-  ['urn:oid:2.16.840.1.113883.5.8', SYSTEMS.purpose],
+const OLDER_NAMES: ReadonlyMap<string, keyof typeof SYSTEMS> = new Map([
+  ['http://hl7.org/fhir/v3/ActCode', 'actCode'],
+  ['urn:oid:2.16.840.1.113883.5.4', 'actCode'],
+  ['http://hl7.org/fhir/consentaction', 'action'],
+  ['http://hl7.org/fhir/v3/Confidentiality', 'confidentiality'],
+  ['urn:oid:2.16.840.1.113883.5.25', 'confidentiality'],
+  ['http://hl7.org/fhir/v3/ParticipationType', 'participation'],
+  ['urn:oid:2.16.840.1.113883.5.90', 'participation'],
+  ['http://hl7.org/fhir/v3/ActReason', 'purpose'],
+  ['urn:oid:2.16.840.1.113883.5.8', 'purpose'],
 ])
 
-export const currentSystem = (system: string): string => OLDER_NAMES.get(system) ?? system
+export function currentSystem(system: string): string {
+  const name = OLDER_NAMES.get(system)
+  return name === undefined ? system : SYSTEMS[name]
+}
 
 const RELEASING: readonly RuleAction[] = ['query', 'read', 'export', 'reshare', 'decrypt']
 

@@ -494,4 +494,12 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
       )
     await checkScreen(t, desk, 'network-failed')
   })
+
+  await t.test('a second node dies, and the pages say so', { ...LONG, skip }, async (t) => {
+    const banner = (page) => page.getByRole('banner').getByText('network is down')
+    t.equal(await banner(phone).count(), 0)
+    network.nodes[1].child.process.kill('SIGKILL')
+    for (const page of [phone, desk]) await banner(page).waitFor()
+    await checkScreen(t, phone, 'network-down')
+  })
 })

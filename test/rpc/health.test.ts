@@ -7,6 +7,7 @@ import { createRpcMetrics } from '../../rpc/metrics.ts'
 import { createVaultMetrics } from '../../vault/metrics.ts'
 import type { HealthOptions } from '../../rpc/options.ts'
 import type { NodeReadings } from '../../rpc/ports.ts'
+import { BLOB_STORE_DEFAULTS } from '../../vault/options.ts'
 
 const WELL: NodeReadings = {
   mode: 'normal', leader: 2, isLeader: false, term: 7, leaderChanges: 1, commitIndex: 1050, appliedIndex: 1049, height: 1042, finalHeight: 1041, finalityLagMs: 12, voters: 4, votersReachable: 4,
@@ -32,6 +33,7 @@ t.test('a node that is not ready says why, and only that', async (t) => {
     ['lag', { appliedIndex: 900 }, /^\[-\]lag 150 entries behind, 100 allowed$/],
     ['catching up', { syncing: true }, /^\[-\]lag catching up/],
     ['finality', { finalityLagMs: 31_000 }, /^\[-\]finality blocks without certificate for 31000 ms$/],
+    ['vault refuses', { storage: { ...WELL.storage, freeBytes: Number(BLOB_STORE_DEFAULTS.freeBytesMin) } }, /^\[-\]storage only 512 MiB free$/],
     ['disk full', { storage: { ...WELL.storage, freeBytes: 2 ** 20 } }, /^\[-\]storage only 1 MiB free$/],
     ['failed write', { storage: { ...WELL.storage, ok: false } }, /^\[-\]storage the last write failed$/],
   ]
@@ -57,6 +59,12 @@ t.test('a ready node answers 200, and lists its checks when asked', async (t) =>
   const { lines } = await get(server, '/readyz?verbose')
   t.strictSame(lines, ['[+]mode ok (normal)', '[+]keys ok (as the ledger names them)', '[+]standing ok (not refused)', '[+]leader ok (node 2)', '[+]quorum-writes ok (4 of 4 voters reachable)', '[+]quorum-finality ok (4 of 4 voters reachable)', '[+]lag ok (1 entries)', '[+]finality ok (12 ms)', '[+]storage ok (16384 MiB free)', 'ready'])
   t.equal((await get(server, '/healthz')).status, 200)
+})
+
+t.test('a probe can leave out a check', async (t) => {
+  const server = serve(t, { ...WELL, leader: null })
+  t.equal((await get(server, '/readyz?exclude=leader')).status, 200)
+  t.equal((await get(server, '/readyz?exclude=lag&exclude=lead')).status, 503)
 })
 
 t.test('a node whose ledger does not name its keys yet is not ready, and says so', async (t) => {
