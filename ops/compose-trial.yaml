@@ -1,7 +1,7 @@
 # A trial network of four nodes in containers, without custodians. It has never been started.
 #   docker compose -f ops/compose-trial.yaml up --build
 #   curl -s http://127.0.0.1:8511/readyz?verbose
-# `init` makes the keys of all four in one place, which is why this is a trial: real members run `stele keygen` each at home (docs/operators/installation.md).
+# `init` makes the keys of all four in one place, which is why this is a trial: real members run `stele keygen` each at home (docs/operators/manual-installation.md).
 name: stele-trial
 
 x-node: &node

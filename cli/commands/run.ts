@@ -32,7 +32,10 @@ In the foreground, all services run as you, and log to the folder logs. One that
 again. SIGHUP reloads the certificates, and Ctrl-C stops all. See docs/operators/installation.md.`
 
 export function register(program: Command): void {
-  const root = new Option('--root <dir>', 'put users and units into this tree, and start nothing')
+  const root = new Option(
+    '--root <dir>',
+    'install into this tree, whose users get the files; start nothing',
+  )
   program
     .command('run')
     .description("start an institution's node, custodian, gateway and scheduled backups")

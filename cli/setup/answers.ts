@@ -27,7 +27,7 @@ const hostRule: Rule = (text) =>
     ? undefined
     : 'give a host name, not an IP address, a URL or a port'
 const personRule: Rule = (text) =>
-  text !== '' && displayText.check(text) === undefined
+  text.trim() !== '' && displayText.check(text) === undefined
     ? undefined
     : 'give a name, in one short line'
 const pathRule: Rule = (text) =>

@@ -80,7 +80,7 @@ export async function issueCertificate(
     new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage[use]]),
     new x509.SubjectAlternativeNameExtension(
       names.map((value) => ({
-        type: use === 'serverAuth' && isIP(value) ? x509.IP : x509.DNS,
+        type: use === 'serverAuth' && isIP(value) ? ('ip' as const) : ('dns' as const),
         value,
       })),
     ),

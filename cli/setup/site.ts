@@ -59,12 +59,13 @@ const siteSchema = Type.Object({
   backups: Type.String(),
 })
 export type Site = Static<typeof siteSchema>
+const compiled = Compile(siteSchema)
 
 /** Throws `USAGE_CHOICE` or `CONFIG_*`. */
 export function readSite(dir: string): Site {
   const path = sitePaths(dir).site
   if (!exists(path)) throw usage(`${path} is missing; run \`stele setup\` first, or correct --dir`)
-  return parseYaml<Site>(siteSchema, Compile(siteSchema), readText(path), path)
+  return parseYaml<Site>(siteSchema, compiled, readText(path), path)
 }
 
 /** `portal` and `fhir` are defaults: those two listen on the ports of their URLs. */

@@ -1,9 +1,10 @@
 // systemd's own checker reads the units. No systemd runs them.
 import { spawnSync } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { testDirectory } from '../helpers/directory.ts'
+import { loneSite, siteParent, stele } from '../helpers/site.ts'
 import { ROOT } from './image.ts'
 
 t.setTimeout(600_000)
@@ -17,6 +18,16 @@ function analyze(...args) {
   return { status, said: stdout + stderr }
 }
 
+function checkUnits(t, units) {
+  const { status, said } = analyze('verify', ...units)
+  t.equal(status, 0, said)
+  t.notMatch(said, 'stele', 'no warning either')
+  for (const unit of units) {
+    const { status, said } = analyze('security', '--offline=true', '--threshold=20', unit)
+    t.equal(status, 0, said.trim().split('\n').at(-1))
+  }
+}
+
 t.test('the units are valid, and their exposure is at most 2 of 10', async (t) => {
   const folder = testDirectory(t)
   const units = ['stele', 'stele-custodian', 'stele-gateway'].map((name) => {
@@ -26,11 +37,63 @@ t.test('the units are valid, and their exposure is at most 2 of 10', async (t) =
     writeFileSync(path, unit.replace('/usr/local/bin/stele', join(ROOT, 'node/stele')))
     return path
   })
-  const { status, said } = analyze('verify', ...units)
-  t.equal(status, 0, said)
-  t.notMatch(said, 'stele', 'no warning either')
-  for (const unit of units) {
-    const { status, said } = analyze('security', '--offline=true', '--threshold=20', unit)
-    t.equal(status, 0, said.trim().split('\n').at(-1))
+  checkUnits(t, units)
+})
+
+const skip = process.getuid() !== 0 && 'only root can give files to other users'
+
+t.test('stele run installs such units, and separates their users', { skip }, async (t) => {
+  const parent = siteParent(t)
+  const [dir, root] = [join(parent, 'a 5% $HOME'), join(parent, 'root')]
+  await loneSite(dir, { portalUrl: 'https://localhost' })
+  const install = () => stele('run', '--dir', dir, '--root', root, '--json').stdout
+  const first = install()
+  t.equal(install(), first, 'it can be repeated')
+  const { units } = JSON.parse(first)
+  const folder = join(root, 'etc/systemd/system')
+  t.strictSame(readdirSync(join(folder, 'multi-user.target.wants')), units.toSorted())
+  checkUnits(
+    t,
+    units.map((unit) => join(folder, unit)),
+  )
+  const capabilityOf = (unit) =>
+    /^AmbientCapabilities=(.*)/m.exec(readFileSync(join(folder, unit)))[1]
+  t.strictSame(units.map(capabilityOf), ['', '', 'CAP_NET_BIND_SERVICE', 'CAP_DAC_READ_SEARCH'])
+  t.match(stele('run', '--dir', dir).stderr, 'DATA_NOT_OWNED')
+
+  // What root replaces must stay readable.
+  t.equal(stele('setup', 'renew', '--dir', dir).status, 0)
+  const change = [
+    'operator',
+    join(dir, 'custodian.yaml'),
+    '--new-passphrase-file',
+    join(dir, 'secrets/status-token'),
+  ]
+  t.equal(stele('key', 'passphrase', ...change).status, 0)
+
+  const rows = (list) =>
+    readFileSync(join(root, 'etc', list), 'utf8')
+      .trim()
+      .split('\n')
+      .map((row) => row.split(':'))
+  function found(service, ...tests) {
+    const [user, , uid, gid] = rows('passwd').find(([name]) => name === `stele8600-${service}`)
+    const groups = rows('group')
+      .filter((row) => row[3].includes(user))
+      .map((row) => row[2])
+    const as = [`--reuid=${uid}`, `--regid=${gid}`, `--groups=${[gid, ...groups]}`]
+    const { stdout } = spawnSync('setpriv', [...as, 'find', dir, ...tests, '-printf', '%f\n'])
+    return String(stdout).trim().split('\n').sort()
+  }
+  const shared =
+    'ca.pem chain.pem key.pem status-token site.json genesis.json config.yaml custodian.yaml gateway.yaml'
+  for (const [service, reads, writes] of [
+    ['node', 'node.json node-passphrase', 'data'],
+    ['custodian', 'operator.json operator-passphrase master-passphrase', 'custodian'],
+    ['gateway', 'operator.json operator-passphrase', 'gateway'],
+    ['backup', 'backup-passphrase', 'backup-state backups'],
+  ]) {
+    t.strictSame(found(service, '-type', 'f', '-size', '+0', '-readable'), `${shared} ${reads}`.split(' ').sort())
+    t.strictSame(found(service, '-type', 'd', '-writable'), writes.split(' '), service)
   }
 })

@@ -1,11 +1,11 @@
-// Goal: following docs/operators/installation.md gives a service that starts, and docs/operators/backup.md a usable backup. Method: compare the commands with the unit, since no systemd runs where tests do.
+// Goal: following docs/operators/manual-installation.md gives a service that starts, and docs/operators/backup.md a usable backup. Method: compare the commands with the unit, since no systemd runs where tests do.
 import { readFile } from 'node:fs/promises'
 import t from 'tap'
 import { ROOT } from '../../docs/generate/sources.ts'
 
 /** A page, with shell line continuations joined. */
 const read = async (path: string) => (await readFile(new URL(path, ROOT), 'utf8')).replaceAll(/ \\\n +/g, ' ')
-const page = await read('docs/operators/installation.md')
+const page = await read('docs/operators/manual-installation.md')
 const unit = await read('ops/systemd/stele.service')
 
 t.test('the units load the passphrases that the keys were made with, and their users own the keys', async (t) => {

@@ -1,11 +1,9 @@
 // Goal: the package works for someone who installs it into an empty project outside the checkout.
 // Method: the real npm, with the machine's own Node on the PATH. Needs the npm registry or cache.
-import { execFile, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { execFile } from 'node:child_process'
+import { copyFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import t from 'tap'
@@ -13,6 +11,8 @@ import { startChild } from '../../cli/devnet/children.ts'
 import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { SOURCES, versionOfSources } from '../../host/build-version.ts'
 import { V8_FLAGS } from '../helpers/home.ts'
+import { followGuide } from './follow-guide.ts'
+import { openGuide } from './guide.ts'
 
 t.setTimeout(900_000)
 
@@ -37,14 +37,6 @@ async function run(cwd, command, ...args) {
     throw new Error(`${error.message}\n${error.stdout}`, { cause: error })
   })
   return stdout
-}
-
-async function install(name, source) {
-  const project = join(folder, name)
-  mkdirSync(project)
-  writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }')
-  await run(project, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', source)
-  return project
 }
 
 const stele = (project, ...args) => run(project, join(project, 'node_modules/.bin/stele'), ...args)
@@ -108,7 +100,10 @@ t.test('installed from a tarball', async (t) => {
     'the version covers every folder',
   )
 
-  const project = await install('tarball', join(folder, packed.filename))
+  const guide = await openGuide(folder, { ...env, npm_config_prefer_offline: 'true' })
+  await guide.follow('Install the package')
+  const project = guide.prefix
+  await run(project, 'npm', 'pkg', 'set', 'type=module')
   const built = await stele(project, '--version')
   t.equal(built, `${versionOfSources(ROOT)}\n`)
   const skip = !isCommitted && 'this copy has uncommitted changes, or is no git checkout'
@@ -121,22 +116,7 @@ t.test('installed from a tarball', async (t) => {
     t.match(output, /the whole demo took/)
   })
 
-  await t.test('stele up serves the portal that is shipped, and the FHIR API', async (t) => {
-    const up = spawn(join(project, 'node_modules/.bin/stele'), ['up', '--json'], { env })
-    const ended = once(up, 'close')
-    t.teardown(() => up.kill() && ended)
-    const { value: line } = await createInterface(up.stdout)[Symbol.asyncIterator]().next()
-    const { portal, gateways } = JSON.parse(line)
-    const [, script] = /src="\.(\/assets\/[^"]+\.js)"/.exec(await (await fetch(portal)).text())
-    t.equal((await fetch(portal + script)).status, 200)
-    const [{ fhir, token }] = gateways
-    const created = await fetch(`${fhir}/Patient`, {
-      method: 'POST',
-      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/fhir+json' },
-      body: JSON.stringify({ resourceType: 'Patient', name: [{ family: 'Example' }] }),
-    })
-    t.equal(created.status, 201, await created.text())
-  })
+  await t.test('the installation guide', (t) => followGuide(t, guide))
 
   await t.test('the signature worker and its WebAssembly are shipped', async (t) => {
     const signatures = join(project, 'node_modules/stele/dist/node/signatures')
