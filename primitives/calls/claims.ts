@@ -17,19 +17,20 @@ export const claimIdOf = (provider: number, seed: Uint8Array): Uint8Array =>
 const reason = oneOf(...DISPUTE_REASONS)
 
 /** Amounts are cents. `document` and `decision` are salted hashes. */
-export const insuranceClaimRow = /* @__PURE__ */ struct({
-  provider: memberId,
-  payer: memberId,
-  document: hash32,
-  total: u64,
-  submittedMs: u64,
-  /** `paid` is in coins, and `settled` outside the ledger. */
-  state: oneOf('submitted', 'adjudicated', 'denied', 'paid', 'settled', 'cancelled'),
-  decision: optional(hash32),
-  payable: u64,
-  /** The newest dispute. */
-  dispute: optional(struct({ number: u32, reason, state: oneOf('open', 'upheld', 'rejected') })),
-})
+export const insuranceClaimRow = /* @__PURE__ */ (() =>
+  struct({
+    provider: memberId,
+    payer: memberId,
+    document: hash32,
+    total: u64,
+    submittedMs: u64,
+    /** `paid` is in coins, and `settled` outside the ledger. */
+    state: oneOf('submitted', 'adjudicated', 'denied', 'paid', 'settled', 'cancelled'),
+    decision: optional(hash32),
+    payable: u64,
+    /** The newest dispute. */
+    dispute: optional(struct({ number: u32, reason, state: oneOf('open', 'upheld', 'rejected') })),
+  }))()
 export type InsuranceClaimRow = Infer<typeof insuranceClaimRow>
 
 /** Such a claim will never be paid, so its services can be billed again. */

@@ -45,14 +45,15 @@ export const MOVEMENT_REASONS = [
 export type MovementReason = (typeof MOVEMENT_REASONS)[number]
 
 /** `from` is null for new coins, and `to` for burned ones. */
-export const movementRow = /* @__PURE__ */ struct({
-  reason: oneOf(...MOVEMENT_REASONS),
-  from: optional(accountId),
-  to: optional(accountId),
-  amount: u64,
-  reference: hash32,
-  timeMs: u64,
-})
+export const movementRow = /* @__PURE__ */ (() =>
+  struct({
+    reason: oneOf(...MOVEMENT_REASONS),
+    from: optional(accountId),
+    to: optional(accountId),
+    amount: u64,
+    reference: hash32,
+    timeMs: u64,
+  }))()
 export type Movement = Infer<typeof movementRow>
 
 /**
@@ -69,29 +70,25 @@ export function changesOf({ reason, amount }: Pick<Movement, 'reason' | 'amount'
 export const pageRow = array(hash32, { max: COIN_LIMITS.pageSize })
 
 /** An account's statement is its full `pages`, numbered from 0, and then `recent`. */
-export const balanceRow = /* @__PURE__ */ struct({ balance: u64, pages: u32, recent: pageRow })
+export const balanceRow = struct({ balance: u64, pages: u32, recent: pageRow })
 export type BalanceRow = Infer<typeof balanceRow>
 
 /** `service` is null if a contract holds the coins under rules of its own. */
-export const escrowRow = /* @__PURE__ */ struct({
-  from: accountId,
-  to: accountId,
-  amount: u64,
-  untilMs: u64,
-  service: optional(hash32),
-  state: oneOf('held', 'released', 'refunded'),
-})
+export const escrowRow = /* @__PURE__ */ (() =>
+  struct({
+    from: accountId,
+    to: accountId,
+    amount: u64,
+    untilMs: u64,
+    service: optional(hash32),
+    state: oneOf('held', 'released', 'refunded'),
+  }))()
 export type Escrow = Infer<typeof escrowRow>
 
-export const supplyRow = /* @__PURE__ */ struct({ minted: u64, burned: u64 })
+export const supplyRow = struct({ minted: u64, burned: u64 })
 
 /** `each` is the cap for one person until the reward is settled, and then what each one gets. */
-export const rewardRow = /* @__PURE__ */ struct({
-  sponsor: memberId,
-  amount: u64,
-  each: u64,
-  settled: boolean,
-})
+export const rewardRow = struct({ sponsor: memberId, amount: u64, each: u64, settled: boolean })
 export type Reward = Infer<typeof rewardRow>
 
 const key = (table: number, ...parts: readonly Uint8Array[]): Uint8Array =>

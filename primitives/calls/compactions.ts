@@ -14,12 +14,13 @@ export const perEntry = array(u32, { min: 2, max: PACK_LIMITS.slots })
 /** Readers get the new pack while it is `active` or `final`. Only `final` gives up the old ones. */
 export const compactionState = oneOf('planned', 'active', 'final', 'undone')
 
-export const compactionRow = /* @__PURE__ */ struct({
-  subject: accountId,
-  state: compactionState,
-  /** `dealing` is the hash of the first dealing. The old packs stay at least until `dueMs`. */
-  activation: optional(struct({ root: hash32, dealing: hash32, mac: hash32, dueMs: u64 })),
-})
+export const compactionRow = /* @__PURE__ */ (() =>
+  struct({
+    subject: accountId,
+    state: compactionState,
+    /** `dealing` is the hash of the first dealing. The old packs stay at least until `dueMs`. */
+    activation: optional(struct({ root: hash32, dealing: hash32, mac: hash32, dueMs: u64 })),
+  }))()
 export type CompactionRow = Infer<typeof compactionRow>
 
 /** Slot `to[i]` of a compacted pack holds what the log has in slot `from[i]` of row `positions[i]`. */

@@ -60,12 +60,7 @@ export const issuerRow = struct({ credentialKey: g2Point, attestationKey: g2Poin
 export type IssuerRow = Infer<typeof issuerRow>
 
 /** `policy`: the version whose declared attributes the slots stand for. */
-export const requestRow = /* @__PURE__ */ struct({
-  ...claim,
-  policy: u32,
-  openingKey: g1Point,
-  until: u64,
-})
+export const requestRow = struct({ ...claim, policy: u32, openingKey: g1Point, until: u64 })
 export type RequestRow = Infer<typeof requestRow>
 
 export const OPENING_REASONS = ['abuse', 'legal-order', 'patient-safety'] as const
@@ -75,12 +70,13 @@ const reason = oneOf(...OPENING_REASONS)
 const part = { point: g1Point, proof: bytes({ max: 256 }) }
 
 /** `needed` and each `key` are copies of the settings, which a later ceremony replaces. */
-export const openingRow = /* @__PURE__ */ struct({
-  needed: u32,
-  votes: array(struct({ member: memberId, reason, timeMs: u64 }), { max: 64 }),
-  passedMs: optional(u64),
-  parts: array(struct({ member: memberId, key: g1Point, ...part }), { max: 64 }),
-})
+export const openingRow = /* @__PURE__ */ (() =>
+  struct({
+    needed: u32,
+    votes: array(struct({ member: memberId, reason, timeMs: u64 }), { max: 64 }),
+    passedMs: optional(u64),
+    parts: array(struct({ member: memberId, key: g1Point, ...part }), { max: 64 }),
+  }))()
 export type OpeningRow = Infer<typeof openingRow>
 
 /** A replayed presentation names an account that exists. */

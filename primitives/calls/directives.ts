@@ -107,15 +107,16 @@ export const directiveTerms = struct({
 export type DirectiveTerms = Infer<typeof directiveTerms>
 
 /** One version of a directive, as the state holds it. `author` is the account that signed it. */
-export const directiveRow = /* @__PURE__ */ struct({
-  patient: accountId,
-  author: accountId,
-  state: oneOf('live', 'revoked'),
-  version: u32,
-  sinceHeight: u64,
-  sinceMs: u64,
-  terms: directiveTerms,
-})
+export const directiveRow = /* @__PURE__ */ (() =>
+  struct({
+    patient: accountId,
+    author: accountId,
+    state: oneOf('live', 'revoked'),
+    version: u32,
+    sinceHeight: u64,
+    sinceMs: u64,
+    terms: directiveTerms,
+  }))()
 export type Directive = Infer<typeof directiveRow>
 
 /** Sent by the patient or a representative. `seq` continues the sender's own sequence. */

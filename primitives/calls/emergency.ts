@@ -21,19 +21,20 @@ export type ReviewOutcome = (typeof REVIEW_OUTCOMES)[number]
 const outcome = oneOf(...REVIEW_OUTCOMES)
 
 /** Its id is that of the transaction that declared it. Times are block times; `until` is exclusive. */
-export const emergencyRow = /* @__PURE__ */ struct({
-  subject: accountId,
-  clinician: accountId,
-  sinceMs: u64,
-  until: u64,
-  /** The second step was taken, so more than the summary is open. */
-  full: boolean,
-  reviewDueMs: u64,
-  /** At most one from the patient's institution and one from the clinician's. */
-  reviews: array(struct({ reviewer: accountId, member: memberId, outcome, timeMs: u64 }), {
-    max: 2,
-  }),
-})
+export const emergencyRow = /* @__PURE__ */ (() =>
+  struct({
+    subject: accountId,
+    clinician: accountId,
+    sinceMs: u64,
+    until: u64,
+    /** The second step was taken, so more than the summary is open. */
+    full: boolean,
+    reviewDueMs: u64,
+    /** At most one from the patient's institution and one from the clinician's. */
+    reviews: array(struct({ reviewer: accountId, member: memberId, outcome, timeMs: u64 }), {
+      max: 2,
+    }),
+  }))()
 export type Emergency = Infer<typeof emergencyRow>
 
 /** The clinician's reason is personal data. It goes into the sealed details of each request. */

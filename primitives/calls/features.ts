@@ -24,11 +24,7 @@ export const featureRow = struct({
 export type FeatureRow = Infer<typeof featureRow>
 
 /** `change` is a `changeId`. */
-export const featureVoteRow = /* @__PURE__ */ struct({
-  change: hash32,
-  revision: u32,
-  untilMs: u64,
-})
+export const featureVoteRow = struct({ change: hash32, revision: u32, untilMs: u64 })
 
 export const changeId = (change: FeatureRow): Uint8Array =>
   hash('feature-change', encode(featureRow, change))

@@ -64,20 +64,21 @@ export const PETITIONERS = ['guardians', 'officers', 'representative'] as const
 export type Petitioners = (typeof PETITIONERS)[number]
 
 /** Its id is that of the transaction that started it. */
-export const petitionRow = /* @__PURE__ */ struct({
-  subject: accountId,
-  aim: petitionAim,
-  by: oneOf(...PETITIONERS),
-  /** It is void unless this is still the epoch of the subject's family row. */
-  epoch: u32,
-  needed: u32,
-  approvals: array(accountId, { min: 1, max: GUARDIANS_MAX }),
-  startedMs: u64,
-  delayMs: u64,
-  /** The end of the delay, which starts with the last approval needed. */
-  readyMs: optional(u64),
-  completed: boolean,
-})
+export const petitionRow = /* @__PURE__ */ (() =>
+  struct({
+    subject: accountId,
+    aim: petitionAim,
+    by: oneOf(...PETITIONERS),
+    /** It is void unless this is still the epoch of the subject's family row. */
+    epoch: u32,
+    needed: u32,
+    approvals: array(accountId, { min: 1, max: GUARDIANS_MAX }),
+    startedMs: u64,
+    delayMs: u64,
+    /** The end of the delay, which starts with the last approval needed. */
+    readyMs: optional(u64),
+    completed: boolean,
+  }))()
 export type Petition = Infer<typeof petitionRow>
 
 const representative = struct({
@@ -91,17 +92,18 @@ const representative = struct({
 export type Representative = Infer<typeof representative>
 
 /** Everything about who may act for one patient. */
-export const familyRow = /* @__PURE__ */ struct({
-  /** Raised by a veto, a change of guardians and a change of keys. That voids all petitions. */
-  epoch: u32,
-  circle: optional(circle),
-  representatives: array(representative, { max: REPRESENTATIVES_MAX }),
-  /** The patient's institution attests death or incapacity. The ledger does not say which. */
-  attested: boolean,
-  /** The newest petition for access that has all its approvals. */
-  access: optional(transactionId),
-  officersBarredUntil: u64,
-})
+export const familyRow = /* @__PURE__ */ (() =>
+  struct({
+    /** Raised by a veto, a change of guardians and a change of keys. That voids all petitions. */
+    epoch: u32,
+    circle: optional(circle),
+    representatives: array(representative, { max: REPRESENTATIVES_MAX }),
+    /** The patient's institution attests death or incapacity. The ledger does not say which. */
+    attested: boolean,
+    /** The newest petition for access that has all its approvals. */
+    access: optional(transactionId),
+    officersBarredUntil: u64,
+  }))()
 export type Family = Infer<typeof familyRow>
 
 export const NO_FAMILY: Family = {

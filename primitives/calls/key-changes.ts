@@ -21,7 +21,7 @@ const change = {
 }
 
 /** The newest change. Until the patient confirms, it also carries what earlier ones ended. */
-export const keyChangeRow = /* @__PURE__ */ struct({
+export const keyChangeRow = struct({
   ...change,
   height: u64,
   timeMs: u64,

@@ -119,7 +119,7 @@ export const foundEvent = struct({
 export const CLAIM_ANSWERS = ['confirmed', 'disputed'] as const
 
 /** Another institution has enrolled somebody under an identifier of `subject`. */
-export const claimRow = /* @__PURE__ */ struct({
+export const claimRow = struct({
   subject: accountId,
   claimant: memberId,
   timeMs: u64,

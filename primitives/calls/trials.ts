@@ -24,26 +24,27 @@ const sites = array(memberId, { min: 1, max: TRIAL_LIMITS.sitesMax })
 const hashes = { protocol: hash32, primary: hash32, secondary: hash32 }
 
 /** All times are block times. Versions, participants and entries are numbered from 1. */
-export const trialRow = /* @__PURE__ */ struct({
-  sponsor: memberId,
-  sites,
-  /** An entry is late if it is committed more than so many days after its visit. */
-  windowDays: u32,
-  version: u32,
-  participants: u32,
-  withdrawn: u32,
-  entries: u32,
-  lockedMs: optional(u64),
-  results: u32,
-})
+export const trialRow = /* @__PURE__ */ (() =>
+  struct({
+    sponsor: memberId,
+    sites,
+    /** An entry is late if it is committed more than so many days after its visit. */
+    windowDays: u32,
+    version: u32,
+    participants: u32,
+    withdrawn: u32,
+    entries: u32,
+    lockedMs: optional(u64),
+    results: u32,
+  }))()
 export type TrialRow = Infer<typeof trialRow>
 
 /** `participants`: how many had enrolled before this version. */
-export const trialVersionRow = /* @__PURE__ */ struct({ ...hashes, participants: u32, timeMs: u64 })
+export const trialVersionRow = struct({ ...hashes, participants: u32, timeMs: u64 })
 export type TrialVersionRow = Infer<typeof trialVersionRow>
 
 /** `version` and `consent` are those of the newest consent. */
-export const participantRow = /* @__PURE__ */ struct({
+export const participantRow = struct({
   site: memberId,
   number: u32,
   version: u32,
@@ -54,7 +55,7 @@ export const participantRow = /* @__PURE__ */ struct({
 export type ParticipantRow = Infer<typeof participantRow>
 
 /** `participant` is the participant's number. */
-export const trialEntryRow = /* @__PURE__ */ struct({
+export const trialEntryRow = struct({
   site: memberId,
   participant: u32,
   slot: hash32,
@@ -64,8 +65,8 @@ export const trialEntryRow = /* @__PURE__ */ struct({
 })
 export type TrialEntryRow = Infer<typeof trialEntryRow>
 
-export const slotRow = /* @__PURE__ */ struct({ revision: u32, commitment: hash32 })
-export const resultsRow = /* @__PURE__ */ struct({ results: hash32, timeMs: u64 })
+export const slotRow = struct({ revision: u32, commitment: hash32 })
+export const resultsRow = struct({ results: hash32, timeMs: u64 })
 
 const key = (table: number, ...parts: readonly (Uint8Array | number)[]): Uint8Array =>
   concatBytes(
