@@ -117,7 +117,7 @@ export class CustodianLink {
         heardAt = this.#heardAt.get(address)
         const allowedMs = this.#silenceMs + Math.floor(this.#bytesPending / BYTES_PER_MS)
         if (silentMs >= (this.#wasSilent ? RECHECK_MS : allowedMs)) {
-          if (body) this.#wasSilent = true
+          if (body && (this.#current ?? address) === address) this.#wasSilent = true
           return fail('SILENT')
         }
         // A ping that fails leaves the silence to grow.

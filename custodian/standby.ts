@@ -5,6 +5,8 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { urlToHttpOptions } from 'node:url'
+import { onReload } from '../host/reload.ts'
+import { describe, readKeyPair } from '../host/tls.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import type { CustodianConfig } from './config.ts'
@@ -33,10 +35,16 @@ export async function requireNoOther({ listen }: CustodianConfig): Promise<void>
 
 /** Repeats `start` until the folder is free. An empty mount point must not become a new store. */
 export async function standBy<T>(
-  { dataDir, keystore }: CustodianConfig,
+  { dataDir, keystore, listen }: CustodianConfig,
   logger: Logger,
   start: () => Promise<T>,
 ): Promise<T> {
+  if (listen !== undefined) {
+    // A certificate that is broken or expiring must show before the takeover.
+    const check = (): object => describe(readKeyPair(listen.tls.certificate, listen.tls.key))
+    check()
+    onReload('standby', check)
+  }
   for (let logged = ''; ; await sleep(POLL_MS)) {
     let reason = 'the volume is not mounted'
     try {

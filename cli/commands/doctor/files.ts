@@ -82,7 +82,12 @@ type TlsFiles = Partial<Record<'certificate' | 'key' | 'clientCa' | 'ca', string
 function tlsSections({ paths, node, custodian, gateway }: Site): TlsFiles[] {
   const sections: Record<Part, readonly (TlsFiles | undefined)[]> = {
     node: [node?.rpc.tls, node?.admin.tls],
-    custodian: [custodian?.rpcTls, custodian?.admin?.tls],
+    custodian: [
+      custodian?.rpcTls,
+      custodian?.admin?.tls,
+      custodian?.listen?.tls,
+      custodian?.remote?.tls,
+    ],
     gateway: [
       ...[gateway, gateway?.portal, gateway?.fhir, gateway?.admin].map((each) => each?.tls),
       gateway?.mllp?.clientCa === undefined ? undefined : { clientCa: gateway.mllp.clientCa },

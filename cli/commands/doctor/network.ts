@@ -97,7 +97,8 @@ export function checkShares(answer: Answer<ReadonlyMap<string, number>>): Findin
 
 /** Whether a stopped custodian has its key store. A running one compares it with the ledger. */
 export function checkKeyStore({ custodian }: Site, packs = 0): Finding[] {
-  if (custodian === undefined || existsSync(join(custodian.dataDir, 'keys', 'check'))) return []
+  if (custodian === undefined || custodian.remote !== undefined) return []
+  if (existsSync(join(custodian.dataDir, 'keys', 'check'))) return []
   if (packs === 0 && !existsSync(custodian.keystore)) return []
   const next =
     'Mount its volume. If it is lost, run `stele custody recover` (docs/operators/keys.md#key-shares-recovery-and-succession).'

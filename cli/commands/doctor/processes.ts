@@ -24,7 +24,10 @@ export async function checkProcesses(site: Site): Promise<Finding[]> {
   const service = gateway?.fhir ?? gateway?.portal
   const all = await Promise.all([
     node && checkProcess(site, 'node', node.admin),
-    custodian && checkProcess(site, 'custodian', custodian.admin, { path: custodian.socket }),
+    // The gateway's readiness covers a custodian on another machine.
+    custodian?.remote
+      ? undefined
+      : custodian && checkProcess(site, 'custodian', custodian.admin, { path: custodian.socket }),
     service &&
       checkProcess(site, 'gateway', gateway?.admin, { host: service.host, port: service.port }),
   ])
