@@ -23,6 +23,8 @@ export interface AdminSettings {
   readonly path: string
   readonly statusTokenFile: string | undefined
   readonly logger: Logger
+  /** It may wait for ever before it starts, which must raise no alert. */
+  readonly standby?: boolean | undefined
 }
 
 /**
@@ -30,7 +32,7 @@ export interface AdminSettings {
  * run only when a probe asks, and probes that overlap share one run.
  */
 export async function startMonitored<S extends Service>(
-  { name, admin, path, statusTokenFile, logger }: AdminSettings,
+  { name, admin, path, statusTokenFile, logger, standby }: AdminSettings,
   start: (metrics: MetricsRegister) => Promise<S>,
 ): Promise<{ readonly service: S; readonly metrics?: string } & Running> {
   if (admin === undefined) {
@@ -47,7 +49,7 @@ export async function startMonitored<S extends Service>(
   const show = createServiceMetrics(register)
   let service: S | undefined
   let running: Promise<readonly Check[]> | undefined
-  let phase: string | undefined = 'starting'
+  let phase: string | undefined = standby ? 'standing by' : 'starting'
   const checks = async (): Promise<readonly Check[]> => {
     const mode = { name: 'mode', ok: phase === undefined, text: phase ?? 'normal' }
     if (service === undefined || !mode.ok) return [mode]
@@ -60,7 +62,10 @@ export async function startMonitored<S extends Service>(
   const server = new HealthServer(
     { host, port, allowInsecure },
     {
-      probe: { checks, refresh: async () => show(name, STELE_VERSION, await checks()) },
+      probe: {
+        checks,
+        refresh: async () => show(name, STELE_VERSION, standby && !service ? [] : await checks()),
+      },
       register,
       logger,
       https: tls?.options,

@@ -58,7 +58,7 @@ const logged = (name, text) =>
     async () => read(`${name}.log`),
     (log) => log.includes(text),
   )
-const { dataDir, keystore } = loadCustodianConfig(at('custodian.yaml'))
+const { dataDir, keystore, statusTokenFile } = loadCustodianConfig(at('custodian.yaml'))
 const openRemote = () =>
   openInstitution(loadCustodianConfig(at('remote/custodian.yaml')), site.passphrase)
 const desk = await openRemote()
@@ -113,6 +113,9 @@ t.test('a standby takes over, and loses no patient and no erasure', SLOW, async 
   const standby = startChild('standby', args, site.folder, { tied: true, timeoutMs: SLOW.timeout })
   await logged('standby', 'not mounted')
   t.equal((await fetch(`http://127.0.0.1:${ports[2]}/readyz`)).status, 503)
+  const headers = { authorization: `Bearer ${readFileSync(statusTokenFile, 'utf8').trim()}` }
+  const metrics = await (await fetch(`http://127.0.0.1:${ports[2]}/metrics`, { headers })).text()
+  t.same(metrics.match(/^stele_service_\w+/gm), ['stele_service_info'], 'it raises no alert')
   const { keys, card } = newPatient()
   const { account } = await enrol(desk, 'patient', card)
   await desk.door.backUp(account)
@@ -134,7 +137,7 @@ t.test('a standby takes over, and loses no patient and no erasure', SLOW, async 
   t.comment(`writes were stored ${Date.now() - movedAt} ms after the folder moved`)
   t.equal(await desk.door.tagKey(account), undefined, 'erased while no custodian worked')
   await checkStored(t)
-  const patients = await desk.door.searchPatients('Test')
+  const patients = await desk.door.findInSystem(SYSTEM)
   t.equal(patients.length, stored.size, 'no second account')
 })
 

@@ -86,12 +86,13 @@ async function copySettings(path: string, config: CustodianConfig, out: string):
   const copy = async (from: string | undefined, file: string): Promise<string | undefined> =>
     from && writeSiteFile(join(out, file), readText(from)).then(() => file)
   const { version, member, rpc, senders, passphraseCommand } = plainYaml(path)
-  const { rpcTls } = config
+  const { rpcTls, announce } = config
   const files = {
     genesis: await copy(config.genesis, 'genesis.json'),
     operator: await copy(config.operator, 'operator.json'),
     passphraseFile: await copy(config.passphraseFile, 'operator-passphrase'),
     statusTokenFile: await copy(config.statusTokenFile, 'status-token'),
+    announce: announce && { ...announce, ca: await copy(announce.ca, 'announced-ca.pem') },
     rpcTls: rpcTls && {
       ca: await copy(rpcTls.ca, 'node-ca.pem'),
       certificate: await copy(rpcTls.certificate, 'node-client.pem'),
